@@ -475,7 +475,7 @@ impl Node {
             host: endpoint.host.clone(),
             port: endpoint.port,
             listener: endpoint.name.clone(),
-            protocol: SecurityProtocol::from_id(endpoint.security_protocol)?,
+            protocol: SecurityProtocol::by_id(endpoint.security_protocol)?,
         })
     }
 

@@ -5,52 +5,8 @@ use super::jaas::JaasEntry;
 use super::oauth::TokenSource;
 use super::props::Properties;
 use super::tls::TlsMaterial;
+pub use kt_formats::wire::SecurityProtocol;
 use kt_formats::wire::sasl::ScramMechanism;
-
-/// Kafka: `SecurityProtocol`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum SecurityProtocol {
-    #[default]
-    Plaintext,
-    Ssl,
-    SaslPlaintext,
-    SaslSsl,
-}
-
-impl SecurityProtocol {
-    /// Finds a protocol by its name in Kafka, ignoring case.
-    pub fn by_name(name: &str) -> Option<Self> {
-        [Self::Plaintext, Self::Ssl, Self::SaslPlaintext, Self::SaslSsl]
-            .into_iter()
-            .find(|p| p.name().eq_ignore_ascii_case(name))
-    }
-
-    pub fn new(tls: bool, sasl: bool) -> Self {
-        match (tls, sasl) {
-            (false, false) => Self::Plaintext,
-            (true, false) => Self::Ssl,
-            (false, true) => Self::SaslPlaintext,
-            (true, true) => Self::SaslSsl,
-        }
-    }
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Plaintext => "PLAINTEXT",
-            Self::Ssl => "SSL",
-            Self::SaslPlaintext => "SASL_PLAINTEXT",
-            Self::SaslSsl => "SASL_SSL",
-        }
-    }
-
-    pub fn uses_tls(self) -> bool {
-        matches!(self, Self::Ssl | Self::SaslSsl)
-    }
-
-    pub fn uses_sasl(self) -> bool {
-        matches!(self, Self::SaslPlaintext | Self::SaslSsl)
-    }
-}
 
 /// The credentials for a SASL mechanism.
 #[derive(Clone)]
@@ -106,12 +62,12 @@ impl Security {
         let protocol = SecurityProtocol::by_name(name).unwrap_or_default();
         Ok(Self {
             protocol,
-            credentials: if protocol.uses_sasl() {
+            credentials: if protocol.is_sasl() {
                 Some(credentials(props)?)
             } else {
                 None
             },
-            tls: if protocol.uses_tls() {
+            tls: if protocol.is_tls() {
                 Some(TlsMaterial::from_props(props)?)
             } else {
                 None

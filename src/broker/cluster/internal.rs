@@ -41,13 +41,7 @@ pub(super) fn secure(props: &mut Props) {
         set(&format!("{scope}.sasl.enabled.mechanisms"), "PLAIN".to_owned());
         set(&format!("{scope}.plain.sasl.jaas.config"), jaas);
     }
-    let all = [
-        SecurityProtocol::Plaintext,
-        SecurityProtocol::Ssl,
-        SecurityProtocol::SaslPlaintext,
-        SecurityProtocol::SaslSsl,
-    ];
-    let default_map = all.map(|p| format!("{p}:{p}")).join(",");
+    let default_map = SecurityProtocol::ALL.map(|p| format!("{p}:{p}")).join(",");
     let map = props
         .get("listener.security.protocol.map")
         .cloned()

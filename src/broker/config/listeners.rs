@@ -3,57 +3,12 @@
 use std::collections::HashMap;
 use std::fmt;
 
+use kt_formats::wire::SecurityProtocol;
 use uuid::Uuid;
 
 use super::{BrokerConfig, ConfigError};
 use crate::config::{Key, key};
 use crate::metadata::quorum::{Voter, VoterEndpoint};
-
-/// The security protocol of a listener, numbered as in metadata records.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum SecurityProtocol {
-    Plaintext = 0,
-    Ssl = 1,
-    SaslPlaintext = 2,
-    SaslSsl = 3,
-}
-
-impl SecurityProtocol {
-    pub fn parse(name: &str) -> Option<Self> {
-        Some(match name.to_ascii_uppercase().as_str() {
-            "PLAINTEXT" => Self::Plaintext,
-            "SSL" => Self::Ssl,
-            "SASL_PLAINTEXT" => Self::SaslPlaintext,
-            "SASL_SSL" => Self::SaslSsl,
-            _ => return None,
-        })
-    }
-
-    /// Returns the protocol with this number in metadata records.
-    pub fn from_id(id: i16) -> Option<Self> {
-        let all = [Self::Plaintext, Self::Ssl, Self::SaslPlaintext, Self::SaslSsl];
-        all.into_iter().find(|protocol| *protocol as i16 == id)
-    }
-
-    pub fn is_tls(self) -> bool {
-        matches!(self, Self::Ssl | Self::SaslSsl)
-    }
-
-    pub fn is_sasl(self) -> bool {
-        matches!(self, Self::SaslPlaintext | Self::SaslSsl)
-    }
-}
-
-impl fmt::Display for SecurityProtocol {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Plaintext => "PLAINTEXT",
-            Self::Ssl => "SSL",
-            Self::SaslPlaintext => "SASL_PLAINTEXT",
-            Self::SaslSsl => "SASL_SSL",
-        })
-    }
-}
 
 /// The name, address and protocol of a listener.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -133,7 +88,7 @@ impl BrokerConfig {
         let name = listener.to_ascii_uppercase();
         let mapped = self.protocol_map().ok().and_then(|map| map.get(&name).copied());
         mapped
-            .or_else(|| SecurityProtocol::parse(&name))
+            .or_else(|| SecurityProtocol::by_name(&name))
             .unwrap_or(SecurityProtocol::Plaintext)
     }
 
@@ -200,7 +155,7 @@ impl BrokerConfig {
         for item in super::def::split_list(text) {
             let parsed = item
                 .split_once(':')
-                .and_then(|(n, p)| Some((n.trim(), SecurityProtocol::parse(p.trim())?)));
+                .and_then(|(n, p)| Some((n.trim(), SecurityProtocol::by_name(p.trim())?)));
             let Some((name, protocol)) = parsed else {
                 return Err(ConfigError(format!(
                     "Invalid value {text} for configuration listener.security.protocol.map: expected NAME:PROTOCOL, \
@@ -210,7 +165,7 @@ impl BrokerConfig {
             map.insert(name.to_ascii_uppercase(), protocol);
         }
         // By default, controllers need no entry if no listener is secure.
-        let is_secure = |name: &str| SecurityProtocol::parse(name).is_some_and(|p| p != SecurityProtocol::Plaintext);
+        let is_secure = |name: &str| SecurityProtocol::by_name(name).is_some_and(|p| p != SecurityProtocol::Plaintext);
         let controllers = self.list(key!("controller.listener.names"));
         let listeners = self.list(key!("listeners")).iter().filter_map(|l| l.split(':').next());
         if !self.is_set("listener.security.protocol.map")
@@ -253,7 +208,7 @@ fn parse_endpoint(
         .map_err(|_| bad("the port must be a number from 0 to 65535"))?;
     let protocol = match protocols.get(&name) {
         Some(protocol) => *protocol,
-        None => SecurityProtocol::parse(&name)
+        None => SecurityProtocol::by_name(&name)
             .ok_or_else(|| bad(&format!("No security protocol defined for listener {name}")))?,
     };
     let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();

@@ -20,7 +20,8 @@ use std::sync::Arc;
 use parking_lot::RwLock;
 
 pub use def::{ConfigDef, ConfigError, ConfigKey, Value};
-pub use listeners::{Endpoint, SecurityProtocol};
+pub use kt_formats::wire::SecurityProtocol;
+pub use listeners::Endpoint;
 
 /// Keys of server.properties.
 pub const BROKER_CONFIGS: ConfigDef = ConfigDef(broker_keys::FAMILIES);

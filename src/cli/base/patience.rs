@@ -220,7 +220,7 @@ fn advice(finding: &Finding) -> String {
     };
     match &answer.refusal {
         Refusal::Expects(SecurityProtocol::Ssl, _) => format!("set security.protocol=SSL (or SASL_SSL) {FILE}"),
-        Refusal::Expects(protocol, mechanisms) if protocol.uses_sasl() => {
+        Refusal::Expects(protocol, mechanisms) if protocol.is_sasl() => {
             let mechanisms = match mechanisms.as_slice() {
                 [] => String::new(),
                 [only] => format!("={only}"),

@@ -15,6 +15,8 @@ pub mod messages;
 pub mod oauth;
 pub mod protocol;
 pub mod sasl;
+mod security_protocol;
 pub mod tls;
 
 pub use error::ErrorCode;
+pub use security_protocol::SecurityProtocol;

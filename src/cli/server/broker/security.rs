@@ -6,6 +6,7 @@ use super::certificates::{Certificates, STORE_PASSWORD};
 use crate::CliError;
 #[cfg(feature = "schemas")]
 use kt_client::{ConnectConfig, props::Properties};
+use kt_formats::wire::SecurityProtocol;
 use kt_formats::wire::sasl::ScramMechanism;
 #[cfg(feature = "schemas")]
 use kt_schemas::registry::{RegistryOptions, Tls, User as RegistryUser};
@@ -64,12 +65,7 @@ impl SecurityArgs {
             .map(|word| parse_user(word))
             .collect::<Result<Vec<_>, _>>()?;
         let mut security = Security {
-            protocol: match (self.tls, users.is_empty()) {
-                (false, true) => "PLAINTEXT",
-                (true, true) => "SSL",
-                (false, false) => "SASL_PLAINTEXT",
-                (true, false) => "SASL_SSL",
-            },
+            protocol: SecurityProtocol::new(self.tls, !users.is_empty()).name(),
             ..Security::default()
         };
         if security.protocol != "PLAINTEXT" {

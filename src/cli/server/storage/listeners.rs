@@ -38,7 +38,7 @@ impl Protocols {
                 CliError::illegal_argument(format!("Error parsing configuration property '{PROTOCOL_MAP}': {why}"))
             })?;
             let protocol = protocol.trim();
-            let protocol = SecurityProtocol::parse(protocol).ok_or_else(|| {
+            let protocol = SecurityProtocol::by_name(protocol).ok_or_else(|| {
                 config_exception(format!(
                     "Invalid security protocol `{protocol}` defined in {PROTOCOL_MAP}"
                 ))
