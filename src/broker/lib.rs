@@ -18,7 +18,6 @@ pub mod controller;
 pub mod coordinator;
 mod forwarding;
 pub mod group;
-mod jaas;
 mod lifecycle;
 pub mod link;
 pub mod listener;

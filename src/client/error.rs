@@ -4,6 +4,7 @@ use std::fmt;
 
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::frame::FrameError;
+use kt_formats::wire::jaas::JaasError;
 
 /// An error from a broker or from the client itself.
 ///
@@ -221,6 +222,12 @@ impl fmt::Display for ApiError {
 impl std::error::Error for ApiError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         self.cause.as_deref().map(|e| e as _)
+    }
+}
+
+impl From<JaasError> for ApiError {
+    fn from(e: JaasError) -> Self {
+        Self::with_class("java.lang.IllegalArgumentException", e.0)
     }
 }
 

@@ -17,7 +17,7 @@
 //! - [`admin`]: the methods of Kafka's `Admin`, one file per noun
 //! - [`reach`]: tells the command line whether the cluster answers; [`probe`]: finds out why it does not
 //! - [`fetch`]: a fetcher of our own, without librdkafka; [`share`]: the same for share groups
-//! - [`security`], [`jaas`], [`oauth`], [`tls`]: authentication and encryption
+//! - [`security`], [`oauth`], [`tls`]: authentication and encryption
 //! - `librdkafka` (feature `librdkafka`): maps the same properties to librdkafka; `produce`: a producer built on it; `acked`:
 //!   one that reports every record
 //!
@@ -40,7 +40,6 @@ mod conn_tests;
 pub mod consume;
 pub mod error;
 pub mod fetch;
-pub mod jaas;
 #[cfg(feature = "librdkafka")]
 pub mod librdkafka;
 pub mod oauth;

@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::error::ApiError;
-use super::jaas::JaasEntry;
 use super::props::Properties;
+use kt_formats::wire::jaas::JaasEntry;
 pub use kt_formats::wire::oauth::Token;
 use kt_formats::wire::oauth::unsecured;
 

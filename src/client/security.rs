@@ -1,11 +1,11 @@
 //! Reads `security.protocol`, `sasl.*` and `ssl.*` (Kafka: `ChannelBuilders`, `SaslConfigs`, `SslConfigs`).
 
 use super::error::ApiError;
-use super::jaas::JaasEntry;
 use super::oauth::TokenSource;
 use super::props::Properties;
 use super::tls::TlsMaterial;
 pub use kt_formats::wire::SecurityProtocol;
+use kt_formats::wire::jaas::JaasEntry;
 use kt_formats::wire::sasl::ScramMechanism;
 
 /// The credentials for a SASL mechanism.

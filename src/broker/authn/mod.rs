@@ -26,6 +26,7 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::{ApiKey, constant_name};
 use kt_formats::wire::frame::{decode, encode_response};
 pub use settings::SaslSettings;
+pub(crate) use settings::jaas_options;
 
 pub(crate) const PLAIN: &str = "PLAIN";
 pub(crate) const OAUTHBEARER: &str = "OAUTHBEARER";

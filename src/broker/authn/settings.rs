@@ -9,9 +9,9 @@ use super::{OAUTHBEARER, PLAIN};
 use crate::config::def::split_list;
 use crate::config::key;
 use crate::config::{BrokerConfig, Endpoint};
-use crate::jaas;
 use crate::node::Node;
 use crate::tls::{invalid, setting};
+use kt_formats::wire::jaas::JaasEntry;
 use kt_formats::wire::sasl::ScramMechanism;
 
 /// A listener's SASL settings. Debug output contains no passwords.
@@ -41,7 +41,7 @@ impl SaslSettings {
     /// `listener.name.NAME.KEY`, and that over `KEY`.
     ///
     /// # Errors
-    /// The keys for signed tokens are not configured or cannot be loaded.
+    /// A JAAS configuration is malformed, or the keys for signed tokens are not configured or cannot be loaded.
     pub fn new(config: &BrokerConfig, endpoint: &Endpoint) -> io::Result<Self> {
         let scoped = |key: &str| setting(config, &endpoint.name, key);
         let mechanisms = match scoped("sasl.enabled.mechanisms") {
@@ -51,17 +51,16 @@ impl SaslSettings {
         let mechanism_setting = |mechanism: &str, key: &str| {
             scoped(&format!("{}.{key}", mechanism.to_ascii_lowercase())).or_else(|| scoped(key))
         };
-        let jaas = |mechanism: &str| {
-            mechanism_setting(mechanism, "sasl.jaas.config")
-                .map(jaas::parse)
-                .unwrap_or_default()
+        let jaas = |mechanism: &str| jaas_options(config, &endpoint.name, mechanism);
+        let is_enabled = |family: &str| mechanisms.iter().any(|m| m.starts_with(family));
+        let users = |family: &str, mechanism: &str| -> io::Result<_> {
+            if !is_enabled(family) {
+                return Ok(BTreeMap::new());
+            }
+            let user = |(key, password): (String, String)| Some((key.strip_prefix("user_")?.to_owned(), password));
+            Ok(jaas(mechanism)?.into_iter().filter_map(user).collect())
         };
-        let users = |mechanism: &str| {
-            let all = jaas(mechanism).into_iter();
-            all.filter_map(|(k, v)| Some((k.strip_prefix("user_")?.to_owned(), v)))
-                .collect()
-        };
-        let oauth = match mechanisms.iter().any(|m| m == OAUTHBEARER) {
+        let oauth = match is_enabled(OAUTHBEARER) {
             false => TokenChecks::default(),
             true => {
                 let key = |key: &str| mechanism_setting(OAUTHBEARER, key).map(str::to_owned);
@@ -70,7 +69,7 @@ impl SaslSettings {
                     None if is_secured_handler(key("sasl.server.callback.handler.class").as_deref()) => {
                         return Err(invalid("OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url"));
                     }
-                    None => TokenChecks::Unsecured(UnsecuredChecks::new(&jaas(OAUTHBEARER))),
+                    None => TokenChecks::Unsecured(UnsecuredChecks::new(&jaas(OAUTHBEARER)?)),
                 }
             }
         };
@@ -80,8 +79,8 @@ impl SaslSettings {
             (m.clone(), ms.unwrap_or(config.i64(key!("connections.max.reauth.ms"))))
         };
         Ok(Self {
-            plain_users: users(PLAIN),
-            scram_users: users("SCRAM-SHA-256"),
+            plain_users: users(PLAIN, PLAIN)?,
+            scram_users: users("SCRAM", "SCRAM-SHA-256")?,
             oauth,
             max_reauth_ms: mechanisms.iter().map(reauth_ms).collect(),
             mechanisms,
@@ -114,6 +113,23 @@ impl SaslSettings {
     }
 }
 
+/// Returns the options of a listener's login module for a mechanism. Without a module, there are none.
+///
+/// # Errors
+/// The setting is malformed.
+pub(crate) fn jaas_options(
+    config: &BrokerConfig,
+    listener: &str,
+    mechanism: &str,
+) -> io::Result<BTreeMap<String, String>> {
+    let key = format!("{}.sasl.jaas.config", mechanism.to_ascii_lowercase());
+    let Some(text) = setting(config, listener, &key).or_else(|| setting(config, listener, "sasl.jaas.config")) else {
+        return Ok(BTreeMap::new());
+    };
+    let entry = JaasEntry::parse(text).map_err(|e| invalid(format!("listener {listener}, {key}: {e}")))?;
+    Ok(entry.options.into_iter().collect())
+}
+
 /// Whether this is Kafka's class for signed tokens, in either of the packages it has been in.
 fn is_secured_handler(class: Option<&str>) -> bool {
     class.is_some_and(|c| c.ends_with(".OAuthBearerValidatorCallbackHandler"))
@@ -122,6 +138,20 @@ fn is_secured_handler(class: Option<&str>) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_malformed_login_module_is_an_error() {
+        let props = [(
+            "listener.name.a.plain.sasl.jaas.config".to_owned(),
+            "x.Module required user_a=\"b\"".to_owned(),
+        )];
+        let config = BrokerConfig::new(props.into()).unwrap();
+        assert_eq!(
+            jaas_options(&config, "A", PLAIN).unwrap_err().to_string(),
+            "listener A, plain.sasl.jaas.config: JAAS config entry not terminated by semi-colon"
+        );
+        assert!(jaas_options(&config, "B", PLAIN).unwrap().is_empty());
+    }
 
     #[test]
     fn a_login_does_not_outlast_its_credential() {

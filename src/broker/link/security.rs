@@ -16,9 +16,9 @@ use tokio_rustls::TlsConnector;
 
 use super::LinkError;
 use super::connection::{Connection, Stream};
-use crate::authn::{OAUTHBEARER, PLAIN};
+use crate::authn::{OAUTHBEARER, PLAIN, jaas_options};
 use crate::config::BrokerConfig;
-use crate::{jaas, tls};
+use crate::tls;
 
 /// What a client of one listener needs.
 pub(super) struct Security {
@@ -94,17 +94,15 @@ impl Security {
 
 impl Login {
     fn new(config: &BrokerConfig, listener: &str, mechanism: &str) -> io::Result<Self> {
-        let key = format!("{}.sasl.jaas.config", mechanism.to_ascii_lowercase());
-        let text = tls::setting(config, listener, &key).or_else(|| tls::setting(config, listener, "sasl.jaas.config"));
-        let mut options = jaas::parse(text.unwrap_or_default());
+        let mut options = jaas_options(config, listener, mechanism)?;
         if mechanism == OAUTHBEARER {
             return Ok(Self::Token(options.into_iter().collect()));
         }
         let mut option = |name: &str| {
             let missing = || {
-                let listener = listener.to_ascii_lowercase();
+                let scope = format!("listener.name.{listener}.{mechanism}").to_ascii_lowercase();
                 tls::invalid(format!(
-                    "listener.name.{listener}.{key} has no {name}, which this node needs to log in"
+                    "{scope}.sasl.jaas.config has no {name}, which this node needs to log in"
                 ))
             };
             options.remove(name).ok_or_else(missing)

@@ -5,12 +5,14 @@
 //! - [`api`]: API keys, the versions this build supports, and header versions
 //! - [`frame`]: length-prefixed frames; encodes and decodes requests and responses
 //! - [`sasl`]: PLAIN, SCRAM and OAUTHBEARER messages, client and server side
+//! - [`jaas`]: the syntax of `sasl.jaas.config`
 //! - [`oauth`]: tokens for OAUTHBEARER
 //! - [`tls`]: rustls configurations for clients and brokers
 
 pub mod api;
 pub mod error;
 pub mod frame;
+pub mod jaas;
 pub mod messages;
 pub mod oauth;
 pub mod protocol;

@@ -7,6 +7,7 @@ use crate::CliError;
 #[cfg(feature = "schemas")]
 use kt_client::{ConnectConfig, props::Properties};
 use kt_formats::wire::SecurityProtocol;
+use kt_formats::wire::jaas;
 use kt_formats::wire::sasl::ScramMechanism;
 #[cfg(feature = "schemas")]
 use kt_schemas::registry::{RegistryOptions, Tls, User as RegistryUser};
@@ -193,7 +194,7 @@ impl Security {
                     let credential = (mechanism, user.name.clone(), user.password.clone());
                     self.scram_users.push(credential);
                 }
-                None => plain += &format!(" user_{}={}", user.name, quoted(&user.password)),
+                None => plain += &format!(" {}", jaas::option(&format!("user_{}", user.name), &user.password)),
             }
         }
         if mechanisms.contains(&"PLAIN") {
@@ -209,9 +210,9 @@ impl Security {
                 _ => "scram.ScramLoginModule",
             };
             let jaas = format!(
-                "org.apache.kafka.common.security.{module} required username={} password={};",
-                quoted(&first.name),
-                quoted(&first.password)
+                "org.apache.kafka.common.security.{module} required {} {};",
+                jaas::option("username", &first.name),
+                jaas::option("password", &first.password)
             );
             self.set_client("sasl.mechanism", &first.mechanism);
             self.set_client("sasl.jaas.config", &jaas);
@@ -241,11 +242,6 @@ fn parse_user(word: &str) -> Result<User, CliError> {
         name: name.to_owned(),
         password: password.to_owned(),
     })
-}
-
-/// Quotes the value of a JAAS option.
-fn quoted(text: &str) -> String {
-    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
 /// Escapes a value in a properties file.

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use kt_formats::wire::jaas;
+
 use crate::{CliError, CliResult};
 
 /// The login modules of Kafka, and the SASL mechanisms that they are for.
@@ -30,28 +32,22 @@ pub fn settings(kafka_opts: &str) -> CliResult<Vec<(String, String)>> {
 
 /// Turns each login module for brokers into `MECHANISM.sasl.jaas.config`.
 fn broker_settings(text: &str) -> Vec<(String, String)> {
-    let text = without_comments(text);
     let mut settings = Vec::new();
-    for module in section(&text).unwrap_or_default().split_inclusive(';').map(str::trim) {
+    for module in jaas::modules_of_section(&without_hash_comments(text), SECTION) {
         let class = module.split_whitespace().next().unwrap_or_default();
         let known = MODULES.iter().find(|(name, _)| class.ends_with(name));
         for mechanism in known.map_or(&[][..], |(_, mechanisms)| mechanisms) {
-            settings.push((format!("{mechanism}.sasl.jaas.config"), module.to_owned()));
+            settings.push((format!("{mechanism}.sasl.jaas.config"), module.clone()));
         }
     }
     settings
 }
 
-/// The text between the braces of `KafkaServer { ... };`.
-fn section(text: &str) -> Option<&str> {
-    let (_, rest) = text.split_once(SECTION)?;
-    let (_, rest) = rest.split_once('{')?;
-    Some(rest.split_once("};").map_or(rest, |(section, _)| section))
-}
-
-fn without_comments(text: &str) -> String {
-    let is_comment = |line: &&str| line.trim_start().starts_with("//") || line.trim_start().starts_with('#');
-    let lines: Vec<&str> = text.lines().filter(|line| !is_comment(line)).collect();
+fn without_hash_comments(text: &str) -> String {
+    let lines: Vec<&str> = text
+        .lines()
+        .filter(|line| !line.trim_start().starts_with('#'))
+        .collect();
     lines.join("\n")
 }
 

@@ -1,7 +1,12 @@
 //! Parses `sasl.jaas.config`: one login module with its control flag and options (Kafka: `JaasConfig`, which uses
 //! Java's `StreamTokenizer`).
 
-use super::error::ApiError;
+use std::ops::Range;
+
+/// A syntax error, with Kafka's text.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct JaasError(pub String);
 
 /// One login module entry.
 #[derive(Clone, PartialEq, Eq)]
@@ -26,13 +31,13 @@ impl JaasEntry {
     /// Parses `Module required key="value" ...;`.
     ///
     /// # Errors
-    /// Java's `IllegalArgumentException` with Kafka's texts.
-    pub fn parse(config: &str) -> Result<JaasEntry, ApiError> {
+    /// The text is malformed, or does not have exactly one module.
+    pub fn parse(config: &str) -> Result<JaasEntry, JaasError> {
         let mut entries = parse_all(config)?;
         match entries.len() {
-            0 => Err(illegal("Login module not specified in JAAS config".into())),
+            0 => Err(JaasError("Login module not specified in JAAS config".into())),
             1 => Ok(entries.remove(0)),
-            n => Err(illegal(format!(
+            n => Err(JaasError(format!(
                 "JAAS config property contains {n} login modules, should be 1 module"
             ))),
         }
@@ -47,8 +52,40 @@ impl JaasEntry {
     }
 }
 
-fn illegal(text: String) -> ApiError {
-    ApiError::with_class("java.lang.IllegalArgumentException", text)
+/// Formats an option as `name="value"`. Quotes the name, too, unless it is a word.
+pub fn option(name: &str, value: &str) -> String {
+    let is_word = name.starts_with(|c: char| c.is_ascii_alphabetic()) && name.chars().all(is_word_part);
+    match is_word {
+        true => format!("{name}={}", quote(value)),
+        false => format!("{}={}", quote(name), quote(value)),
+    }
+}
+
+fn quote(text: &str) -> String {
+    let escaped = text.replace('\\', "\\\\").replace('"', "\\\"");
+    format!("\"{}\"", escaped.replace('\n', "\\n").replace('\r', "\\r"))
+}
+
+/// Returns the text of each login module in a JAAS file's first section `NAME { ... };` or `LISTENER.NAME { ... };`.
+pub fn modules_of_section(file: &str, name: &str) -> Vec<String> {
+    let chars: Vec<char> = file.chars().collect();
+    let tokens = tokenize(&chars);
+    let opens_section = |pair: &[(Token, Range<usize>)]| match pair {
+        [(Token::Text(text), _), (Token::Char('{'), _)] => text.rsplit('.').next() == Some(name),
+        _ => false,
+    };
+    let Some(start) = tokens.windows(2).position(opens_section) else {
+        return Vec::new();
+    };
+    let mut section = tokens[start + 2..].split(|(token, _)| *token == Token::Char('}'));
+    let section = section.next().unwrap_or_default();
+    let modules = section.split_inclusive(|(token, _)| *token == Token::Char(';'));
+    let text = |module: &[(Token, Range<usize>)]| {
+        chars[module[0].1.start..module[module.len() - 1].1.end]
+            .iter()
+            .collect()
+    };
+    modules.map(text).collect()
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -59,24 +96,28 @@ enum Token {
     Char(char),
 }
 
-fn parse_all(config: &str) -> Result<Vec<JaasEntry>, ApiError> {
-    let tokens = tokenize(config);
-    let mut tokens = tokens.into_iter();
+fn parse_all(config: &str) -> Result<Vec<JaasEntry>, JaasError> {
+    let chars: Vec<char> = config.chars().collect();
+    let mut tokens = tokenize(&chars).into_iter().map(|(token, _)| token);
     let mut entries = Vec::new();
     while let Some(first) = tokens.next() {
         let Token::Text(login_module) = first else {
-            return Err(illegal("Login module not specified in JAAS config".into()));
+            return Err(JaasError("Login module not specified in JAAS config".into()));
         };
         match tokens.next() {
-            None => return Err(illegal("Login module control flag not specified in JAAS config".into())),
+            None => {
+                return Err(JaasError(
+                    "Login module control flag not specified in JAAS config".into(),
+                ));
+            }
             Some(Token::Text(flag)) if is_flag(&flag) => {}
             Some(Token::Text(flag)) => {
-                return Err(illegal(format!(
+                return Err(JaasError(format!(
                     "Invalid login module control flag '{flag}' in JAAS config"
                 )));
             }
             Some(_) => {
-                return Err(illegal(
+                return Err(JaasError(
                     "Login module control flag is not available in the JAAS config".into(),
                 ));
             }
@@ -84,14 +125,14 @@ fn parse_all(config: &str) -> Result<Vec<JaasEntry>, ApiError> {
         let mut options = Vec::new();
         loop {
             let key = match tokens.next() {
-                None => return Err(illegal("JAAS config entry not terminated by semi-colon".into())),
+                None => return Err(JaasError("JAAS config entry not terminated by semi-colon".into())),
                 Some(Token::Char(';')) => break,
                 Some(Token::Text(key)) => key,
                 Some(_) => "null".to_string(),
             };
             match (tokens.next(), tokens.next()) {
                 (Some(Token::Char('=')), Some(Token::Text(value))) => options.push((key, value)),
-                _ => return Err(illegal(format!("Value not specified for key '{key}' in JAAS config"))),
+                _ => return Err(JaasError(format!("Value not specified for key '{key}' in JAAS config"))),
             }
         }
         entries.push(JaasEntry { login_module, options });
@@ -106,57 +147,51 @@ fn is_flag(flag: &str) -> bool {
 }
 
 /// Splits like Java's `StreamTokenizer` with its default syntax, both kinds of comment, and `-`, `_`, `$` in words.
-fn tokenize(config: &str) -> Vec<Token> {
-    let chars: Vec<char> = config.chars().collect();
+/// Returns each token with its place.
+fn tokenize(chars: &[char]) -> Vec<(Token, Range<usize>)> {
     let mut tokens = Vec::new();
-    let mut i = 0;
-    while let Some(&c) = chars.get(i) {
-        match c {
-            c if c <= ' ' => i += 1,
-            '/' if chars.get(i + 1) == Some(&'/') => i = skip_line(&chars, i),
-            '/' if chars.get(i + 1) == Some(&'*') => {
-                let end = chars[i + 2..].windows(2).position(|w| w == ['*', '/']);
-                i = end.map_or(chars.len(), |n| i + 2 + n + 2);
-            }
-            // A lone slash is Java's default comment character.
-            '/' => i = skip_line(&chars, i),
-            '"' | '\'' => {
-                let (text, next) = quoted(&chars, i);
-                tokens.push(Token::Text(text));
-                i = next;
-            }
-            '0'..='9' | '.' => {
-                let end = (i..chars.len()).find(|&j| !chars[j].is_ascii_digit() && chars[j] != '.');
-                i = end.unwrap_or(chars.len());
-                tokens.push(Token::Number);
-            }
-            // A minus sign starts a number, or is a token of its own.
-            '-' => {
-                i += 1;
-                if !chars.get(i).is_some_and(|c| c.is_ascii_digit() || *c == '.') {
-                    tokens.push(Token::Char('-'));
-                }
-            }
-            c if is_word(c) => {
-                let end = (i..chars.len())
-                    .find(|&j| !is_word_part(chars[j]))
-                    .unwrap_or(chars.len());
-                tokens.push(Token::Text(chars[i..end].iter().collect()));
-                i = end;
-            }
-            c => {
-                tokens.push(Token::Char(c));
-                i += 1;
-            }
-        }
+    let mut start = 0;
+    while start < chars.len() {
+        let (token, end) = next_token(chars, start);
+        tokens.extend(token.map(|token| (token, start..end)));
+        start = end;
     }
     tokens
 }
 
-fn skip_line(chars: &[char], from: usize) -> usize {
-    (from..chars.len())
-        .find(|&j| matches!(chars[j], '\n' | '\r'))
-        .unwrap_or(chars.len())
+/// Returns the token at `start`, or `None` for white space and comments, and the position after it.
+fn next_token(chars: &[char], start: usize) -> (Option<Token>, usize) {
+    let end_of = |belongs: fn(char) -> bool| {
+        (start..chars.len())
+            .find(|&i| !belongs(chars[i]))
+            .unwrap_or(chars.len())
+    };
+    let next = chars.get(start + 1).copied();
+    match chars[start] {
+        c if c <= ' ' => (None, start + 1),
+        '/' if next == Some('*') => {
+            let length = chars[start + 2..].windows(2).position(|w| w == ['*', '/']);
+            (None, length.map_or(chars.len(), |length| start + 2 + length + 2))
+        }
+        // One slash is enough: it is Java's default comment character.
+        '/' => (None, end_of(|c| !matches!(c, '\n' | '\r'))),
+        '"' | '\'' => {
+            let (text, end) = quoted(chars, start);
+            (Some(Token::Text(text)), end)
+        }
+        c if is_number_part(c) => (Some(Token::Number), end_of(is_number_part)),
+        // A minus sign belongs to a number, or is a token of its own.
+        '-' if next.is_some_and(is_number_part) => (None, start + 1),
+        c if c != '-' && is_word(c) => {
+            let end = end_of(is_word_part);
+            (Some(Token::Text(chars[start..end].iter().collect())), end)
+        }
+        c => (Some(Token::Char(c)), start + 1),
+    }
+}
+
+fn is_number_part(c: char) -> bool {
+    c.is_ascii_digit() || c == '.'
 }
 
 fn is_word(c: char) -> bool {
@@ -164,7 +199,7 @@ fn is_word(c: char) -> bool {
 }
 
 fn is_word_part(c: char) -> bool {
-    is_word(c) || c.is_ascii_digit() || c == '.'
+    is_word(c) || is_number_part(c)
 }
 
 /// Reads a quoted string, which also ends at a line break. Returns it with the position after it.
@@ -265,8 +300,26 @@ mod tests {
             ),
         ];
         for (config, text) in cases {
-            assert_eq!(JaasEntry::parse(config).unwrap_err().text(), text, "{config}");
+            assert_eq!(JaasEntry::parse(config).unwrap_err().0, text, "{config}");
         }
+    }
+
+    #[test]
+    fn any_option_can_be_written_and_read_back() {
+        let (name, value) = ("user_al@ice", "a\"b\\n;\r\n//");
+        let entry = JaasEntry::parse(&format!("a.B required {};", option(name, value))).unwrap();
+        assert_eq!(entry.option(name), Some(value));
+    }
+
+    #[test]
+    fn a_section_does_not_end_inside_quotes_or_comments() {
+        let file = "/* Server { old.A required; }; */ Client { a.A required x=\"Server {\"; };\n\
+                    inner.Server { b.B required x=\"a;};\"; // };\n c.C optional; };";
+        assert_eq!(
+            modules_of_section(file, "Server"),
+            ["b.B required x=\"a;};\";", "c.C optional;"]
+        );
+        assert!(modules_of_section(file, "Other").is_empty());
     }
 
     #[test]
@@ -282,6 +335,7 @@ mod tests {
                 })
                 .collect();
             let _ = JaasEntry::parse(&text);
+            let _ = modules_of_section(&format!("a {{{text}"), "a");
         }
     }
 }
