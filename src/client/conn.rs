@@ -24,9 +24,9 @@ use tokio::time::Instant;
 use super::config::{Address, ClientConfig};
 use super::error::ApiError;
 use super::props::Properties;
-use super::sasl::{self, SendRequest};
 use super::security::{Credentials, Security};
 use kt_formats::wire::frame::{self, FrameError, MAX_RESPONSE_BYTES};
+use kt_formats::wire::login::SendRequest;
 use kt_formats::wire::{ErrorCode, api};
 
 /// A connected byte stream, plain or TLS.
@@ -121,6 +121,8 @@ pub(crate) struct Handshake {
 }
 
 impl SendRequest for Handshake {
+    type Error = ApiError;
+
     async fn send_request<R: Request>(&mut self, request: &R, version: i16) -> Result<R::Response, ApiError> {
         let frame = self.send_raw_request(request, version).await?;
         Ok(frame::decode_response::<R>(frame, version)?)
@@ -252,20 +254,20 @@ impl Conn {
         let opening = async {
             let mut handshake = Handshake::start(tcp, address, &settings.security, settings.client_id.clone()).await?;
             let versions = handshake.api_versions().await?;
-            let session_ms = match &settings.security.credentials {
-                Some(credentials) => sasl::authenticate(&mut handshake, credentials).await?,
-                None => 0,
+            let renew_at = match &settings.security.credentials {
+                Some(credentials) => credentials.log_in(&mut handshake).await?,
+                None => None,
             };
-            Ok((handshake, versions, session_ms))
+            Ok((handshake, versions, renew_at))
         };
         match tokio::time::timeout(settings.request_timeout, opening).await {
-            Ok(Ok((handshake, versions, session_ms))) => Ok(Conn::start(handshake, versions, session_ms)),
+            Ok(Ok((handshake, versions, renew_at))) => Ok(Conn::start(handshake, versions, renew_at)),
             Ok(Err(e)) => Err(e),
             Err(_) => Err(ApiError::disconnected(format!("{address} did not answer in time"))),
         }
     }
 
-    fn start(handshake: Handshake, versions: NodeVersions, session_ms: i64) -> Conn {
+    fn start(handshake: Handshake, versions: NodeVersions, renew_at: Option<Instant>) -> Conn {
         let (read, write) = tokio::io::split(handshake.stream);
         let pending: PendingRequests = Arc::new(Mutex::new(Some(HashMap::new())));
         let closed = Arc::new(AtomicBool::new(false));
@@ -278,7 +280,7 @@ impl Conn {
             next_id: AtomicI32::new(handshake.next_id),
             client_id: handshake.client_id,
             versions,
-            renew_at: session_end(session_ms),
+            renew_at,
         }
     }
 
@@ -388,12 +390,6 @@ impl Conn {
         self.pending.lock().take();
         self.reader.abort();
     }
-}
-
-/// Returns when to renew a session: after 85% of its lifetime. Kafka picks a random time from 85% to 95%.
-pub(crate) fn session_end(session_ms: i64) -> Option<Instant> {
-    let ms = u64::try_from(session_ms).ok().filter(|&ms| ms > 0)?;
-    Instant::now().checked_add(Duration::from_millis(ms).mul_f64(0.85))
 }
 
 /// Converts an I/O error. A failed TLS handshake is final, a lost connection can be retried.

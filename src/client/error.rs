@@ -5,6 +5,7 @@ use std::fmt;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::frame::FrameError;
 use kt_formats::wire::jaas::JaasError;
+use kt_formats::wire::login::LoginError;
 
 /// An error from a broker or from the client itself.
 ///
@@ -228,6 +229,12 @@ impl std::error::Error for ApiError {
 impl From<JaasError> for ApiError {
     fn from(e: JaasError) -> Self {
         Self::with_class("java.lang.IllegalArgumentException", e.0)
+    }
+}
+
+impl From<LoginError> for ApiError {
+    fn from(e: LoginError) -> Self {
+        Self::with_text(e.code, e.text)
     }
 }
 

@@ -52,7 +52,6 @@ pub mod reach;
 pub mod record_size;
 pub mod router;
 pub mod samples;
-mod sasl;
 pub mod security;
 pub mod share;
 #[cfg(test)]

@@ -13,6 +13,7 @@ use serde_json::Value;
 use super::error::ApiError;
 use super::props::Properties;
 use kt_formats::wire::jaas::JaasEntry;
+use kt_formats::wire::login::Tokens;
 pub use kt_formats::wire::oauth::Token;
 use kt_formats::wire::oauth::unsecured;
 
@@ -91,11 +92,6 @@ impl TokenSource {
         })
     }
 
-    /// SASL extensions to send with the token.
-    pub fn extensions(&self) -> &[(String, String)] {
-        &self.extensions
-    }
-
     /// Returns a token that is valid for at least another minute. Blocks while fetching it.
     ///
     /// # Errors
@@ -115,6 +111,19 @@ impl TokenSource {
         };
         *current = Some(token.clone());
         Ok(token)
+    }
+}
+
+impl Tokens<ApiError> for TokenSource {
+    async fn current(&self) -> Result<String, ApiError> {
+        let source = self.clone();
+        // Fetching a token may block on an endpoint.
+        let token = tokio::task::spawn_blocking(move || source.token()).await;
+        Ok(token.map_err(|e| ApiError::sasl(e.to_string()))??.value)
+    }
+
+    fn extensions(&self) -> &[(String, String)] {
+        &self.extensions
     }
 }
 

@@ -14,10 +14,10 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::config::{Address, ClientConfig, ConnectConfig};
 use super::conn::{Conn, ConnSecurity, ConnSettings, Handshake};
 use super::error::ApiError;
-use super::sasl::SendRequest;
 use super::security::{Credentials, SecurityProtocol};
 use super::view::{NodeInfo, View};
 use kt_formats::wire::ErrorCode;
+use kt_formats::wire::login::SendRequest;
 
 /// A client's bootstrap servers, and how it connects to them.
 #[derive(Clone, Debug)]

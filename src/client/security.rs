@@ -6,41 +6,11 @@ use super::props::Properties;
 use super::tls::TlsMaterial;
 pub use kt_formats::wire::SecurityProtocol;
 use kt_formats::wire::jaas::JaasEntry;
-use kt_formats::wire::sasl::ScramMechanism;
+use kt_formats::wire::login;
+use kt_formats::wire::sasl::{OAUTHBEARER, PLAIN, ScramMechanism};
 
 /// The credentials for a SASL mechanism.
-#[derive(Clone)]
-pub enum Credentials {
-    Plain {
-        username: String,
-        password: String,
-    },
-    Scram {
-        mechanism: ScramMechanism,
-        username: String,
-        password: String,
-        token_auth: bool,
-    },
-    OauthBearer(TokenSource),
-}
-
-impl Credentials {
-    /// Returns the name of the SASL mechanism.
-    pub fn mechanism(&self) -> &'static str {
-        match self {
-            Self::Plain { .. } => "PLAIN",
-            Self::Scram { mechanism, .. } => mechanism.name(),
-            Self::OauthBearer(_) => "OAUTHBEARER",
-        }
-    }
-}
-
-/// Omits passwords.
-impl std::fmt::Debug for Credentials {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(self.mechanism())
-    }
-}
+pub type Credentials = login::Credentials<TokenSource>;
 
 /// The security settings of a connection.
 #[derive(Clone, Debug, Default)]
@@ -97,11 +67,11 @@ fn credentials(props: &Properties) -> Result<Credentials, ApiError> {
     }
     let entry = JaasEntry::parse(jaas)?;
     match mechanism {
-        "PLAIN" => {
+        PLAIN => {
             let (username, password) = user(&entry)?;
             Ok(Credentials::Plain { username, password })
         }
-        "OAUTHBEARER" => Ok(Credentials::OauthBearer(TokenSource::new(&entry, props)?)),
+        OAUTHBEARER => Ok(Credentials::OauthBearer(TokenSource::new(&entry, props)?)),
         _ => match ScramMechanism::by_name(mechanism) {
             Some(mechanism) => {
                 let (username, password) = user(&entry)?;

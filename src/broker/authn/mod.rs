@@ -25,11 +25,9 @@ pub use exchange::Identity;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::{ApiKey, constant_name};
 use kt_formats::wire::frame::{decode, encode_response};
+use kt_formats::wire::sasl::{OAUTHBEARER, PLAIN};
 pub use settings::SaslSettings;
 pub(crate) use settings::jaas_options;
-
-pub(crate) const PLAIN: &str = "PLAIN";
-pub(crate) const OAUTHBEARER: &str = "OAUTHBEARER";
 
 /// Time limit for authentication.
 const AUTHENTICATION_TIMEOUT: Duration = Duration::from_secs(30);

@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use kt_formats::wire::frame::{AnyRequest, MAX_RESPONSE_BYTES, correlation_id, decode_response, read_frame};
+use kt_formats::wire::login::SendRequest;
 use kt_formats::wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use kt_formats::wire::protocol::{Request, StrBytes};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
@@ -90,7 +91,7 @@ impl Dialer {
         let request = ApiVersionsRequest::default()
             .with_client_software_name(StrBytes::from_static_str("kt"))
             .with_client_software_version(StrBytes::from_static_str(env!("CARGO_PKG_VERSION")));
-        let answer: ApiVersionsResponse = connection.exchange(&request, API_VERSIONS).await?;
+        let answer: ApiVersionsResponse = connection.send_request(&request, API_VERSIONS).await?;
         connection.versions = answer
             .api_keys
             .iter()
@@ -116,6 +117,15 @@ impl std::fmt::Debug for Connection {
     }
 }
 
+impl SendRequest for Connection {
+    type Error = LinkError;
+
+    async fn send_request<R: Request>(&mut self, request: &R, version: i16) -> Result<R::Response, LinkError> {
+        let response = self.send(AnyRequest::of(request), version).await?;
+        Ok(decode_response::<R>(response, version)?)
+    }
+}
+
 impl Connection {
     pub(super) fn is_expired(&self) -> bool {
         self.expires.is_some_and(|at| at <= Instant::now())
@@ -131,11 +141,6 @@ impl Connection {
             return Err(unsupported());
         }
         Ok((self.send(request, version).await?, version))
-    }
-
-    pub(super) async fn exchange<R: Request>(&mut self, request: &R, version: i16) -> Result<R::Response, LinkError> {
-        let response = self.send(AnyRequest::of(request), version).await?;
-        Ok(decode_response::<R>(response, version)?)
     }
 
     async fn send(&mut self, request: AnyRequest<'_>, version: i16) -> Result<Bytes, LinkError> {

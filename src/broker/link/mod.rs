@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use kt_formats::wire::frame::{AnyRequest, FrameError, decode_response};
+use kt_formats::wire::login::LoginError;
 use kt_formats::wire::protocol::Request;
 use parking_lot::Mutex;
 use tokio::net::TcpStream;
@@ -54,6 +55,8 @@ pub enum LinkError {
     Io(#[from] io::Error),
     #[error("{0}")]
     Frame(#[from] FrameError),
+    #[error("{0}")]
+    Login(#[from] LoginError),
     #[error("no answer within {0:?}")]
     Timeout(Duration),
     #[error("the other node does not support {0}")]

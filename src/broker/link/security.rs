@@ -1,29 +1,26 @@
 //! How this node secures its connections to others and logs in: as a client of the listener that they use among
-//! themselves (Kafka: `ChannelBuilders.clientChannelBuilder`, `SaslClientAuthenticator`).
+//! themselves (Kafka: `ChannelBuilders.clientChannelBuilder`).
 
 use std::io;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use bytes::Bytes;
-use kt_formats::wire::ErrorCode;
-use kt_formats::wire::messages::{SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest};
+use kt_formats::wire::login::{Credentials, LoginError, Tokens};
 use kt_formats::wire::oauth;
-use kt_formats::wire::protocol::StrBytes;
-use kt_formats::wire::sasl::{SaslError, ScramClient, ScramMechanism, oauthbearer_message, plain_message};
+use kt_formats::wire::sasl::{OAUTHBEARER, PLAIN, SaslError, ScramMechanism};
 use rustls_pki_types::ServerName;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::LinkError;
 use super::connection::{Connection, Stream};
-use crate::authn::{OAUTHBEARER, PLAIN, jaas_options};
+use crate::authn::jaas_options;
 use crate::config::BrokerConfig;
 use crate::tls;
 
 /// What a client of one listener needs.
 pub(super) struct Security {
     tls: Option<TlsConnector>,
-    login: Option<Login>,
+    login: Option<Credentials<UnsecuredTokens>>,
 }
 
 impl std::fmt::Debug for Security {
@@ -32,27 +29,14 @@ impl std::fmt::Debug for Security {
     }
 }
 
-/// The user that this node logs in as.
-enum Login {
-    Plain {
-        user: String,
-        password: String,
-    },
-    Scram {
-        mechanism: ScramMechanism,
-        user: String,
-        password: String,
-    },
-    /// Options for a token without a signature.
-    Token(Vec<(String, String)>),
-}
+/// The options for tokens without a signature.
+struct UnsecuredTokens(Vec<(String, String)>);
 
-fn refused(why: impl Into<String>) -> io::Error {
-    io::Error::new(io::ErrorKind::PermissionDenied, why.into())
-}
-
-fn failed(e: SaslError) -> io::Error {
-    refused(e.0)
+impl Tokens<LinkError> for UnsecuredTokens {
+    async fn current(&self) -> Result<String, LinkError> {
+        let token = oauth::unsecured(&self.0, chrono::Utc::now().timestamp_millis());
+        Ok(token.map_err(|why| LoginError::from(SaslError(why)))?.value)
+    }
 }
 
 impl Security {
@@ -68,7 +52,7 @@ impl Security {
             .transpose()?;
         let login = protocol
             .is_sasl()
-            .then(|| Login::new(config, listener, mechanism))
+            .then(|| credentials(config, listener, mechanism))
             .transpose()?;
         Ok(Self { tls, login })
     }
@@ -82,98 +66,41 @@ impl Security {
         Ok(Box::new(tls.connect(name, stream).await?))
     }
 
-    /// Logs in, if the listener demands it. Returns when the login expires, if it does.
+    /// Logs in, if the listener demands it. Returns when to do so again, if ever.
     pub async fn log_in(&self, connection: &mut Connection) -> Result<Option<Instant>, LinkError> {
-        let Some(login) = &self.login else { return Ok(None) };
-        let lifetime_ms = login.perform(connection).await?;
-        // Like Kafka's clients, do not wait for the last moment.
-        let lifetime = u64::try_from(lifetime_ms).ok().filter(|ms| *ms > 0);
-        Ok(lifetime.map(|ms| Instant::now() + Duration::from_millis(ms / 100 * 85)))
+        match &self.login {
+            Some(credentials) => Ok(credentials.log_in(connection).await?.map(Into::into)),
+            None => Ok(None),
+        }
     }
 }
 
-impl Login {
-    fn new(config: &BrokerConfig, listener: &str, mechanism: &str) -> io::Result<Self> {
-        let mut options = jaas_options(config, listener, mechanism)?;
-        if mechanism == OAUTHBEARER {
-            return Ok(Self::Token(options.into_iter().collect()));
-        }
-        let mut option = |name: &str| {
-            let missing = || {
-                let scope = format!("listener.name.{listener}.{mechanism}").to_ascii_lowercase();
-                tls::invalid(format!(
-                    "{scope}.sasl.jaas.config has no {name}, which this node needs to log in"
-                ))
-            };
-            options.remove(name).ok_or_else(missing)
+/// Reads what this node logs in with.
+fn credentials(config: &BrokerConfig, listener: &str, mechanism: &str) -> io::Result<Credentials<UnsecuredTokens>> {
+    let mut options = jaas_options(config, listener, mechanism)?;
+    if mechanism == OAUTHBEARER {
+        return Ok(Credentials::OauthBearer(UnsecuredTokens(options.into_iter().collect())));
+    }
+    let mut option = |name: &str| {
+        let missing = || {
+            let scope = format!("listener.name.{listener}.{mechanism}").to_ascii_lowercase();
+            tls::invalid(format!(
+                "{scope}.sasl.jaas.config has no {name}, which this node needs to log in"
+            ))
         };
-        let (user, password) = (option("username")?, option("password")?);
-        match ScramMechanism::by_name(mechanism) {
-            Some(mechanism) => Ok(Self::Scram {
-                mechanism,
-                user,
-                password,
-            }),
-            None if mechanism == PLAIN => Ok(Self::Plain { user, password }),
-            None => Err(tls::invalid(format!(
-                "SASL mechanism {mechanism} is not supported between nodes: use PLAIN, SCRAM or OAUTHBEARER"
-            ))),
-        }
-    }
-
-    fn mechanism(&self) -> &'static str {
-        match self {
-            Self::Plain { .. } => PLAIN,
-            Self::Scram { mechanism, .. } => mechanism.name(),
-            Self::Token(_) => OAUTHBEARER,
-        }
-    }
-
-    /// Returns how long the login lasts, in milliseconds. 0 means as long as the connection.
-    async fn perform(&self, connection: &mut Connection) -> Result<i64, LinkError> {
-        let mechanism = self.mechanism();
-        let request = SaslHandshakeRequest::default().with_mechanism(StrBytes::from_static_str(mechanism));
-        let answer = connection.exchange(&request, 1).await?;
-        if answer.error_code != 0 {
-            let code = ErrorCode::from(answer.error_code);
-            return Err(refused(format!("{mechanism}: {}", code.message())).into());
-        }
-        let last = match self {
-            Self::Plain { user, password } => send(connection, plain_message(user, password)).await?,
-            Self::Scram {
-                mechanism,
-                user,
-                password,
-            } => {
-                let mut client = ScramClient::new(*mechanism, user, password, &[]);
-                let first = send(connection, client.first()).await?;
-                let proof = client.last(&first.auth_bytes).map_err(failed)?;
-                let last = send(connection, proof).await?;
-                client.finish(&last.auth_bytes).map_err(failed)?;
-                last
-            }
-            Self::Token(options) => {
-                let now_ms = chrono::Utc::now().timestamp_millis();
-                let token = oauth::unsecured(options, now_ms).map_err(refused)?;
-                let answer = send(connection, oauthbearer_message(&token.value, &[])).await?;
-                if !answer.auth_bytes.is_empty() {
-                    return Err(refused(String::from_utf8_lossy(&answer.auth_bytes)).into());
-                }
-                answer
-            }
-        };
-        Ok(last.session_lifetime_ms)
-    }
-}
-
-async fn send(connection: &mut Connection, message: Vec<u8>) -> Result<SaslAuthenticateResponse, LinkError> {
-    let request = SaslAuthenticateRequest::default().with_auth_bytes(Bytes::from(message));
-    let answer = connection.exchange(&request, 2).await?;
-    match ErrorCode::from(answer.error_code) {
-        ErrorCode::NONE => Ok(answer),
-        code => {
-            let text = answer.error_message.as_deref().unwrap_or(code.message());
-            Err(refused(text).into())
-        }
+        options.remove(name).ok_or_else(missing)
+    };
+    let (username, password) = (option("username")?, option("password")?);
+    match ScramMechanism::by_name(mechanism) {
+        Some(mechanism) => Ok(Credentials::Scram {
+            mechanism,
+            username,
+            password,
+            token_auth: false,
+        }),
+        None if mechanism == PLAIN => Ok(Credentials::Plain { username, password }),
+        None => Err(tls::invalid(format!(
+            "SASL mechanism {mechanism} is not supported between nodes: use PLAIN, SCRAM or OAUTHBEARER"
+        ))),
     }
 }

@@ -4,14 +4,14 @@ use std::io;
 use std::time::Duration;
 
 use kt_formats::wire::frame::{self, MAX_RESPONSE_BYTES};
+use kt_formats::wire::login::SendRequest;
 use kt_formats::wire::protocol::Request;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::time::Instant;
 
 use super::local;
-use crate::conn::{Handshake, Stream, session_end};
+use crate::conn::{Handshake, Stream};
 use crate::error::ApiError;
-use crate::sasl::{self, SendRequest};
 use crate::security::Credentials;
 
 /// Bytes read at once. A TLS record has at most 16 KiB.
@@ -23,15 +23,8 @@ const RENEWAL_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A session that ends unless the client authenticates again.
 pub(super) struct Renewal {
-    at: Instant,
-    credentials: Credentials,
-}
-
-impl Renewal {
-    /// Returns `None` if the session is unlimited.
-    pub fn after(session_ms: i64, credentials: Credentials) -> Option<Self> {
-        session_end(session_ms).map(|at| Self { at, credentials })
-    }
+    pub at: Instant,
+    pub credentials: Credentials,
 }
 
 /// Relays until either side closes the connection.
@@ -56,9 +49,9 @@ pub(super) async fn run(local: local::Stream, handshake: Handshake, mut renewal:
             next_id: FIRST_CORRELATION_ID,
         };
         // If the broker refuses, it also closes the connection. The next one reports why.
-        let renewed = tokio::time::timeout(RENEWAL_TIMEOUT, sasl::authenticate(&mut exchange, &credentials)).await;
-        let Ok(Ok(session_ms)) = renewed else { break };
-        renewal = Renewal::after(session_ms, credentials);
+        let renewed = tokio::time::timeout(RENEWAL_TIMEOUT, credentials.log_in(&mut exchange)).await;
+        let Ok(Ok(renew_at)) = renewed else { break };
+        renewal = renew_at.map(|at| Renewal { at, credentials });
     }
     // Sends TLS's close_notify. Fails if the broker has disconnected.
     let _ = to_broker.shutdown().await;
@@ -191,6 +184,8 @@ struct Reauthentication<'a> {
 }
 
 impl SendRequest for Reauthentication<'_> {
+    type Error = ApiError;
+
     async fn send_request<R: Request>(&mut self, request: &R, version: i16) -> Result<R::Response, ApiError> {
         let lost = |e: io::Error| ApiError::disconnected(e.to_string());
         let id = self.next_id;

@@ -21,7 +21,6 @@ use super::{CallbackErrors, DataContext, local};
 use crate::config::{Address, parse_address};
 use crate::conn::{ConnSecurity, Handshake, connect_socket, unreachable};
 use crate::error::ApiError;
-use crate::sasl;
 
 /// How long the last bytes of a closed client may take to reach the brokers.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -127,8 +126,11 @@ async fn open(
     let Some(credentials) = &settings.security.credentials else {
         return Ok((handshake, None));
     };
-    let session_ms = sasl::authenticate(&mut handshake, credentials).await?;
-    let renewal = Renewal::after(session_ms, credentials.clone());
+    let renew_at = credentials.log_in(&mut handshake).await?;
+    let renewal = renew_at.map(|at| Renewal {
+        at,
+        credentials: credentials.clone(),
+    });
     Ok((handshake, renewal))
 }
 

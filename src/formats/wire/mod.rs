@@ -5,6 +5,7 @@
 //! - [`api`]: API keys, the versions this build supports, and header versions
 //! - [`frame`]: length-prefixed frames; encodes and decodes requests and responses
 //! - [`sasl`]: PLAIN, SCRAM and OAUTHBEARER messages, client and server side
+//! - [`login`]: sends a client's SASL messages over any connection
 //! - [`jaas`]: the syntax of `sasl.jaas.config`
 //! - [`oauth`]: tokens for OAUTHBEARER
 //! - [`tls`]: rustls configurations for clients and brokers
@@ -13,6 +14,7 @@ pub mod api;
 pub mod error;
 pub mod frame;
 pub mod jaas;
+pub mod login;
 pub mod messages;
 pub mod oauth;
 pub mod protocol;

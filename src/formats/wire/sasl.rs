@@ -11,6 +11,11 @@ use rand::RngExt;
 use rand::distr::Alphanumeric;
 use ring::{digest, hmac, pbkdf2};
 
+/// The name of a mechanism.
+pub const PLAIN: &str = "PLAIN";
+/// The name of a mechanism.
+pub const OAUTHBEARER: &str = "OAUTHBEARER";
+
 /// Kafka's default and minimum number of iterations (`ScramMechanism.minIterations`, 4096 for both mechanisms).
 pub const MIN_ITERATIONS: u32 = 4096;
 /// Kafka's maximum number of iterations (`ScramMechanism.maxIterations`).
