@@ -6,6 +6,7 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::wire::frame::FrameError;
 use kt_formats::wire::jaas::JaasError;
 use kt_formats::wire::login::LoginError;
+use kt_formats::wire::tls::{SettingsError, TlsError};
 
 /// An error from a broker or from the client itself.
 ///
@@ -235,6 +236,28 @@ impl From<JaasError> for ApiError {
 impl From<LoginError> for ApiError {
     fn from(e: LoginError) -> Self {
         Self::with_text(e.code, e.text)
+    }
+}
+
+impl From<SettingsError> for ApiError {
+    fn from(e: SettingsError) -> Self {
+        const INVALID: &str = "org.apache.kafka.common.errors.InvalidConfigurationException";
+        let text = e.to_string();
+        match e {
+            SettingsError::Invalid(_) => Self::with_class(INVALID, text),
+            SettingsError::Undecryptable(cause) => Self::with_class(INVALID, text).caused_by(cause.into()),
+            SettingsError::Unreadable { location, source, .. } => Self::kafka(text).caused_by(match source.kind() {
+                std::io::ErrorKind::NotFound => Self::with_class("java.nio.file.NoSuchFileException", location),
+                _ => Self::with_class("java.io.IOException", source.to_string()),
+            }),
+            SettingsError::EngineFactory(_) => Self::kafka(text),
+        }
+    }
+}
+
+impl From<TlsError> for ApiError {
+    fn from(e: TlsError) -> Self {
+        Self::kafka(e.0)
     }
 }
 

@@ -17,7 +17,7 @@
 //! - [`admin`]: the methods of Kafka's `Admin`, one file per noun
 //! - [`reach`]: tells the command line whether the cluster answers; [`probe`]: finds out why it does not
 //! - [`fetch`]: a fetcher of our own, without librdkafka; [`share`]: the same for share groups
-//! - [`security`], [`oauth`], [`tls`]: authentication and encryption
+//! - [`security`], [`oauth`]: authentication and encryption
 //! - `librdkafka` (feature `librdkafka`): maps the same properties to librdkafka; `produce`: a producer built on it; `acked`:
 //!   one that reports every record
 //!
@@ -56,7 +56,6 @@ pub mod security;
 pub mod share;
 #[cfg(test)]
 mod testing;
-pub mod tls;
 pub mod topic_name;
 pub mod view;
 

@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::error::ApiError;
 use super::props::Properties;
+use kt_formats::wire::http;
 use kt_formats::wire::jaas::JaasEntry;
 use kt_formats::wire::login::Tokens;
 pub use kt_formats::wire::oauth::Token;
@@ -31,7 +32,7 @@ struct Endpoint {
     client_secret: String,
     scope: Option<String>,
     url_encode_header: bool,
-    timeout: Duration,
+    agent: ureq::Agent,
 }
 
 /// A source of tokens. Caches the current one until shortly before it expires.
@@ -56,7 +57,8 @@ impl TokenSource {
     /// Creates a source from the options of `OAuthBearerLoginModule` and the `sasl.oauthbearer.*` properties.
     ///
     /// # Errors
-    /// A handler class that only a JVM could load, or a token endpoint without client id or secret.
+    /// A handler class that only a JVM could load, or a token endpoint without client id or secret, or with an
+    /// unreadable trust store.
     pub fn new(entry: &JaasEntry, props: &Properties) -> Result<Self, ApiError> {
         let handler = props.get("sasl.login.callback.handler.class").unwrap_or_default();
         let simple = handler.rsplit('.').next().unwrap_or_default();
@@ -156,6 +158,9 @@ fn endpoint_of(url: &str, entry: &JaasEntry, props: &Properties) -> Result<Endpo
     let timeout = millis("sasl.login.read.timeout.ms")
         .or(millis("sasl.login.connect.timeout.ms"))
         .unwrap_or(10_000);
+    let config = ureq::Agent::config_builder()
+        .timeout_global(Some(Duration::from_millis(timeout)))
+        .http_status_as_error(false);
     Ok(Endpoint {
         url: url.to_string(),
         client_id: needed("sasl.oauthbearer.client.credentials.client.id", "clientId")?,
@@ -164,7 +169,8 @@ fn endpoint_of(url: &str, entry: &JaasEntry, props: &Properties) -> Result<Endpo
         url_encode_header: props
             .get("sasl.oauthbearer.header.urlencode")
             .is_some_and(|v| v.eq_ignore_ascii_case("true")),
-        timeout: Duration::from_millis(timeout),
+        // As in Kafka, the endpoint has its own `ssl.*` settings, among the options of the login module.
+        agent: http::agent(config.build(), http::tls_for(url, &|name| entry.option(name))?),
     })
 }
 
@@ -183,12 +189,8 @@ impl Endpoint {
         if let Some(scope) = self.scope.as_deref().map(str::trim).filter(|s| !s.is_empty()) {
             body.push_str(&format!("&scope={}", percent_encode(scope)));
         }
-        let agent: ureq::Agent = ureq::Agent::config_builder()
-            .timeout_global(Some(self.timeout))
-            .http_status_as_error(false)
-            .build()
-            .into();
-        let mut answer = agent
+        let mut answer = self
+            .agent
             .post(&self.url)
             .header("Authorization", format!("Basic {credentials}"))
             .header("Accept", "application/json")

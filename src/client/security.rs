@@ -3,11 +3,11 @@
 use super::error::ApiError;
 use super::oauth::TokenSource;
 use super::props::Properties;
-use super::tls::TlsMaterial;
 pub use kt_formats::wire::SecurityProtocol;
 use kt_formats::wire::jaas::JaasEntry;
 use kt_formats::wire::login;
 use kt_formats::wire::sasl::{OAUTHBEARER, PLAIN, ScramMechanism};
+use kt_formats::wire::tls::TlsMaterial;
 
 /// The credentials for a SASL mechanism.
 pub type Credentials = login::Credentials<TokenSource>;
@@ -38,7 +38,7 @@ impl Security {
                 None
             },
             tls: if protocol.is_tls() {
-                Some(TlsMaterial::from_props(props)?)
+                Some(TlsMaterial::read(&|name| props.get(name))?)
             } else {
                 None
             },
@@ -137,6 +137,24 @@ mod tests {
             })
         ));
         assert!(read(&[]).unwrap().credentials.is_none());
+    }
+
+    #[test]
+    fn a_missing_store_is_reported_with_the_cause_that_java_gives() {
+        let e = read(&[
+            ("security.protocol", "SSL"),
+            ("ssl.truststore.location", "/nope"),
+            ("ssl.truststore.password", "x"),
+        ])
+        .unwrap_err();
+        assert_eq!(
+            e.to_string(),
+            "org.apache.kafka.common.KafkaException: Failed to load SSL keystore /nope of type JKS"
+        );
+        assert_eq!(
+            e.cause().unwrap().to_string(),
+            "java.nio.file.NoSuchFileException: /nope"
+        );
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Validates signed tokens (Kafka: `BrokerJwtValidator`, `RefreshingHttpsJwks`, `JwksFileVerificationKeyResolver`;
 //! KIP-768). The issuer's keys come from a JWKS at a `file:` or `http(s):` URL.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ const MIN_RELOAD_INTERVAL: Duration = Duration::from_secs(10);
 /// The issuer's keys and the claims that tokens must have.
 #[derive(Debug)]
 pub struct Jwks {
-    url: String,
+    endpoint: JwksEndpoint,
     keys: RwLock<Vec<Key>>,
     refresh: Duration,
     /// Signaled when a token names an unknown key.
@@ -36,6 +37,21 @@ pub struct Jwks {
     issuer: Option<String>,
     sub_claim: String,
     skew_ms: i64,
+}
+
+/// Where the issuer publishes its keys.
+#[derive(Clone)]
+pub struct JwksEndpoint {
+    pub url: String,
+    /// The options of the listener's login module. As in Kafka, the endpoint's `ssl.*` settings are among them.
+    pub options: BTreeMap<String, String>,
+}
+
+/// Omits the options, which contain passwords.
+impl std::fmt::Debug for JwksEndpoint {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.url)
+    }
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -68,7 +84,11 @@ impl Jwks {
     ///
     /// # Errors
     /// Returns the reason if the keys cannot be loaded.
-    pub fn load(url: &str, config: &BrokerConfig, key: impl Fn(&str) -> Option<String>) -> Result<Self, String> {
+    pub fn load(
+        endpoint: JwksEndpoint,
+        config: &BrokerConfig,
+        key: impl Fn(&str) -> Option<String>,
+    ) -> Result<Self, String> {
         let key = |name: &str| key(&format!("sasl.oauthbearer.{name}")).filter(|v| !v.trim().is_empty());
         let number = |broker_key: config::Key| {
             let name = broker_key.name().trim_start_matches("sasl.oauthbearer.");
@@ -77,8 +97,8 @@ impl Jwks {
         };
         let audiences = key("expected.audience").map(|v| crate::config::def::split_list(&v));
         Ok(Self {
-            url: url.to_owned(),
-            keys: RwLock::new(parse(&read(url)?).map_err(|e| format!("{url}: {e}"))?),
+            keys: RwLock::new(endpoint.keys()?),
+            endpoint,
             refresh: Duration::from_millis(
                 number(key!("sasl.oauthbearer.jwks.endpoint.refresh.ms"))
                     .max(1000)
@@ -104,11 +124,11 @@ impl Jwks {
                 () = self.unknown_key.notified() => {}
                 _ = shutdown.wait_for(|stop| *stop) => return,
             }
-            let url = self.url.clone();
-            let loaded = tokio::task::spawn_blocking(move || read(&url).and_then(|text| parse(&text))).await;
+            let endpoint = self.endpoint.clone();
+            let loaded = tokio::task::spawn_blocking(move || endpoint.keys()).await;
             match loaded {
                 Ok(Ok(keys)) => *self.keys.write() = keys,
-                Ok(Err(e)) => node.log(&format!("cannot reload keys from {}: {e}", self.url)),
+                Ok(Err(e)) => node.log(&format!("cannot reload keys from {e}")),
                 Err(_) => return,
             }
             tokio::select! {
@@ -225,34 +245,38 @@ fn parse_key(json: &Value) -> Option<Key> {
     Some(Key { id, material })
 }
 
-fn read(url: &str) -> Result<String, String> {
-    let failed = |e: &dyn std::fmt::Display| format!("{url}: {e}");
-    if let Some(path) = url.strip_prefix("file:") {
-        use std::io::Read;
-        // file:/x, file:///x, or a relative path
-        let path = path.strip_prefix("//").unwrap_or(path);
-        let file = std::fs::File::open(path).map_err(|e| failed(&e))?;
-        let mut text = String::new();
-        file.take(MAX_BYTES).read_to_string(&mut text).map_err(|e| failed(&e))?;
-        return Ok(text);
+impl JwksEndpoint {
+    fn keys(&self) -> Result<Vec<Key>, String> {
+        let text = match self.url.strip_prefix("file:") {
+            Some(path) => read_file(path).map_err(|e| e.to_string()),
+            None => self.fetch(),
+        };
+        text.and_then(|text| parse(&text))
+            .map_err(|e| format!("{}: {e}", self.url))
     }
-    fetch(url).map_err(|e| failed(&e))
+
+    #[cfg(feature = "jwks-http")]
+    fn fetch(&self) -> Result<String, String> {
+        use kt_formats::wire::http;
+        let tls = http::tls_for(&self.url, &|name| self.options.get(name).map(String::as_str));
+        let config = ureq::Agent::config_builder().timeout_global(Some(TIMEOUT)).build();
+        let agent = http::agent(config, tls.map_err(|e| e.with_cause())?);
+        let mut response = agent.get(&self.url).call().map_err(|e| e.to_string())?;
+        let body = response.body_mut().with_config().limit(MAX_BYTES);
+        body.read_to_string().map_err(|e| e.to_string())
+    }
+
+    #[cfg(not(feature = "jwks-http"))]
+    fn fetch(&self) -> Result<String, String> {
+        Err("only file: URLs work without the feature `jwks-http`".to_owned())
+    }
 }
 
-#[cfg(feature = "jwks-http")]
-fn fetch(url: &str) -> Result<String, String> {
-    let agent = ureq::Agent::config_builder().timeout_global(Some(TIMEOUT)).build();
-    let mut response = ureq::Agent::new_with_config(agent)
-        .get(url)
-        .call()
-        .map_err(|e| e.to_string())?;
-    let body = response.body_mut().with_config().limit(MAX_BYTES);
-    body.read_to_string().map_err(|e| e.to_string())
-}
-
-#[cfg(not(feature = "jwks-http"))]
-fn fetch(_url: &str) -> Result<String, String> {
-    Err("this build supports only file: URLs, as it lacks the feature \"client\"".to_owned())
+/// Reads the file of a URL: `file:/x`, `file:///x`, or a relative path.
+fn read_file(path: &str) -> std::io::Result<String> {
+    use std::io::Read;
+    let file = std::fs::File::open(path.strip_prefix("//").unwrap_or(path))?;
+    std::io::read_to_string(file.take(MAX_BYTES))
 }
 
 #[cfg(test)]
@@ -289,6 +313,13 @@ mod tests {
         }
     }
 
+    fn endpoint(url: &str) -> JwksEndpoint {
+        JwksEndpoint {
+            url: url.to_owned(),
+            options: BTreeMap::new(),
+        }
+    }
+
     fn jwks(keys: &[Value], settings: &[(&str, &str)]) -> Jwks {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), serde_json::json!({ "keys": keys }).to_string()).unwrap();
@@ -299,7 +330,7 @@ mod tests {
                 .find(|(k, _)| key == format!("sasl.oauthbearer.{k}"))
                 .map(|(_, v)| v.to_string())
         };
-        Jwks::load(&format!("file://{}", file.path().display()), &config, find).unwrap()
+        Jwks::load(endpoint(&format!("file://{}", file.path().display())), &config, find).unwrap()
     }
 
     const CLAIMS: &str = "{\"sub\":\"alice\",\"exp\":100,\"iat\":50,\"iss\":\"me\",\"aud\":[\"kafka\",\"x\"]}";
@@ -374,6 +405,11 @@ mod tests {
         ] {
             assert!(parse(bad).is_err(), "{bad}");
         }
-        assert!(read("file:///no/such/file").unwrap_err().contains("/no/such/file"));
+        assert!(
+            endpoint("file:///no/such/file")
+                .keys()
+                .unwrap_err()
+                .contains("/no/such/file")
+        );
     }
 }

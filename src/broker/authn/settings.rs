@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
+use super::jwks::JwksEndpoint;
 use super::oauth::{Jwks, TokenChecks, UnsecuredChecks};
 use super::{OAUTHBEARER, PLAIN};
 use crate::config::def::split_list;
@@ -65,7 +66,13 @@ impl SaslSettings {
             true => {
                 let key = |key: &str| mechanism_setting(OAUTHBEARER, key).map(str::to_owned);
                 match key("sasl.oauthbearer.jwks.endpoint.url") {
-                    Some(url) => TokenChecks::Signed(Arc::new(Jwks::load(&url, config, key).map_err(invalid)?)),
+                    Some(url) => {
+                        let endpoint = JwksEndpoint {
+                            url,
+                            options: jaas(OAUTHBEARER)?,
+                        };
+                        TokenChecks::Signed(Arc::new(Jwks::load(endpoint, config, key).map_err(invalid)?))
+                    }
                     None if is_secured_handler(key("sasl.server.callback.handler.class").as_deref()) => {
                         return Err(invalid("OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url"));
                     }

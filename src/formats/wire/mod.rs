@@ -8,11 +8,14 @@
 //! - [`login`]: sends a client's SASL messages over any connection
 //! - [`jaas`]: the syntax of `sasl.jaas.config`
 //! - [`oauth`]: tokens for OAUTHBEARER
-//! - [`tls`]: rustls configurations for clients and brokers
+//! - [`tls`]: the `ssl.*` settings, and rustls configurations for clients and brokers
+//! - `http` (feature `http`): HTTP clients with that TLS, for schema registries and issuers of tokens
 
 pub mod api;
 pub mod error;
 pub mod frame;
+#[cfg(feature = "http")]
+pub mod http;
 pub mod jaas;
 pub mod login;
 pub mod messages;

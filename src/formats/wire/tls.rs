@@ -1,7 +1,7 @@
 //! rustls configurations for clients and brokers.
 //!
 //! Java's clients accept some certificates that WebPKI rejects: a host name in the common name only, X.509 version 1,
-//! and a server certificate that is itself in the trust store. [`client_config`] accepts these as well, and relaxes
+//! and a server certificate that is itself in the trust store. A client accepts these as well, and relaxes
 //! nothing else. [`server_config`] accepts version 1 and trusted certificates from clients, as Java's brokers do.
 
 mod client_verifier;
@@ -11,11 +11,13 @@ mod ec_key;
 mod hash;
 #[cfg(feature = "keystores")]
 mod jks;
+mod material;
 #[cfg(feature = "keystores")]
-pub mod pbe;
+mod pbe;
+mod pem;
 #[cfg(feature = "keystores")]
 pub mod pkcs12;
-#[cfg(feature = "keystores")]
+mod settings;
 pub mod store;
 mod trust;
 mod verifier;
@@ -30,6 +32,7 @@ use rustls::{ClientConfig, DistinguishedName, RootCertStore, ServerConfig};
 
 use client_verifier::JavaCompatibleClientVerifier;
 pub use der::{Der, common_name, dotted, has_dns_names, subject};
+pub use material::{SettingsError, TlsMaterial};
 use verifier::JavaCompatibleVerifier;
 
 /// An invalid TLS configuration.
@@ -111,16 +114,15 @@ fn certified(identity: Identity) -> Result<Arc<SingleCertAndKey>, TlsError> {
     Ok(Arc::new(certified_key(identity)?.into()))
 }
 
-/// Builds a client's configuration.
-///
-/// # Errors
-/// No usable trusted certificate, or an invalid key.
-pub fn client_config(
-    trusted: &[CertificateDer<'static>],
+fn client_config(
+    trusted: Option<&[CertificateDer<'static>]>,
     identity: Option<Identity>,
     verify_hostname: bool,
 ) -> Result<Arc<ClientConfig>, TlsError> {
-    let verifier = server_verifier(trusted, verify_hostname)?;
+    let verifier = match trusted {
+        Some(trusted) => server_verifier(trusted, verify_hostname)?,
+        None => default_server_verifier(verify_hostname)?,
+    };
     let builder = ClientConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()?
         .dangerous()
@@ -135,7 +137,7 @@ pub fn client_config(
 /// Builds a broker's configuration.
 ///
 /// # Errors
-/// As [`client_config`].
+/// No trusted certificate is usable, or the key is invalid.
 pub fn server_config(identity: Identity, client_auth: &ClientAuth) -> Result<Arc<ServerConfig>, TlsError> {
     let builder = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?;
     let builder = match client_auth {
@@ -153,6 +155,20 @@ fn server_verifier(
     Ok(JavaCompatibleVerifier {
         issuers: issuers(trusted)?,
         trusted: trusted.to_vec(),
+        verify_hostname,
+        algorithms: provider().signature_verification_algorithms,
+    })
+}
+
+/// Trusts what the system trusts. If it has no certificates, as in a bare container, trusts Mozilla's authorities.
+fn default_server_verifier(verify_hostname: bool) -> Result<JavaCompatibleVerifier, TlsError> {
+    let system = rustls_native_certs::load_native_certs();
+    if !system.certs.is_empty() || !system.errors.is_empty() {
+        return server_verifier(&system.certs, verify_hostname);
+    }
+    Ok(JavaCompatibleVerifier {
+        issuers: webpki_roots::TLS_SERVER_ROOTS.iter().cloned().collect(),
+        trusted: Vec::new(),
         verify_hostname,
         algorithms: provider().signature_verification_algorithms,
     })

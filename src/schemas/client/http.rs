@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use kt_formats::wire::http;
 use serde_json::Value;
 use ureq::http::{Method, Request};
 
@@ -19,14 +20,11 @@ pub(super) struct Http {
 
 impl Http {
     pub(super) fn new(settings: Settings) -> Self {
-        let mut config = ureq::Agent::config_builder()
+        let config = ureq::Agent::config_builder()
             .timeout_global(Some(settings.timeout))
             .http_status_as_error(false);
-        if let Some(tls) = &settings.tls {
-            config = config.tls_config(tls.clone());
-        }
         Self {
-            agent: config.build().into(),
+            agent: http::agent(config.build(), settings.tls.clone()),
             settings,
             current: AtomicUsize::new(0),
         }

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use kt_formats::wire::http;
+use kt_formats::wire::tls::TlsMaterial;
 use percent_encoding::percent_decode_str;
 
 use super::ClientError;
@@ -16,8 +18,7 @@ pub struct Settings {
     pub urls: Vec<String>,
     /// The header `Authorization`.
     pub authorization: Option<String>,
-    /// `None` trusts the authorities that browsers trust.
-    pub tls: Option<ureq::tls::TlsConfig>,
+    pub tls: TlsMaterial,
     /// How long one request may take.
     pub timeout: Duration,
 }
@@ -32,11 +33,11 @@ impl fmt::Debug for Settings {
 }
 
 impl Settings {
-    /// Reads `schema.registry.url`, `basic.auth.*` and `bearer.auth.*`. The names may also begin with
-    /// `schema.registry.`.
+    /// Reads `schema.registry.url`, `schema.registry.ssl.*`, `basic.auth.*` and `bearer.auth.*`. The last two may also
+    /// begin with `schema.registry.`.
     ///
     /// # Errors
-    /// There is no URL, or a property names a source of credentials but they are missing.
+    /// There is no URL, a store cannot be read, or a property names a source of credentials but they are missing.
     pub fn from_properties<'a>(property: impl Fn(&str) -> Option<&'a str>) -> Result<Self, ClientError> {
         let either = |name: &str| property(name).or_else(|| property(&format!("schema.registry.{name}")));
         let list = property("schema.registry.url").unwrap_or_default();
@@ -69,10 +70,12 @@ impl Settings {
                 )));
             }
         };
+        let https = urls.iter().find(|url| url.starts_with("https:")).unwrap_or(&urls[0]);
+        let tls = http::tls_for(https, &|name| property(&format!("schema.registry.{name}")));
         Ok(Self {
+            tls: tls.map_err(|e| ClientError::Settings(e.with_cause()))?,
             urls,
             authorization,
-            tls: None,
             timeout: Duration::from_secs(10),
         })
     }

@@ -51,7 +51,7 @@ impl Registry {
         let server = http::Server {
             store: topic::Store::open(&options.connect, url.clone(), options.level).await?,
             users: options.users,
-            forwarder: http::Forwarder::new(options.tls.as_ref().map(|tls| tls.client.clone())),
+            forwarder: http::Forwarder::new(options.tls.as_ref().map(|tls| tls.client.clone()).unwrap_or_default()),
         };
         let mut tasks = server.store.tasks().to_vec();
         let listener = http::Listener::new(tcp, options.tls.map(|tls| tls.server));

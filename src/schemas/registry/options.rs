@@ -4,11 +4,10 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use kt_client::props::Properties;
-use kt_client::tls::TlsMaterial;
 use kt_client::{ApiError, ClientConfig, ConnectConfig};
+use kt_formats::wire::tls::{ClientAuth, TlsMaterial, server_config};
 use tokio::net::UdpSocket;
 use tokio_rustls::rustls::ServerConfig;
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
 use super::{Level, StartError, User};
 
@@ -91,7 +90,7 @@ impl RegistryOptions {
 pub struct Tls {
     pub(super) server: Arc<ServerConfig>,
     /// For requests to other registries, which have certificates like this one's.
-    pub(super) client: TlsConfig,
+    pub(super) client: TlsMaterial,
 }
 
 impl Tls {
@@ -100,13 +99,15 @@ impl Tls {
     /// # Errors
     /// A store cannot be read, or has no key.
     pub fn new(props: &Properties) -> Result<Self, ApiError> {
-        let material = TlsMaterial::from_props(props)?;
-        let trusted = material
-            .certificates()
-            .map(|certificate| Certificate::from_der(certificate).to_owned());
+        let TlsMaterial { trusted, identity, .. } = TlsMaterial::read(&|name| props.get(name))?;
+        let identity = identity.ok_or_else(|| ApiError::config("A server with TLS needs ssl.keystore.location"))?;
+        let trusted = [trusted.unwrap_or_default(), identity.chain.clone()].concat();
         Ok(Self {
-            server: material.server_config()?,
-            client: TlsConfig::builder().root_certs(RootCerts::from(trusted)).build(),
+            server: server_config(identity, &ClientAuth::None)?,
+            client: TlsMaterial {
+                trusted: Some(trusted),
+                ..TlsMaterial::default()
+            },
         })
     }
 }

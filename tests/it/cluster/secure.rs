@@ -10,14 +10,14 @@ use crate::support::{free_ports, tests_dir};
 /// The number of 1 kB records: together more than a TLS record, a chunk of a file or a socket buffer holds.
 const RECORDS: usize = 5_000;
 
-struct Certificates {
+pub(super) struct Certificates {
     /// Key and certificate, as a PEM keystore.
-    server: String,
+    pub server: String,
     client: String,
-    authority: String,
+    pub authority: String,
 }
 
-fn certificates() -> Certificates {
+pub(super) fn certificates() -> Certificates {
     use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
     let mut params = CertificateParams::new(Vec::new()).expect("no names");
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);

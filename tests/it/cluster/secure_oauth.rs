@@ -1,6 +1,7 @@
 //! OAUTHBEARER: unsecured tokens from Java and librdkafka, and signed ones, with keys from a file and from a server
 //! that replaces them.
 
+use std::collections::HashMap;
 use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::sync::{Arc, Mutex};
@@ -9,9 +10,12 @@ use std::time::{Duration, Instant};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use kt::wire::tls::{ClientAuth, TlsMaterial, server_config};
 use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
+use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
+use super::secure::certificates;
 use crate::support::broker::Broker;
 use crate::support::kafka;
 use crate::support::process::run_kt;
@@ -123,6 +127,13 @@ fn create_topic(broker: &Broker, token: &str, topic: &str) -> (i32, String) {
     let work = tempfile::tempdir().expect("a temp dir");
     let file = work.path().join("token.jwt");
     std::fs::write(&file, token).expect("a file");
+    let jaas = format!("{LOGIN_MODULE} required;");
+    create_topic_with(broker, &jaas, &format!("file://{}", file.display()), topic)
+}
+
+/// Creates a topic with a token that the client gets from `token_url`.
+fn create_topic_with(broker: &Broker, jaas: &str, token_url: &str, topic: &str) -> (i32, String) {
+    let work = tempfile::tempdir().expect("a temp dir");
     let config = work.path().join("client.properties");
     let lines = [
         format!("bootstrap.servers={}", broker.bootstrap()),
@@ -130,8 +141,8 @@ fn create_topic(broker: &Broker, token: &str, topic: &str) -> (i32, String) {
         "sasl.mechanism=OAUTHBEARER".to_owned(),
         "sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler"
             .to_owned(),
-        "sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;".to_owned(),
-        format!("sasl.oauthbearer.token.endpoint.url=file://{}", file.display()),
+        format!("sasl.jaas.config={jaas}"),
+        format!("sasl.oauthbearer.token.endpoint.url={token_url}"),
     ];
     std::fs::write(&config, lines.join("\n")).expect("a file");
     let config = config.display().to_string();
@@ -168,29 +179,79 @@ fn signed_tokens_are_checked_against_a_file() {
 }
 
 /// Sends the same response to every request, until the test ends.
-fn serve(answer: Arc<Mutex<String>>) -> u16 {
+fn serve(answer: Arc<Mutex<String>>, tls: Option<Arc<ServerConfig>>) -> u16 {
     let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
     let port = listener.local_addr().expect("a bound socket").port();
     thread::spawn(move || {
-        for mut socket in listener.incoming().flatten() {
-            let mut request = [0; 4096];
-            let _ = socket.read(&mut request);
+        for socket in listener.incoming().flatten() {
             let body = answer.lock().expect("a lock").clone();
-            let head = format!(
-                "HTTP/1.1 200 OK\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
-                body.len()
-            );
-            let _ = socket.write_all(format!("{head}{body}").as_bytes());
+            // A client may refuse the certificate.
+            let _ = match tls.clone() {
+                Some(tls) => respond(
+                    StreamOwned::new(ServerConnection::new(tls).expect("TLS"), socket),
+                    &body,
+                ),
+                None => respond(socket, &body),
+            };
         }
     });
     port
+}
+
+fn respond(mut stream: impl Read + Write, body: &str) -> std::io::Result<()> {
+    let _ = stream.read(&mut [0; 4096])?;
+    let head = format!(
+        "HTTP/1.1 200 OK\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
+        body.len()
+    );
+    stream.write_all(format!("{head}{body}").as_bytes())?;
+    stream.flush()?;
+    // Closing with unread bytes would reset the connection.
+    std::io::copy(&mut stream, &mut std::io::sink()).map(drop)
+}
+
+#[test]
+fn an_issuer_may_have_a_private_ca() {
+    let work = tempfile::tempdir().expect("a temp dir");
+    let file = |name: &str, content: &str| {
+        let path = work.path().join(name);
+        std::fs::write(&path, content).expect("a file");
+        path.display().to_string()
+    };
+    let certificates = certificates();
+    let keystore = file("issuer.pem", &certificates.server);
+    let settings = HashMap::from([("ssl.keystore.type", "PEM"), ("ssl.keystore.location", &keystore)]);
+    let material = TlsMaterial::read(&|name| settings.get(name).copied()).expect("a keystore");
+    let tls = server_config(material.identity.expect("a key"), &ClientAuth::None).expect("TLS");
+    let url_of = |body: String| format!("https://127.0.0.1:{}/", serve(Arc::new(body.into()), Some(tls.clone())));
+    let issuer = Issuer::new("one");
+    let keys_url = url_of(issuer.key_set());
+    let token_url = url_of(format!(r#"{{"access_token":"{}"}}"#, issuer.token("carol", "kafka")));
+
+    let truststore = file("ca.pem", &certificates.authority);
+    let trust = format!(r#"ssl.truststore.type="PEM" ssl.truststore.location="{truststore}""#);
+    let broker = broker(&[
+        ("sasl.oauthbearer.jwks.endpoint.url", &keys_url),
+        (
+            "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config",
+            &format!("{LOGIN_MODULE} required {trust};"),
+        ),
+    ]);
+    let create_topic = |trust: &str| {
+        let jaas = format!(r#"{LOGIN_MODULE} required clientId="id" clientSecret="secret" {trust};"#);
+        create_topic_with(&broker, &jaas, &token_url, "private")
+    };
+    let (exit, output) = create_topic("");
+    assert!(exit != 0 && output.contains("UnknownIssuer"), "{output}");
+    let (exit, output) = create_topic(&trust);
+    assert_eq!(exit, 0, "{output}");
 }
 
 #[test]
 fn changed_keys_are_fetched_again() {
     let (old, new) = (Issuer::new("old"), Issuer::new("new"));
     let served = Arc::new(Mutex::new(old.key_set()));
-    let url = format!("http://127.0.0.1:{}/keys", serve(served.clone()));
+    let url = format!("http://127.0.0.1:{}/keys", serve(served.clone(), None));
     let broker = broker(&[("sasl.oauthbearer.jwks.endpoint.url", &url)]);
     let (exit, output) = create_topic(&broker, &old.token("carol", "x"), "first");
     assert_eq!(exit, 0, "{output}");

@@ -4,7 +4,6 @@ use crate::connect::{ConnectionOptions, Target};
 use crate::{CliError, CliResult, Ui};
 use kt_cli_base::contexts_file::{Context, Contexts};
 use kt_client::props::Properties;
-use kt_client::tls::TlsMaterial;
 use kt_schemas::client::{Client, Settings};
 
 /// The environment variable with the registry's URL. `kt dev` sets it, and other tools read it.
@@ -82,17 +81,7 @@ pub fn connect_or_default(props: &mut Properties) -> CliResult<Client> {
 /// # Errors
 /// A setting is invalid.
 pub fn connect(props: &Properties) -> CliResult<Client> {
-    let mut settings = Settings::from_properties(|name| props.get(name))?;
-    const PREFIX: &str = "schema.registry.ssl.";
-    let tls: Properties = props
-        .iter()
-        .filter_map(|(key, value)| Some((format!("ssl.{}", key.strip_prefix(PREFIX)?), value)))
-        .collect();
-    if settings.urls.iter().any(|url| url.starts_with("https:")) {
-        let material = TlsMaterial::from_props(&tls).map_err(|e| CliError::failed(e.text()))?;
-        settings.tls = Some(material.http_config());
-    }
-    Ok(Client::new(settings))
+    Ok(Client::new(Settings::from_properties(|name| props.get(name))?))
 }
 
 /// Refuses a change to the schema registry of a protected context.

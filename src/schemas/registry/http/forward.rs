@@ -5,6 +5,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use hyper::header;
 use hyper::http::request::Parts;
+use kt_formats::wire::http;
+use kt_formats::wire::tls::TlsMaterial;
 use ureq::Agent;
 
 use super::server::Answer;
@@ -25,14 +27,13 @@ const LIMIT: Duration = Duration::from_secs(10);
 pub struct Forwarder(Agent);
 
 impl Forwarder {
-    pub fn new(tls: Option<ureq::tls::TlsConfig>) -> Self {
+    pub fn new(tls: TlsMaterial) -> Self {
         let config = Agent::config_builder()
             .http_status_as_error(false)
             .timeout_global(Some(LIMIT))
             .timeout_connect(Some(Duration::from_secs(1)))
-            .proxy(None)
-            .tls_config(tls.unwrap_or_default());
-        Self(config.build().new_agent())
+            .proxy(None);
+        Self(http::agent(config.build(), tls))
     }
 
     /// Sends a request. Returns the answer and the end of the topic, or `None` if no registry is there any more.

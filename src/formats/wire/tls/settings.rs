@@ -1,38 +1,40 @@
-//! Reads the stores configured by the `ssl.truststore.*` and `ssl.keystore.*` properties.
+//! Reads the stores of the `ssl.truststore.*` and `ssl.keystore.*` settings.
+//!
+//! As in Java, a PKCS12 file may be declared as JKS and vice versa: the first bytes of the file decide.
+
+use std::io;
 
 use rustls_pki_types::CertificateDer;
 
-use super::pem;
-use crate::error::ApiError;
-use crate::props::Properties;
-use kt_formats::wire::tls::Identity;
-use kt_formats::wire::tls::store::{self, Contents};
+use super::store::{self, Contents};
+use super::{Identity, SettingsError, pem};
 
-fn invalid(text: impl Into<String>) -> ApiError {
-    ApiError::with_class("org.apache.kafka.common.errors.InvalidConfigurationException", text)
-}
+/// Looks up a setting by its name.
+pub(super) type Lookup<'f, 'v> = &'f dyn Fn(&str) -> Option<&'v str>;
 
 /// Returns the certificates of `ssl.truststore.*`, or `None` if no trust store is configured.
-pub(super) fn trusted(props: &Properties) -> Result<Option<Vec<CertificateDer<'static>>>, ApiError> {
-    let store_type = props.get("ssl.truststore.type").unwrap_or("JKS").trim();
-    let location = props.get("ssl.truststore.location").filter(|l| !l.is_empty());
-    let password = props.get("ssl.truststore.password");
+pub(super) fn trusted(get: Lookup<'_, '_>) -> Result<Option<Vec<CertificateDer<'static>>>, SettingsError> {
+    let store_type = get("ssl.truststore.type").unwrap_or("JKS").trim();
+    let location = get("ssl.truststore.location").filter(|l| !l.is_empty());
+    let password = get("ssl.truststore.password");
     let is_pem = store_type.eq_ignore_ascii_case("PEM");
-    if let Some(inline) = props.get("ssl.truststore.certificates") {
+    if let Some(inline) = get("ssl.truststore.certificates") {
         return match (is_pem, location, password) {
-            (false, ..) => Err(invalid(format!(
+            (false, ..) => Err(SettingsError::invalid(format!(
                 "SSL trust store certs can be specified only for PEM, but trust store type is {store_type}."
             ))),
-            (_, Some(_), _) => Err(invalid(
+            (_, Some(_), _) => Err(SettingsError::invalid(
                 "Both SSL trust store location and separate trust certificates are specified.",
             )),
-            (_, _, Some(_)) => Err(invalid("SSL trust store password cannot be specified for PEM format.")),
+            (_, _, Some(_)) => Err(SettingsError::invalid(
+                "SSL trust store password cannot be specified for PEM format.",
+            )),
             _ => certificates(inline).map(Some),
         };
     }
     let Some(location) = location else {
         return match password {
-            Some(_) => Err(invalid(
+            Some(_) => Err(SettingsError::invalid(
                 "SSL trust store is not specified, but trust store password is specified.",
             )),
             None => Ok(None),
@@ -40,7 +42,9 @@ pub(super) fn trusted(props: &Properties) -> Result<Option<Vec<CertificateDer<'s
     };
     if is_pem {
         if password.is_some() {
-            return Err(invalid("SSL trust store password cannot be specified for PEM format."));
+            return Err(SettingsError::invalid(
+                "SSL trust store password cannot be specified for PEM format.",
+            ));
         }
         let text = String::from_utf8_lossy(&read(location, store_type)?).into_owned();
         return certificates(&text).map(Some);
@@ -50,28 +54,29 @@ pub(super) fn trusted(props: &Properties) -> Result<Option<Vec<CertificateDer<'s
 }
 
 /// Returns the identity in `ssl.keystore.*`, or `None` if no key store is configured.
-pub(super) fn identity(props: &Properties) -> Result<Option<Identity>, ApiError> {
-    let store_type = props.get("ssl.keystore.type").unwrap_or("JKS").trim();
-    let location = props.get("ssl.keystore.location").filter(|l| !l.is_empty());
-    let password = props.get("ssl.keystore.password");
-    let key_password = props.get("ssl.key.password");
-    let chain = props.get("ssl.keystore.certificate.chain");
+pub(super) fn identity(get: Lookup<'_, '_>) -> Result<Option<Identity>, SettingsError> {
+    let store_type = get("ssl.keystore.type").unwrap_or("JKS").trim();
+    let location = get("ssl.keystore.location").filter(|l| !l.is_empty());
+    let password = get("ssl.keystore.password");
+    let key_password = get("ssl.key.password");
+    let chain = get("ssl.keystore.certificate.chain");
     let is_pem = store_type.eq_ignore_ascii_case("PEM");
-    if let Some(key) = props.get("ssl.keystore.key") {
+    if let Some(key) = get("ssl.keystore.key") {
         if !is_pem {
-            return Err(invalid(format!(
+            return Err(SettingsError::invalid(format!(
                 "SSL private key can be specified only for PEM, but key store type is {store_type}."
             )));
         }
-        let chain =
-            chain.ok_or_else(|| invalid("SSL private key is specified, but certificate chain is not specified."))?;
+        let chain = chain.ok_or_else(|| {
+            SettingsError::invalid("SSL private key is specified, but certificate chain is not specified.")
+        })?;
         if location.is_some() {
-            return Err(invalid(
+            return Err(SettingsError::invalid(
                 "Both SSL key store location and separate private key are specified.",
             ));
         }
         if password.is_some() {
-            return Err(invalid(
+            return Err(SettingsError::invalid(
                 "SSL key store password cannot be specified with PEM format, only key password may be specified.",
             ));
         }
@@ -81,13 +86,13 @@ pub(super) fn identity(props: &Properties) -> Result<Option<Identity>, ApiError>
         }));
     }
     if chain.is_some() {
-        return Err(invalid(
+        return Err(SettingsError::invalid(
             "SSL certificate chain is specified, but private key is not specified",
         ));
     }
     let Some(location) = location else {
         return match password {
-            Some(_) => Err(invalid(
+            Some(_) => Err(SettingsError::invalid(
                 "SSL key store is not specified, but key store password is specified.",
             )),
             None => Ok(None),
@@ -95,7 +100,7 @@ pub(super) fn identity(props: &Properties) -> Result<Option<Identity>, ApiError>
     };
     if is_pem {
         if password.is_some() {
-            return Err(invalid(
+            return Err(SettingsError::invalid(
                 "SSL key store password cannot be specified with PEM format, only key password may be specified",
             ));
         }
@@ -105,27 +110,32 @@ pub(super) fn identity(props: &Properties) -> Result<Option<Identity>, ApiError>
             key: pem::private_key(&text, key_password)?,
         }));
     }
-    let password =
-        password.ok_or_else(|| invalid("SSL key store is specified, but key store password is not specified."))?;
+    let password = password.ok_or_else(|| {
+        SettingsError::invalid("SSL key store is specified, but key store password is not specified.")
+    })?;
     Ok(open(location, store_type, Some(password), key_password)?.identity)
 }
 
-fn certificates(text: &str) -> Result<Vec<CertificateDer<'static>>, ApiError> {
+fn certificates(text: &str) -> Result<Vec<CertificateDer<'static>>, SettingsError> {
     let found = pem::certificates(text)?;
     if found.is_empty() {
-        return Err(invalid("At least one certificate expected, but none found"));
+        return Err(SettingsError::invalid(
+            "At least one certificate expected, but none found",
+        ));
     }
     Ok(found)
 }
 
-fn read(location: &str, store_type: &str) -> Result<Vec<u8>, ApiError> {
-    std::fs::read(location).map_err(|e| {
-        let what = format!("Failed to load SSL keystore {location} of type {store_type}");
-        ApiError::kafka(what).caused_by(match e.kind() {
-            std::io::ErrorKind::NotFound => ApiError::with_class("java.nio.file.NoSuchFileException", location),
-            _ => ApiError::with_class("java.io.IOException", e.to_string()),
-        })
-    })
+fn read(location: &str, store_type: &str) -> Result<Vec<u8>, SettingsError> {
+    std::fs::read(location).map_err(|e| unreadable(location, store_type, e))
+}
+
+fn unreadable(location: &str, store_type: &str, source: io::Error) -> SettingsError {
+    SettingsError::Unreadable {
+        location: location.to_owned(),
+        store_type: store_type.to_owned(),
+        source,
+    }
 }
 
 /// Reads a JKS or PKCS12 file. Without a `key_password`, the store's password also decrypts the key.
@@ -134,16 +144,13 @@ fn open(
     store_type: &str,
     password: Option<&str>,
     key_password: Option<&str>,
-) -> Result<Contents, ApiError> {
+) -> Result<Contents, SettingsError> {
     let bytes = read(location, store_type)?;
     let contents = store::read(&bytes, password, key_password);
-    contents.map_err(|why| {
-        ApiError::kafka(format!("Failed to load SSL keystore {location} of type {store_type}"))
-            .caused_by(ApiError::with_class("java.io.IOException", why))
-    })
+    contents.map_err(|why| unreadable(location, store_type, io::Error::other(why)))
 }
 
-#[cfg(test)]
+#[cfg(all(test, feature = "keystores"))]
 mod tests {
     use super::super::TlsMaterial;
     use super::*;
@@ -152,8 +159,8 @@ mod tests {
         format!("{}/../../tests/fixtures/tls/{name}", env!("CARGO_MANIFEST_DIR"))
     }
 
-    fn material(pairs: &[(&str, &str)]) -> Result<TlsMaterial, ApiError> {
-        TlsMaterial::from_props(&pairs.iter().copied().collect())
+    fn material(pairs: &[(&str, &str)]) -> Result<TlsMaterial, SettingsError> {
+        TlsMaterial::read(&|name| pairs.iter().find(|(key, _)| *key == name).map(|(_, value)| *value))
     }
 
     /// Every store holds the same key and certificates.
@@ -209,22 +216,20 @@ mod tests {
         let base = [("ssl.keystore.location", keys.as_str())];
         let e = material(&base).unwrap_err();
         assert_eq!(
-            e.text(),
+            e.to_string(),
             "SSL key store is specified, but key store password is not specified."
         );
         for store in ["client.jks", "client.p12"] {
             let location = fixture(store);
             let e = material(&[("ssl.keystore.location", &location), ("ssl.keystore.password", "wrong")]).unwrap_err();
-            assert_eq!(e.text(), format!("Failed to load SSL keystore {location} of type JKS"));
+            assert_eq!(
+                e.to_string(),
+                format!("Failed to load SSL keystore {location} of type JKS")
+            );
         }
-        let e = material(&[("ssl.truststore.location", "/nope"), ("ssl.truststore.password", "x")]).unwrap_err();
-        assert_eq!(
-            e.cause().unwrap().to_string(),
-            "java.nio.file.NoSuchFileException: /nope"
-        );
         let e = material(&[("ssl.truststore.certificates", "x")]).unwrap_err();
         assert_eq!(
-            e.text(),
+            e.to_string(),
             "SSL trust store certs can be specified only for PEM, but trust store type is JKS."
         );
     }

@@ -4,25 +4,20 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs1KeyDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer};
 
-use crate::error::ApiError;
-use kt_formats::wire::tls::pbe;
-
-fn invalid(text: impl Into<String>) -> ApiError {
-    ApiError::with_class("org.apache.kafka.common.errors.InvalidConfigurationException", text)
-}
+use super::{SettingsError, TlsError};
 
 /// Splits PEM text into sections of label and content. Line breaks may be missing, as in properties.
-fn sections(text: &str) -> Result<Vec<(String, Vec<u8>)>, ApiError> {
+fn sections(text: &str) -> Result<Vec<(String, Vec<u8>)>, SettingsError> {
     let mut out = Vec::new();
     let mut rest = text;
     while let Some((_, after)) = rest.split_once("-----BEGIN ") {
-        let bad = || invalid("Invalid PEM: a BEGIN line has no matching END line");
+        let bad = || SettingsError::invalid("Invalid PEM: a BEGIN line has no matching END line");
         let (label, after) = after.split_once("-----").ok_or_else(bad)?;
         let (body, after) = after.split_once(&format!("-----END {label}-----")).ok_or_else(bad)?;
         let body: String = body.chars().filter(|c| !c.is_whitespace()).collect();
         let der = STANDARD
             .decode(body)
-            .map_err(|e| invalid(format!("Invalid PEM: {e}")))?;
+            .map_err(|e| SettingsError::invalid(format!("Invalid PEM: {e}")))?;
         out.push((label.to_string(), der));
         rest = after;
     }
@@ -30,34 +25,40 @@ fn sections(text: &str) -> Result<Vec<(String, Vec<u8>)>, ApiError> {
 }
 
 /// Returns all certificates, in order.
-pub(super) fn certificates(text: &str) -> Result<Vec<CertificateDer<'static>>, ApiError> {
+pub(super) fn certificates(text: &str) -> Result<Vec<CertificateDer<'static>>, SettingsError> {
     let is_certificate = |label: &str| matches!(label, "CERTIFICATE" | "X509 CERTIFICATE" | "TRUSTED CERTIFICATE");
     let all = sections(text)?.into_iter().filter(|(label, _)| is_certificate(label));
     Ok(all.map(|(_, der)| CertificateDer::from(der)).collect())
 }
 
 /// Returns the first private key.
-pub(super) fn private_key(text: &str, password: Option<&str>) -> Result<PrivateKeyDer<'static>, ApiError> {
+pub(super) fn private_key(text: &str, password: Option<&str>) -> Result<PrivateKeyDer<'static>, SettingsError> {
     for (label, der) in sections(text)? {
         match label.as_str() {
             "PRIVATE KEY" => return Ok(PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(der))),
             "RSA PRIVATE KEY" => return Ok(PrivateKeyDer::Pkcs1(PrivatePkcs1KeyDer::from(der))),
             "EC PRIVATE KEY" => return Ok(PrivateKeyDer::Sec1(PrivateSec1KeyDer::from(der))),
             "ENCRYPTED PRIVATE KEY" => {
-                let password = password
-                    .ok_or_else(|| invalid("Encrypted private key was provided, but ssl.key.password is not set"))?;
-                return decrypt(&der, password);
+                let password = password.ok_or_else(|| {
+                    SettingsError::invalid("Encrypted private key was provided, but ssl.key.password is not set")
+                })?;
+                let key = decrypt(&der, password).map_err(|why| SettingsError::Undecryptable(TlsError(why)))?;
+                return Ok(PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key)));
             }
             _ => {}
         }
     }
-    Err(invalid("Private key not provided"))
+    Err(SettingsError::invalid("Private key not provided"))
 }
 
-fn decrypt(der: &[u8], password: &str) -> Result<PrivateKeyDer<'static>, ApiError> {
-    let failed = |why: String| invalid("Private key could not be loaded").caused_by(ApiError::kafka(why));
-    let key = pbe::decrypt_key(der, password).map_err(|e| failed(e.to_string()))?;
-    Ok(PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key)))
+#[cfg(feature = "keystores")]
+fn decrypt(der: &[u8], password: &str) -> Result<Vec<u8>, String> {
+    super::pbe::decrypt_key(der, password).map_err(|e| e.to_string())
+}
+
+#[cfg(not(feature = "keystores"))]
+fn decrypt(_: &[u8], _: &str) -> Result<Vec<u8>, String> {
+    Err("encrypted keys need the feature `keystores`".to_owned())
 }
 
 #[cfg(test)]
@@ -74,11 +75,11 @@ mod tests {
         assert!(
             private_key(locked, None)
                 .unwrap_err()
-                .text()
+                .to_string()
                 .contains("ssl.key.password")
         );
         assert_eq!(
-            private_key(locked, Some("x")).unwrap_err().text(),
+            private_key(locked, Some("x")).unwrap_err().to_string(),
             "Private key could not be loaded"
         );
     }
