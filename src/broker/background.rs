@@ -54,7 +54,7 @@ impl Work {
                 let mut shutdown = node.shutdown_signal();
                 tokio::select! {
                     () = work(node) => {}
-                    _ = shutdown.wait_for(|stop| *stop) => {}
+                    () = shutdown.begun() => {}
                 }
             }
         }
@@ -133,7 +133,7 @@ pub(super) async fn run(node: Arc<Node>) {
                 report_offline_dirs(&node, &mut reported);
                 (false, Work::Change(|n| lifecycle::report(n).boxed()))
             }
-            _ = shutdown.wait_for(|stop| *stop) => return,
+            () = shutdown.begun() => return,
         };
         work.run(&node).await;
         if is_due {

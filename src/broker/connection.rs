@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::io::{AsyncRead, BufReader};
-use tokio::sync::watch;
 
 use super::api::{self, Dispatch};
 use super::authn::Authentication;
@@ -18,6 +17,7 @@ use super::request::{ConnectionInfo, RequestContext};
 use super::request_memory::{RequestMemory, Reservation};
 use super::response::{Connection, Response};
 use crate::config::key;
+use crate::shutdown::ShutdownSignal;
 use kt_formats::wire::frame::{FrameError, decode_request_header, read_content, read_length};
 
 /// Large enough to read an ordinary client's small requests with one system call.
@@ -110,7 +110,7 @@ pub async fn serve<S: Connection>(
             // The client knows it is throttled (KIP-219). Stop reading in case it ignores that.
             tokio::select! {
                 () = tokio::time::sleep(throttled_for) => {}
-                _ = shutdown.wait_for(|stop| *stop) => return Ok(()),
+                () = shutdown.begun() => return Ok(()),
             }
         }
         if let Some(why) = failure {
@@ -165,7 +165,7 @@ async fn next_frame<S: AsyncRead + Unpin>(
     stream: &mut S,
     (limit_bytes, memory): (usize, &RequestMemory),
     idle: Duration,
-    shutdown: &mut watch::Receiver<bool>,
+    shutdown: &mut ShutdownSignal,
 ) -> Result<Option<(Bytes, Reservation)>, ConnectionError> {
     let frame = async {
         let Some(len) = read_length(stream, limit_bytes).await? else {
@@ -177,6 +177,6 @@ async fn next_frame<S: AsyncRead + Unpin>(
     tokio::select! {
         frame = frame => frame,
         () = tokio::time::sleep(idle) => Ok(None),
-        _ = shutdown.wait_for(|stop| *stop) => Ok(None),
+        () = shutdown.begun() => Ok(None),
     }
 }

@@ -36,6 +36,7 @@ mod response;
 #[cfg_attr(not(target_os = "linux"), path = "no_sendfile.rs")]
 mod sendfile;
 pub mod share;
+pub mod shutdown;
 #[cfg(test)]
 mod sim;
 mod storage;

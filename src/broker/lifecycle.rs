@@ -188,7 +188,7 @@ pub(crate) async fn run(node: Arc<Node>) {
         };
         tokio::select! {
             () = tokio::time::sleep(interval) => {}
-            _ = shutdown.wait_for(|stop| *stop) => return,
+            () = shutdown.begun() => return,
         }
         match heartbeat(&node, false).await {
             Ok(state) => is_fenced = state.is_fenced,
@@ -256,7 +256,7 @@ pub(crate) async fn register_controller(node: Arc<Node>) {
         }
         tokio::select! {
             () = backoff.pause() => {}
-            _ = shutdown.wait_for(|stop| *stop) => return,
+            () = shutdown.begun() => return,
         }
     }
 }

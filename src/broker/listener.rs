@@ -136,7 +136,7 @@ impl Listener {
             let accepted = tokio::select! {
                 accepted = self.socket.accept() => accepted,
                 Some(_) = connections.join_next(), if !connections.is_empty() => continue,
-                _ = shutdown.wait_for(|stop| *stop) => break,
+                () = shutdown.begun() => break,
             };
             let too_fast = |peer: &SocketAddr| node.quotas().admit(&node.image(), peer.ip(), node.now_ms()).err();
             match accepted.map(|(stream, peer)| (too_fast(&peer), stream, peer)) {
@@ -145,7 +145,7 @@ impl Listener {
                     connections.spawn(async move {
                         tokio::select! {
                             () = tokio::time::sleep(delay) => {}
-                            _ = shutdown.wait_for(|stop| *stop) => {}
+                            () = shutdown.begun() => {}
                         }
                         drop(stream);
                     });

@@ -10,7 +10,6 @@ use kt_formats::wire::messages::create_topics_request::{
 use kt_formats::wire::messages::{AllocateProducerIdsRequest, BrokerId, CreateTopicsRequest, TopicName};
 use kt_formats::wire::protocol::Request;
 use parking_lot::Mutex;
-use tokio::sync::watch;
 
 use super::acl::Authorizer;
 use super::api;
@@ -34,6 +33,7 @@ use super::replica::{ReplicaManager, checkpoints};
 use super::request_memory::RequestMemory;
 use super::share::SharePartitionManager;
 use super::share::coordinator::ShareCoordinator;
+use super::shutdown::{Shutdown, ShutdownSignal};
 use super::token::Tokens;
 use super::txn::{NodeServices, TransactionConfig, TransactionCoordinator};
 use crate::config::{Key, key};
@@ -71,7 +71,7 @@ pub struct Node {
     producer_ids: tokio::sync::Mutex<(i64, i64)>,
     /// Levels set with `kafka-configs --entity-type broker-loggers`.
     loggers: Mutex<BTreeMap<String, String>>,
-    shutdown: watch::Sender<bool>,
+    shutdown: Shutdown,
     options: NodeOptions,
 }
 
@@ -164,7 +164,7 @@ impl Node {
             request_memory: RequestMemory::new(config.i64(key!("queued.max.request.bytes"))),
             producer_ids: tokio::sync::Mutex::default(),
             loggers: Mutex::default(),
-            shutdown: watch::Sender::new(false),
+            shutdown: Shutdown::default(),
             quorum: parts.quorum,
             controller: parts.controller,
             config: parts.config,
@@ -288,13 +288,12 @@ impl Node {
         self.clock.now_ms()
     }
 
-    /// Becomes true when the broker stops.
-    pub fn shutdown_signal(&self) -> watch::Receiver<bool> {
-        self.shutdown.subscribe()
+    pub fn shutdown_signal(&self) -> ShutdownSignal {
+        self.shutdown.signal()
     }
 
     pub(super) fn begin_shutdown(&self) {
-        self.shutdown.send_replace(true);
+        self.shutdown.begin();
     }
 
     /// Logs something the operator should know. Embedded brokers are silent unless [`NodeOptions::log_to_stderr`] is

@@ -63,7 +63,7 @@ async fn wait_for_replicas(
         low_watermark = tokio::time::timeout_at(deadline, partition.deleted(offset)) => {
             low_watermark.unwrap_or(Err(ErrorCode::REQUEST_TIMED_OUT))
         }
-        _ = shutdown.wait_for(|stop| *stop) => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
+        () = shutdown.begun() => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
     };
     Ok(low_watermark?)
 }

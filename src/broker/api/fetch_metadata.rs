@@ -79,7 +79,7 @@ pub async fn handle(cx: &RequestContext, req: FetchRequest) -> FetchResponse {
         tokio::select! {
             _ = news => {}
             () = tokio::time::sleep_until(deadline) => {}
-            _ = shutdown.wait_for(|stop| *stop) => return respond(cx, Err(ErrorCode::BROKER_NOT_AVAILABLE)),
+            () = shutdown.begun() => return respond(cx, Err(ErrorCode::BROKER_NOT_AVAILABLE)),
         }
     }
 }

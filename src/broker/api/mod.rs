@@ -330,7 +330,7 @@ pub async fn dispatch(cx: &RequestContext, body: Bytes) -> Result<Dispatch, Fram
         }
         Some(Effect::Delay(delay)) => {
             let mut shutdown = cx.node.shutdown_signal();
-            let _ = tokio::time::timeout(delay, shutdown.wait_for(|stop| *stop)).await;
+            let _ = tokio::time::timeout(delay, shutdown.begun()).await;
             Ok(dispatched)
         }
         Some(Effect::Fail(_)) | None => Ok(dispatched),

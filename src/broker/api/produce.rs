@@ -247,7 +247,7 @@ async fn wait_for_replicas(cx: &RequestContext, timeout: Duration, appended: &mu
             committed = tokio::time::timeout_at(deadline, partition.committed(info.last_offset)) => {
                 committed.unwrap_or(Err(ErrorCode::REQUEST_TIMED_OUT))
             }
-            _ = shutdown.wait_for(|stop| *stop) => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
+            () = shutdown.begun() => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
         };
         let check_replicas = || {
             partition

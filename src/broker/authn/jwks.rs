@@ -122,7 +122,7 @@ impl Jwks {
             tokio::select! {
                 () = tokio::time::sleep(self.refresh) => {}
                 () = self.unknown_key.notified() => {}
-                _ = shutdown.wait_for(|stop| *stop) => return,
+                () = shutdown.begun() => return,
             }
             let endpoint = self.endpoint.clone();
             let loaded = tokio::task::spawn_blocking(move || endpoint.keys()).await;
@@ -133,7 +133,7 @@ impl Jwks {
             }
             tokio::select! {
                 () = tokio::time::sleep(MIN_RELOAD_INTERVAL) => {}
-                _ = shutdown.wait_for(|stop| *stop) => return,
+                () = shutdown.begun() => return,
             }
         }
     }

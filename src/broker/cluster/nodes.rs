@@ -67,7 +67,7 @@ impl Nodes {
         let mut stopped = node.shutdown_signal();
         let tasks = tokio::select! {
             joined = member::join(node, Arc::downgrade(self)) => joined?,
-            _ = stopped.wait_for(|stop| *stop) => Vec::new(),
+            () = stopped.begun() => Vec::new(),
         };
         let mut member = self.slot(node.id())?.member.lock();
         match member.as_mut().filter(|member| Arc::ptr_eq(member.node(), node)) {

@@ -54,7 +54,7 @@ impl ControlSocket {
         loop {
             let stream = tokio::select! {
                 accepted = self.listener.accept() => accepted.map(|(stream, _)| stream),
-                _ = shutdown.wait_for(|stop| *stop) => return,
+                () = shutdown.begun() => return,
             };
             let Ok(stream) = stream else { continue };
             let (node, nodes, path) = (node.clone(), nodes.clone(), self.path.clone());

@@ -170,7 +170,7 @@ pub(crate) async fn run(node: Arc<Node>) {
         let timeout_ms = u64::try_from(node.config().i64(key!("broker.session.timeout.ms"))).unwrap_or(0);
         tokio::select! {
             () = tokio::time::sleep(Duration::from_millis((timeout_ms / 8).max(10))) => {}
-            _ = shutdown.wait_for(|stop| *stop) => return,
+            () = shutdown.begun() => return,
         }
         if !node.quorum().is_ready() {
             continue;

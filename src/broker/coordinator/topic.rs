@@ -187,7 +187,7 @@ impl CoordinatorLog for CoordinatorTopic {
             tokio::select! {
                 biased;
                 committed = leader.committed(offset) => committed,
-                _ = shutdown.wait_for(|stop| *stop) => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
+                () = shutdown.begun() => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
                 () = timeout => Err(ErrorCode::REQUEST_TIMED_OUT),
             }
         }

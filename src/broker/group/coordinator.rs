@@ -6,7 +6,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use tokio::sync::{oneshot, watch};
+use tokio::sync::oneshot;
 
 use super::config::GroupCoordinatorConfig;
 use super::consumer::{ALL_TOPICS, VisibleTopics};
@@ -18,6 +18,7 @@ use crate::coordinator::alarm::Alarm;
 use crate::coordinator::{Clock, CoordinatorLog, Runtime, TurnOutcome};
 use crate::metadata::{MetadataImage, names};
 use crate::replica::TxnMarker;
+use crate::shutdown::ShutdownSignal;
 use kt_formats::wire::error::ErrorCode;
 
 /// Runs the shards of the partitions this node leads.
@@ -150,10 +151,10 @@ impl GroupCoordinator {
 
     /// Runs the timers (sessions, rebalances, offset expiry) until `shutdown` turns true, then answers all parked
     /// requests. Loads all shards first, so that the sessions of members that never return time out.
-    pub async fn run(self: Arc<Self>, mut shutdown: watch::Receiver<bool>) {
+    pub async fn run(self: Arc<Self>, mut shutdown: ShutdownSignal) {
         tokio::select! {
             () = self.run_timers() => {}
-            _ = shutdown.wait_for(|stop| *stop) => {}
+            () = shutdown.begun() => {}
         }
         self.runtime.stop();
     }

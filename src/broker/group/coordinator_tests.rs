@@ -8,7 +8,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use kt_formats::wire::messages::streams_group_heartbeat_request::{Subtopology, Topology};
 use kt_formats::wire::messages::{JoinGroupResponse, TopicName};
-use tokio::sync::watch;
 use uuid::Uuid;
 
 use super::classic::{JoinRequest, Protocol, SyncRequest};
@@ -20,6 +19,7 @@ use super::streams::StreamsHeartbeat;
 use crate::coordinator::memory_log::MemoryLog;
 use crate::coordinator::partition_for;
 use crate::metadata::{MetadataImage, MetadataRecord};
+use crate::shutdown::Shutdown;
 use kt_formats::wire::error::ErrorCode;
 
 pub(super) struct World {
@@ -273,8 +273,8 @@ async fn sessions_time_out_without_a_request() {
     let coordinator = world.coordinator();
     settle(&coordinator, "g").await;
     world.pass_ms(10_000);
-    let (stop, signal) = watch::channel(false);
-    let timers = tokio::spawn(coordinator.clone().run(signal));
+    let shutdown = Shutdown::default();
+    let timers = tokio::spawn(coordinator.clone().run(shutdown.signal()));
     let empty = async {
         while state(&coordinator, "g") != Some("Empty") {
             tokio::task::yield_now().await;
@@ -283,7 +283,7 @@ async fn sessions_time_out_without_a_request() {
     tokio::time::timeout(Duration::from_secs(10), empty)
         .await
         .expect("the group becomes empty");
-    stop.send_replace(true);
+    shutdown.begin();
     timers.await.unwrap();
     let refused = coordinator.join_group("g", join_request(""), ALL_TOPICS).await;
     assert_eq!(
@@ -400,13 +400,13 @@ async fn offsets_of_deleted_topics_are_removed() {
     let coordinator = world.coordinator();
     coordinator.commit_offsets("g", &commit("gone", 0, 1)).await.unwrap();
     coordinator.commit_offsets("g", &commit("kept", 0, 1)).await.unwrap();
-    let (stop, signal) = watch::channel(false);
-    let timers = tokio::spawn(coordinator.clone().run(signal));
+    let shutdown = Shutdown::default();
+    let timers = tokio::spawn(coordinator.clone().run(shutdown.signal()));
     coordinator.on_topics_deleted(["gone".to_owned()]);
     while committed(&coordinator, "g", "gone", 0).is_some() {
         tokio::task::yield_now().await;
     }
-    stop.send_replace(true);
+    shutdown.begin();
     timers.await.unwrap();
     let after = world.coordinator();
     assert_eq!(
@@ -429,8 +429,8 @@ async fn offsets_of_a_topic_that_was_created_again_are_removed() {
         image
     };
     coordinator.on_metadata_changed(&with_id(1), &with_id(2));
-    let (stop, signal) = watch::channel(false);
-    let timers = tokio::spawn(coordinator.clone().run(signal));
+    let shutdown = Shutdown::default();
+    let timers = tokio::spawn(coordinator.clone().run(shutdown.signal()));
     let removed = async {
         while committed(&coordinator, "g", "t", 0).is_some() {
             tokio::task::yield_now().await;
@@ -439,7 +439,7 @@ async fn offsets_of_a_topic_that_was_created_again_are_removed() {
     tokio::time::timeout(Duration::from_secs(10), removed)
         .await
         .expect("the offset is removed");
-    stop.send_replace(true);
+    shutdown.begin();
     timers.await.unwrap();
 }
 

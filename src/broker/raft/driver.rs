@@ -28,7 +28,7 @@ pub(crate) async fn run(node: Arc<Node>) {
         () = elect(&node) => {}
         () = follow(&node) => {}
         () = lead(&node) => {}
-        _ = shutdown.wait_for(|stop| *stop) => {}
+        () = shutdown.begun() => {}
     }
     if node.quorum().has_failed() {
         node.log("the metadata log cannot be written, so this node takes no part in the quorum until it restarts");

@@ -110,7 +110,7 @@ pub(crate) async fn run(node: Arc<Node>) {
     let mut shutdown = node.shutdown_signal();
     tokio::select! {
         () = report_to_leaders(&node) => {}
-        _ = shutdown.wait_for(|stop| *stop) => {}
+        () = shutdown.begun() => {}
     }
 }
 

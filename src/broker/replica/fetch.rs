@@ -4,12 +4,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::replication::FollowerFetch;
 use super::{Partition, ReplicaManager, Waiter};
 use crate::metadata::RequestError;
+use crate::shutdown::ShutdownSignal;
 use kt_formats::TopicPartition;
 use kt_formats::log::{AbortedTxn, FetchData};
 use kt_formats::wire::ErrorCode;
@@ -97,7 +97,7 @@ pub async fn fetch(
     replicas: &ReplicaManager,
     params: FetchParams,
     requests: &[PartitionFetch],
-    shutdown: &mut watch::Receiver<bool>,
+    shutdown: &mut ShutdownSignal,
 ) -> Vec<PartitionData> {
     let deadline = Instant::now() + params.max_wait;
     let find = |request: &PartitionFetch| match params.only_leader {
@@ -137,7 +137,7 @@ pub async fn fetch(
         tokio::select! {
             () = waiter.changed() => {}
             () = tokio::time::sleep_until(deadline) => {}
-            _ = shutdown.wait_for(|stop| *stop) => return results,
+            () = shutdown.begun() => return results,
         }
     }
 }
@@ -285,6 +285,7 @@ mod tests {
     use crate::metadata::record::PartitionRecord;
     use crate::metadata::{MetadataImage, MetadataRecord};
     use crate::replica::manager::tests::{image, manager};
+    use crate::shutdown::Shutdown;
     use kt_formats::log::AppendOrigin;
     use kt_formats::record::{BatchOptions, RecordBatchBuilder};
     use uuid::Uuid;
@@ -342,7 +343,7 @@ mod tests {
             follower: Some((2, 0)),
             only_leader: true,
         };
-        let results = fetch(&manager, params, &requests, &mut watch::channel(false).1).await;
+        let results = fetch(&manager, params, &requests, &mut Shutdown::default().signal()).await;
         let has_records: Vec<bool> = results.iter().map(|r| !r.is_empty()).collect();
         assert_eq!(has_records, [false, true]);
     }

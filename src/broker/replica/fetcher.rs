@@ -47,7 +47,7 @@ pub(crate) async fn run(node: Arc<Node>) {
         }
         tokio::select! {
             changed = changes.changed() => if changed.is_err() { return },
-            _ = shutdown.wait_for(|stop| *stop) => return,
+            () = shutdown.begun() => return,
         }
     }
 }

@@ -29,7 +29,7 @@ pub(crate) async fn run(node: Arc<Node>) {
         let candidates = tokio::select! {
             isr_candidates = node.replicas().next_isr_candidates() => isr_candidates,
             () = tokio::time::sleep(Duration::from_millis((max_lag_ms / 2).max(1))) => node.replicas().partitions(),
-            _ = shutdown.wait_for(|stop| *stop) => return,
+            () = shutdown.begun() => return,
         };
         let now_ms = node.clock().steady_ms();
         let propose = |partition: Arc<Partition>| {

@@ -33,7 +33,7 @@ pub(crate) async fn run(node: Arc<Node>) {
     loop {
         let tp = tokio::select! {
             tp = node.replicas().next_move() => tp,
-            _ = shutdown.wait_for(|stop| *stop) => return,
+            () = shutdown.begun() => return,
         };
         loop {
             let (worker_node, worker_tp) = (node.clone(), tp.clone());
@@ -48,7 +48,7 @@ pub(crate) async fn run(node: Arc<Node>) {
             };
             tokio::select! {
                 () = tokio::time::sleep(pause(&node, copied)) => {}
-                _ = shutdown.wait_for(|stop| *stop) => return,
+                () = shutdown.begun() => return,
             }
         }
     }

@@ -96,7 +96,7 @@ impl SharePartitionManager {
             tokio::select! {
                 () = waiter.changed() => {}
                 () = tokio::time::sleep_until(deadline) => {}
-                _ = shutdown.wait_for(|stop| *stop) => {
+                () = shutdown.begun() => {
                     return vec![ShareFetched::without_records(ErrorCode::NONE); wanted.len()];
                 }
             }

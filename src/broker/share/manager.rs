@@ -6,7 +6,6 @@ use std::sync::{Arc, Weak};
 
 use kt_formats::join_all;
 use parking_lot::Mutex;
-use tokio::sync::watch;
 use uuid::Uuid;
 
 use super::coordinator::{ShareCoordinator, ShareKey, ShareState};
@@ -20,6 +19,7 @@ use crate::group::share::NamedAssignment;
 use crate::metadata::{MetadataImage, names};
 use crate::node::Node;
 use crate::replica::{Partition, fetch::Isolation};
+use crate::shutdown::ShutdownSignal;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
@@ -331,10 +331,10 @@ impl SharePartitionManager {
     }
 
     /// Releases records that have been held for too long, until `shutdown` becomes true.
-    pub async fn run(self: Arc<Self>, mut shutdown: watch::Receiver<bool>) {
+    pub async fn run(self: Arc<Self>, mut shutdown: ShutdownSignal) {
         tokio::select! {
             () = self.run_timers() => {}
-            _ = shutdown.wait_for(|stop| *stop) => {}
+            () = shutdown.begun() => {}
         }
     }
 

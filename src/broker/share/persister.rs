@@ -150,7 +150,7 @@ impl Persister {
         let mut open = asked;
         while !open.is_empty() {
             changes.borrow_and_update();
-            let may_retry = Instant::now() < deadline && !*shutdown.borrow() && has_topic(&node);
+            let may_retry = Instant::now() < deadline && !shutdown.has_begun() && has_topic(&node);
             let mut by_coordinator: BTreeMap<Option<i32>, Vec<(Uuid, R::Partition)>> = BTreeMap::new();
             for (topic_id, asked) in std::mem::take(&mut open) {
                 let key = ShareKey {
@@ -180,7 +180,7 @@ impl Persister {
                 tokio::select! {
                     () = tokio::time::sleep(RETRY) => {}
                     _ = changes.changed() => {}
-                    _ = shutdown.wait_for(|stop| *stop) => {}
+                    () = shutdown.begun() => {}
                 }
             }
         }

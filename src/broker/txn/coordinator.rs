@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tokio::sync::{Notify, watch};
+use tokio::sync::Notify;
 
 use super::config::TransactionConfig;
 use super::records::Record;
@@ -19,6 +19,7 @@ use crate::coordinator::{
     Clock, CoordinatorLog, CoordinatorShard, Entry, KeyValue, Malformed, Runtime, TurnOutcome, Writes,
 };
 use crate::planted::{Bug, is_planted};
+use crate::shutdown::ShutdownSignal;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::protocol::MessageError;
@@ -277,10 +278,10 @@ impl TransactionCoordinator {
 
     /// Runs the coordinator's timers until `shutdown` becomes true. They abort transactions that take too long and
     /// remove unused ids.
-    pub async fn run(self: Arc<Self>, mut shutdown: watch::Receiver<bool>) {
+    pub async fn run(self: Arc<Self>, mut shutdown: ShutdownSignal) {
         tokio::select! {
             biased;
-            _ = shutdown.wait_for(|stop| *stop) => {}
+            () = shutdown.begun() => {}
             () = self.run_timers() => {}
         }
         self.runtime.stop();

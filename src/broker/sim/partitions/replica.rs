@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::FutureExt;
-use tokio::sync::watch;
 
 use super::broker::Broker;
 use super::producer::Attempt;
 use crate::controller::isr::ProposedIsr;
 use crate::replica::fetch::{FetchParams, Isolation, PartitionFetch, fetch};
 use crate::replica::replication::{IsrOutcome, LeaderData};
+use crate::shutdown::Shutdown;
 use crate::sim::{Run, Violation};
 use kt_formats::TopicPartition;
 use kt_formats::log::AppendOrigin;
@@ -103,7 +103,7 @@ impl Broker {
             last_fetched_epoch: wanted.last_epoch,
             follower_log_start: -1,
         };
-        let mut shutdown = watch::channel(false).1;
+        let mut shutdown = Shutdown::default().signal();
         let results = fetch(replicas, params, &[request], &mut shutdown).now_or_never();
         let Some(result) = results.and_then(|mut all| all.pop()) else {
             return Fetched::Error;

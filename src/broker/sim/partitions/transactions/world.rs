@@ -9,12 +9,13 @@ use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
-use tokio::sync::{oneshot, watch};
+use tokio::sync::oneshot;
 
 use super::coordinator::coordinator;
 use crate::clock::Clock;
 use crate::metadata::MetadataImage;
 use crate::replica::ReplicaManager;
+use crate::shutdown::Shutdown;
 use crate::sim::Run;
 use crate::sim::network::Network;
 use crate::sim::partitions::{Cluster, TIMEOUT_MS};
@@ -31,7 +32,7 @@ pub(super) struct Host {
     pub coordinator: Arc<TransactionCoordinator>,
     /// The metadata that the broker knows.
     pub image: Arc<MetadataImage>,
-    shutdown: watch::Sender<bool>,
+    shutdown: Shutdown,
 }
 
 struct Shared {
@@ -84,7 +85,7 @@ impl World {
             if shared.hosts.get(id).is_some_and(|host| !is_same(host))
                 && let Some(dead) = shared.hosts.remove(id)
             {
-                dead.shutdown.send_replace(true);
+                dead.shutdown.begin();
             }
             let Some(replicas) = &broker.replicas else { continue };
             match shared.hosts.get_mut(id) {
@@ -99,9 +100,9 @@ impl World {
                         replicas: replicas.clone(),
                         coordinator: coordinator(self, broker.run, replicas),
                         image: broker.image.clone(),
-                        shutdown: watch::Sender::new(false),
+                        shutdown: Shutdown::default(),
                     };
-                    let timers = host.coordinator.clone().run(host.shutdown.subscribe());
+                    let timers = host.coordinator.clone().run(host.shutdown.signal());
                     shared.spawned.push(timers.boxed());
                     shared.hosts.insert(*id, host);
                 }
