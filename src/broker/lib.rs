@@ -11,6 +11,7 @@ mod background;
 mod backoff;
 pub mod clock;
 pub mod cluster;
+mod collect;
 pub mod config;
 pub mod connection;
 pub mod control;

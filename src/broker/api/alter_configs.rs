@@ -6,6 +6,7 @@ use kt_formats::wire::messages::alter_configs_response::AlterConfigsResourceResp
 use kt_formats::wire::messages::{AlterConfigsRequest, AlterConfigsResponse};
 
 use super::shared::{altered_resource, check_config_keys, error_fields};
+use crate::collect::CollectMap;
 use crate::config::Props;
 use crate::forwarding::{forward_request, must_forward};
 use crate::metadata::configs::{self, Resource};
@@ -79,7 +80,7 @@ async fn replace(
         .configs
         .iter()
         .map(|c| (c.name.to_string(), value(&c.value)))
-        .collect();
+        .collect_map();
     let config = cx.node.config();
     let target = Resource {
         kind,

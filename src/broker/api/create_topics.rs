@@ -8,6 +8,7 @@ use kt_formats::wire::messages::create_topics_response::{CreatableTopicConfigs, 
 use kt_formats::wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
 
 use super::shared::{error_fields, raw_ids, text};
+use crate::collect::CollectMap;
 use crate::config::{Props, describe};
 use crate::metadata::topics::{self, NewTopic, PlannedTopic};
 use crate::metadata::{MetadataImage, RequestError, names};
@@ -73,7 +74,7 @@ async fn create(
             .configs
             .iter()
             .filter_map(|c| Some((c.name.to_string(), c.value.as_ref()?.to_string())))
-            .collect(),
+            .collect_map(),
     };
     let config = cx.node.config();
     let plan = |image: &MetadataImage| {

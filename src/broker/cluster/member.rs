@@ -1,6 +1,7 @@
 //! One node of a cluster: its sockets, files and tasks, from start to stop (Kafka: `KafkaRaftServer`).
 
 use std::io;
+use std::iter::once;
 use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -11,6 +12,7 @@ use uuid::Uuid;
 use super::{Nodes, discovery, failed, invalid};
 use crate::api_faults::ApiFaults;
 use crate::clock::Clock;
+use crate::collect::CollectMap;
 use crate::config::{BrokerConfig, Endpoint, Props, key};
 use crate::control::ControlSocket;
 use crate::controller::{self, Controller};
@@ -119,7 +121,7 @@ impl BoundNode {
         };
         let all = self.listeners.iter().chain(&self.controller);
         let listeners: Vec<String> = all.map(bound).collect::<io::Result<_>>()?;
-        let listeners: Props = [("listeners".to_owned(), listeners.join(","))].into();
+        let listeners = once(("listeners".to_owned(), listeners.join(","))).collect_map();
         self.config.with_static(listeners).map_err(invalid)
     }
 
@@ -320,7 +322,7 @@ fn derived_props(config: &BrokerConfig, node_id: i32, advertised: &[Endpoint]) -
         ("controller.listener.names", "CONTROLLER".to_owned()),
     ];
     let missing = all.into_iter().filter(|(name, _)| !config.is_set(name));
-    missing.map(|(name, value)| (name.to_owned(), value)).collect()
+    missing.map(|(name, value)| (name.to_owned(), value)).collect_map()
 }
 
 fn quorum_options<'a>(

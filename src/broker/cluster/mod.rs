@@ -38,6 +38,7 @@ pub(crate) mod tests;
 mod transaction_tests;
 
 use std::io;
+use std::iter::once;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -52,6 +53,7 @@ use super::metadata::topics::NewTopic;
 use super::metadata::{MetadataRecord, RequestError};
 use super::node::{Node, NodeOptions};
 use super::release::Release;
+use crate::collect::CollectMap;
 use kt_formats::wire::sasl::{ScramCredential, ScramMechanism};
 use member::{BoundNode, Shared};
 pub(crate) use nodes::Nodes;
@@ -175,7 +177,7 @@ impl ClusterBuilder {
         }
         if bound.len() > 1 {
             let voters: Vec<String> = bound.iter().filter_map(BoundNode::voter).collect();
-            let voters: Props = [("controller.quorum.voters".to_owned(), voters.join(","))].into();
+            let voters = once(("controller.quorum.voters".to_owned(), voters.join(","))).collect_map();
             bound = bound
                 .into_iter()
                 .map(|b| b.with(voters.clone()))
@@ -209,7 +211,7 @@ impl ClusterBuilder {
         let count = self.nodes.max(1);
         let owned = |defaults: &[(&str, &str)]| -> Props {
             let pairs = defaults.iter();
-            pairs.map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect()
+            pairs.map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect_map()
         };
         let mut props = match has_other_nodes(&self.props) {
             true => Props::new(),

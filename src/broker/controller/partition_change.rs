@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
+use crate::collect::CollectMap;
 use crate::config::{BrokerConfig, key};
 use crate::metadata::image::{BrokerImage, TopicImage, config_resource};
 use crate::metadata::record::PartitionChange;
@@ -103,7 +104,7 @@ impl<'a> ChangeBuilder<'a> {
             adding: partition.adding_replicas.clone(),
             leader_recovery_state: partition.leader_recovery_state,
             unclean_shutdown: None,
-            directories: directories.collect(),
+            directories: directories.collect_map(),
             elr: partition.eligible_leader_replicas.clone(),
             last_known_elr: partition.last_known_elr.clone(),
         }

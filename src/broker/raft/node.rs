@@ -9,6 +9,7 @@ mod voters;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
+use std::iter::once;
 use std::path::Path;
 use std::sync::{Arc, Weak};
 
@@ -18,6 +19,7 @@ use tokio::sync::watch;
 
 use super::state::{Call, Election, LogEnd, Progress, Raft, ReplicaKey, Timeouts, VoteRequest, Voters};
 use crate::clock::Clock;
+use crate::collect::CollectMap;
 use crate::metadata::log::{Continuation, Entry, MetadataLog, MetadataLogConfig};
 use crate::metadata::quorum::{ControlRecord, Voter};
 use crate::metadata::{MetadataImage, MetadataRecord, RequestError, bootstrap};
@@ -388,7 +390,7 @@ impl RaftNode {
                 .with_granting_voters(voters);
             let mut records: Vec<ControlRecord> = vec![(ControlType::LeaderChange, Box::new(change))];
             records.extend(self.renewed_quorum(inner));
-            inner.reported_voters = [(self.me.id, self.local_voter.clone())].into();
+            inner.reported_voters = once((self.me.id, self.local_voter.clone())).collect_map();
             self.append_control(inner, &records, now_ms)
                 .map_err(|_| ErrorCode::KAFKA_STORAGE_ERROR)?;
         }
@@ -849,5 +851,5 @@ impl RaftNode {
 fn voters(log: &MetadataLog, configured: &[Voter]) -> Voters {
     let in_log = log.quorum().voters();
     let voters = in_log.unwrap_or(configured);
-    voters.iter().map(|v| (v.id, v.directory_id)).collect()
+    voters.iter().map(|v| (v.id, v.directory_id)).collect_map()
 }

@@ -18,6 +18,7 @@ use super::placement::{Placement, rename_to_stray};
 use super::progress::ActiveBrokers;
 use super::throttle::Throttles;
 use crate::clock::Clock;
+use crate::collect::CollectMap;
 use crate::config::BrokerConfig;
 use crate::config::key;
 use crate::config::topic::TopicConfig;
@@ -455,7 +456,7 @@ impl ReplicaManager {
     /// Returns whether they have changed. A broker that restarts has a new epoch.
     fn update_active_brokers(&self, image: &MetadataImage) -> bool {
         let active = image.brokers.values().filter(|b| b.is_active());
-        let active: ActiveBrokers = Arc::new(active.map(|b| (b.id, b.epoch)).collect());
+        let active: ActiveBrokers = Arc::new(active.map(|b| (b.id, b.epoch)).collect_map());
         if active == *self.active_brokers.read() {
             return false;
         }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::partition::Leadership;
+use crate::collect::CollectMap;
 use crate::planted::{Bug, is_planted};
 
 /// How far a follower has copied the log.
@@ -74,7 +75,7 @@ impl Progress {
             };
             (*id, follower)
         };
-        self.followers = others.map(follower).collect();
+        self.followers = others.map(follower).collect_map();
     }
 
     /// Adds and removes followers during an epoch.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 use super::Assignment;
+use crate::collect::CollectMap;
 
 /// A server-side assignor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -52,7 +53,7 @@ impl Assignor {
 }
 
 fn range(counts: &BTreeMap<Uuid, i32>, members: &BTreeMap<String, Subscriber>) -> Assignments {
-    let mut assignments: Assignments = members.keys().map(|id| (id.clone(), Assignment::new())).collect();
+    let mut assignments: Assignments = members.keys().map(|id| (id.clone(), Assignment::new())).collect_map();
     for (topic, count) in counts {
         let subscribers: Vec<&String> = members
             .iter()
@@ -104,7 +105,7 @@ impl<'a> Uniform<'a> {
             }
         }
         self.balance();
-        self.ids.into_iter().cloned().zip(self.assignments).collect()
+        self.ids.into_iter().cloned().zip(self.assignments).collect_map()
     }
 
     fn give(&mut self, member: usize, topic: Uuid, partition: i32) {
