@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::FutureExt;
-use futures::future::BoxFuture;
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use kt_formats::wire::messages::{AssignReplicasToDirsRequest, BrokerId, assign_replicas_to_dirs_request as assign};
 use tokio::time::{Instant, sleep_until};
 use uuid::Uuid;

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
 
-use futures::FutureExt as _;
+use futures_util::FutureExt as _;
 use serde_json::json;
 
 use super::compat::argparse::{Namespace, Number, Spec};

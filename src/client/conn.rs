@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use futures::future::BoxFuture;
+use futures_util::future::BoxFuture;
 use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use kt_formats::wire::protocol::{Message, Request, StrBytes, VersionRange};

@@ -5,8 +5,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::StreamExt;
-use futures::stream::FuturesUnordered;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use kt_formats::wire::messages::SaslHandshakeRequest;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout, timeout_at};

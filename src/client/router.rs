@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use bytes::{Bytes, BytesMut};
-use futures::future::BoxFuture;
+use futures_util::future::BoxFuture;
 use kt_formats::wire::protocol::{Request, VersionRange};
 use parking_lot::Mutex;
 use rand::RngExt;

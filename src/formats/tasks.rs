@@ -1,7 +1,7 @@
 //! Runs futures boxed, so that tokio's and futures' generic code is compiled once, not for each future.
 
-use futures::FutureExt;
-use futures::future::BoxFuture;
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use tokio::task::JoinHandle;
 
 /// Starts a task, as `tokio::spawn` does.
@@ -20,7 +20,7 @@ pub fn join_all<'a, T: Send + 'a>(
         for (ask, answer) in asks.into_iter().zip(&mut answers) {
             all.push(Box::pin(async move { *answer = Some(ask.await) }));
         }
-        futures::future::join_all(all).await;
+        futures_util::future::join_all(all).await;
         answers.into_iter().flatten().collect()
     })
 }

@@ -49,7 +49,7 @@ impl Cluster {
         if let Some(first) = running.first() {
             first.quorum().campaign();
         }
-        futures::future::try_join_all(running.iter().map(|node| self.nodes.join(node))).await?;
+        futures_util::future::try_join_all(running.iter().map(|node| self.nodes.join(node))).await?;
         Ok(())
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use futures::FutureExt;
+use futures_util::FutureExt;
 use parking_lot::Mutex;
 
 use super::memory_log::MemoryLog;

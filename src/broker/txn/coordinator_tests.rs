@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use futures::FutureExt;
-use futures::future::BoxFuture;
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
 use super::config::TransactionConfig;
@@ -38,7 +38,7 @@ impl TransactionServices for Partitions {
 
     fn next_producer_id(&self) -> BoxFuture<'static, Result<i64, ErrorCode>> {
         let id = self.last_producer_id.fetch_add(1, Ordering::SeqCst) + 1;
-        futures::future::ready(Ok(id)).boxed()
+        futures_util::future::ready(Ok(id)).boxed()
     }
 
     fn send_markers(&self, partitions: Vec<TopicPartition>, marker: TxnMarker) -> BoxFuture<'static, WriteResults> {
@@ -54,7 +54,7 @@ impl TransactionServices for Partitions {
                 Some(None) => {}
             }
         }
-        futures::future::ready(answers).boxed()
+        futures_util::future::ready(answers).boxed()
     }
 
     fn spawn(&self, task: BoxFuture<'static, ()>) {

@@ -5,7 +5,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use futures::FutureExt;
+use futures_util::FutureExt;
 use kt_formats::join_all;
 
 use crate::link::leaders::by_topic;

@@ -104,7 +104,7 @@ pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
         .iter()
         .map(|t| ConfigResource::new(ResourceType::Topic, &t.name))
         .collect();
-    let (configs, live_brokers, reassignments) = futures::join!(
+    let (configs, live_brokers, reassignments) = tokio::join!(
         admin.describe_configs(&resources, DescribeConfigsOptions::default()),
         live_brokers(admin, view.unavailable),
         reassignments(admin, &descriptions),

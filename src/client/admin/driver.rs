@@ -4,8 +4,8 @@
 use std::collections::HashMap;
 use std::hash::Hash;
 
-use futures::FutureExt;
-use futures::future::BoxFuture;
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use indexmap::IndexMap;
 use kt_formats::wire::messages::find_coordinator_response::Coordinator;
 use kt_formats::wire::messages::{FindCoordinatorRequest, FindCoordinatorResponse, MetadataRequest};

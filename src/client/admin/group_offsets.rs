@@ -1,6 +1,6 @@
 //! Lists, alters and deletes the committed offsets of groups (KIP-88, KIP-396, KIP-496, KIP-709).
 
-use futures::FutureExt;
+use futures_util::FutureExt;
 use indexmap::IndexMap;
 use kt_formats::wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use kt_formats::wire::messages::offset_delete_request::{OffsetDeleteRequestPartition, OffsetDeleteRequestTopic};

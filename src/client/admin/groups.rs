@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use bytes::{Buf, Bytes};
-use futures::FutureExt;
+use futures_util::FutureExt;
 use kt_formats::wire::messages::consumer_group_describe_response as modern;
 use kt_formats::wire::messages::describe_groups_response as classic;
 use kt_formats::wire::messages::leave_group_request::MemberIdentity;

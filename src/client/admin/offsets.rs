@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use futures::FutureExt;
+use futures_util::FutureExt;
 use indexmap::IndexMap;
 use kt_formats::wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use kt_formats::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};

@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use futures::future::FutureExt;
-use futures::stream::{self, StreamExt};
+use futures_util::future::FutureExt;
+use futures_util::stream::{self, StreamExt};
 use kt_formats::wire::messages::FetchRequest;
 use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use kt_formats::wire::protocol::VersionRange;

@@ -1,6 +1,6 @@
 //! Describes share groups, and lists, alters and deletes their offsets (KIP-932, KIP-1226).
 
-use futures::FutureExt;
+use futures_util::FutureExt;
 use indexmap::IndexMap;
 use kt_formats::wire::messages::alter_share_group_offsets_request::{
     AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,

@@ -1,6 +1,6 @@
 //! Describes streams groups, the applications of Kafka Streams (KIP-1071).
 
-use futures::FutureExt;
+use futures_util::FutureExt;
 use kt_formats::wire::messages::streams_group_describe_response::{
     self, Assignment, DescribedGroup, Member, Subtopology, TopicInfo, Topology,
 };

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use futures::FutureExt;
-use futures::future::BoxFuture;
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use kt_formats::wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
 use kt_formats::wire::messages::create_partitions_response::CreatePartitionsTopicResult;
 use kt_formats::wire::messages::create_topics_request::{

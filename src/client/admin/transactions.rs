@@ -1,6 +1,6 @@
 //! Transactions, and the active producers of partitions (KIP-664, KIP-360).
 
-use futures::FutureExt;
+use futures_util::FutureExt;
 use indexmap::IndexMap;
 use kt_formats::wire::messages::describe_producers_request::TopicRequest;
 use kt_formats::wire::messages::describe_producers_response::ProducerState as WireProducer;
@@ -318,7 +318,7 @@ fn transaction_coordinators<'a>(
     admin: Admin,
     spec: CallSpec,
     keys: Vec<String>,
-) -> futures::future::BoxFuture<'a, Result<super::driver::Lookup<String>, ApiError>> {
+) -> futures_util::future::BoxFuture<'a, Result<super::driver::Lookup<String>, ApiError>> {
     async move { admin.find_coordinators(spec, CoordinatorType::Transaction, &keys).await }.boxed()
 }
 

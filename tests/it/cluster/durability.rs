@@ -61,7 +61,7 @@ async fn fill(broker: &Broker, count: usize) {
                 .unwrap();
         }
     });
-    futures::future::join_all(sends).await;
+    futures_util::future::join_all(sends).await;
 }
 
 /// The values of all records of `t`, sorted.

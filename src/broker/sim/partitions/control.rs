@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use futures::FutureExt;
+use futures_util::FutureExt;
 use parking_lot::RwLock;
 use uuid::Uuid;
 

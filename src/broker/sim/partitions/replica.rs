@@ -4,7 +4,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::FutureExt;
+use futures_util::FutureExt;
 
 use super::broker::Broker;
 use super::producer::Attempt;
