@@ -23,7 +23,7 @@ pub struct Record {
 
 /// Why a record cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum RecordError {
+pub enum TxnRecordError {
     #[error(transparent)]
     Malformed(#[from] KeyedError),
     /// Kafka's message.
@@ -52,7 +52,7 @@ impl Record {
     ///
     /// # Errors
     /// Fails if the bytes are malformed.
-    pub fn decode(key: &[u8], value: Option<&[u8]>) -> Result<Option<Self>, RecordError> {
+    pub fn decode(key: &[u8], value: Option<&[u8]>) -> Result<Option<Self>, TxnRecordError> {
         let (key_type, _) = split_version(key)?;
         if key_type != TRANSACTION_LOG {
             return Ok(None);
@@ -103,10 +103,10 @@ fn by_topic(partitions: &BTreeSet<TopicPartition>) -> Vec<PartitionsSchema> {
     topics
 }
 
-fn from_wire(value: TransactionLogValue) -> Result<TransactionMetadata, RecordError> {
+fn from_wire(value: TransactionLogValue) -> Result<TransactionMetadata, TxnRecordError> {
     let state = TransactionState::from_id(value.transaction_status.into())
         .filter(|state| !matches!(state, TransactionState::Dead | TransactionState::PrepareEpochFence))
-        .ok_or(RecordError::UnknownState(value.transaction_status))?;
+        .ok_or(TxnRecordError::UnknownState(value.transaction_status))?;
     let mut partitions = BTreeSet::new();
     for topic in value.transaction_partitions.iter().flatten() {
         let name: std::sync::Arc<str> = topic.topic.as_str().into();

@@ -7,7 +7,9 @@ use std::collections::HashMap;
 
 use super::documents::{Place, Places, Scope};
 use super::keywords::{self, Draft, Kind, invalid};
-use super::model::{Additional, ArrayRules, Combination, Node, NodeId, Nodes, NumberRules, ObjectRules, Rules};
+use super::model::{
+    Additional, ArrayRules, Combination, NumberRules, ObjectRules, Rules, Subschema, SubschemaId, Subschemas,
+};
 use super::pattern::check_pattern;
 use crate::InvalidSchema;
 use crate::value::{Object, Value};
@@ -19,12 +21,12 @@ const MAX_SIZE: usize = 400_000;
 pub struct Loader<'a> {
     places: &'a Places<'a>,
     draft: Draft,
-    nodes: Nodes,
+    subschemas: Subschemas,
     /// How many values `enum` has, in all schemas.
     values: usize,
     /// What references lead to. The schema itself is loaded once more if it refers to itself, as in the registry.
-    targets: HashMap<*const Value, NodeId>,
-    unread: Vec<(NodeId, Place<'a>)>,
+    targets: HashMap<*const Value, SubschemaId>,
+    unread: Vec<(SubschemaId, Place<'a>)>,
 }
 
 type Loaded<T> = Result<T, InvalidSchema>;
@@ -34,7 +36,7 @@ impl<'a> Loader<'a> {
         Self {
             places,
             draft,
-            nodes: Vec::new(),
+            subschemas: Vec::new(),
             values: 0,
             targets: HashMap::new(),
             unread: Vec::new(),
@@ -42,33 +44,33 @@ impl<'a> Loader<'a> {
     }
 
     /// Loads a schema and all that it refers to. Its rules are the first.
-    pub fn load(mut self, root: Place<'a>) -> Loaded<Nodes> {
+    pub fn load(mut self, root: Place<'a>) -> Loaded<Subschemas> {
         self.defer(root);
         while let Some((id, place)) = self.unread.pop() {
-            if self.nodes.len() + self.values > MAX_SIZE {
+            if self.subschemas.len() + self.values > MAX_SIZE {
                 return invalid("The schema is too large, because its references overlap");
             }
-            self.nodes[id].rules = match place.json {
+            self.subschemas[id].rules = match place.json {
                 Value::Bool(true) => Rules::Anything,
                 Value::Bool(false) => Rules::Nothing,
                 Value::Object(object) => {
                     keywords::check_annotations(object, self.draft)?;
-                    self.nodes[id].has_default = object.contains("default");
+                    self.subschemas[id].has_default = object.contains("default");
                     self.object(object, &place.scope.inside(place.json))?
                 }
                 other => return invalid(format!("A schema must be an object or a boolean, not {}", other.kind())),
             };
         }
-        Ok(self.nodes)
+        Ok(self.subschemas)
     }
 
-    fn defer(&mut self, place: Place<'a>) -> NodeId {
+    fn defer(&mut self, place: Place<'a>) -> SubschemaId {
         let id = self.add(Rules::Anything);
         self.unread.push((id, place));
         id
     }
 
-    fn schema(&mut self, json: &'a Value, scope: &Scope<'a>) -> NodeId {
+    fn schema(&mut self, json: &'a Value, scope: &Scope<'a>) -> SubschemaId {
         self.defer(Place {
             json,
             scope: scope.clone(),
@@ -162,12 +164,12 @@ impl<'a> Loader<'a> {
         Ok(parts)
     }
 
-    fn add(&mut self, rules: Rules) -> NodeId {
-        self.nodes.push(Node {
+    fn add(&mut self, rules: Rules) -> SubschemaId {
+        self.subschemas.push(Subschema {
             rules,
             has_default: false,
         });
-        self.nodes.len() - 1
+        self.subschemas.len() - 1
     }
 
     fn typed(&mut self, kind: Kind, object: &'a Object, scope: &Scope<'a>) -> Loaded<Rules> {
@@ -256,7 +258,7 @@ impl<'a> Loader<'a> {
         Ok(rules)
     }
 
-    fn schemas(&mut self, object: &'a Object, keyword: &str, scope: &Scope<'a>) -> Loaded<Vec<(String, NodeId)>> {
+    fn schemas(&mut self, object: &'a Object, keyword: &str, scope: &Scope<'a>) -> Loaded<Vec<(String, SubschemaId)>> {
         let schemas = keywords::object(object, keyword)?.into_iter().flat_map(Object::iter);
         schemas
             .map(|(name, json)| Ok((name.to_owned(), self.schema(json, scope))))

@@ -16,12 +16,12 @@ use compatibility::Comparison;
 use documents::Places;
 use keywords::Draft;
 use loader::Loader;
-use model::Nodes;
+use model::Subschemas;
 
 #[derive(Debug, Clone)]
 pub struct Schema {
     json: Value,
-    nodes: Nodes,
+    subschemas: Subschemas,
 }
 
 impl Schema {
@@ -38,8 +38,8 @@ impl Schema {
             places.add(&dependency.name, json);
             places.add(&address::resolve(own, &dependency.name), json);
         }
-        let nodes = Loader::new(&places, Draft::of(&json)?).load(root)?;
-        Ok(Self { json, nodes })
+        let subschemas = Loader::new(&places, Draft::of(&json)?).load(root)?;
+        Ok(Self { json, subschemas })
     }
 
     pub fn text(&self) -> String {
@@ -56,6 +56,6 @@ impl Schema {
     }
 
     pub fn faults(&self, writer: &Self, direction: Direction) -> Vec<String> {
-        Comparison::new(&self.nodes, &writer.nodes, direction).faults()
+        Comparison::new(&self.subschemas, &writer.subschemas, direction).faults()
     }
 }

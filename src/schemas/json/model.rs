@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 
 use crate::value::Value;
 
-/// The index of a schema in [`Nodes`].
-pub type NodeId = usize;
+/// The index of a schema in [`Subschemas`].
+pub type SubschemaId = usize;
 
-pub type Nodes = Vec<Node>;
+pub type Subschemas = Vec<Subschema>;
 
 #[derive(Debug, Clone)]
-pub struct Node {
+pub struct Subschema {
     pub rules: Rules,
     pub has_default: bool,
 }
@@ -28,11 +28,11 @@ pub enum Rules {
     Array(Limits, Box<ArrayRules>),
     Enum(Vec<Value>),
     Const(Value),
-    Not(NodeId),
+    Not(SubschemaId),
     /// `if`, `then` and `else`, which do not count when schemas are compared.
     Conditional,
-    Combined(Combination, Vec<NodeId>),
-    Reference(NodeId),
+    Combined(Combination, Vec<SubschemaId>),
+    Reference(SubschemaId),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,21 +63,21 @@ pub struct NumberRules {
 
 #[derive(Debug, Clone, Default)]
 pub struct ObjectRules {
-    pub properties: Vec<(String, NodeId)>,
+    pub properties: Vec<(String, SubschemaId)>,
     pub required: BTreeSet<String>,
-    pub patterns: Vec<(String, NodeId)>,
+    pub patterns: Vec<(String, SubschemaId)>,
     pub additional: Additional,
-    pub names: Option<NodeId>,
+    pub names: Option<SubschemaId>,
     pub dependent_names: Vec<(String, BTreeSet<String>)>,
-    pub dependent_schemas: Vec<(String, NodeId)>,
+    pub dependent_schemas: Vec<(String, SubschemaId)>,
 }
 
 #[derive(Debug, Clone, Default)]
 pub struct ArrayRules {
     /// The schema of all items.
-    pub all: Option<NodeId>,
+    pub all: Option<SubschemaId>,
     /// The schemas of the first items.
-    pub first: Vec<NodeId>,
+    pub first: Vec<SubschemaId>,
     pub additional: Additional,
     pub unique: bool,
 }
@@ -88,5 +88,5 @@ pub enum Additional {
     #[default]
     Anything,
     Nothing,
-    Schema(NodeId),
+    Schema(SubschemaId),
 }

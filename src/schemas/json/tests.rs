@@ -174,9 +174,9 @@ fn new_schemas_may_not_be_narrower() {
 
 #[test]
 fn recursive_schemas_are_compared() {
-    let node = |kind: &str| format!(r##"{{"properties": {{"v": {{"type": "{kind}"}}, "next": {{"$ref": "#"}}}}}}"##);
+    let list_of = |kind: &str| format!(r##"{{"properties": {{"v": {{"type": "{kind}"}}, "next": {{"$ref": "#"}}}}}}"##);
     let expected = ["v", "next/properties/v", "next/properties/next/properties/v"];
-    let found = faults(&node("null"), &node("string"));
+    let found = faults(&list_of("null"), &list_of("string"));
     assert!(
         expected
             .iter()

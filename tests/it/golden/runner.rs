@@ -32,7 +32,7 @@ const UNTIL: Duration = Duration::from_secs(180);
 
 /// The cluster of a scenario. It stops when dropped.
 #[derive(Default)]
-struct Cluster {
+struct ScenarioCluster {
     _ours: Option<Broker>,
     _kafka: Option<Kafka>,
     /// The address and the log directory of each broker.
@@ -40,7 +40,7 @@ struct Cluster {
     controller: Option<String>,
 }
 
-impl Cluster {
+impl ScenarioCluster {
     /// Starts the cluster. Fails if `kt broker` does not start.
     fn start(scenario: &Scenario, corner: Corner, dir: &Path) -> Result<Self, String> {
         if scenario.nodes == 0 {
@@ -166,7 +166,7 @@ pub fn run(
     work: &Path,
 ) -> Result<Vec<(Case, MaskedOutput)>, String> {
     let home = tempfile::tempdir().expect("a temp dir");
-    let cluster = Cluster::start(scenario, corner, home.path())?;
+    let cluster = ScenarioCluster::start(scenario, corner, home.path())?;
     let mut run = Run {
         tools,
         placeholders: cluster.placeholders(work),

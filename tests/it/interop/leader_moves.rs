@@ -23,13 +23,13 @@ const LIMIT: Duration = Duration::from_secs(60);
 const RECORDS_OF_A_ROUND: usize = 2_000;
 
 /// Two brokers, a partition on each.
-struct Cluster {
+struct TwoBrokers {
     kafka: Kafka,
     work: tempfile::TempDir,
     sent: usize,
 }
 
-impl Cluster {
+impl TwoBrokers {
     fn start() -> Self {
         let settings = ["offsets.topic", "share.coordinator.state.topic"].map(|t| format!("{t}.replication.factor=1"));
         let isr = ["share.coordinator.state.topic.min.isr=1".to_owned()];
@@ -115,7 +115,7 @@ async fn consumers_follow_partitions_that_move() {
         println!("skipped: Apache Kafka needs Java and Maven");
         return;
     }
-    let mut cluster = Cluster::start();
+    let mut cluster = TwoBrokers::start();
     let starts = [0, 1].map(|partition| {
         let partition = TopicPartition {
             topic: TOPIC.into(),

@@ -33,7 +33,7 @@ pub enum Kind {
 }
 
 #[derive(Debug)]
-struct Node {
+struct NodeProcess {
     kind: Kind,
     address: String,
     process: Option<Child>,
@@ -43,7 +43,7 @@ struct Node {
 #[derive(Debug)]
 pub struct Nodes {
     dir: tempfile::TempDir,
-    nodes: Vec<Node>,
+    nodes: Vec<NodeProcess>,
 }
 
 impl Nodes {
@@ -56,7 +56,7 @@ impl Nodes {
             .zip(controllers)
             .map(|(id, port)| format!("{id}@127.0.0.1:{port}"))
             .collect();
-        let node = |(kind, port): (&Kind, &u16)| Node {
+        let node = |(kind, port): (&Kind, &u16)| NodeProcess {
             kind: *kind,
             address: format!("127.0.0.1:{port}"),
             process: None,
@@ -109,7 +109,7 @@ impl Nodes {
         1..=self.nodes.len()
     }
 
-    fn node(&self, id: usize) -> &Node {
+    fn node(&self, id: usize) -> &NodeProcess {
         &self.nodes[id - 1]
     }
 

@@ -4,12 +4,12 @@ use rand::RngExt;
 
 use super::broker::Broker;
 use super::control::{Control, Request, Response};
-use super::{BROKERS, CLIENTS, CONTROLLER, Cluster, Event, FETCH_WAIT_MS, ROUND_MS, TIMEOUT_MS, TOPIC};
+use super::{BROKERS, CLIENTS, CONTROLLER, Event, FETCH_WAIT_MS, ROUND_MS, Simulation, TIMEOUT_MS, TOPIC};
 use crate::replica::replication::IsrOutcome;
 use crate::sim::{FinalFault, Run, Violation};
 use kt_formats::TopicPartition;
 
-impl Cluster {
+impl Simulation {
     pub(super) fn handle(&mut self, event: Event) -> Result<(), Violation> {
         let now_ms = self.timeline.now_ms();
         match event {

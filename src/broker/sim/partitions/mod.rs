@@ -89,7 +89,7 @@ enum Event {
     Alarm(oneshot::Sender<()>),
 }
 
-struct Cluster {
+struct Simulation {
     rng: StdRng,
     timeline: Timeline<Event>,
     network: Network,
@@ -113,7 +113,7 @@ struct Cluster {
 
 /// Runs one schedule.
 fn schedule(seed: u64) -> Result<(), Violation> {
-    let mut cluster = Cluster::start(seed, &[(TOPIC, 1)])?;
+    let mut cluster = Simulation::start(seed, &[(TOPIC, 1)])?;
     cluster.producers = (1..=2).map(Producer::new).collect();
     for producer in 0..cluster.producers.len() {
         cluster.timeline.after(1, Event::Send(producer));
@@ -131,7 +131,7 @@ fn schedule(seed: u64) -> Result<(), Violation> {
     Err(cluster.why_not_in_sync())
 }
 
-impl Cluster {
+impl Simulation {
     /// Starts a cluster with these topics and their numbers of partitions.
     fn start(seed: u64, topics: &[(&str, i32)]) -> Result<Self, Violation> {
         let mut rng = StdRng::seed_from_u64(seed);

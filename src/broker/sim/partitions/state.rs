@@ -1,8 +1,8 @@
 //! The state of a cluster's replicas.
 
-use super::{Cluster, Violation};
+use super::{Simulation, Violation};
 
-impl Cluster {
+impl Simulation {
     /// Prints what has changed, while a seed is replayed.
     pub(super) fn trace(&mut self) {
         if !self.timeline.is_traced() {

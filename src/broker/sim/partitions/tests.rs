@@ -1,6 +1,6 @@
 //! The simulated partitions in `cargo test`.
 
-use super::{Cluster, MAX_RECOVERY_MS, TOPIC, schedule};
+use super::{MAX_RECOVERY_MS, Simulation, TOPIC, schedule};
 use crate::planted::Bug;
 use crate::sim::disk::Failure;
 use crate::sim::{SMOKE, explore, must_find};
@@ -40,7 +40,7 @@ fn bugs_planted_in_the_use_of_disks_show() {
 #[test]
 fn a_partition_whose_leader_cannot_create_its_files_gets_another_leader() {
     for seed in 0..4 {
-        let mut cluster = Cluster::start(seed, &[(TOPIC, 1)]).unwrap();
+        let mut cluster = Simulation::start(seed, &[(TOPIC, 1)]).unwrap();
         cluster.network.heal();
         cluster.is_healed = true;
         cluster.disks.fail(cluster.brokers[&1].dir(), Failure::Once, 0);

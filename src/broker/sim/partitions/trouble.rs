@@ -3,14 +3,14 @@
 use rand::RngExt;
 
 use super::broker::Broker;
-use super::{BROKERS, CLIENTS, CONTROLLER, Cluster, Event};
+use super::{BROKERS, CLIENTS, CONTROLLER, Event, Simulation};
 use crate::sim::disk::Failure;
 use crate::sim::{FinalFault, Violation};
 
 /// How long producers write during the final fault.
 const FINAL_FAULT_MS: i64 = 600;
 
-impl Cluster {
+impl Simulation {
     pub(super) fn any_broker(&mut self) -> i32 {
         self.rng.random_range(BROKERS)
     }

@@ -163,7 +163,7 @@ pub fn run(ui: &mut Ui, args: &Args, how: &RunArgs) -> CliResult {
 /// What `kt broker` does for its users besides running the cluster.
 #[derive(Debug, Default)]
 pub struct Service<'a> {
-    client_config: ClientConfig<'a>,
+    client_config: ClientConfigFile<'a>,
     /// The address of the HTTP endpoint.
     control: Option<&'a str>,
     is_watched: bool,
@@ -194,7 +194,7 @@ impl Args {
     ///
     /// # Errors
     /// An option or a configuration is invalid.
-    pub fn prepare(&self, default_port: u16) -> CliResult<(ClusterBuilder, ClientConfig<'_>)> {
+    pub fn prepare(&self, default_port: u16) -> CliResult<(ClusterBuilder, ClientConfigFile<'_>)> {
         let host = self.host.as_deref().unwrap_or("127.0.0.1");
         #[cfg_attr(not(feature = "schemas"), allow(unused_mut))]
         let mut security = self.security.prepare(host, self.cluster.data_dir.as_deref())?;
@@ -218,27 +218,27 @@ impl Args {
             builder = builder.schema_registry_with(security.schema_registry(host, port.unwrap_or(default))?);
         }
         let path = self.client_config.as_deref();
-        Ok((builder, ClientConfig { path, security }))
+        Ok((builder, ClientConfigFile { path, security }))
     }
 }
 
 /// The client.properties file to write.
 #[derive(Default)]
-pub struct ClientConfig<'a> {
+pub struct ClientConfigFile<'a> {
     path: Option<&'a Path>,
     security: Security,
 }
 
-impl std::fmt::Debug for ClientConfig<'_> {
+impl std::fmt::Debug for ClientConfigFile<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         // The rest contains passwords.
-        f.debug_struct("ClientConfig")
+        f.debug_struct("ClientConfigFile")
             .field("path", &self.path)
             .finish_non_exhaustive()
     }
 }
 
-impl ClientConfig<'_> {
+impl ClientConfigFile<'_> {
     /// The contents of the file, for this cluster.
     pub fn text(&self, cluster: &Cluster) -> String {
         let registry =

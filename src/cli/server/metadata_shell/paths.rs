@@ -2,14 +2,14 @@
 
 use fancy_regex::Regex;
 
-use super::tree::Node;
+use super::tree::Entry;
 use crate::CliResult;
 
-/// A node and its names from the root.
+/// An entry and its names from the root.
 #[derive(Clone)]
 pub struct Found<'a> {
     pub path: Vec<String>,
-    pub node: Node<'a>,
+    pub entry: Entry<'a>,
 }
 
 impl Found<'_> {
@@ -39,30 +39,30 @@ pub fn split(directory: &str, path: &str) -> Vec<String> {
     names
 }
 
-/// Returns the nodes that a pattern matches, in order. Empty if there are none. `listed_child` returns a child that its
+/// Returns the entries that a pattern matches, in order. Empty if there are none. `listed_child` returns a child that its
 /// parent lists.
 ///
 /// # Errors
 /// Those of `listed_child`.
 pub fn find<'a>(
-    root: Node<'a>,
+    root: Entry<'a>,
     pattern: &[String],
-    listed_child: impl Fn(Node<'a>, &str) -> CliResult<Option<Node<'a>>>,
+    listed_child: impl Fn(Entry<'a>, &str) -> CliResult<Option<Entry<'a>>>,
 ) -> CliResult<Vec<Found<'a>>> {
     let mut found = vec![Found {
         path: Vec::new(),
-        node: root,
+        entry: root,
     }];
     for component in pattern {
         let component = Component::new(component);
         let mut next = Vec::new();
         for parent in found {
             match &component {
-                Component::Name(name) => next.extend(parent.node.child(name).map(|node| parent.with(name, node))),
+                Component::Name(name) => next.extend(parent.entry.child(name).map(|entry| parent.with(name, entry))),
                 Component::Pattern(regex) => {
-                    for name in parent.node.names() {
+                    for name in parent.entry.names() {
                         if regex.is_match(&name).unwrap_or(false) {
-                            next.extend(listed_child(parent.node, &name)?.map(|node| parent.with(&name, node)));
+                            next.extend(listed_child(parent.entry, &name)?.map(|entry| parent.with(&name, entry)));
                         }
                     }
                 }
@@ -75,14 +75,14 @@ pub fn find<'a>(
 
 impl<'a> Found<'a> {
     pub fn children(&self) -> impl Iterator<Item = Found<'a>> {
-        let names = self.node.names().into_iter();
-        names.filter_map(|name| self.node.child(&name).map(|node| self.with(&name, node)))
+        let names = self.entry.names().into_iter();
+        names.filter_map(|name| self.entry.child(&name).map(|entry| self.with(&name, entry)))
     }
 
-    fn with(&self, name: &str, node: Node<'a>) -> Self {
+    fn with(&self, name: &str, entry: Entry<'a>) -> Self {
         let mut path = self.path.clone();
         path.push(name.to_owned());
-        Self { path, node }
+        Self { path, entry }
     }
 }
 

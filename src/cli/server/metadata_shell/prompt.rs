@@ -151,7 +151,7 @@ impl Completer for Completion<'_> {
         let children = found.iter().flatten().flat_map(|found| found.children());
         let pair = |child: super::paths::Found<'_>| {
             let name = child.name();
-            let end = if child.node.is_directory() { '/' } else { ' ' };
+            let end = if child.entry.is_directory() { '/' } else { ' ' };
             name.starts_with(beginning).then(|| Pair {
                 display: format!("{name}{end}"),
                 replacement: format!("{name}{end}"),

@@ -9,12 +9,12 @@ use super::columns::{self, Listing};
 use super::command::{self, Action, COMMANDS, Command};
 use super::image::Image;
 use super::paths::{self, Found};
-use super::tree::Node;
+use super::tree::Entry;
 use crate::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Ui};
 
 pub struct Session<'a> {
-    root: Node<'a>,
+    root: Entry<'a>,
     directory: RefCell<String>,
     invocation: Invocation,
 }
@@ -37,7 +37,7 @@ fn targets(arguments: &[String]) -> Vec<&str> {
 impl<'a> Session<'a> {
     pub fn new(image: &'a Image, invocation: Invocation) -> Self {
         Self {
-            root: Node::Root(image),
+            root: Entry::Root(image),
             directory: RefCell::new("/".to_owned()),
             invocation,
         }
@@ -56,12 +56,12 @@ impl<'a> Session<'a> {
                         writeln!(out, "{}: {target}: No such file or directory.", command.name)?;
                         all_found = false;
                     }
-                    for Found { node, .. } in found {
-                        if command.action == Action::Cat && node.is_directory() {
+                    for Found { entry, .. } in found {
+                        if command.action == Action::Cat && entry.is_directory() {
                             writeln!(out, "cat: {target}: Is a directory")?;
                             all_found = false;
                         } else {
-                            node.print(out, 0)?;
+                            entry.print(out, 0)?;
                         }
                     }
                 }
@@ -73,8 +73,8 @@ impl<'a> Session<'a> {
                         writeln!(out, "find: {target}: no such file or directory.")?;
                         all_found = false;
                     }
-                    for Found { node, .. } in found {
-                        self.print_paths(out, target, node)?;
+                    for Found { entry, .. } in found {
+                        self.print_paths(out, target, entry)?;
                     }
                 }
             }
@@ -103,7 +103,7 @@ impl<'a> Session<'a> {
     }
 
     /// Returns a child that its parent lists. Default quotas are listed but cannot be found, and Kafka's shell fails.
-    fn listed_child(&self, parent: Node<'a>, name: &str, parent_name: &str) -> CliResult<Option<Node<'a>>> {
+    fn listed_child(&self, parent: Entry<'a>, name: &str, parent_name: &str) -> CliResult<Option<Entry<'a>>> {
         let child = parent.child(name);
         if child.is_none() && self.invocation == Invocation::Script {
             return Err(CliError::failed(format!(
@@ -113,10 +113,10 @@ impl<'a> Session<'a> {
         Ok(child)
     }
 
-    fn print_paths(&self, out: &mut dyn Write, path: &str, node: Node<'a>) -> CliResult {
+    fn print_paths(&self, out: &mut dyn Write, path: &str, entry: Entry<'a>) -> CliResult {
         writeln!(out, "{path}")?;
-        for name in node.names() {
-            if let Some(child) = self.listed_child(node, &name, path)? {
+        for name in entry.names() {
+            if let Some(child) = self.listed_child(entry, &name, path)? {
                 let separator = if path == "/" { "" } else { "/" };
                 self.print_paths(out, &format!("{path}{separator}{name}"), child)?;
             }
@@ -135,8 +135,8 @@ impl<'a> Session<'a> {
             }
             for found in found {
                 let name = found.name().to_owned();
-                if found.node.is_directory() {
-                    let entries = found.node.names();
+                if found.entry.is_directory() {
+                    let entries = found.entry.names();
                     directories.push(Listing { name, entries });
                 } else {
                     files.push(name);
@@ -153,7 +153,7 @@ impl<'a> Session<'a> {
             writeln!(out, "cd: {target}: no such directory.")?;
         }
         for found in found {
-            if found.node.is_directory() {
+            if found.entry.is_directory() {
                 *self.directory.borrow_mut() = found.absolute_path();
             } else {
                 writeln!(out, "cd: {target}: not a directory.")?;
@@ -175,10 +175,10 @@ impl<'a> Session<'a> {
             }
             for found in found {
                 match command.action {
-                    Action::Ls if found.node.is_directory() => {
+                    Action::Ls if found.entry.is_directory() => {
                         found.children().for_each(|child| push(&mut sheet, &child));
                     }
-                    Action::Cat if found.node.is_directory() => {
+                    Action::Cat if found.entry.is_directory() => {
                         return Err(CliError::failed(format!("{}: is a directory", found.absolute_path())));
                     }
                     Action::Ls | Action::Cat => push(&mut sheet, &found),
@@ -191,8 +191,8 @@ impl<'a> Session<'a> {
 }
 
 fn push(sheet: &mut Sheet, found: &Found<'_>) {
-    let (kind, value) = match found.node {
-        Node::File(text) => ("file", text.to_string().into()),
+    let (kind, value) = match found.entry {
+        Entry::File(text) => ("file", text.to_string().into()),
         _ => ("directory", Value::Null),
     };
     sheet.push(vec![json!(found.absolute_path()), json!(kind), value]);

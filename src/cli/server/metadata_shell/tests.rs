@@ -17,7 +17,7 @@ use uuid::Uuid;
 use super::image::Image;
 use super::load::{Finding, load};
 use super::paths;
-use super::tree::Node;
+use super::tree::Entry;
 use crate::CliResult;
 
 /// A type and a record of it.
@@ -60,11 +60,11 @@ fn read(bytes: &[u8]) -> (CliResult<Image>, Vec<String>) {
 
 fn text(image: &Image, path: &str) -> String {
     let mut out = Vec::new();
-    let found = paths::find(Node::Root(image), &paths::split("/", path), |node, name| {
-        Ok(node.child(name))
+    let found = paths::find(Entry::Root(image), &paths::split("/", path), |entry, name| {
+        Ok(entry.child(name))
     });
     for found in found.unwrap() {
-        found.node.print(&mut out, 0).unwrap();
+        found.entry.print(&mut out, 0).unwrap();
     }
     String::from_utf8(out).unwrap()
 }

@@ -13,7 +13,7 @@ use crate::tool::{KAFKA_COMMIT, KAFKA_VERSION};
 
 /// A directory or a file.
 #[derive(Clone, Copy)]
-pub enum Node<'a> {
+pub enum Entry<'a> {
     File(&'a dyn Display),
     Root(&'a Image),
     /// About the shell itself.
@@ -43,7 +43,7 @@ pub enum Node<'a> {
 const FINALIZED: &str = "finalized_";
 const SCRAM_MECHANISMS: [(&str, i8); 2] = [("SCRAM-SHA-256", 1), ("SCRAM-SHA-512", 2)];
 
-impl<'a> Node<'a> {
+impl<'a> Entry<'a> {
     pub fn is_directory(self) -> bool {
         !matches!(self, Self::File(_))
     }
@@ -107,10 +107,10 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Finds a directory's child. Fails for some quotas that [`Node::names`] lists, see [`super::settings::Quotas`].
+    /// Finds a directory's child. Fails for some quotas that [`Entry::names`] lists, see [`super::settings::Quotas`].
     pub fn child(self, name: &str) -> Option<Self> {
-        fn file<T: Display>(value: &T) -> Node<'_> {
-            Node::File(value)
+        fn file<T: Display>(value: &T) -> Entry<'_> {
+            Entry::File(value)
         }
         Some(match self {
             Self::File(_) => return None,

@@ -18,7 +18,7 @@ const BROKER_ID: Key = Key::checked("broker.id");
 type Voters = BTreeMap<i32, (String, i32)>;
 
 /// A node's place in its cluster.
-pub struct Node<'a> {
+pub struct NodeConfig<'a> {
     config: &'a BrokerConfig,
     pub id: i32,
     voters: &'a Voters,
@@ -31,7 +31,7 @@ pub struct Node<'a> {
     advertised: Vec<Listener>,
 }
 
-impl<'a> Node<'a> {
+impl<'a> NodeConfig<'a> {
     /// # Errors
     /// A listener is malformed.
     pub fn new(config: &'a BrokerConfig, voters: &'a Voters) -> CliResult<Self> {

@@ -6,7 +6,7 @@ use kt_broker::config::{BROKER_CONFIGS, BrokerConfig, Key, Props};
 use kt_client::props::Properties;
 
 use super::listeners::{ADVERTISED_LISTENERS, CONTROLLER_LISTENERS, LISTENERS, config_exception};
-use super::node::{Node, ROLES, VOTERS, voters};
+use super::node::{NodeConfig, ROLES, VOTERS, voters};
 use crate::CliResult;
 
 /// Keys without a default, in the order Kafka checks them.
@@ -73,7 +73,7 @@ impl ServerConfig {
             }
         }
         let voters = voters(config.list(VOTERS))?;
-        let node = Node::new(&config, &voters)?;
+        let node = NodeConfig::new(&config, &voters)?;
         node.check()?;
         let log_dirs = config.log_dirs();
         let metadata_dir = config.str(METADATA_DIR).unwrap_or(&log_dirs[0]).to_owned();

@@ -236,7 +236,7 @@ impl TimeIndexFile {
 
 /// An aborted transaction of a `.txnindex` file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct AbortedTxn {
+pub struct TxnIndexEntry {
     pub version: i16,
     pub producer_id: i64,
     pub first_offset: i64,
@@ -248,7 +248,7 @@ pub struct AbortedTxn {
 ///
 /// # Errors
 /// Fails for an entry of a later version.
-pub fn read_txn_index(path: &Path) -> Result<Vec<AbortedTxn>, InspectError> {
+pub fn read_txn_index(path: &Path) -> Result<Vec<TxnIndexEntry>, InspectError> {
     let bytes = match fs::read(path) {
         Ok(bytes) => bytes,
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -263,7 +263,7 @@ pub fn read_txn_index(path: &Path) -> Result<Vec<AbortedTxn>, InspectError> {
                 absolute(path).display()
             )));
         }
-        Ok(AbortedTxn {
+        Ok(TxnIndexEntry {
             version,
             producer_id: i64_at(entry, 2),
             first_offset: i64_at(entry, 10),

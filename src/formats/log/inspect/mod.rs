@@ -9,7 +9,7 @@ mod log_file;
 mod snapshot;
 
 pub use error::InspectError;
-pub use index::{AbortedTxn, IndexEntry, OffsetIndexFile, TimeIndexEntry, TimeIndexFile, read_txn_index};
+pub use index::{IndexEntry, OffsetIndexFile, TimeIndexEntry, TimeIndexFile, TxnIndexEntry, read_txn_index};
 pub use log_file::{BatchCursor, BatchHead, Chunk, FileBatch, Format, LogFile};
 pub use snapshot::{ProducerEntry, read_producer_snapshot};
 

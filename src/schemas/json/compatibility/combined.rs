@@ -2,18 +2,18 @@
 
 use super::Comparison;
 use super::fault::Change;
-use crate::json::model::{Combination, NodeId};
+use crate::json::model::{Combination, SubschemaId};
 
-type Combined<'a> = (Combination, &'a [NodeId]);
+type Combined<'a> = (Combination, &'a [SubschemaId]);
 
 impl Comparison<'_> {
     /// Whether a plain schema may become a combination: one of the alternatives must fit.
-    pub(super) fn can_become_combined(&mut self, (how, parts): Combined, old: NodeId) -> bool {
+    pub(super) fn can_become_combined(&mut self, (how, parts): Combined, old: SubschemaId) -> bool {
         (how != Combination::All || parts.len() == 1) && parts.iter().any(|&part| self.fits(old, part))
     }
 
     /// Whether a combination may become a plain schema: one of its parts must fit.
-    pub(super) fn can_become_plain(&mut self, (how, parts): Combined, new: NodeId) -> bool {
+    pub(super) fn can_become_plain(&mut self, (how, parts): Combined, new: SubschemaId) -> bool {
         (how == Combination::All || parts.len() == 1) && parts.iter().any(|&part| self.fits(part, new))
     }
 
@@ -37,7 +37,7 @@ impl Comparison<'_> {
     }
 
     /// How many of the old schemas can be paired with a new one that fits, each with a different one.
-    fn count_pairs(&mut self, olds: &[NodeId], news: &[NodeId]) -> usize {
+    fn count_pairs(&mut self, olds: &[SubschemaId], news: &[SubschemaId]) -> usize {
         let mut fitting: Vec<Vec<usize>> = Vec::with_capacity(olds.len());
         for &old in olds {
             if self.is_exhausted() {

@@ -12,7 +12,7 @@ use std::collections::{HashMap, HashSet};
 use fancy_regex::Regex;
 
 use self::fault::Change;
-use super::model::{Limits, Node, NodeId, Nodes, NumberRules, Rules};
+use super::model::{Limits, NumberRules, Rules, Subschema, SubschemaId, Subschemas};
 use crate::Direction;
 use crate::value::{Numbers, Value};
 
@@ -24,8 +24,8 @@ const MAX_DEPTH: usize = 1000;
 
 /// Compares a writer's schema with a reader's.
 pub struct Comparison<'a> {
-    reader: &'a Nodes,
-    writer: &'a Nodes,
+    reader: &'a Subschemas,
+    writer: &'a Subschemas,
     direction: Direction,
     /// The keywords and names that lead to the current place.
     path: Vec<String>,
@@ -33,16 +33,16 @@ pub struct Comparison<'a> {
     /// Whether the reader's and the writer's schema are swapped.
     is_swapped: bool,
     /// Pairs of schemas with a reference that were compared, and whether they are still being compared.
-    references: HashMap<(bool, NodeId, NodeId), bool>,
+    references: HashMap<(bool, SubschemaId, SubschemaId), bool>,
     /// Schemas under `not` that were compared. Without this, each level of nesting would double the work.
-    forbidden: HashMap<(bool, NodeId, NodeId), bool>,
+    forbidden: HashMap<(bool, SubschemaId, SubschemaId), bool>,
     patterns: HashMap<String, Option<Regex>>,
     depth: usize,
     steps: usize,
 }
 
 impl<'a> Comparison<'a> {
-    pub fn new(reader: &'a Nodes, writer: &'a Nodes, direction: Direction) -> Self {
+    pub fn new(reader: &'a Subschemas, writer: &'a Subschemas, direction: Direction) -> Self {
         Self {
             reader,
             writer,
@@ -72,12 +72,13 @@ impl<'a> Comparison<'a> {
 
     /// Adds the faults of a pair of schemas. References are followed, but not back into a pair that is still being
     /// compared.
-    fn compare(&mut self, old: NodeId, new: NodeId) {
+    fn compare(&mut self, old: SubschemaId, new: SubschemaId) {
         self.steps += 1;
         if self.is_exhausted() || self.depth > MAX_DEPTH {
             return;
         }
-        let is_reference = |nodes: &Nodes, id: NodeId| matches!(nodes[id].rules, Rules::Reference(_));
+        let is_reference =
+            |subschemas: &Subschemas, id: SubschemaId| matches!(subschemas[id].rules, Rules::Reference(_));
         let key = (self.is_swapped, old, new);
         let has_reference = is_reference(self.writer, old) || is_reference(self.reader, new);
         if has_reference {
@@ -98,7 +99,7 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    fn compare_rules(&mut self, old: NodeId, new: NodeId) {
+    fn compare_rules(&mut self, old: SubschemaId, new: SubschemaId) {
         let (writer, reader) = (self.writer, self.reader);
         match (&writer[old].rules, &reader[new].rules) {
             (Rules::Combined(how, parts), Rules::Combined(new_how, new_parts)) => {
@@ -154,7 +155,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Whether a schema can replace another one. Its faults are not kept.
-    fn fits(&mut self, old: NodeId, new: NodeId) -> bool {
+    fn fits(&mut self, old: SubschemaId, new: SubschemaId) -> bool {
         let before = self.faults.len();
         self.compare(old, new);
         let fits = self.faults.len() == before;
@@ -163,7 +164,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Whether a schema under `not` has become wider: the new one could replace the old one, but not vice versa.
-    fn forbids_more(&mut self, old: NodeId, new: NodeId) -> bool {
+    fn forbids_more(&mut self, old: SubschemaId, new: SubschemaId) -> bool {
         let key = (self.is_swapped, old, new);
         if let Some(&known) = self.forbidden.get(&key) {
             return known;
@@ -182,14 +183,14 @@ impl<'a> Comparison<'a> {
         self.is_swapped = !self.is_swapped;
     }
 
-    fn compare_at(&mut self, step: &str, old: NodeId, new: NodeId) {
+    fn compare_at(&mut self, step: &str, old: SubschemaId, new: SubschemaId) {
         self.path.push(step.to_owned());
         self.compare(old, new);
         self.path.pop();
     }
 
     /// Compares schemas that may be missing. A new one is a fault.
-    fn compare_optional(&mut self, step: &str, old: Option<NodeId>, new: Option<NodeId>) {
+    fn compare_optional(&mut self, step: &str, old: Option<SubschemaId>, new: Option<SubschemaId>) {
         match (old, new) {
             (Some(old), Some(new)) => self.compare_at(step, old, new),
             (None, Some(_)) => self.fault(step, "SCHEMA_ADDED", Change::Added),
@@ -234,11 +235,11 @@ impl<'a> Comparison<'a> {
 }
 
 /// What a reference leads to, maybe through others. One that leads only to itself allows anything.
-fn target(nodes: &Nodes, id: NodeId) -> NodeId {
+fn target(subschemas: &Subschemas, id: SubschemaId) -> SubschemaId {
     let mut target = id;
     for _ in 0..MAX_DEPTH {
-        match nodes.get(target) {
-            Some(Node {
+        match subschemas.get(target) {
+            Some(Subschema {
                 rules: Rules::Reference(next),
                 ..
             }) => target = *next,

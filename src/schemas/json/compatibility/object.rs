@@ -7,7 +7,7 @@ use fancy_regex::Regex;
 
 use super::Comparison;
 use super::fault::Change;
-use crate::json::model::{Additional, NodeId, Nodes, ObjectRules, Rules};
+use crate::json::model::{Additional, ObjectRules, Rules, SubschemaId, Subschemas};
 
 /// Whether a property must be there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,8 +31,8 @@ impl Comparison<'_> {
     }
 
     fn properties(&mut self, old: &ObjectRules, new: &ObjectRules) {
-        let olds: HashMap<&String, NodeId> = old.properties.iter().map(|(name, id)| (name, *id)).collect();
-        let news: HashMap<&String, NodeId> = new.properties.iter().map(|(name, id)| (name, *id)).collect();
+        let olds: HashMap<&String, SubschemaId> = old.properties.iter().map(|(name, id)| (name, *id)).collect();
+        let news: HashMap<&String, SubschemaId> = new.properties.iter().map(|(name, id)| (name, *id)).collect();
         for (name, id) in &old.properties {
             if !news.contains_key(name) {
                 self.removed_property(name, *id, new);
@@ -56,7 +56,7 @@ impl Comparison<'_> {
         }
     }
 
-    fn removed_property(&mut self, name: &str, id: NodeId, new: &ObjectRules) {
+    fn removed_property(&mut self, name: &str, id: SubschemaId, new: &ObjectRules) {
         if is_open(new) {
             return;
         }
@@ -77,7 +77,7 @@ impl Comparison<'_> {
         }
     }
 
-    fn added_property(&mut self, name: &str, id: NodeId, presence: Presence, old: &ObjectRules) {
+    fn added_property(&mut self, name: &str, id: SubschemaId, presence: Presence, old: &ObjectRules) {
         let path = format!("properties/{name}");
         if is_open(old) {
             if !allows_anything(self.reader, id) {
@@ -107,7 +107,7 @@ impl Comparison<'_> {
     }
 
     /// The schema of a property that has no schema of its own.
-    fn other_property(&mut self, name: &str, rules: &ObjectRules) -> Option<NodeId> {
+    fn other_property(&mut self, name: &str, rules: &ObjectRules) -> Option<SubschemaId> {
         for (pattern, id) in &rules.patterns {
             self.steps += 1;
             if self.is_exhausted() {
@@ -172,6 +172,6 @@ fn is_open(rules: &ObjectRules) -> bool {
     rules.patterns.is_empty() && rules.additional == Additional::Anything
 }
 
-pub(super) fn allows_anything(nodes: &Nodes, id: NodeId) -> bool {
-    matches!(nodes[super::target(nodes, id)].rules, Rules::Anything)
+pub(super) fn allows_anything(subschemas: &Subschemas, id: SubschemaId) -> bool {
+    matches!(subschemas[super::target(subschemas, id)].rules, Rules::Anything)
 }

@@ -10,7 +10,7 @@ mod world;
 use std::sync::Arc;
 
 use super::broker::Broker;
-use super::{Cluster, Event, FAULT_PHASE_MS, MAX_RECOVERY_MS, TOPIC};
+use super::{Event, FAULT_PHASE_MS, MAX_RECOVERY_MS, Simulation, TOPIC};
 use crate::metadata::names::TRANSACTION_STATE;
 use crate::sim::Violation;
 use crate::sim::tasks::Tasks;
@@ -28,7 +28,7 @@ const IDS: usize = 3;
 
 /// Runs one schedule.
 fn schedule(seed: u64) -> Result<(), Violation> {
-    let mut cluster = Cluster::start(seed, &[(TOPIC, PARTITIONS), (TRANSACTION_STATE, STATE_PARTITIONS)])?;
+    let mut cluster = Simulation::start(seed, &[(TOPIC, PARTITIONS), (TRANSACTION_STATE, STATE_PARTITIONS)])?;
     let (world, judge, mut tasks) = (World::new(&cluster, seed), Arc::new(Judge::default()), Tasks::default());
     for id in 0..IDS {
         world.spawn(producer::run(world.clone(), judge.clone(), id));
@@ -73,7 +73,7 @@ fn schedule(seed: u64) -> Result<(), Violation> {
 }
 
 /// Whether readers with read_committed get past all transactions.
-fn is_stable(cluster: &Cluster) -> bool {
+fn is_stable(cluster: &Simulation) -> bool {
     let mut partitions = cluster.brokers.values().flat_map(Broker::partitions);
     partitions.all(|partition| {
         let log = partition.log();

@@ -18,7 +18,7 @@ use crate::replica::ReplicaManager;
 use crate::shutdown::Shutdown;
 use crate::sim::Run;
 use crate::sim::network::Network;
-use crate::sim::partitions::{Cluster, TIMEOUT_MS};
+use crate::sim::partitions::{Simulation, TIMEOUT_MS};
 use crate::sim::tasks::Task;
 use crate::txn::TransactionCoordinator;
 use kt_formats::TopicPartition;
@@ -55,7 +55,7 @@ pub(super) struct World {
 }
 
 impl World {
-    pub(super) fn new(cluster: &Cluster, seed: u64) -> Arc<Self> {
+    pub(super) fn new(cluster: &Simulation, seed: u64) -> Arc<Self> {
         let mut rng = StdRng::seed_from_u64(seed);
         Arc::new(Self {
             clock: cluster.timeline.clock().clone(),
@@ -74,7 +74,7 @@ impl World {
     }
 
     /// Learns what has become of the brokers, and starts and stops their coordinators.
-    pub(super) fn observe(self: &Arc<Self>, cluster: &Cluster) {
+    pub(super) fn observe(self: &Arc<Self>, cluster: &Simulation) {
         let mut changed = Vec::new();
         let mut shared = self.shared.lock();
         shared.network = cluster.network.clone();
