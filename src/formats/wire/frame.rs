@@ -259,10 +259,14 @@ mod tests {
         );
         assert!(read_frame(&mut stream, 1024).await.unwrap().is_none());
 
-        let out = encode_response(&ApiVersionsResponse::default().with_error_code(35), 0, 0, 9).unwrap();
+        let code = crate::wire::ErrorCode::UNSUPPORTED_VERSION.code();
+        let out = encode_response(&ApiVersionsResponse::default().with_error_code(code), 0, 0, 9).unwrap();
         let frame = out.freeze().slice(4..);
         assert_eq!(correlation_id(&frame), Some(9));
-        assert_eq!(decode_response::<ApiVersionsRequest>(frame, 0).unwrap().error_code, 35);
+        assert_eq!(
+            decode_response::<ApiVersionsRequest>(frame, 0).unwrap().error_code,
+            code
+        );
     }
 
     #[tokio::test]

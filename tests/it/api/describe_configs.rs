@@ -1,5 +1,6 @@
 //! DescribeConfigs (32).
 
+use kt::broker::metadata::image::config_resource;
 use kt_formats::wire::messages::DescribeConfigsRequest;
 use kt_formats::wire::messages::describe_configs_request::DescribeConfigsResource;
 use kt_formats::wire::protocol::StrBytes;
@@ -13,7 +14,7 @@ fn the_configuration_has_the_brokers_address() {
     const STATIC_BROKER_CONFIG: i8 = 4;
     let broker = AnyBroker::get();
     let resource = DescribeConfigsResource::default()
-        .with_resource_type(4)
+        .with_resource_type(config_resource::BROKER)
         .with_resource_name(StrBytes::from_static_str("1"))
         .with_configuration_keys(Some(vec![StrBytes::from_static_str("advertised.listeners")]));
     let request = DescribeConfigsRequest::default()

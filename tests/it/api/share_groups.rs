@@ -3,6 +3,7 @@
 
 use std::time::{Duration, Instant};
 
+use kt::broker::metadata::image::config_resource;
 use kt::record::Batches;
 use kt::wire::ErrorCode;
 use kt_formats::wire::messages::alter_share_group_offsets_request::{
@@ -46,7 +47,7 @@ fn configure(bootstrap: &str, group_id: &str, name: &str, value: &str) {
         .with_name(text(name))
         .with_value(Some(text(value)));
     let resource = AlterConfigsResource::default()
-        .with_resource_type(32)
+        .with_resource_type(config_resource::GROUP)
         .with_resource_name(text(group_id))
         .with_configs(vec![config]);
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);

@@ -7,6 +7,7 @@ use std::io::{BufRead, BufReader};
 #[cfg(target_os = "linux")]
 use std::process::{Command, Stdio};
 
+use kt::broker::metadata::image::config_resource;
 use kt::wire::frame::encode_request;
 use kt::wire::sasl::plain_message;
 use kt_formats::wire::messages::describe_configs_request::DescribeConfigsResource;
@@ -66,7 +67,7 @@ fn a_broker_reveals_no_secrets() {
     seen += &log_in(&mut wire, &secret("plain"));
     let broker_resource = |name: &str| {
         DescribeConfigsResource::default()
-            .with_resource_type(4)
+            .with_resource_type(config_resource::BROKER)
             .with_resource_name(text(name))
             .with_configuration_keys(None)
     };

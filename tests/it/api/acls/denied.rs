@@ -1,5 +1,7 @@
 //! The response of each API to a principal without rights, one row per API.
 
+use kt::broker::acl::binding::{acl_resource, operation, pattern_type, permission};
+use kt::broker::metadata::image::config_resource;
 use kt_formats::wire::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
 use kt_formats::wire::messages::alter_configs_request::AlterConfigsResource;
 use kt_formats::wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
@@ -427,37 +429,37 @@ fn offset_for_leader_epoch(c: &mut Caller, v: i16) -> Vec<i16> {
 
 fn all_acls() -> DescribeAclsRequest {
     DescribeAclsRequest::default()
-        .with_resource_type_filter(1)
+        .with_resource_type_filter(acl_resource::ANY)
         .with_resource_name_filter(None)
-        .with_pattern_type_filter(1)
+        .with_pattern_type_filter(pattern_type::ANY)
         .with_principal_filter(None)
         .with_host_filter(None)
-        .with_operation(1)
-        .with_permission_type(1)
+        .with_operation(operation::ANY)
+        .with_permission_type(permission::ANY)
 }
 
 fn create_acls(c: &mut Caller, v: i16) -> Vec<i16> {
     let acl = AclCreation::default()
-        .with_resource_type(2)
+        .with_resource_type(acl_resource::TOPIC)
         .with_resource_name(text(TOPIC))
-        .with_resource_pattern_type(3)
+        .with_resource_pattern_type(pattern_type::LITERAL)
         .with_principal(text("User:ANONYMOUS"))
         .with_host(text("*"))
-        .with_operation(2)
-        .with_permission_type(3);
+        .with_operation(operation::ALL)
+        .with_permission_type(permission::ALLOW);
     let answer = c.wire.call(&CreateAclsRequest::default().with_creations(vec![acl]), v);
     answer.results.iter().map(|r| r.error_code).collect()
 }
 
 fn delete_acls(c: &mut Caller, v: i16) -> Vec<i16> {
     let filter = DeleteAclsFilter::default()
-        .with_resource_type_filter(1)
+        .with_resource_type_filter(acl_resource::ANY)
         .with_resource_name_filter(None)
-        .with_pattern_type_filter(1)
+        .with_pattern_type_filter(pattern_type::ANY)
         .with_principal_filter(None)
         .with_host_filter(None)
-        .with_operation(1)
-        .with_permission_type(1);
+        .with_operation(operation::ANY)
+        .with_permission_type(permission::ANY);
     let answer = c.wire.call(&DeleteAclsRequest::default().with_filters(vec![filter]), v);
     answer.filter_results.iter().map(|r| r.error_code).collect()
 }
@@ -493,7 +495,7 @@ fn describe_configs(c: &mut Caller, v: i16) -> Vec<i16> {
 
 fn alter_configs(c: &mut Caller, v: i16) -> Vec<i16> {
     let resource = AlterConfigsResource::default()
-        .with_resource_type(2)
+        .with_resource_type(config_resource::TOPIC)
         .with_resource_name(text(TOPIC));
     let answer = c
         .wire

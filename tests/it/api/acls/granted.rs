@@ -1,5 +1,6 @@
 //! Creates, lists and deletes ACLs over the wire, and checks what they allow.
 
+use kt::broker::acl::binding::{acl_resource, operation, permission};
 use kt::wire::ErrorCode;
 use kt_formats::wire::messages::create_acls_request::AclCreation;
 use kt_formats::wire::messages::delete_acls_request::DeleteAclsFilter;
@@ -23,7 +24,7 @@ pub(super) const ALLOW: i8 = 3;
 
 pub(super) fn topic_acl(pattern: i8, name: &str, operation: i8, permission: i8) -> AclCreation {
     AclCreation::default()
-        .with_resource_type(2)
+        .with_resource_type(acl_resource::TOPIC)
         .with_resource_name(text(name))
         .with_resource_pattern_type(pattern)
         .with_principal(text("User:ANONYMOUS"))
@@ -112,12 +113,12 @@ fn filters_select_acls_to_list_and_delete() {
     assert_eq!(create(&mut wire, acls), vec![OK; 4], "an existing ACL is not an error");
     let count = |wire: &mut Wire, pattern: i8, name: Option<&str>, permission: i8| -> usize {
         let request = DescribeAclsRequest::default()
-            .with_resource_type_filter(2)
+            .with_resource_type_filter(acl_resource::TOPIC)
             .with_resource_name_filter(name.map(text))
             .with_pattern_type_filter(pattern)
             .with_principal_filter(None)
             .with_host_filter(None)
-            .with_operation(1)
+            .with_operation(operation::ANY)
             .with_permission_type(permission);
         let answer = wire.call(&request, 3);
         assert_eq!(answer.error_code, 0);
@@ -132,13 +133,13 @@ fn filters_select_acls_to_list_and_delete() {
 
     let filter = |name: Option<&str>| {
         DeleteAclsFilter::default()
-            .with_resource_type_filter(2)
+            .with_resource_type_filter(acl_resource::TOPIC)
             .with_resource_name_filter(name.map(text))
             .with_pattern_type_filter(MATCH)
             .with_principal_filter(None)
             .with_host_filter(None)
-            .with_operation(1)
-            .with_permission_type(1)
+            .with_operation(operation::ANY)
+            .with_permission_type(permission::ANY)
     };
     let request = DeleteAclsRequest::default().with_filters(vec![filter(Some("foo")), filter(Some("none"))]);
     let answer = wire.call(&request, 3);

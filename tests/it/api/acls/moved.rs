@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use kt::broker::acl::binding::{acl_resource, operation, pattern_type, permission};
 use kt_formats::wire::messages::{CreateAclsRequest, DescribeAclsRequest};
 
 use super::granted::{ALLOW, DENY, LITERAL, PREFIXED, topic_acl};
@@ -28,13 +29,13 @@ fn add(wire: &mut Wire, name: &str) {
 /// All ACLs, in order.
 fn list(wire: &mut Wire) -> Vec<String> {
     let request = DescribeAclsRequest::default()
-        .with_resource_type_filter(1)
+        .with_resource_type_filter(acl_resource::ANY)
         .with_resource_name_filter(None)
-        .with_pattern_type_filter(1)
+        .with_pattern_type_filter(pattern_type::ANY)
         .with_principal_filter(None)
         .with_host_filter(None)
-        .with_operation(1)
-        .with_permission_type(1);
+        .with_operation(operation::ANY)
+        .with_permission_type(permission::ANY);
     let answer = wire.call(&request, 3);
     assert_eq!(answer.error_code, 0);
     let mut rows = Vec::new();
