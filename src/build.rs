@@ -33,8 +33,10 @@ fn main() {
 
 /// Whether somebody chose a linker. Linkers other than lld may not know these options.
 fn has_chosen_linker() -> bool {
+    // All linkers know `-z now`, which comes from .cargo/config.toml.
+    let is_choice = |flag: &str| flag.contains("link") && flag != "link-arg=-Wl,-z,now";
     env::var_os("RUSTC_LINKER").is_some()
-        || env::var("CARGO_ENCODED_RUSTFLAGS").is_ok_and(|flags| flags.contains("link"))
+        || env::var("CARGO_ENCODED_RUSTFLAGS").is_ok_and(|flags| flags.split('\x1f').any(is_choice))
 }
 
 /// Whether Rust comes with its own copy of lld, and so links with it. Linux distributions leave it out.
