@@ -44,11 +44,10 @@ pub fn find(words: &[String]) -> CliResult<Command> {
     if let Some((tool, used)) = tool(&words) {
         return Ok(Command::Tool(tool, words[used..].to_vec()));
     }
-    let natives = native::Kt::command();
-    if natives.find_subcommand(first).is_some() {
+    if native::is_command(first) {
         return Ok(Command::Native(words));
     }
-    let name = expand_abbreviation(first, &natives)?;
+    let name = expand_abbreviation(first, &native::Kt::command())?;
     let name = name.split(' ').map(str::to_owned);
     find(&name.chain(words[1..].iter().cloned()).collect::<Vec<_>>())
 }

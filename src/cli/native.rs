@@ -169,10 +169,19 @@ pub fn command() -> clap::Command {
     all
 }
 
+/// Whether `name` is one of `kt`'s own commands.
+pub fn is_command(name: &str) -> bool {
+    Native::has_subcommand(name)
+}
+
 /// Runs the `kt` command that `words` name.
 pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     debug_assert_eq!(ui.invocation, Invocation::Kt);
-    let matches = match command().try_get_matches_from(std::iter::once("kt").chain(words.iter().map(String::as_str))) {
+    let parse = |command: clap::Command| {
+        command.try_get_matches_from(std::iter::once("kt").chain(words.iter().map(String::as_str)))
+    };
+    // Only help and errors mention the scripts, whose options take milliseconds to add.
+    let matches = match parse(Kt::command()).or_else(|_| parse(command())) {
         Ok(m) => m,
         Err(e) => {
             let text = e.render();
