@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::compat::opts::{self, Parsed};
 use super::compat::time::parse_duration;
-use super::{CliError, CliResult};
+use super::{CliError, CliResult, runtime};
 use kt_client::config::Address;
 use kt_client::probe::{Finding, Refusal, Servers};
 use kt_client::props::Properties;
@@ -23,6 +23,8 @@ use kt_client::security::SecurityProtocol;
 const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 /// How long a command is silent. Most clusters answer within milliseconds.
 const SILENCE: Duration = Duration::from_secs(2);
+/// How long the thread stays out of the way. Most commands end sooner, and waking it would slow them down.
+const HEAD_START: Duration = Duration::from_millis(10);
 /// The pause before the servers are asked again.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 /// The longest wait, so that no point in time overflows.
@@ -46,14 +48,13 @@ pub fn limit(options: &Parsed, props: &Properties) -> CliResult<Duration> {
 /// Starts the thread. The clients of this process then wait for their cluster as long as the thread does.
 pub fn watch(limit: Duration) {
     let Some(reports) = reach::listen() else { return };
-    let started = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .and_then(|runtime| {
-            let watch = Watch { reports, limit };
-            let run = move || runtime.block_on(watch.run());
-            std::thread::Builder::new().name("patience".to_owned()).spawn(run)
-        });
+    let run = move || {
+        std::thread::sleep(HEAD_START);
+        if runtime::block_on(Watch { reports, limit }.run()).is_err() {
+            reach::reached();
+        }
+    };
+    let started = std::thread::Builder::new().name("patience".to_owned()).spawn(run);
     if started.is_err() {
         // Without the thread, the wait would never end.
         reach::reached();
