@@ -344,8 +344,10 @@ impl Node {
     fn adopt_config(&self, image: &MetadataImage) {
         let none = Props::new();
         let props_of = |name: &str| image.config(config_resource::BROKER, name).unwrap_or(&none);
-        let next = self.config().with_dynamic(props_of(""), props_of(&self.id.to_string()));
-        *self.config.write() = Arc::new(next);
+        let (current, default, own) = (self.config(), props_of(""), props_of(&self.id.to_string()));
+        if (current.dynamic_default(), current.dynamic_broker()) != (default, own) {
+            *self.config.write() = Arc::new(current.with_dynamic(default, own));
+        }
     }
 
     /// Checkpoints log start offsets, so that deleted records stay deleted after a crash.
