@@ -10,6 +10,7 @@
 
 pub mod control;
 mod decode;
+pub mod java_utf8;
 pub mod json;
 pub mod keyed;
 pub mod metadata;
@@ -21,5 +22,5 @@ mod uuid_text;
 pub use decode::{DecodeError, decode};
 pub use keyed::KeyedError;
 pub use kt_messages::schema::Schema;
-pub use kt_messages::{RecordType, java_utf8, record};
+pub use kt_messages::{RecordType, record};
 pub use uuid_text::{parse_uuid, uuid_text};

@@ -19,14 +19,6 @@ pub fn decode(bytes: &[u8]) -> Cow<'_, str> {
     }
 }
 
-/// Decodes `bytes` as Java does and appends the text to `out` as UTF-8.
-pub fn append(bytes: &[u8], out: &mut Vec<u8>) {
-    match bytes.is_ascii() {
-        true => out.extend_from_slice(bytes),
-        false => out.extend_from_slice(decode(bytes).as_bytes()),
-    }
-}
-
 fn push(mut bytes: &[u8], out: &mut String) {
     while !bytes.is_empty() {
         let good = match std::str::from_utf8(bytes) {
