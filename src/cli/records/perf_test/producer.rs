@@ -349,7 +349,7 @@ impl<'a> Payloads<'a> {
         let mut random = SmallRng::seed_from_u64(0);
         let mut letters = Vec::new();
         if let Payload::Random(size) = kind {
-            letters.resize(LETTERS.max(size.saturating_mul(2).saturating_add(SHIFT)), 0);
+            letters = vec![0; LETTERS.max(size.saturating_mul(2).saturating_add(SHIFT))];
             fill_letters(&mut random, &mut letters);
         }
         Payloads {
