@@ -133,12 +133,22 @@ impl BrokerConfig {
     /// # Errors
     /// A value is invalid. The message is Kafka's.
     pub fn new(static_props: Props) -> Result<Self, ConfigError> {
-        Self::build(static_props, Props::new(), Props::new())
+        let empty = Self {
+            static_props,
+            dynamic_default: Props::new(),
+            dynamic_broker: Props::new(),
+            values: HashMap::with_capacity(400),
+        };
+        empty.parse(|_| true)
     }
 
     /// Returns the configuration with these values set at runtime. Invalid ones are ignored.
     pub fn with_dynamic(&self, default: &Props, broker: &Props) -> Self {
-        Self::build(self.static_props.clone(), default.clone(), broker.clone()).unwrap_or_else(|_| self.clone())
+        let mut next = self.clone();
+        (next.dynamic_default, next.dynamic_broker) = (default.clone(), broker.clone());
+        let layers = [&self.dynamic_default, &self.dynamic_broker, default, broker];
+        let parsed = next.parse(|name| layers.iter().any(|props| props.contains_key(name)));
+        parsed.unwrap_or_else(|_| self.clone())
     }
 
     /// Returns the configuration with these values added to server.properties.
@@ -146,27 +156,29 @@ impl BrokerConfig {
     /// # Errors
     /// Same as [`Self::new`].
     pub fn with_static(&self, more: Props) -> Result<Self, ConfigError> {
-        let mut static_props = self.static_props.clone();
-        static_props.extend(more);
-        Self::build(static_props, self.dynamic_default.clone(), self.dynamic_broker.clone())
+        let mut next = self.clone();
+        next.static_props.extend(more.clone());
+        next.parse(|name| more.contains_key(name))
     }
 
-    fn build(static_props: Props, dynamic_default: Props, dynamic_broker: Props) -> Result<Self, ConfigError> {
-        let mut values = HashMap::with_capacity(400);
-        for key in BROKER_CONFIGS.keys().chain(INTERNAL_CONFIGS.keys()) {
-            let dynamic = dynamic_broker.get(key.name).or_else(|| dynamic_default.get(key.name));
+    /// Parses the values of the keys that may have changed.
+    fn parse(mut self, has_changed: impl Fn(&str) -> bool) -> Result<Self, ConfigError> {
+        for key in BROKER_CONFIGS
+            .keys()
+            .chain(INTERNAL_CONFIGS.keys())
+            .filter(|key| has_changed(key.name))
+        {
+            let dynamic = self
+                .dynamic_broker
+                .get(key.name)
+                .or_else(|| self.dynamic_default.get(key.name));
             let value = match dynamic.map(|text| key.parse(Some(text))) {
                 Some(Ok(value)) => value,
-                _ => key.parse(static_props.get(key.name).map(String::as_str).or(key.default))?,
+                _ => key.parse(self.static_props.get(key.name).map(String::as_str).or(key.default))?,
             };
-            values.insert(key.name, value);
+            self.values.insert(key.name, value);
         }
-        Ok(Self {
-            static_props,
-            dynamic_default,
-            dynamic_broker,
-            values,
-        })
+        Ok(self)
     }
 
     /// Returns the undefined keys in server.properties: first those removed with ZooKeeper, then all others.
