@@ -25,14 +25,7 @@ pub struct Kt {
 #[derive(Debug, Subcommand)]
 enum Native {
     /// Start a broker
-    Broker {
-        #[command(flatten)]
-        args: broker::Args,
-        #[command(flatten)]
-        how: broker::RunArgs,
-        #[command(flatten)]
-        output: OutputArgs,
-    },
+    Broker(BrokerCommand),
     /// Observe, break and repair a kt broker or its cluster
     #[command(after_help = broker_ctl::commands_help())]
     BrokerCtl {
@@ -106,6 +99,23 @@ enum Native {
     },
 }
 
+#[derive(Debug, Parser)]
+struct BrokerCommand {
+    #[command(flatten)]
+    args: broker::Args,
+    #[command(flatten)]
+    how: broker::RunArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+impl BrokerCommand {
+    fn run(self, ui: &mut Ui) -> CliResult {
+        self.output.apply(ui)?;
+        broker::run(ui, &self.args, &self.how)
+    }
+}
+
 /// The `kt perf-test` commands that are not scripts.
 #[derive(Debug, Subcommand)]
 enum PerfTest {
@@ -177,6 +187,12 @@ pub fn is_command(name: &str) -> bool {
 /// Runs the `kt` command that `words` name.
 pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     debug_assert_eq!(ui.invocation, Invocation::Kt);
+    // Tests wait for brokers to start, so do not build the parsers of other commands first.
+    if words.first().is_some_and(|name| name == "broker")
+        && let Ok(command) = BrokerCommand::try_parse_from(words)
+    {
+        return command.run(ui);
+    }
     let parse = |command: clap::Command| {
         command.try_get_matches_from(std::iter::once("kt").chain(words.iter().map(String::as_str)))
     };
@@ -197,10 +213,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     };
     let kt = <Kt as clap::FromArgMatches>::from_arg_matches(&matches).map_err(|e| CliError::usage(e.to_string()))?;
     match kt.command {
-        Native::Broker { args, how, output } => {
-            output.apply(ui)?;
-            broker::run(ui, &args, &how)
-        }
+        Native::Broker(command) => command.run(ui),
         Native::BrokerCtl { args, output } => {
             output.apply(ui)?;
             runtime::block_on(broker_ctl::run(ui, args))?
