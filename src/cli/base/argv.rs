@@ -1,5 +1,7 @@
 //! Hides passwords given on the command line from `ps`.
 
+use std::ffi::OsString;
+
 use kt_client::config_def;
 
 /// Returns where a secret starts in an option's value, if there is one. The secret runs to the end of the argument.
@@ -9,8 +11,12 @@ pub type SecretAt = fn(option: &str, value: &str) -> Option<usize>;
 /// Overwrites secrets in the process's arguments with `*`. Does nothing on systems without `/proc`. Read the arguments
 /// before calling this.
 pub fn hide_secrets(secret_at: SecretAt) {
-    // If this fails, the arguments stay visible, but the command can still run.
-    let _ = hide(secret_at);
+    let words: Vec<_> = std::env::args_os().map(OsString::into_encoded_bytes).collect();
+    // Most commands have none, and `/proc` is slow.
+    if !secrets(&words.join(&0), secret_at).is_empty() {
+        // If this fails, the arguments stay visible, but the command can still run.
+        let _ = hide(secret_at);
+    }
 }
 
 /// Finds passwords in client properties and in the configurations that kafka-configs.sh sets.
