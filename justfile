@@ -8,6 +8,7 @@ build:
 dist:
     python3 src/dist/dist.py
     src/image/build target/x86_64-unknown-linux-musl/shipped/kt
+    cd target/dist && sha256sum kt-image.tar >> SHA256SUMS
     python3 src/dist/test_dist.py
 
 # Write target/dist/kt-image.tar, a container image of a static kt binary. Needs Debian's busybox-static and bash-static.
