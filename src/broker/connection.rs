@@ -52,7 +52,7 @@ impl ConnectionError {
 /// Serves a connection until it ends or the broker stops. A request in progress is answered first.
 pub async fn serve<S: Connection>(
     node: &Arc<Node>,
-    stream: S,
+    stream: &mut S,
     info: ConnectionInfo,
     mut authentication: Authentication,
 ) -> Result<(), ConnectionError> {
@@ -104,7 +104,7 @@ pub async fn serve<S: Connection>(
             tokio::time::sleep(Duration::from_millis(delay)).await;
         }
         if let Some(response) = response {
-            response.send(stream.get_mut()).await?;
+            response.send(*stream.get_mut()).await?;
         }
         if !throttled_for.is_zero() {
             // The client knows it is throttled (KIP-219). Stop reading in case it ignores that.

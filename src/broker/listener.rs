@@ -177,7 +177,12 @@ impl Listener {
 
 static NEXT_CONNECTION: AtomicU64 = AtomicU64::new(1);
 
-async fn handle(node: &Arc<Node>, (stream, peer): (TcpStream, SocketAddr), endpoint: &Endpoint, security: Security) {
+async fn handle(
+    node: &Arc<Node>,
+    (mut stream, peer): (TcpStream, SocketAddr),
+    endpoint: &Endpoint,
+    security: Security,
+) {
     let _ = stream.set_nodelay(true);
     let id = NEXT_CONNECTION.fetch_add(1, Ordering::Relaxed);
     let info = ConnectionInfo {
@@ -190,18 +195,19 @@ async fn handle(node: &Arc<Node>, (stream, peer): (TcpStream, SocketAddr), endpo
         is_controller: node.config().is_controller_listener(&endpoint.name),
         is_trusted: false,
     };
-    let served = serve(node, stream, info, security).await;
+    // Log before closing, so that the reason is in the log when the client notices.
+    if let Err(e) = serve(node, &mut stream, info, security).await
+        && !e.is_disconnect()
+    {
+        node.log(&format!("connection from {peer} on {} closed: {e}", endpoint.name));
+    }
+    drop(stream);
     node.shares().on_connection_closed(id).await;
-    let served = match served {
-        Err(e) if !e.is_disconnect() => e,
-        _ => return,
-    };
-    node.log(&format!("connection from {peer} on {} closed: {served}", endpoint.name));
 }
 
 async fn serve(
     node: &Arc<Node>,
-    stream: TcpStream,
+    stream: &mut TcpStream,
     mut info: ConnectionInfo,
     security: Security,
 ) -> Result<(), ConnectionError> {
@@ -210,12 +216,13 @@ async fn serve(
         None => connection::serve(node, stream, info, authentication).await,
         Some(acceptor) => {
             let handshake = tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await;
-            let stream = handshake.map_err(|_| ConnectionError::Protocol("TLS handshake timed out".to_owned()))??;
+            let mut stream =
+                handshake.map_err(|_| ConnectionError::Protocol("TLS handshake timed out".to_owned()))??;
             let certificate = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
             if let Some(certificate) = certificate {
                 info.principal = principal(certificate, &security.mapping_rules)?;
             }
-            connection::serve(node, stream, info, authentication).await
+            connection::serve(node, &mut stream, info, authentication).await
         }
     }
 }

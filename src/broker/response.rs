@@ -142,4 +142,4 @@ async fn copy_file<S: AsyncWrite + Unpin + Send>(stream: &mut S, slice: &FileSli
     Ok(())
 }
 
-impl Connection for TlsStream<TcpStream> {}
+impl Connection for TlsStream<&mut TcpStream> {}

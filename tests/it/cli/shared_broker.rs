@@ -85,6 +85,25 @@ fn processes_share_a_broker_until_the_last_one_ends() {
     assert_eq!(left, ["lock"]);
 }
 
+/// The kits read the log as soon as a test fails, which may be right after the broker closed its connection.
+#[test]
+fn the_reason_is_in_the_log_before_a_connection_closes() {
+    let dir = tempfile::tempdir().expect("a temp dir");
+    let user = User::new(dir.path(), &["--shared", "suite"]);
+    let mut log = fs::File::open(user.started["log"].as_str().expect("a path")).expect("a file");
+    // A broker that closes first is only late now and then.
+    for _ in 0..500 {
+        let mut wire = Wire::connect(user.servers());
+        wire.send(b"GET / HTTP/1.1\r\n\r\n");
+        wire.expect_closed();
+        let logged = std::io::read_to_string(&mut log).expect("text");
+        assert!(logged.contains("larger than the limit"), "{logged:?}");
+    }
+    let mut wire = Wire::connect(user.servers());
+    assert!(user.leave());
+    wire.expect_closed();
+}
+
 #[test]
 fn a_shared_broker_that_does_not_start_says_why() {
     let dir = tempfile::tempdir().expect("a temp dir");
