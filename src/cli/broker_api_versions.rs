@@ -7,13 +7,13 @@
 use std::time::Duration;
 
 use super::compat::java_hash::{JavaHash, hash_map_order};
-use super::connect::{Target, log_failed_login, warn_unused};
+use super::connect::{Access, Target, log_failed_login, warn_unused};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
 use super::{CliError, CliResult, Invocation, Opt, Tool, Ui};
 use kt_cli_base::runs;
-use kt_client::admin::{Admin, NodeInfo};
+use kt_client::admin::NodeInfo;
 use kt_client::config::Address;
 use kt_client::{AdminError, ClientConfig};
 use kt_formats::wire::api::VersionRange;
@@ -177,7 +177,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     if ui.invocation == Invocation::Script {
         p.require(&[opt::BOOTSTRAP_SERVER])?;
     }
-    let target = Target::from_options(ui, p)?;
+    let target = Target::open(ui, p, Access::Read)?;
     if target.bootstrap_servers().trim().is_empty() {
         return Err(CliError::failed(
             "Configuration 'bootstrap.servers' must not be empty. Valid values include: any non-empty value",
@@ -190,7 +190,8 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         true => config.request_timeout,
         false => REQUEST_TIMEOUT,
     };
-    let admin = Admin::connect(&target.connect)
+    let admin = target
+        .admin_without_warnings()
         .await
         .map_err(unwrapped)?
         .with_timeout(timeout);

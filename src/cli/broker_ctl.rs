@@ -12,11 +12,11 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use serde_json::{Value, json};
 
-use super::connect::ServerArgs;
+use super::connect::{Access, ServerArgs};
 use super::table::{self, Shape, Sheet};
 use super::{CliError, CliResult, Ui};
 use kt_broker::control::{self, CLIENT_ID, Command, OPTIONS, VOCABULARY};
-use kt_client::admin::{Admin, DescribeClusterOptions};
+use kt_client::admin::DescribeClusterOptions;
 
 /// The address of `--control`, in the environment of `kt dev`.
 pub const CONTROL_VARIABLE: &str = "KT_CONTROL";
@@ -32,9 +32,6 @@ pub struct Args {
     /// By default $KT_CONTROL, which 'kt dev --control' sets.
     #[arg(long, value_name = "HOST:PORT", conflicts_with_all = ["bootstrap_server", "command_config", "context"])]
     control: Option<String>,
-    /// Allow changes to a cluster whose context is protected.
-    #[arg(long)]
-    yes: bool,
 }
 
 /// The part of the help that explains the commands.
@@ -149,14 +146,12 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     print(ui, &command, &answer)
 }
 
-async fn send_to_cluster(ui: &Ui, args: &Args, command: &Command) -> CliResult<Value> {
-    let mut target = args.server.target(ui)?;
+async fn send_to_cluster(ui: &mut Ui, args: &Args, command: &Command) -> CliResult<Value> {
+    let access = Access::change_if(!matches!(command, Command::Show(_) | Command::Wait(..)));
+    let mut target = args.server.choose(ui)?.open(ui, access)?;
     // Faults do not affect this client.
     target.connect.props.set("client.id", CLIENT_ID);
-    if !matches!(command, Command::Show(_) | Command::Wait(..)) {
-        target.check_protection_unless(args.yes)?;
-    }
-    let admin = Admin::connect(&target.connect).await?;
+    let admin = target.admin_without_warnings().await?;
     let nodes = admin.describe_cluster(DescribeClusterOptions::default()).await?.nodes;
     // Whoever answers first will do: a broker that was just killed does not answer at all.
     let ask = |id: i32| {

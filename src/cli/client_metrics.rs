@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use super::compat::java::parse_int;
 use super::compat::java_hash::hash_map_order;
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Target, log_client_error};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
@@ -95,7 +95,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     check(ui.invocation, p)?;
-    let target = Target::from_options(ui, p)?;
+    let target = Target::open(ui, p, Access::change_if(p.has(opt::ALTER) || p.has(opt::DELETE)))?;
     let end = act(ui, p, &target).await;
     match end {
         Err(CliError::Exception(e) | CliError::Request(e)) if ui.format() == Format::Kafka => {
@@ -109,9 +109,6 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 }
 
 async fn act(ui: &mut Ui, p: &Parsed, target: &Target) -> CliResult {
-    if p.has(opt::ALTER) || p.has(opt::DELETE) {
-        target.check_protection(p)?;
-    }
     let admin = target.admin(ui).await?;
     match () {
         () if p.has(opt::ALTER) => alter(ui, &admin, p).await,

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::compat::argparse::{Command, Invoked, Number, Program, Spec};
 use super::compat::java_hash::hash_map_order;
 use super::compat::opts;
-use super::connect::{Target, report_request};
+use super::connect::{Access, Target, report_request};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Grammar, Line, Purpose};
 use super::ui::Format;
@@ -156,10 +156,11 @@ static ENDPOINTS: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut invoked = PROGRAM.read(ui, &line)?;
     read_old_config(ui, &mut invoked)?;
-    let target = Target::from_options_over_controllers(ui, &invoked.connection)?;
-    if invoked.command == "unregister" {
-        target.check_protection(&invoked.connection)?;
-    }
+    let target = Target::open_over_controllers(
+        ui,
+        &invoked.connection,
+        Access::change_if(invoked.command == "unregister"),
+    )?;
     let admin = target.admin(ui).await?;
     let end = match invoked.command {
         "cluster-id" => cluster_id(ui, &admin).await,

@@ -8,10 +8,10 @@ use std::time::{Duration, SystemTime};
 use clap::builder::PossibleValue;
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate};
 use clap_complete::env::{CompleteEnv, Shells};
-use kt_client::admin::{Admin, DescribeClusterOptions, ListGroupsOptions};
+use kt_client::admin::{DescribeClusterOptions, ListGroupsOptions};
 
 use super::configs::{self, EntityType};
-use super::connect::{ConnectionOptions, Target};
+use super::connect::{Access, Choice, ConnectionOptions, Target};
 use super::contexts_file::Contexts;
 use super::tool::Tool;
 use super::{CliError, CliResult, Invocation, Opt, Ui, native, runtime};
@@ -205,7 +205,7 @@ fn cached(values: Values) -> Option<Vec<String>> {
 }
 
 async fn names(values: Values, target: &Target) -> Option<Vec<String>> {
-    let admin = Admin::connect(&target.connect).await.ok()?;
+    let admin = target.admin_without_warnings().await.ok()?;
     Some(match values {
         Values::Topics => admin
             .list_topics(false)
@@ -249,7 +249,11 @@ fn target() -> Option<Target> {
         config_file: value("command-config"),
         ..ConnectionOptions::default()
     };
-    Target::resolve_without_wait(&Ui::stdio(Invocation::Kt), value("context"), given).ok()
+    let choice = Choice::with_context(Invocation::Kt, value("context"), given).ok()?;
+    choice
+        .waiting_by_itself()
+        .open(&Ui::stdio(Invocation::Kt), Access::Read)
+        .ok()
 }
 
 fn cache_file(values: Values, servers: &str) -> Option<PathBuf> {

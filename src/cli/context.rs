@@ -7,12 +7,13 @@ use std::time::Duration;
 use serde_json::json;
 use toml_edit::Table;
 
+use super::connect::{Choice, ConnectionOptions, Source};
 use super::contexts_file::{self, Contexts};
 use super::table::{self, Shape, Sheet};
 use super::ui::Format;
 use super::{CliError, CliResult, Ui, runtime};
-use kt_client::probe::{Finding, Servers};
-use kt_client::{Bootstrap, ConnectConfig, config_def};
+use kt_client::config_def;
+use kt_client::probe::Finding;
 
 /// Shown in place of a password (Kafka: `Password.HIDDEN`).
 const HIDDEN: &str = "[hidden]";
@@ -21,7 +22,7 @@ const IDENTIFY_LIMIT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// List the contexts and mark the current one
+    /// List the contexts and mark the one in use
     List,
     /// Switch to a context
     Use {
@@ -74,7 +75,10 @@ pub struct Settings {
 pub static CONTEXTS: Shape = Shape {
     action: "",
     columns: &[
-        table::text("current", "* for the current context"),
+        table::text(
+            "current",
+            "* for the context that commands use; none if a variable names the cluster",
+        ),
         table::text("name", "name of the context"),
         table::text("bootstrap_server", "its brokers"),
         table::boolean("protected", "whether changes need --yes"),
@@ -210,12 +214,7 @@ fn identify(ui: &mut Ui, name: &str) -> CliResult {
     if !context.protected || context.cluster_id.is_some() {
         return Ok(());
     }
-    let bootstrap = context
-        .bootstrap_server
-        .clone()
-        .map_or(Bootstrap::FromProps, Bootstrap::Servers);
-    let props = context.client_properties()?;
-    let servers = Servers::from_connect(&ConnectConfig { bootstrap, props })?;
+    let servers = Choice::with_context(ui.invocation, Some(name), ConnectionOptions::default())?.servers()?;
     let finding = runtime::block_on(async { servers.survey(tokio::time::Instant::now() + IDENTIFY_LIMIT).await })?;
     let why = match finding {
         Finding::Up(view) | Finding::BrokersUnreachable { view, .. } => match view.cluster_id {
@@ -236,18 +235,30 @@ fn list(ui: &mut Ui) -> CliResult {
         let file = Contexts::path().map_or("the contexts file".into(), |p| p.display().to_string());
         return ui.print_err(&format!("no contexts in {file}; add one with 'kt context add'"));
     }
+    let choose = |name| Choice::with_context(ui.invocation, name, ConnectionOptions::default()).ok();
+    let by_variable = choose(None).filter(|choice| matches!(choice.source(), Source::Variable(_)));
     let mut sheet = Sheet::new(&CONTEXTS);
     for (name, c) in &all.contexts {
-        let current = all.current.as_ref() == Some(name);
+        let current = all.current.as_ref() == Some(name) && by_variable.is_none();
+        let chosen = choose(Some(name)).filter(|choice| matches!(choice.source(), Source::Context(_)));
+        let servers = chosen.as_ref().map(Choice::bootstrap_servers);
         sheet.push(vec![
             json!(if current { "*" } else { "" }),
             json!(name),
-            json!(c.bootstrap_server),
+            json!(servers.or(c.bootstrap_server.as_deref())),
             json!(c.protected),
             json!(c.cluster_id),
         ]);
     }
-    sheet.print(ui)
+    sheet.print(ui)?;
+    match by_variable {
+        Some(choice) => ui.print_err(&format!(
+            "{} is set, so commands without --context connect to {}",
+            choice.source(),
+            choice.bootstrap_servers()
+        )),
+        None => Ok(()),
+    }
 }
 
 fn show(ui: &mut Ui, name: Option<&str>) -> CliResult {

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::compat::java;
 use super::compat::opts::OptError;
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Target, log_client_error};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
@@ -96,10 +96,7 @@ static CHANGES: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     let action = check(ui.invocation, p)?;
-    let target = Target::from_options(ui, p)?;
-    if action != opt::DESCRIBE {
-        target.check_protection(p)?;
-    }
+    let target = Target::open(ui, p, Access::change_if(action != opt::DESCRIBE))?;
     let admin = target.admin(ui).await?;
     let end = match action.name {
         "create" => create(ui, &admin, p).await,

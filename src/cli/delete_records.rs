@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::compat::jackson;
 use super::compat::java_hash::hash_map_order;
 use super::compat::time::parse_time;
-use super::connect::Target;
+use super::connect::{Access, Target};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
@@ -73,13 +73,12 @@ static DELETED: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     let by_option = check(ui, p)?;
-    let target = Target::from_options(ui, p)?;
+    let target = Target::open(ui, p, Access::Change)?;
     let admin = target.admin(ui).await.map_err(CliError::without_causes)?;
     let offsets = match by_option {
         true => offsets_from_options(&admin, p).await?,
         false => offsets_from_file(p.value(opt::OFFSET_JSON_FILE)?.unwrap_or_default())?,
     };
-    target.check_protection(p)?;
     if ui.format() == Format::Kafka {
         writeln!(ui.out(), "Executing records delete operation")?;
     }

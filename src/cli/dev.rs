@@ -7,7 +7,7 @@ use tokio::process::Command;
 
 use super::broker;
 use super::broker_ctl::CONTROL_VARIABLE;
-use super::connect::BOOTSTRAP_VARIABLE;
+use super::connect::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
 use super::{CliError, CliResult, Ui, system};
 
 #[derive(Debug, clap::Args)]
@@ -45,7 +45,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         .args(rest)
         .env(BOOTSTRAP_VARIABLE, &servers)
         .env("BOOTSTRAP_SERVERS", &servers)
-        .env("KT_CLIENT_CONFIG", config_file.path())
+        .env(CONFIG_VARIABLE, config_file.path())
         .kill_on_drop(true);
     if let Some(address) = control {
         command.env(CONTROL_VARIABLE, address.to_string());

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::compat::java_hash::hash_map_order;
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Target, log_client_error};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
@@ -63,7 +63,7 @@ static GROUPS: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     let filter = check(ui, p)?;
-    let target = Target::from_options(ui, p)?;
+    let target = Target::open(ui, p, Access::Read)?;
     let groups = match list(ui, &target).await {
         Ok(groups) => groups,
         Err(CliError::Request(e)) => {

@@ -8,7 +8,7 @@ use super::compat::java_hash::{duplicates, hash_map_order};
 use super::compat::json_value::{array, field, integer, missing, object, string};
 use super::compat::opts::OptError;
 use super::compat::{jackson, opts};
-use super::connect::{ConnectionOptions, Target, log_client_error};
+use super::connect::{Access, Choice, ConnectionOptions, Target, log_client_error};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
@@ -82,7 +82,6 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let election = election_type(p)?;
     let partitions = partitions(p)?;
     let target = target(ui, p)?;
-    target.check_protection(p)?;
     let admin = target.admin(ui).await?;
     let results = match admin.elect_leaders(election, partitions.as_deref()).await {
         Ok(results) => hash_map_order(results, |(tp, _)| tp),
@@ -211,7 +210,7 @@ fn target(ui: &mut Ui, p: &Parsed) -> CliResult<Target> {
         config_file,
         overrides: Properties::new(),
     };
-    let mut target = Target::resolve(ui, p, given)?;
+    let mut target = Choice::new(ui, given)?.open(ui, Access::Change)?;
     target.connect.props.set_default("default.api.timeout.ms", "30000");
     target.connect.props.set_default("request.timeout.ms", "15000");
     Ok(target)

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::compat::java::parse_int;
 use super::compat::java_hash::{hash_map_order, hash_map_order_with_capacity};
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Target, log_client_error};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
@@ -67,7 +67,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         p.require(&[opt::BOOTSTRAP_SERVER])?;
     }
     p.require(&[opt::DESCRIBE])?;
-    let mut target = Target::from_options(ui, p)?;
+    let mut target = Target::open(ui, p, Access::Read)?;
     target.connect.props.set_default("client.id", "log-dirs-tool");
     let admin = target.admin(ui).await?;
     let topics = list(p, opt::TOPIC_LIST)?;

@@ -189,6 +189,7 @@ fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
             }
             if ui.invocation == Invocation::Kt {
                 apply_positional(tool, &mut p)?;
+                common::add(&mut ui.common, &p);
             }
             if let Some(format) = p
                 .value(opts::OUTPUT)

@@ -6,8 +6,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::compat::time::parse_duration;
-use super::connect::ServerArgs;
-use super::patience::MAX_LIMIT;
+use super::connect::{Access, ServerArgs};
+use super::patience::{self, MAX_LIMIT};
 use super::table::{self, Shape, Sheet};
 use super::ui::count;
 use super::{CliError, CliResult, Ui};
@@ -23,7 +23,7 @@ use kt_formats::TopicPartition;
 pub struct Args {
     #[command(flatten)]
     server: ServerArgs,
-    /// How long to wait for the cluster, e.g. 30s or 2m.
+    /// How long to wait for the cluster, e.g. 30s or 2m. --wait means the same.
     #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = parse_duration)]
     timeout: Duration,
     /// Number of brokers to wait for.
@@ -32,9 +32,6 @@ pub struct Args {
     /// Also send a record to a temporary topic and read it back.
     #[arg(long)]
     round_trip: bool,
-    /// Allow the temporary topic in a cluster whose context is protected.
-    #[arg(long)]
-    yes: bool,
 }
 
 pub static READY: Shape = Shape {
@@ -52,18 +49,18 @@ pub static READY: Shape = Shape {
 /// The cluster is not ready in time, or a request failed. The text says what each server answered.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let started = Instant::now();
-    let deadline = started + args.timeout.min(MAX_LIMIT);
-    let target = args.server.target_without_wait(ui)?;
+    let choice = args.server.choose(ui)?.waiting_by_itself();
+    let deadline = started + patience::given(&ui.common)?.unwrap_or(args.timeout.min(MAX_LIMIT));
     let failed = |why: &str| {
         let seconds = started.elapsed().as_secs_f64();
         CliError::failed(format!("not ready after {seconds:.1} s: {why}"))
     };
-    let servers = Servers::from_connect(&target.connect)?;
+    let servers = choice.servers()?;
     let brokers = wait_for_brokers(&servers, args.brokers, deadline)
         .await
         .map_err(|why| failed(&why))?;
     if args.round_trip {
-        target.check_protection_unless(args.yes)?;
+        let target = choice.open(ui, Access::Change)?;
         round_trip(&target.connect, target.bootstrap_servers(), deadline)
             .await
             .map_err(|e| failed(e.text()))?;

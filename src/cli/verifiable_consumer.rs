@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::compat::argparse::{Namespace, Number, Spec};
 use super::compat::help;
-use super::connect::{ConnectionOptions, Target};
+use super::connect::{Access, Choice, ConnectionOptions};
 use super::perf_test::construction_error;
 use super::shutdown::ShutdownSignal;
 use super::tool::{Grammar, Line, Purpose, Tool};
@@ -199,10 +199,11 @@ fn props(ui: &mut Ui, ns: &Namespace) -> CliResult<Properties> {
     let config = config_file(ui, &SPEC, ns, opt::CONSUMER_CONFIG)?;
     let given = ConnectionOptions {
         servers: ns.value(opt::BOOTSTRAP_SERVER),
+        controllers: None,
+        config_file: ns.value(opt::COMMAND_CONFIG).or(ns.value(opt::CONSUMER_CONFIG)),
         overrides: config,
-        ..ConnectionOptions::default()
     };
-    let target = Target::resolve_named(ui, None, given)?;
+    let target = Choice::new(ui, given)?.open(ui, Access::Change)?;
     let mut props = target.connect.props.clone();
     props.set("bootstrap.servers", target.bootstrap_servers());
     let protocol = ns.value(opt::GROUP_PROTOCOL).unwrap_or("classic");

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::compat::argparse::{Namespace, Number, Spec};
 use super::compat::help;
-use super::connect::{ConnectionOptions, Target};
+use super::connect::{Access, Choice, ConnectionOptions};
 use super::perf_test::construction_error;
 use super::shutdown::ShutdownSignal;
 use super::tool::{Grammar, Line, Purpose, Tool};
@@ -158,11 +158,11 @@ fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
     let given = ConnectionOptions {
         // As in Kafka, the file wins.
         servers: config.get("bootstrap.servers").or(ns.value(opt::BOOTSTRAP_SERVER)),
+        controllers: None,
+        config_file: ns.value(opt::COMMAND_CONFIG).or(ns.value(opt::PRODUCER_CONFIG)),
         overrides: config.clone(),
-        ..ConnectionOptions::default()
     };
-    let target = Target::resolve_named(ui, None, given)?;
-    target.check_protection(&ui.common)?;
+    let target = Choice::new(ui, given)?.open(ui, Access::Change)?;
     let mut props = target.connect.props.clone();
     props.set("bootstrap.servers", target.bootstrap_servers());
     props.set("acks", acks.to_string());

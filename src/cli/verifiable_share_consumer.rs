@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 use super::compat::argparse::{Namespace, Number, Spec};
 use super::compat::help;
 use super::compat::time::java_duration_ms;
-use super::connect::{ConnectionOptions, Target, log_invalid_topic};
+use super::connect::{Access, Choice, ConnectionOptions, log_invalid_topic};
 use super::shutdown::ShutdownSignal;
 use super::tool::{Grammar, Line, Purpose, Tool};
 use super::verifiable_events as events;
@@ -158,10 +158,11 @@ fn connect_config(ui: &Ui, ns: &Namespace) -> CliResult<ConnectConfig> {
     };
     let given = ConnectionOptions {
         servers: ns.value(opt::BOOTSTRAP_SERVER),
+        controllers: None,
+        config_file: ns.value(opt::COMMAND_CONFIG),
         overrides: config,
-        ..ConnectionOptions::default()
     };
-    let mut connect = Target::resolve_named(ui, None, given)?.connect;
+    let mut connect = Choice::new(ui, given)?.open(ui, Access::Change)?.connect;
     connect
         .props
         .set("group.id", ns.value(opt::GROUP_ID).unwrap_or_default());

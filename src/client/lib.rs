@@ -30,6 +30,7 @@ pub mod admin;
 pub mod allocator;
 #[cfg(feature = "librdkafka")]
 pub mod bulk;
+pub mod changes;
 pub mod config;
 pub mod config_def;
 pub mod config_providers;

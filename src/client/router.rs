@@ -7,8 +7,10 @@
 use std::collections::HashMap;
 use std::future::Future;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use super::changes::{Changes, is_change};
 use bytes::{Bytes, BytesMut};
 use futures_util::future::BoxFuture;
 use kt_formats::wire::protocol::{Request, VersionRange};
@@ -84,6 +86,8 @@ pub struct Router {
     view: Mutex<Option<Arc<View>>>,
     /// Allows one metadata request at a time.
     refreshing: tokio::sync::Mutex<()>,
+    is_read_only: AtomicBool,
+    changes: Arc<Changes>,
 }
 
 impl Router {
@@ -116,13 +120,15 @@ impl Router {
             let text = "No resolvable bootstrap urls given in bootstrap.servers";
             return Err(ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(ApiError::config(text)));
         }
-        let (slots, view, refreshing) = Default::default();
+        let (slots, view, refreshing, is_read_only, changes) = Default::default();
         Ok(Self {
             config,
             settings: settings?,
             slots,
             view,
             refreshing,
+            is_read_only,
+            changes,
         })
     }
 
@@ -143,6 +149,15 @@ impl Router {
 
     pub fn config(&self) -> &ClientConfig {
         &self.config
+    }
+
+    /// Refuses all further requests that may change the cluster.
+    pub(crate) fn forbid_changes(&self) {
+        self.is_read_only.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn changes(&self) -> Arc<Changes> {
+        self.changes.clone()
     }
 
     /// Returns the cached metadata, or fetches it.
@@ -207,6 +222,10 @@ impl Router {
         accept: &'a mut (dyn FnMut(Bytes, i16) -> Result<Verdict, ApiError> + Send),
     ) -> BoxFuture<'a, Result<(), ApiError>> {
         Box::pin(async move {
+            if is_change(api.key) && self.is_read_only.load(Ordering::Relaxed) {
+                let text = format!("{} would change the cluster, but this client may only read", spec.name);
+                return Err(ApiError::with_class("java.lang.IllegalStateException", text));
+            }
             let mut attempts = Attempts::new(self, spec);
             loop {
                 let response = self.attempt(&spec, api, encode).await;
@@ -229,8 +248,12 @@ impl Router {
         let version = conn.newest_version(api).map_err(Failure::Final)?;
         let left = spec.deadline.saturating_duration_since(Instant::now());
         let timeout = self.config.request_timeout.min(left);
+        let changes = is_change(api.key).then_some(&self.changes);
+        changes.inspect(|changes| changes.count_request());
         let response = conn.call_encoded(&|id, client_id| encode(version, id, client_id), timeout);
-        response.await.map(|bytes| (bytes, version)).map_err(Failure::of)
+        let response = response.await.map_err(Failure::of)?;
+        changes.inspect(|changes| changes.count_response());
+        Ok((response, version))
     }
 
     /// Returns an open connection to the call's target.

@@ -10,7 +10,7 @@ mod rules;
 use serde_json::Value;
 
 use super::compat::opts::Parsed;
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Target, log_client_error};
 use super::table::{self, Column, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
@@ -111,10 +111,7 @@ async fn attempt(ui: &mut Ui, p: &Parsed, action: Action) -> CliResult {
             "Did not load any properties since the property file is not specified"
         )?;
     }
-    let target = Target::from_options(ui, p).map_err(CliError::into_exception)?;
-    if action != Action::List {
-        target.check_protection(p)?;
-    }
+    let target = Target::open(ui, p, Access::change_if(action != Action::List)).map_err(CliError::into_exception)?;
     let admin = target.admin(ui).await.map_err(CliError::into_exception)?;
     let end = match action {
         Action::Add => add(ui, &admin, p).await,

@@ -36,13 +36,19 @@ const FAILURE_COOLDOWN: Duration = Duration::from_secs(10);
 
 /// Returns how long to wait: `--wait`, or the timeout in the client properties, or the default.
 pub fn limit(options: &Parsed, props: &Properties) -> CliResult<Duration> {
-    if let Some(text) = options.value(opts::WAIT)? {
-        let given = parse_duration(text).map_err(|e| CliError::usage(format!("--wait: {e}")))?;
-        return Ok(given.min(MAX_LIMIT));
+    if let Some(limit) = given(options)? {
+        return Ok(limit);
     }
     let timeout = |key| props.get(key)?.trim().parse().ok().map(Duration::from_millis);
     let set = timeout("default.api.timeout.ms").or_else(|| timeout("request.timeout.ms"));
     Ok(set.unwrap_or(DEFAULT_LIMIT).min(MAX_LIMIT))
+}
+
+/// Returns the value of `--wait`.
+pub fn given(options: &Parsed) -> CliResult<Option<Duration>> {
+    let parse = |text| parse_duration(text).map_err(|e| CliError::usage(format!("--wait: {e}")));
+    let given = options.value(opts::WAIT)?.map(parse).transpose()?;
+    Ok(given.map(|limit| limit.min(MAX_LIMIT)))
 }
 
 /// Starts the thread. The clients of this process then wait for their cluster as long as the thread does.

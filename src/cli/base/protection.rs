@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use super::connect::servers_of;
 use super::contexts_file::{Context, Contexts};
 use super::{CliError, CliResult, runtime};
 use kt_client::admin::Admin;
-use kt_client::config::{Address, Bootstrap, ConnectConfig, parse_addresses};
+use kt_client::config::{Address, ConnectConfig, parse_addresses};
 use kt_client::view::{NodeInfo, View};
 use kt_client::{AdminError, config_def};
 
@@ -26,7 +27,7 @@ pub fn check(connect: &ConnectConfig) -> CliResult {
         ))),
         None => Ok(()),
     };
-    let given = addresses(connect);
+    let given = addresses(servers_of(connect));
     refuse_if(&|c| share_an_address(&c.addresses(), &given))?;
     let cluster = identify(connect)?;
     let brokers: Vec<Address> = cluster.nodes.values().map(NodeInfo::address).collect();
@@ -36,11 +37,12 @@ pub fn check(connect: &ConnectConfig) -> CliResult {
     })
 }
 
-fn addresses(connect: &ConnectConfig) -> Vec<Address> {
-    let list = match &connect.bootstrap {
-        Bootstrap::Servers(list) | Bootstrap::Controllers(list) => list,
-        Bootstrap::FromProps => connect.props.get("bootstrap.servers").unwrap_or_default(),
-    };
+/// Whether two comma-separated lists of servers have one in common.
+pub(crate) fn share_a_server(ours: &str, theirs: &str) -> bool {
+    share_an_address(&addresses(ours), &addresses(theirs))
+}
+
+fn addresses(list: &str) -> Vec<Address> {
     // The client reports invalid addresses.
     parse_addresses(&config_def::list(list)).unwrap_or_default()
 }
@@ -70,8 +72,7 @@ mod tests {
 
     #[test]
     fn addresses_are_compared_without_case_and_loopback_names_are_equal() {
-        let parse = |list: &str| parse_addresses(&config_def::list(list)).unwrap();
-        let same = |a, b| share_an_address(&parse(a), &parse(b));
+        let same = share_a_server;
         assert!(same("b1:9092,b2:9092", "x:1,B2:9092"));
         assert!(same("localhost:9092", "127.0.0.1:9092") && same("[::1]:1", "localhost:1"));
         assert!(!same("b1:9092", "b1:9093") && !same("b1:9092", "b2:9092") && !same("", "b1:1"));

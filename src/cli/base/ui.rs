@@ -45,7 +45,7 @@ pub enum Format {
 /// A command's output streams.
 pub struct Ui {
     pub invocation: Invocation,
-    /// `kt`'s common options, if the tool parses its own command line.
+    /// The options that every `kt TOOL` has: `--context`, `--yes` and `--wait`.
     pub common: Parsed,
     out: Output,
     err: Box<dyn Write + Send>,

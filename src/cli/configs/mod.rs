@@ -16,7 +16,7 @@ use std::future::Future;
 use std::time::Duration;
 
 use super::compat::java::parse_int;
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Target, log_client_error};
 use super::tool::{Line, Purpose};
 use super::{CliError, CliResult, Tool, Ui};
 use kt_cli_base::runs;
@@ -72,10 +72,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 async fn attempt(ui: &mut Ui, line: &Line) -> CliResult {
     let p = &line.options;
     let request = options::check(ui.invocation, p)?;
-    let target = Target::from_options_over_controllers(ui, p)?;
-    if request.is_alter {
-        target.check_protection(p)?;
-    }
+    let target = Target::open_over_controllers(ui, p, Access::change_if(request.is_alter))?;
     let admin = target.admin(ui).await?;
     let end = match request.is_alter {
         true => alter::run(ui, &admin, p, &request).await,

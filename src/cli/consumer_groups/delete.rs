@@ -19,7 +19,6 @@ pub(super) static DELETED: Shape = Shape {
 /// Deletes groups. If one cannot be deleted, still deletes the others.
 pub(super) async fn delete_groups(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let groups = service.groups().await?;
-    service.check_protection()?;
     service.wait_until_inactive(ui, &groups).await?;
     let items = hash_map_order(service.admin.delete_groups(&groups).await, |(g, _)| g);
     if ui.format() != Format::Kafka {
@@ -66,7 +65,6 @@ fn print_deleted(ui: &mut Ui, items: &[(String, Result<(), AdminError>)]) -> Cli
 pub(super) async fn offsets(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let p = service.options;
     let group = p.value(opt::GROUP)?.unwrap_or_default().to_string();
-    service.check_protection()?;
     service.wait_until_inactive(ui, std::slice::from_ref(&group)).await?;
     let selection = Selection::of_topics(service, p.values(opt::TOPIC)).await?;
     delete_offsets(ui, service, &group, selection).await

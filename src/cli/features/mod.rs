@@ -5,7 +5,7 @@ mod update;
 
 use serde_json::json;
 
-use super::connect::{Target, report_request};
+use super::connect::{Access, Target, report_request};
 use super::feature_levels;
 use super::table::{self, Shape, Sheet};
 use super::tool::{Grammar, Line, Purpose};
@@ -68,14 +68,12 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         }
         _ => {}
     }
-    let target = Target::from_options_over_controllers(ui, &invoked.connection)?;
+    let access = Access::change_if(invoked.command != "describe");
+    let target = Target::open_over_controllers(ui, &invoked.connection, access)?;
     let no_servers = !invoked.global.has(opt::BOOTSTRAP_SERVER) && !invoked.global.has(opt::BOOTSTRAP_CONTROLLER);
     if no_servers && ui.invocation == Invocation::Script {
         let text = "You must specify either --bootstrap-controller or --bootstrap-server.";
         return Err(PROGRAM.refuse(ui, text)?);
-    }
-    if invoked.command != "describe" {
-        target.check_protection(&invoked.connection)?;
     }
     let admin = target.admin(ui).await?;
     let end = match invoked.command {

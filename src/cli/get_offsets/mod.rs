@@ -7,7 +7,7 @@ mod filter;
 use serde_json::json;
 
 use super::compat::time::parse_time;
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Target, log_client_error};
 use super::console_producer::options::validate_bootstrap;
 use super::table::{self, Shape, Sheet};
 use super::tool::{Grammar, Line, Purpose};
@@ -106,7 +106,7 @@ async fn offsets(ui: &mut Ui, p: &Parsed) -> CliResult {
         None => TopicPartitionFilter::of_topic_and_partitions(p.value(opt::TOPIC)?, p.value(opt::PARTITIONS)?),
     };
     let filter = filter.map_err(CliError::failed)?;
-    let mut target = Target::from_options(ui, p)?;
+    let mut target = Target::open(ui, p, Access::Read)?;
     target.connect.props.set("client.id", "GetOffsetShell");
     let admin = target.admin(ui).await?;
     let partitions = match partitions(&admin, &filter, p.has(opt::EXCLUDE_INTERNAL_TOPICS)).await {

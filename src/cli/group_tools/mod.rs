@@ -16,7 +16,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use super::compat::opts::{self, OptError};
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Choice, ConnectionOptions, Target, log_client_error};
 use super::error::without_exceptions;
 use super::ui::Format;
 use super::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
@@ -43,7 +43,9 @@ impl<'a> Service<'a> {
         for option in [opts::COMMAND_CONFIG, opts::BOOTSTRAP_SERVER] {
             p.value(option)?;
         }
-        let target = Target::from_options(ui, p).map_err(|e| match e {
+        let deletes = p.has(opt::DELETE) || p.has(opt::DELETE_OFFSETS);
+        let access = Access::change_if(deletes || (p.has(opt::RESET_OFFSETS) && p.has(opt::EXECUTE)));
+        let target = Target::open(ui, p, access).map_err(|e| match e {
             CliError::Request(e) => e.in_runtime_exception().into(),
             other => other,
         })?;
@@ -72,10 +74,8 @@ impl<'a> Service<'a> {
         groups
     }
 
-    /// See [`Target::check_protection`].
-    ///
-    /// # Errors
-    /// The context is protected and `--yes` is missing.
+    #[deprecated(note = "`Service::connect` checks the protection")]
+    #[allow(deprecated)]
     pub fn check_protection(&self) -> CliResult {
         self.target.check_protection(self.options)
     }
@@ -106,8 +106,8 @@ pub fn print_error(ui: &mut Ui, message: &str) -> CliResult {
 /// # Errors
 /// Stdout or stderr cannot be written.
 pub fn print_failure(ui: &mut Ui, kind: Kind, options: &Parsed, e: &ApiError) -> CliResult {
-    if let Ok(target) = Target::from_options(ui, options) {
-        log_client_error(ui, &target.connect, e)?;
+    if let Ok(choice) = ConnectionOptions::of(options).and_then(|given| Choice::new(ui, given)) {
+        log_client_error(ui, choice.connect_config(), e)?;
     }
     if ui.format() != Format::Kafka {
         return ui.print_err(without_exceptions(e.text()));

@@ -20,6 +20,8 @@ kt_cli_base::options! {
     MEMBERS = Opt::flag("members").help("With --describe: show the group's members."),
     OFFSETS = Opt::flag("offsets").help("With --describe: show committed offsets and lag of each partition. This is the default."),
     RESET_OFFSETS = Opt::flag("reset-offsets"),
+    DELETE = Opt::flag("delete"),
+    DELETE_OFFSETS = Opt::flag("delete-offsets"),
     SHIFT_BY = Opt::value("shift-by", "Long: number-of-offsets")
         .help("Shift the committed offsets forward by this number, or back if it is negative."),
     STATE = Opt::optional("state", "String").help(

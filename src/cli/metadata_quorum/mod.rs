@@ -7,7 +7,7 @@ mod options;
 
 use std::path::Path;
 
-use super::connect::{Target, report_request};
+use super::connect::{Access, Target, report_request};
 use super::tool::{Grammar, Line, Purpose};
 use super::{CliError, CliResult, Tool, Ui};
 use options::{COMMANDS, PROGRAM, opt};
@@ -45,10 +45,11 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     if let Some(file) = config_file.filter(|file| !Path::new(file).exists()) {
         return Err(CliError::failed(format!("Properties file {file} does not exists!")));
     }
-    let target = Target::from_options_over_controllers(ui, &invoked.connection)?;
-    if invoked.command != "describe" && !options.has(options::DRY_RUN) {
-        target.check_protection(&invoked.connection)?;
-    }
+    let target = Target::open_over_controllers(
+        ui,
+        &invoked.connection,
+        Access::change_if(invoked.command != "describe" && !options.has(options::DRY_RUN)),
+    )?;
     let admin = target.admin(ui).await?;
     let end = match invoked.command {
         "describe" => describe::run(ui, &admin, options).await,

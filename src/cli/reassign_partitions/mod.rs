@@ -9,7 +9,7 @@ pub mod plan;
 mod throttle;
 mod verify;
 
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Target, log_client_error};
 use super::tool::{Line, Purpose, Tool};
 use super::ui::Format;
 use super::{CliError, CliResult, Parsed, Ui};
@@ -75,20 +75,17 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 }
 
 async fn act(ui: &mut Ui, opts: &Parsed, action: options::Action) -> CliResult {
-    let mut target = Target::from_options(ui, opts).map_err(CliError::into_exception)?;
-    target
-        .connect
-        .props
-        .set_default("client.id", "reassign-partitions-tool");
     let makes_changes = match action {
         options::Action::Execute | options::Action::Cancel => true,
         // Removes throttles.
         options::Action::Verify => !opts.has(opt::PRESERVE_THROTTLES),
         options::Action::Generate | options::Action::List => false,
     };
-    if makes_changes {
-        target.check_protection(opts)?;
-    }
+    let mut target = Target::open(ui, opts, Access::change_if(makes_changes)).map_err(CliError::into_exception)?;
+    target
+        .connect
+        .props
+        .set_default("client.id", "reassign-partitions-tool");
     let admin = target.admin(ui).await.map_err(CliError::into_exception)?;
     let end = actions::run(ui, opts, action, &admin).await;
     if let Err(CliError::Request(e) | CliError::Exception(e)) = &end {

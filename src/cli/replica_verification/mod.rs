@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use super::compat::java_hash::hash_map_order;
 use super::compat::java_regex::{JavaRegex, TopicFilter};
-use super::connect::{ConnectionOptions, Target};
+use super::connect::{Access, Choice, ConnectionOptions};
 use super::console_producer::options::validate_bootstrap;
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
@@ -106,7 +106,7 @@ async fn verify(ui: &mut Ui, p: &Parsed) -> CliResult {
         config_file: p.value(opt::COMMAND_CONFIG)?,
         overrides: Properties::new(),
     };
-    let admin = Target::resolve(ui, p, given)?.admin(ui).await?;
+    let admin = Choice::new(ui, given)?.open(ui, Access::Read)?.admin(ui).await?;
     let topics = topics(ui, &admin, p).await?;
     let stop_at_end = p.has(opt::STOP_AT_END);
     let start = match p.parsed::<i64>(opt::TIME)?.unwrap_or(-1) {

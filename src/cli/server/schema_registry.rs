@@ -1,7 +1,8 @@
 //! `kt schema-registry`: a schema registry in front of any Kafka cluster.
 
 use super::broker::StopCondition;
-use super::connect::ServerArgs;
+use super::compat::opts::WAIT;
+use super::connect::{Access, ServerArgs};
 use super::{CliError, CliResult, Ui};
 use kt_schemas::registry::{Level, Registry, RegistryOptions};
 
@@ -30,11 +31,16 @@ pub struct Args {
 /// The address is taken, the cluster does not answer, or its topic would lose schemas.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let mut stop_condition = StopCondition::new(false)?;
+    let mut choice = args.server.choose(ui)?;
+    if !ui.common.has(WAIT) {
+        choice = choice.waiting_by_itself();
+    }
+    let target = choice.open(ui, Access::Change)?;
     let options = RegistryOptions {
         host: args.host,
         port: args.port,
         level: args.level,
-        ..RegistryOptions::new(args.server.target_without_wait(ui)?.connect)?
+        ..RegistryOptions::new(target.connect)?
     };
     let registry = tokio::select! {
         started = Registry::start(options) => started.map_err(|e| CliError::failed(e.to_string()))?,

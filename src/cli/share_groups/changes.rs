@@ -38,7 +38,6 @@ type Deleted = Vec<(String, Result<(), AdminError>)>;
 
 /// Deletes groups. If one cannot be deleted, still deletes the others.
 pub(super) async fn delete_groups(ui: &mut Ui, service: &Service<'_>) -> CliResult {
-    service.check_protection()?;
     let p = service.options;
     if !p.has(opt::ALL_GROUPS) {
         service.wait_until_inactive(ui, &service.named_groups()).await?;
@@ -126,9 +125,6 @@ pub(super) async fn reset(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let p = service.options;
     let group = p.value(opt::GROUP)?.unwrap_or_default().to_string();
     let execute = p.has(opt::EXECUTE);
-    if execute {
-        service.check_protection()?;
-    }
     let groups = [group.clone()];
     service.wait_until_inactive(ui, &groups).await?;
     match service.admin.describe_share_groups(&groups).await.remove(0).1 {
@@ -183,7 +179,6 @@ async fn start_offsets(service: &Service<'_>, group: &str) -> CliResult<Vec<(Top
 pub(super) async fn delete_offsets(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let p = service.options;
     let group = p.value(opt::GROUP)?.unwrap_or_default().to_string();
-    service.check_protection()?;
     let groups = [group.clone()];
     service.wait_until_inactive(ui, &groups).await?;
     let mut topics: Vec<String> = p.values(opt::TOPIC).map(str::to_string).collect();

@@ -6,7 +6,7 @@ mod report;
 use std::time::Duration;
 
 use super::compat::time::parse_duration;
-use super::connect::ServerArgs;
+use super::connect::{Access, ServerArgs};
 use super::ui::Format;
 use super::{CliError, CliResult, Ui};
 pub use report::STATUS;
@@ -34,7 +34,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     if ui.format() == Format::Csv {
         return Err(CliError::usage("kt status does not support csv; use -o json"));
     }
-    let target = args.server.target(ui)?;
+    let target = args.server.choose(ui)?.open(ui, Access::Read)?;
     let admin = target.admin(ui).await?;
     loop {
         let status = gather::status(&admin).await?;

@@ -13,7 +13,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::compat::java_hash::hash_map_order;
-use super::connect::{ConnectionOptions, DEFAULT_BOOTSTRAP_SERVER, Target};
+use super::connect::{Access, Choice, ConnectionOptions, DEFAULT_BOOTSTRAP_SERVER};
 use super::streams_groups::internal_topics::is_inferred;
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
@@ -89,11 +89,8 @@ struct Application<'a> {
 
 async fn reset(ui: &mut Ui, p: &Parsed) -> CliResult {
     let id = p.value(opt::APPLICATION_ID)?.unwrap_or_default();
-    let target = target(ui, p)?;
     let dry_run = p.has(opt::DRY_RUN);
-    if !dry_run {
-        target.check_protection(p)?;
-    }
+    let target = choose(ui, p)?.open(ui, Access::change_if(!dry_run))?;
     let admin = target.admin(ui).await?;
     remove_members(ui, &admin, id, p).await?;
     let topics = admin.list_topics(false).await?.into_iter().map(|t| t.name).collect();
@@ -126,7 +123,7 @@ async fn reset(ui: &mut Ui, p: &Parsed) -> CliResult {
     }
 }
 
-fn target(ui: &mut Ui, p: &Parsed) -> CliResult<Target> {
+fn choose(ui: &mut Ui, p: &Parsed) -> CliResult<Choice> {
     let config_file = if p.has(opt::CONFIG_FILE) {
         let text = "Option --config-file has been deprecated and will be removed in a future version. Use \
                     --command-config instead.";
@@ -146,7 +143,7 @@ fn target(ui: &mut Ui, p: &Parsed) -> CliResult<Target> {
         config_file,
         overrides: Properties::new(),
     };
-    Target::resolve(ui, p, given)
+    Choice::new(ui, given)
 }
 
 /// Prints a line of Kafka's output.

@@ -39,7 +39,6 @@ struct Deleted {
 /// deletes the others.
 pub(super) async fn delete_groups(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let groups = service.groups().await?;
-    service.check_protection()?;
     service.wait_until_inactive(ui, &groups).await?;
     let listed = service.all_groups().await?;
     let mut refused: HashMap<String, ApiError> = HashMap::new();
@@ -183,7 +182,6 @@ fn print_kafka(ui: &mut Ui, all: &[Deleted]) -> CliResult {
 pub(super) async fn offsets(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let p = service.options;
     let group = p.value(opt::GROUP)?.unwrap_or_default().to_string();
-    service.check_protection()?;
     let groups = [group.clone()];
     service.wait_until_inactive(ui, &groups).await?;
     let selection = if p.has(opt::ALL_INPUT_TOPICS) {

@@ -20,9 +20,6 @@ type Described = Result<StreamsGroupDescription, AdminError>;
 pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let p = service.options;
     let groups = service.groups().await?;
-    if p.has(opt::EXECUTE) {
-        service.check_protection()?;
-    }
     let mut undo = match p.value(opt::UNDO_FILE)? {
         Some(path) => Some(UndoFile::new(path, groups.len() == 1)?),
         None => None,

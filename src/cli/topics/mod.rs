@@ -9,7 +9,7 @@ mod log_config;
 mod options;
 
 use super::compat::java_regex::{TopicFilter, is_internal};
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Target, log_client_error};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
@@ -57,10 +57,7 @@ static TOPICS: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     let action = options::check(ui, p)?;
-    let target = Target::from_options(ui, p)?;
-    if action.is_change() {
-        target.check_protection(p)?;
-    }
+    let target = Target::open(ui, p, Access::change_if(action.is_change()))?;
     let admin = target.admin(ui).await?;
     let end = match action {
         Action::Create => changes::create(ui, &admin, p).await,

@@ -8,7 +8,7 @@ mod show;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use super::compat::argparse::Namespace;
-use super::connect::{Target, log_client_error};
+use super::connect::{Access, Target, log_client_error};
 use super::tool::{Grammar, Line, Purpose};
 use super::{CliError, CliResult, Invocation, Tool, Ui};
 use kt_client::ApiError;
@@ -49,13 +49,11 @@ pub static TOOL: Tool = Tool {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let invoked = PROGRAM.read(ui, &line)?;
-    let target = Target::from_options(ui, &invoked.connection).map_err(|e| match e {
+    let access = Access::change_if(matches!(invoked.command, "abort" | "forceTerminateTransaction"));
+    let target = Target::open(ui, &invoked.connection, access).map_err(|e| match e {
         CliError::Request(e) => report(ui, &because("Failed to load admin client properties")(e)),
         other => other,
     })?;
-    if matches!(invoked.command, "abort" | "forceTerminateTransaction") {
-        target.check_protection(&invoked.connection)?;
-    }
     let admin = target.admin(ui).await?;
     let options = &invoked.options;
     let end = match invoked.command {

@@ -113,6 +113,18 @@ impl Admin {
         }
     }
 
+    /// Makes this client and its clones refuse every request that may change the cluster.
+    #[must_use]
+    pub fn read_only(self) -> Admin {
+        self.router.forbid_changes();
+        self
+    }
+
+    /// The counts of the changes that this client and its clones ask for.
+    pub fn changes(&self) -> Arc<crate::changes::Changes> {
+        self.router.changes()
+    }
+
     /// The timeout of each call.
     pub fn timeout(&self) -> Duration {
         self.timeout

@@ -1,7 +1,19 @@
-//! `kt`'s common options, for tools that parse their own command lines.
+//! `kt`'s common options, which reach [`crate::connect`] whatever parser a tool has.
 
-use super::opts::{self, Arity, OptError, Parsed};
+use super::opts::{self, Arity, Opt, OptError, Parsed};
 use crate::Invocation;
+
+/// The options that say which cluster is meant, and how it is treated.
+const CONNECTION: [&Opt; 3] = [opts::CONTEXT, opts::YES, opts::WAIT];
+
+/// Adds `--context`, `--yes` and `--wait` to `common`, if `options` has them.
+pub fn add(common: &mut Parsed, options: &Parsed) {
+    for (given, value) in options.given() {
+        if let Some(option) = CONNECTION.into_iter().find(|o| o.name == given.name) {
+            common.set(option, value.map(str::to_owned));
+        }
+    }
+}
 
 /// Removes `--context`, `--yes` and `--wait` from `words`, and parses them.
 ///
@@ -15,8 +27,7 @@ pub fn take(words: &mut Vec<String>) -> Result<Parsed, OptError> {
             Some((name, _)) => (name, true),
             None => (words[i].as_str(), false),
         };
-        let common = [opts::CONTEXT, opts::YES, opts::WAIT];
-        match common.iter().find(|o| name.strip_prefix("--") == Some(o.name)) {
+        match CONNECTION.iter().find(|o| name.strip_prefix("--") == Some(o.name)) {
             Some(o) => {
                 let count = if o.arity == Arity::Flag || has_value { 1 } else { 2 };
                 taken.extend(words.drain(i..words.len().min(i + count)));

@@ -98,10 +98,6 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         read: 0,
         max: None,
     };
-    if bounds.any() || last.is_some() {
-        // Do not commit offsets for a group in the properties file.
-        props.set("enable.auto.commit", "false");
-    }
     if ui.invocation == Invocation::Kt {
         props.set("allow.auto.create.topics", "false");
         if let Some(topic) = opts.value(opt::TOPIC)? {

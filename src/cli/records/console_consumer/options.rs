@@ -3,7 +3,7 @@
 use crate::compat::java_hash::hash_map_order;
 use crate::compat::key_values::{self, merge};
 use crate::compat::opts::OUTPUT;
-use crate::connect::{ConnectionOptions, Target};
+use crate::connect::{Access, Choice, ConnectionOptions, Target};
 use crate::record_format::options as format;
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
 use kt_client::props::Properties;
@@ -61,6 +61,9 @@ crate::options! {
     JSON_SCHEMA = *format::JSON_SCHEMA,
 }
 
+/// The options that read partitions directly.
+const WITHOUT_GROUP: [&Opt; 4] = [opt::LAST, opt::STOP_AT_END, opt::FROM_TIME, opt::UNTIL_TIME];
+
 /// Where to start in the partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
@@ -92,7 +95,7 @@ pub fn check(ui: &Ui, options: &Parsed) -> CliResult {
     options.forbid(opt::LAST, &starts)?;
     options.forbid(opt::FOLLOW, &[opt::STOP_AT_END, opt::UNTIL_TIME])?;
     options.forbid(opt::FORMAT, &[OUTPUT, opt::FORMATTER])?;
-    for bound in [opt::LAST, opt::STOP_AT_END, opt::FROM_TIME, opt::UNTIL_TIME] {
+    for bound in WITHOUT_GROUP {
         options.forbid(bound, &[opt::GROUP])?;
     }
     Ok(())
@@ -103,13 +106,13 @@ pub fn check(ui: &Ui, options: &Parsed) -> CliResult {
 /// # Errors
 /// Conflicting options or group IDs, an unreadable file, or invalid values.
 pub fn consumer_props(ui: &mut Ui, options: &Parsed) -> CliResult<(Properties, bool)> {
-    let (target, group) = given_props(ui, options, opt::CONSUMER_CONFIG)?;
+    let (choice, group) = choose(ui, options, opt::CONSUMER_CONFIG)?;
     if group.is_some() && options.has(opt::PARTITION) {
         return Err(CliError::usage_with_help(
             "Options group and partition cannot be specified together.",
         ));
     }
-    let mut props = target.connect.props.clone();
+    let mut props = choice.props().clone();
     match props.get("auto.offset.reset") {
         Some(reset) if options.has(opt::FROM_BEGINNING) && reset != "earliest" => {
             let text = format!(
@@ -127,7 +130,7 @@ pub fn consumer_props(ui: &mut Ui, options: &Parsed) -> CliResult<(Properties, b
             },
         ),
     }
-    props.set("bootstrap.servers", target.bootstrap_servers());
+    props.set("bootstrap.servers", choice.bootstrap_servers());
     props.set_default("client.id", "console-consumer");
     merge::<String>(&mut props, "isolation.level", options, opt::ISOLATION_LEVEL)?;
     let is_new_group = group.is_none();
@@ -141,6 +144,11 @@ pub fn consumer_props(ui: &mut Ui, options: &Parsed) -> CliResult<(Properties, b
             props.set_default("enable.auto.commit", "false");
         }
     }
+    if WITHOUT_GROUP.iter().any(|option| options.has(option)) {
+        // Do not commit offsets for a group in the properties file.
+        props.set("enable.auto.commit", "false");
+    }
+    choice.open(ui, Access::of_consumer(&props))?;
     Ok((props, is_new_group))
 }
 
@@ -148,8 +156,14 @@ pub fn consumer_props(ui: &mut Ui, options: &Parsed) -> CliResult<(Properties, b
 /// deprecated options on stdout. `old_config` is the older name of `--command-config`.
 ///
 /// # Errors
-/// Conflicting options or group IDs, or an unreadable file.
+/// Conflicting options or group IDs, an unreadable file, or a protected cluster.
 pub fn given_props(ui: &mut Ui, options: &Parsed, old_config: &Opt) -> CliResult<(Target, Option<String>)> {
+    let (choice, group) = choose(ui, options, old_config)?;
+    Ok((choice.open(ui, Access::Change)?, group))
+}
+
+/// The part of [`given_props`] that does not depend on what the consumer changes.
+fn choose(ui: &mut Ui, options: &Parsed, old_config: &Opt) -> CliResult<(Choice, Option<String>)> {
     let renamed = [
         (opt::CONSUMER_PROPERTY, opt::COMMAND_PROPERTY),
         (old_config, opt::COMMAND_CONFIG),
@@ -183,12 +197,12 @@ pub fn given_props(ui: &mut Ui, options: &Parsed, old_config: &Opt) -> CliResult
         config_file,
         overrides: overrides.clone(),
     };
-    let target = Target::resolve(ui, options, given)?;
+    let choice = Choice::new(ui, given)?;
     let from_file = match config_file {
         Some(f) => Properties::load(f)
             .ok()
             .and_then(|p| p.get("group.id").map(str::to_string)),
-        None => target.connect.props.get("group.id").map(str::to_string),
+        None => choice.props().get("group.id").map(str::to_string),
     };
     let all = [
         options.value(opt::GROUP)?.map(str::to_string),
@@ -206,7 +220,7 @@ pub fn given_props(ui: &mut Ui, options: &Parsed, old_config: &Opt) -> CliResult
              '--{old_config}') do not match. Detected group ids: {listed}"
         )));
     }
-    Ok((target, groups.into_iter().next()))
+    Ok((choice, groups.into_iter().next()))
 }
 
 /// Kafka: `parseOffset`.

@@ -65,7 +65,7 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let reader_props = options::reader_props(opts)?;
     let mut reader = LineReader::new(&reader_props)
         .map_err(|e| CliError::failed(format!("org.apache.kafka.common.KafkaException: {e}")))?;
-    let (mut props, target) = options::producer_props(ui, opts)?;
+    let (mut props, _) = options::producer_props(ui, opts)?;
     let atomic = opts.has(opt::ATOMIC);
     if atomic {
         props.set_default(
@@ -73,7 +73,6 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
             format!("kt-console-producer-{}", uuid::Uuid::new_v4()),
         );
     }
-    target.check_protection(opts)?;
     let writer = Writer::new(
         opts,
         record_format::Target {

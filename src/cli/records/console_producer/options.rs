@@ -1,7 +1,7 @@
 //! The options of `kafka-console-producer.sh`, and the producer and reader properties that result from them.
 
 use crate::compat::key_values::{self, merge};
-use crate::connect::{ConnectionOptions, Target};
+use crate::connect::{Access, Choice, ConnectionOptions, Target};
 use crate::record_format::options as format;
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
 use kt_client::props::Properties;
@@ -130,7 +130,7 @@ pub fn producer_props(ui: &Ui, options: &Parsed) -> CliResult<(Properties, Targe
         config_file,
         overrides: key_values::parse(both(opt::PRODUCER_PROPERTY, opt::COMMAND_PROPERTY)),
     };
-    let target = Target::resolve(ui, options, given)?;
+    let target = Choice::new(ui, given)?.open(ui, Access::Change)?;
     let mut props = target.connect.props.clone();
     props.set("bootstrap.servers", target.bootstrap_servers());
     let codec = match (

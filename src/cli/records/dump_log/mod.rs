@@ -21,8 +21,7 @@ mod text;
 
 use std::path::Path;
 
-use super::compat::opts::CONTEXT;
-use super::connect::{ConnectionOptions, Target};
+use super::connect::{Choice, ConnectionOptions};
 use super::record_format::{self, Reader};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
@@ -80,11 +79,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 fn schema_reader(ui: &Ui, options: &Parsed) -> CliResult<Reader> {
     let client = match record_format::options::has_format(options) {
         // The context may name a registry.
-        true => {
-            Target::resolve_without_wait(ui, options.value(CONTEXT)?, ConnectionOptions::default())?
-                .connect
-                .props
-        }
+        true => Choice::new(ui, ConnectionOptions::default())?.props().clone(),
         false => Properties::new(),
     };
     Reader::new(ui, options, &client, &Properties::new(), "")

@@ -13,7 +13,7 @@ use super::stats::java_fixed;
 use super::summary;
 use crate::compat::date_format::JavaDateFormat;
 use crate::compat::key_values;
-use crate::connect::{ConnectionOptions, Target};
+use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::runs;
 use crate::tool::{Line, Purpose, Tool};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, system};
@@ -221,7 +221,9 @@ fn props(ui: &Ui, opts: &Parsed) -> CliResult<Properties> {
         config_file,
         overrides: key_values::parse(opts.values(opt::COMMAND_PROPERTY)),
     };
-    let target = Target::resolve(ui, opts, given)?;
+    let choice = Choice::new(ui, given)?;
+    let access = Access::of_consumer(choice.props());
+    let target = choice.open(ui, access)?;
     let mut props = target.connect.props.clone();
     props.set("bootstrap.servers", target.bootstrap_servers());
     let group = opts.value(opt::GROUP)?.map(str::to_string);

@@ -12,7 +12,7 @@ use rand::RngExt;
 use super::recorder::Recorder;
 use super::{construction_error, recorder, summary};
 use crate::compat::deserialize::java_double;
-use crate::connect::Target;
+use crate::connect::{Access, Target};
 use crate::runs;
 use crate::tool::{Grammar, Line, Purpose, Tool};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
@@ -121,8 +121,7 @@ struct Test {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let opts = &line.options;
     let test = check(ui, opts)?;
-    let target = Target::from_options(ui, opts)?;
-    target.check_protection(opts)?;
+    let target = Target::open(ui, opts, Access::Change)?;
     let mut props = target.connect.props.clone();
     props.set("bootstrap.servers", target.bootstrap_servers());
     let (consumer_props, producer_props) = client_props(&props, opts.value(opt::PRODUCER_ACKS)?.unwrap_or("all"));

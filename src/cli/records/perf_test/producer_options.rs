@@ -3,7 +3,7 @@
 use super::producer_extensions::{CLIENTS_OPT, DURATION_OPT, KEYS_OPT, LATENCY_OPT};
 use super::recorder::REPORT_OPT;
 use crate::compat::argparse::{Namespace, Number, Spec};
-use crate::connect::{ConnectionOptions, Target};
+use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Opt, Ui};
 use kt_client::props::Properties;
 
@@ -209,8 +209,7 @@ fn producer_props(ui: &Ui, ns: &Namespace) -> CliResult<Properties> {
         config_file: ns.value(opt::COMMAND_CONFIG).or(ns.value(opt::PRODUCER_CONFIG)),
         overrides: overrides.clone(),
     };
-    let target = Target::resolve_named(ui, None, given)?;
-    target.check_protection(&ui.common)?;
+    let target = Choice::new(ui, given)?.open(ui, Access::Change)?;
     let mut props = target.connect.props.clone();
     props.set("bootstrap.servers", target.bootstrap_servers());
     props.set_default("client.id", "perf-producer-client");

@@ -14,7 +14,7 @@ use super::stats::java_fixed;
 use super::{recorder, summary};
 use crate::compat::date_format::JavaDateFormat;
 use crate::compat::key_values;
-use crate::connect::{ConnectionOptions, Target, log_invalid_topic};
+use crate::connect::{Access, Choice, ConnectionOptions, log_invalid_topic};
 use crate::runs;
 use crate::tool::{Line, Purpose, Tool};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
@@ -186,7 +186,7 @@ fn props(ui: &Ui, opts: &Parsed) -> CliResult<Properties> {
         config_file,
         overrides: key_values::parse(opts.values(opt::COMMAND_PROPERTY)),
     };
-    let target = Target::resolve(ui, opts, given)?;
+    let target = Choice::new(ui, given)?.open(ui, Access::Change)?;
     let mut props = target.connect.props.clone();
     props.set("bootstrap.servers", target.bootstrap_servers());
     props.set("group.id", opts.value(opt::GROUP)?.unwrap_or_default());

@@ -1,6 +1,6 @@
 //! Which registry a command talks to.
 
-use crate::connect::{ConnectionOptions, Target};
+use crate::connect::{Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Ui};
 use kt_cli_base::contexts_file::{Context, Contexts};
 use kt_client::props::Properties;
@@ -37,9 +37,9 @@ impl RegistryArgs {
             config_file: self.command_config.as_deref(),
             ..ConnectionOptions::default()
         };
-        let mut props = Target::resolve_without_wait(ui, self.context.as_deref(), given)?
-            .connect
-            .props;
+        let mut props = Choice::with_context(ui.invocation, self.context.as_deref(), given)?
+            .props()
+            .clone();
         if let Some(url) = &self.schema_registry {
             props.set(URL, url);
         }

@@ -2,6 +2,7 @@
 
 use super::parse::{Parser, Scope, Stop};
 use super::{Command, HELP, Namespace, Spec, UsageError, script_opts};
+use crate::compat::common;
 use crate::compat::help;
 use crate::compat::opts::{self, Parsed};
 use crate::tool::Line;
@@ -26,7 +27,7 @@ pub struct Invoked {
     pub global: Namespace,
     pub command: &'static str,
     pub options: Namespace,
-    /// The options that choose a cluster, for [`Target::from_options`](crate::connect::Target::from_options).
+    /// The options that choose a cluster, for [`Target::open`](crate::connect::Target::open).
     pub connection: Parsed,
 }
 
@@ -45,6 +46,8 @@ impl Program {
                 if let Some(format) = invoked.connection.value(opts::OUTPUT)? {
                     ui.set_format(format)?;
                 }
+                // Only this parser finds them if they are abbreviated, or in an @FILE.
+                common::add(&mut ui.common, &invoked.connection);
                 Ok(invoked)
             }
             Err(Stop::Help(command)) => {

@@ -1,0 +1,67 @@
+//! Which requests change a cluster, and how many of them a client has sent.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use kt_formats::wire::api::ApiKey;
+
+/// Whether a request of this API may change anything. An API that is not listed here does.
+pub(crate) fn is_change(key: i16) -> bool {
+    use ApiKey as K;
+    !matches!(
+        K::try_from(key),
+        Ok(K::ApiVersions
+            | K::ConsumerGroupDescribe
+            | K::DescribeAcls
+            | K::DescribeClientQuotas
+            | K::DescribeCluster
+            | K::DescribeConfigs
+            | K::DescribeDelegationToken
+            | K::DescribeGroups
+            | K::DescribeLogDirs
+            | K::DescribeProducers
+            | K::DescribeQuorum
+            | K::DescribeShareGroupOffsets
+            | K::DescribeTopicPartitions
+            | K::DescribeTransactions
+            | K::DescribeUserScramCredentials
+            | K::Fetch
+            | K::FindCoordinator
+            | K::ListConfigResources
+            | K::ListGroups
+            | K::ListOffsets
+            | K::ListPartitionReassignments
+            | K::ListTransactions
+            | K::Metadata
+            | K::OffsetFetch
+            | K::OffsetForLeaderEpoch
+            | K::ShareGroupDescribe
+            | K::StreamsGroupDescribe)
+    )
+}
+
+/// Counts the requests of a client that may change the cluster.
+#[derive(Debug, Default)]
+pub struct Changes {
+    sent: AtomicU64,
+    answered: AtomicU64,
+}
+
+impl Changes {
+    pub fn answered(&self) -> u64 {
+        self.answered.load(Ordering::Acquire)
+    }
+
+    /// Requests without a response. Nobody knows whether they take effect.
+    pub fn unanswered(&self) -> u64 {
+        let answered = self.answered();
+        self.sent.load(Ordering::Acquire) - answered
+    }
+
+    pub(crate) fn count_request(&self) {
+        self.sent.fetch_add(1, Ordering::AcqRel);
+    }
+
+    pub(crate) fn count_response(&self) {
+        self.answered.fetch_add(1, Ordering::AcqRel);
+    }
+}
