@@ -2,7 +2,7 @@
 //! as the tool uses it). Makes no requests.
 
 use crate::cli::{CliError, CliResult};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 use rand::RngExt;
 use rand::seq::SliceRandom;
@@ -14,7 +14,8 @@ pub struct Broker {
     pub rack: Option<String>,
 }
 
-/// Places `factor` replicas for each of `partitions` partitions. Like Kafka, starts at a random rack.
+/// Places `factor` replicas for each of `partitions` partitions. Like Kafka, starts at a random rack and
+/// broker, and shuffles both after as many partitions as there are brokers, so that replicas do not always pair up.
 ///
 /// # Errors
 /// There are fewer brokers than replicas.
@@ -44,34 +45,35 @@ pub fn place_replicas(
     for b in brokers {
         racks.entry(b.rack.as_deref()).or_default().push(b.id);
     }
-    let mut racks: Vec<VecDeque<i32>> = racks.into_values().map(VecDeque::from).collect();
+    let mut racks: Vec<Vec<i32>> = racks.into_values().collect();
     for rack in &mut racks {
-        rack.make_contiguous().shuffle(random);
+        rack.sort_unstable();
+        start_anywhere(rack, random);
     }
-    racks.shuffle(random);
-    let mut first = random.random_range(0..racks.len());
+    start_anywhere(&mut racks, random);
     let mut placed = Vec::with_capacity(partitions);
-    for _ in 0..partitions {
-        placed.push(one_partition(&mut racks, first, factor));
-        first = (first + 1) % racks.len();
+    for partition in 1..=partitions {
+        placed.push(one_partition(&mut racks, factor));
+        if partition % brokers.len() == 0 {
+            racks.shuffle(random);
+            racks.iter_mut().for_each(|rack| rack.shuffle(random));
+        }
     }
     Ok(placed)
 }
 
-/// Picks a broker from each rack in turn, and rotates through the rack's brokers.
-fn one_partition(racks: &mut [VecDeque<i32>], first: usize, factor: usize) -> Vec<i32> {
-    let mut replicas: Vec<i32> = Vec::with_capacity(factor);
-    let mut at = first;
-    while replicas.len() < factor {
-        let rack = &mut racks[at % racks.len()];
-        if let Some(i) = rack.iter().position(|b| !replicas.contains(b))
-            && let Some(broker) = rack.remove(i)
-        {
-            replicas.push(broker);
-            rack.push_back(broker);
-        }
-        at += 1;
-    }
+fn start_anywhere<T>(items: &mut [T], random: &mut impl RngExt) {
+    let start = random.random_range(0..items.len());
+    items.rotate_left(start);
+}
+
+/// Takes the first broker of each rack, then the second ones, and so on. The next partition starts one rack later, and
+/// only one broker later in each rack that was used, however many it gave: that is what makes the leaders take turns.
+fn one_partition(racks: &mut [Vec<i32>], factor: usize) -> Vec<i32> {
+    let layer = |depth: usize| racks.iter().filter_map(move |rack| rack.get(depth).copied());
+    let replicas = (0..factor).flat_map(layer).take(factor).collect();
+    racks.iter_mut().take(factor).for_each(|rack| rack.rotate_left(1));
+    racks.rotate_left(1);
     replicas
 }
 
@@ -106,6 +108,52 @@ mod tests {
                     4,
                     "broker {id} has its share"
                 );
+            }
+        }
+    }
+
+    /// Brokers 1, 2, ... in the racks that the letters name. `-` is a broker without a rack.
+    fn cluster(racks: &str) -> Vec<Broker> {
+        let broker = |(id, rack): (i32, char)| Broker {
+            id,
+            rack: (rack != '-').then(|| rack.to_string()),
+        };
+        (1..).zip(racks.chars()).map(broker).collect()
+    }
+
+    #[test]
+    fn brokers_take_turns_as_leaders() {
+        let clusters = [
+            ("-", 1),
+            ("--", 2),
+            ("---", 1),
+            ("---", 3),
+            ("----", 2),
+            ("------", 3),
+            ("aaa", 3),
+            ("abc", 2),
+            ("abc", 3),
+            ("aabb", 1),
+            ("aaabbb", 4),
+            ("aabbcc", 3),
+        ];
+        for (racks, factor) in clusters {
+            for seed in 0..50 {
+                let placed = place_replicas(&cluster(racks), 12, factor, &mut SmallRng::seed_from_u64(seed)).unwrap();
+                let led = |broker: Broker| placed.iter().filter(|replicas| replicas[0] == broker.id).count();
+                let led: Vec<usize> = cluster(racks).into_iter().map(led).collect();
+                assert_eq!(led, vec![12 / racks.len(); racks.len()], "{racks} {factor}: {placed:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn racks_of_different_sizes_each_get_a_replica_before_any_gets_two() {
+        for seed in 0..50 {
+            for replicas in place_replicas(&cluster("aaaabc"), 9, 5, &mut SmallRng::seed_from_u64(seed)).unwrap() {
+                assert!(replicas[..3].contains(&5) && replicas[..3].contains(&6), "{replicas:?}");
+                let distinct: std::collections::BTreeSet<_> = replicas.iter().collect();
+                assert_eq!(distinct.len(), 5, "{replicas:?}");
             }
         }
     }
