@@ -37,7 +37,7 @@ pub(super) async fn run(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult 
     let current = admin.list_partition_reassignments(Some(&planned)).await?;
     let active: BTreeSet<TopicPartition> = current
         .into_iter()
-        .filter(|(_, r)| r.adding_replicas.is_empty() || !r.removing_replicas.is_empty())
+        .filter(|(_, r)| !r.adding_replicas.is_empty() || !r.removing_replicas.is_empty())
         .map(|(tp, _)| tp)
         .collect();
     let mut sheet = Sheet::new(&CANCELLED);
