@@ -123,7 +123,7 @@ fn run_all(corner: Corner, filter: &CaseFilter) -> Vec<Verdict> {
         .then(|| JAVA.lock().unwrap_or_else(PoisonError::into_inner));
     let mut scenarios: Vec<Scenario> = store::scenarios()
         .into_iter()
-        .filter(|s| filter.has(s) && !(if corner.kafka_tools { s.only_kt } else { s.only_kafka }))
+        .filter(|s| filter.has(s) && !(corner.kafka_tools && s.only_kt))
         .filter(|s| s.nodes > 0 || !corner.kafka_broker)
         .collect();
     scenarios.retain(|s| !s.needs_java() || kafka::available());

@@ -2,7 +2,6 @@
 //!
 //! ```text
 //! cluster 1                        nodes: none, 1 or 3
-//! only kafka                       run with Kafka's own tools only: kt does not have them all
 //! only kt                          run with kt's tools only, and Kafka's to record: their output is not reliable
 //! setting log.cleaner.threads=2    a setting for every node
 //! let BS = --bootstrap-server $B   defines $BS; $B, $B2, $B3 are the brokers, $C is the controller
@@ -78,8 +77,6 @@ pub struct Scenario {
     pub name: String,
     /// Number of brokers, or 0 if no cluster is needed.
     pub nodes: usize,
-    /// Only run this with Kafka's own tools.
-    pub only_kafka: bool,
     /// Run Kafka's own tools only to record.
     pub only_kt: bool,
     pub settings: Vec<String>,
@@ -110,11 +107,7 @@ impl Scenario {
             match verb {
                 "" | "#" => {}
                 "cluster" => scenario.nodes = rest.parse().unwrap_or(0),
-                "only" => match rest {
-                    "kafka" => scenario.only_kafka = true,
-                    "kt" => scenario.only_kt = true,
-                    _ => panic!("{}", at()),
-                },
+                "only" if rest == "kt" => scenario.only_kt = true,
                 "setting" => scenario.settings.push(rest.to_owned()),
                 "let" => {
                     let (key, value) = rest.split_once(" = ").unwrap_or_else(|| panic!("{}", at()));
@@ -289,15 +282,14 @@ fn a_scenario_is_parsed() {
     assert_eq!(case.id(), "kafka-topics/one");
     assert_eq!(case.line.argv, ["--bootstrap-server", "$B", "--topic", "a b", ""]);
     assert_eq!(case.line.stdin, b"x\ty\nz");
-    assert!(case.unordered && !case.numbers && !scenario.only_kafka);
+    assert!(case.unordered && !case.numbers && !scenario.only_kt);
 }
 
 #[test]
-fn scenarios_for_kafka_only_can_run_programs_aside_and_keep_values() {
-    let text =
-        "only kafka\naside app\n$ App.java $B\ncase one\n$ kafka-acls.sh --list\n@ keeps ID (\\d+) of\nstop app\n";
+fn scenarios_can_run_programs_aside_and_keep_values() {
+    let text = "only kt\naside app\n$ App.java $B\ncase one\n$ kafka-acls.sh --list\n@ keeps ID (\\d+) of\nstop app\n";
     let scenario = Scenario::parse("s", text);
-    assert!(scenario.only_kafka);
+    assert!(scenario.only_kt);
     let kept = [("$ID".to_owned(), "(\\d+) of".to_owned())];
     assert!(matches!(&scenario.steps[0], Step::Aside(name, line) if name == "app" && line.script == "App.java"));
     assert!(matches!(&scenario.steps[1], Step::Case(case) if case.keeps == kept && !case.unordered));
