@@ -115,7 +115,7 @@ async fn verify(ui: &mut Ui, p: &Parsed) -> CliResult {
         -2 => OffsetSpec::Earliest,
         ms => OffsetSpec::Timestamp(ms),
     };
-    let partitions = partitions(&admin, &topics, start).await?;
+    let partitions = partitions(&admin, &topics, start, ui.invocation).await?;
     let mut verification = Verification {
         brokers: brokers(&admin, &partitions).await?,
         admin,
@@ -155,7 +155,12 @@ async fn topics(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<TopicDe
 }
 
 /// All partitions with their start offsets, in the order of Kafka's `HashMap`.
-async fn partitions(admin: &Admin, topics: &[TopicDescription], start: OffsetSpec) -> CliResult<Vec<Partition>> {
+async fn partitions(
+    admin: &Admin,
+    topics: &[TopicDescription],
+    start: OffsetSpec,
+    invocation: Invocation,
+) -> CliResult<Vec<Partition>> {
     let mut all = Vec::new();
     for topic in topics {
         for p in &topic.partitions {
@@ -168,12 +173,28 @@ async fn partitions(admin: &Admin, topics: &[TopicDescription], start: OffsetSpe
             ));
         }
     }
+    if let (OffsetSpec::Timestamp(ms @ ..0), Some((partition, ..))) =
+        (start, hash_map_order(all.clone(), |p| &p.0).first())
+    {
+        return Err(CliError::illegal_argument(match invocation {
+            Invocation::Script => {
+                format!("The target time for partition {partition} is {ms}. The target time cannot be negative.")
+            }
+            Invocation::Kt => format!("--time cannot be {ms}; use -1 (latest), -2 (earliest) or ms since 1970"),
+        }));
+    }
     let look_up = async |spec| -> CliResult<Vec<i64>> {
         let lookups: Vec<_> = all.iter().map(|(tp, _, _)| (tp.clone(), spec)).collect();
         let found = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
         found.into_iter().map(|(_, info)| Ok(info?.offset)).collect()
     };
     let (starts, ends) = (look_up(start).await?, look_up(OffsetSpec::Latest).await?);
+    if invocation == Invocation::Script && starts.iter().any(|offset| *offset < 0) {
+        // Kafka's tool does not expect a partition without a record at or after --time.
+        let text = "Cannot invoke \"org.apache.kafka.clients.consumer.OffsetAndTimestamp.offset()\" because the return \
+                    value of \"java.util.Map$Entry.getValue()\" is null";
+        return Err(CliError::exception("java.lang.NullPointerException", text));
+    }
     let offsets = starts.into_iter().zip(ends);
     let partition = |((partition, topic_id, replicas), (start, end)): ((TopicPartition, _, _), (i64, i64))| Partition {
         position: ReplicaPosition {
