@@ -17,6 +17,8 @@ use super::table::{self, Shape, Sheet};
 use super::{CliError, CliResult, Ui};
 use kt_broker::control::{self, CLIENT_ID, Command, OPTIONS, VOCABULARY};
 use kt_client::admin::DescribeClusterOptions;
+use kt_client::config::parse_addresses;
+use kt_client::config_def;
 
 /// The address of `--control`, in the environment of `kt dev`.
 pub const CONTROL_VARIABLE: &str = "KT_CONTROL";
@@ -151,6 +153,9 @@ async fn send_to_cluster(ui: &mut Ui, args: &Args, command: &Command) -> CliResu
     let mut target = args.server.choose(ui)?.open(ui, access)?;
     // Faults do not affect this client.
     target.connect.props.set("client.id", CLIENT_ID);
+    if let Some(answer) = send_to_stand_in(target.bootstrap_servers(), command) {
+        return answer;
+    }
     let admin = target.admin_without_warnings().await?;
     let nodes = admin.describe_cluster(DescribeClusterOptions::default()).await?.nodes;
     // Whoever answers first will do: a broker that was just killed does not answer at all.
@@ -202,11 +207,29 @@ fn send(dir: &Path, command: &Command) -> CliResult<Value> {
             dir.display()
         ))
     };
-    let mut socket = control::connect(dir).map_err(failed)?;
-    socket.write_all(format!("{command}\n").as_bytes()).map_err(failed)?;
+    control::connect(dir)
+        .and_then(|socket| exchange(socket, command))
+        .map_err(failed)
+}
+
+/// Sends the command to the cluster that has one of the servers as a node that is down. Returns `None` if there is no
+/// such cluster on this machine.
+fn send_to_stand_in(servers: &str, command: &Command) -> Option<CliResult<Value>> {
+    let addresses = parse_addresses(&config_def::list(servers)).ok()?;
+    addresses.iter().find_map(|address| {
+        let socket = control::connect_to_stand_in(&address.host, address.port).ok()?;
+        // Another cluster may have taken the free port.
+        let is_taken = TcpStream::connect((address.host.as_str(), address.port)).is_ok();
+        let failed = |e| CliError::failed(format!("the cluster of {address}: {e}"));
+        (!is_taken).then(|| exchange(socket, command).map_err(failed))
+    })
+}
+
+fn exchange(mut socket: impl Read + Write, command: &Command) -> std::io::Result<Value> {
+    socket.write_all(format!("{command}\n").as_bytes())?;
     let mut line = String::new();
-    BufReader::new(socket).read_line(&mut line).map_err(failed)?;
-    serde_json::from_str(&line).map_err(|e| CliError::failed(format!("{}: {e}", dir.display())))
+    BufReader::new(socket).read_line(&mut line)?;
+    Ok(serde_json::from_str(&line)?)
 }
 
 fn send_by_http(address: &str, command: &Command) -> CliResult<Value> {

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
+use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -13,6 +14,7 @@ use super::member::{self, BoundNode, Member, Shared};
 use crate::api_faults::ApiFaults;
 use crate::clock::Clock;
 use crate::config::BrokerConfig;
+use crate::control::StandIn;
 use crate::link::Faults;
 use crate::node::Node;
 
@@ -24,6 +26,8 @@ struct NodeSlot {
     member: Mutex<Option<Member>>,
     /// The tasks of a killed node. Its files must not be opened before they have ended.
     killed_tasks: Mutex<Vec<JoinHandle<()>>>,
+    /// Lets `kt broker-ctl` find the cluster while the node is down.
+    stand_ins: Mutex<Vec<StandIn>>,
     /// Held while the node stops or starts.
     transition: tokio::sync::Mutex<()>,
 }
@@ -34,6 +38,9 @@ pub(crate) struct Nodes {
     shared: Shared,
     /// Becomes true when the cluster ends.
     end: watch::Sender<bool>,
+    this: Weak<Self>,
+    /// Any thread may kill a node.
+    runtime: Handle,
 }
 
 impl Nodes {
@@ -48,14 +55,17 @@ impl Nodes {
                 config,
                 member: Mutex::new(Some(member)),
                 killed_tasks: Mutex::default(),
+                stand_ins: Mutex::default(),
                 transition: tokio::sync::Mutex::default(),
             };
             slots.insert(id, slot);
         }
-        Ok(Arc::new(Self {
+        Ok(Arc::new_cyclic(|this| Self {
             slots,
             shared,
             end: watch::Sender::new(false),
+            this: this.clone(),
+            runtime: Handle::current(),
         }))
     }
 
@@ -126,8 +136,23 @@ impl Nodes {
         let Some(slot) = self.slots.get(&id) else { return };
         let killed = slot.member.lock().take();
         if let Some(member) = killed {
+            self.stand_in_for(slot);
             slot.killed_tasks.lock().extend(member.kill());
         }
+    }
+
+    fn stand_in_for(&self, slot: &NodeSlot) {
+        let mut stand_ins = slot.stand_ins.lock();
+        if stand_ins.is_empty() && !*self.end.borrow() {
+            let _runtime = self.runtime.enter();
+            *stand_ins = StandIn::for_node(&slot.config, &self.this);
+        }
+    }
+
+    /// Marks the cluster as ended.
+    fn begin_end(&self) {
+        self.end.send_replace(true);
+        self.slots.values().for_each(|slot| slot.stand_ins.lock().clear());
     }
 
     pub(crate) async fn stop(&self, id: i32) {
@@ -135,6 +160,7 @@ impl Nodes {
         let _transition = slot.transition.lock().await;
         let stopped = slot.member.lock().take();
         if let Some(member) = stopped {
+            self.stand_in_for(slot);
             member.leave().await;
             member.resign().await;
             member.stop().await;
@@ -160,13 +186,15 @@ impl Nodes {
         if joined.is_err() {
             // A node that is not in service would only look alive.
             self.kill(id);
+        } else if slot.member.lock().is_some() {
+            slot.stand_ins.lock().clear();
         }
         joined
     }
 
     /// Stops all nodes cleanly.
     pub(super) async fn stop_all(&self) {
-        self.end.send_replace(true);
+        self.begin_end();
         let members: Vec<Member> = self.slots.values().filter_map(|p| p.member.lock().take()).collect();
         // The controllers stay until all brokers have left.
         kt_formats::join_all(members.iter().map(Member::leave)).await;
@@ -177,7 +205,7 @@ impl Nodes {
     }
 
     pub(super) fn kill_all(&self) {
-        self.end.send_replace(true);
+        self.begin_end();
         self.ids().for_each(|id| self.kill(id));
     }
 }

@@ -27,8 +27,8 @@ use serde_json::{Value, json};
 
 pub use answer::{Answer, ClusterState, GroupState, NodeState, PartitionState};
 pub use command::{Command, Condition, Healed, Led, OPTIONS, VOCABULARY, View};
-pub(crate) use socket::ControlSocket;
-pub use socket::connect;
+pub(crate) use socket::{ControlSocket, StandIn};
+pub use socket::{connect, connect_to_stand_in};
 
 use crate::cluster::Nodes;
 use crate::metadata::RequestError;

@@ -4,4 +4,4 @@
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
 
-pub use system::{FileAt, NULL, is_out_of_files, lock, read_spare, sync_dir, volume_bytes};
+pub use system::{FileAt, NULL, create_private_dir, is_out_of_files, lock, read_spare, sync_dir, volume_bytes};

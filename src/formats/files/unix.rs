@@ -1,7 +1,8 @@
-use std::fs::File;
+use std::fs::{DirBuilder, File};
 use std::io;
 use std::os::fd::AsRawFd;
-use std::path::Path;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::path::{Path, PathBuf};
 
 /// Reads and writes at a position of a file.
 pub use std::os::unix::fs::FileExt as FileAt;
@@ -56,4 +57,27 @@ pub fn volume_bytes(path: &Path) -> Option<(u64, u64)> {
     let volume = rustix::fs::statvfs(path).ok()?;
     let bytes = |blocks: u64| blocks.saturating_mul(volume.f_frsize);
     Some((bytes(volume.f_blocks), bytes(volume.f_bavail)))
+}
+
+/// Creates the directory for this user's shared files, which nobody else can read or write. Returns its path.
+///
+/// # Errors
+/// Somebody else can access it.
+pub fn create_private_dir() -> io::Result<PathBuf> {
+    // SAFETY: `getuid` takes nothing and cannot fail.
+    let user = unsafe { libc::getuid() };
+    let dir = std::env::temp_dir().join(format!("kt-{user}"));
+    let at = |e: io::Error| io::Error::new(e.kind(), format!("{}: {e}", dir.display()));
+    match DirBuilder::new().mode(0o700).create(&dir) {
+        Err(e) if e.kind() != io::ErrorKind::AlreadyExists => return Err(at(e)),
+        _ => {}
+    }
+    let found = std::fs::symlink_metadata(&dir).map_err(at)?;
+    if found.is_dir() && found.uid() == user && found.mode() & 0o077 == 0 {
+        return Ok(dir);
+    }
+    Err(io::Error::other(format!(
+        "{}: not a directory that only you can access; remove it, or set TMPDIR",
+        dir.display()
+    )))
 }

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io;
 use std::os::windows::fs::FileExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 pub const NULL: &str = "NUL";
 
@@ -61,4 +61,11 @@ pub fn sync_dir(_: &Path) -> io::Result<()> {
 
 pub fn volume_bytes(_: &Path) -> Option<(u64, u64)> {
     None
+}
+
+/// The directory for temporary files already belongs to the user.
+pub fn create_private_dir() -> io::Result<PathBuf> {
+    let dir = std::env::temp_dir().join("kt");
+    std::fs::create_dir_all(&dir)?;
+    Ok(dir)
 }

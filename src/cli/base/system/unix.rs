@@ -1,9 +1,9 @@
-use std::fs::{DirBuilder, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::fd::AsFd;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, ExitStatus};
 
 use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
@@ -172,27 +172,4 @@ pub fn link(binary: &Path, link: &Path) -> io::Result<()> {
 pub fn private_file(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     options.create(true).write(true).truncate(true).mode(0o600).open(path)
-}
-
-/// Creates the directory for this user's shared files, which nobody else can read or write. Returns its path.
-///
-/// # Errors
-/// Somebody else can access it.
-pub fn create_private_dir() -> io::Result<PathBuf> {
-    // SAFETY: `getuid` takes nothing and cannot fail.
-    let user = unsafe { libc::getuid() };
-    let dir = std::env::temp_dir().join(format!("kt-{user}"));
-    let at = |e: io::Error| io::Error::new(e.kind(), format!("{}: {e}", dir.display()));
-    match DirBuilder::new().mode(0o700).create(&dir) {
-        Err(e) if e.kind() != io::ErrorKind::AlreadyExists => return Err(at(e)),
-        _ => {}
-    }
-    let found = std::fs::symlink_metadata(&dir).map_err(at)?;
-    if found.is_dir() && found.uid() == user && found.mode() & 0o077 == 0 {
-        return Ok(dir);
-    }
-    Err(io::Error::other(format!(
-        "{}: not a directory that only you can access; remove it, or set TMPDIR",
-        dir.display()
-    )))
 }

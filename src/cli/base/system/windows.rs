@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io;
 use std::os::windows::io::AsHandle;
 use std::os::windows::process::CommandExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, ExitStatus};
 
 use tokio::signal::windows::{CtrlBreak, CtrlC, ctrl_break, ctrl_c};
@@ -99,11 +99,4 @@ pub fn link(binary: &Path, link: &Path) -> io::Result<()> {
 /// Files inherit their permissions from the directory.
 pub fn private_file(path: &Path) -> io::Result<File> {
     File::create(path)
-}
-
-/// The directory for temporary files already belongs to the user.
-pub fn create_private_dir() -> io::Result<PathBuf> {
-    let dir = std::env::temp_dir().join("kt");
-    std::fs::create_dir_all(&dir)?;
-    Ok(dir)
 }
