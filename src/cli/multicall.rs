@@ -139,7 +139,9 @@ fn conclude(ui: &mut Ui, tool: Option<&Tool>, end: CliResult) -> CliResult {
         Err(e) if ui.invocation == Invocation::Kt => ui.print_err(&e.plain_text()),
         Err(e) => ui.print_err(&e.to_string()),
     };
-    end.and(printed).and(ui.flush())
+    let advice = kt_client::too_old::advice().filter(|_| end.is_err() && ui.invocation == Invocation::Kt);
+    let advised = advice.map_or(Ok(()), |advice| ui.print_err(&advice));
+    end.and(printed).and(advised).and(ui.flush())
 }
 
 /// All scripts, including those that `kt` cannot run.

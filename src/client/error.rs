@@ -8,6 +8,8 @@ use kt_formats::wire::jaas::JaasError;
 use kt_formats::wire::login::LoginError;
 use kt_formats::wire::tls::{SettingsError, TlsError};
 
+use crate::too_old::MissingApi;
+
 /// An error from a broker or from the client itself.
 ///
 /// `Display` is Java's `toString()`: `org.apache.kafka.common.errors.TimeoutException: The text.` [`ApiError::text`] is
@@ -27,6 +29,8 @@ pub struct ApiError {
     /// The error whose text is this one's message.
     wrapped: Option<Box<ApiError>>,
     logged: Option<Box<ClientLog>>,
+    /// What the node lacks, if it is too old for the request.
+    pub(crate) missing: Option<MissingApi>,
 }
 
 /// A line that Java's client logs at level ERROR before it throws.
@@ -53,6 +57,7 @@ impl ApiError {
             cause: None,
             wrapped: None,
             logged: None,
+            missing: None,
         }
     }
 
@@ -270,7 +275,10 @@ impl From<ErrorCode> for ApiError {
 impl From<FrameError> for ApiError {
     fn from(e: FrameError) -> Self {
         match e {
-            FrameError::Encode { .. } => Self::with_text(ErrorCode::UNSUPPORTED_VERSION, e.to_string()),
+            FrameError::Encode { ref reason, .. } if e.needs_other_version() => {
+                Self::with_text(ErrorCode::UNSUPPORTED_VERSION, reason)
+            }
+            FrameError::Encode { reason, .. } => Self::with_class("java.lang.RuntimeException", reason),
             FrameError::Io(_) => Self::disconnected(e.to_string()),
             _ => Self::kafka(e.to_string()),
         }
@@ -295,6 +303,25 @@ mod tests {
         let e = ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(ApiError::config("Invalid url"));
         let classes: Vec<_> = e.chain().map(ApiError::exception).collect();
         assert_eq!(classes, ["KafkaException", "ConfigException"]);
+    }
+
+    #[test]
+    fn only_a_field_that_the_version_lacks_is_an_unsupported_version() {
+        use kt_formats::wire::frame::encode_request;
+        use kt_formats::wire::messages::{DescribeClusterRequest, FindCoordinatorRequest};
+        let fenced = DescribeClusterRequest::default().with_include_fenced_brokers(true);
+        let e = ApiError::from(encode_request(&fenced, 1, 0, None).unwrap_err());
+        assert_eq!(e.code, ErrorCode::UNSUPPORTED_VERSION);
+        assert_eq!(
+            e.text(),
+            "Attempted to write a non-default includeFencedBrokers at version 1"
+        );
+        let long = FindCoordinatorRequest::default().with_key("g".repeat(40_000).into());
+        let e = ApiError::from(encode_request(&long, 1, 0, None).unwrap_err());
+        assert_eq!(
+            e.to_string(),
+            "java.lang.RuntimeException: 40000 bytes or items are too many for one field"
+        );
     }
 
     #[test]

@@ -16,6 +16,7 @@
 //! - [`conn`]: one socket, pipelined; [`router`]: bootstrap, metadata, routing, retries, deadlines
 //! - [`admin`]: the methods of Kafka's `Admin`, one file per noun
 //! - [`reach`]: tells the command line whether the cluster answers; [`probe`]: finds out why it does not
+//! - [`too_old`]: the Kafka release that a refused request needs
 //! - [`fetch`]: a fetcher of our own, without librdkafka; [`share`]: the same for share groups
 //! - [`security`], [`oauth`]: authentication and encryption
 //! - `librdkafka` (feature `librdkafka`): maps the same properties to librdkafka; `produce`: a producer built on it; `acked`:
@@ -57,6 +58,7 @@ pub mod security;
 pub mod share;
 #[cfg(test)]
 mod testing;
+pub mod too_old;
 pub mod topic_name;
 pub mod view;
 

@@ -23,6 +23,7 @@ use super::conn::{ApiRange, Conn, ConnSettings};
 use super::error::ApiError;
 use super::probe::Servers;
 use super::reach;
+use super::too_old;
 pub use super::view::{NodeInfo, View};
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::frame::{self, FrameError};
@@ -245,13 +246,14 @@ impl Router {
 
     async fn attempt(&self, spec: &CallSpec, api: ApiRange, encode: &Encode<'_>) -> Result<(Bytes, i16), Failure> {
         let conn = self.connection(spec).await?;
-        let version = conn.newest_version(api).map_err(Failure::Final)?;
+        let explain = |e| too_old::explain(e, &conn, api, &|version| encode(version, 0, "").is_ok());
+        let version = conn.newest_version(api).map_err(explain).map_err(Failure::Final)?;
         let left = spec.deadline.saturating_duration_since(Instant::now());
         let timeout = self.config.request_timeout.min(left);
         let changes = is_change(api.key).then_some(&self.changes);
         changes.inspect(|changes| changes.count_request());
         let response = conn.call_encoded(&|id, client_id| encode(version, id, client_id), timeout);
-        let response = response.await.map_err(Failure::of)?;
+        let response = response.await.map_err(explain).map_err(Failure::of)?;
         changes.inspect(|changes| changes.count_response());
         Ok((response, version))
     }

@@ -8,8 +8,9 @@ use kt_formats::wire::messages::metadata_response::MetadataResponseBroker;
 use kt_formats::wire::messages::{DescribeClusterRequest, MetadataRequest};
 
 use super::config::Address;
-use super::conn::Conn;
+use super::conn::{ApiRange, Conn};
 use super::error::ApiError;
+use super::too_old;
 
 /// A broker or controller (Kafka: `org.apache.kafka.common.Node`).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,9 +101,14 @@ impl View {
     }
 
     async fn fetch_controllers(conn: &Conn, timeout: Duration) -> Result<Self, ApiError> {
-        let version = conn.version_of::<DescribeClusterRequest>()?;
-        let request = DescribeClusterRequest::default().with_endpoint_type(if version >= 1 { 2 } else { 1 });
-        let answer = conn.call(&request, version, timeout).await?;
+        let explain = |e| {
+            too_old::explain(e, conn, ApiRange::of::<DescribeClusterRequest>(), &|version| {
+                version >= 1
+            })
+        };
+        let version = conn.version_of::<DescribeClusterRequest>().map_err(explain)?;
+        let request = DescribeClusterRequest::default().with_endpoint_type(2);
+        let answer = conn.call(&request, version, timeout).await.map_err(explain)?;
         ApiError::check(answer.error_code, answer.error_message.as_deref())?;
         let nodes = answer.brokers.iter().map(NodeInfo::from_describe_cluster);
         Ok(View {

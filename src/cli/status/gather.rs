@@ -149,7 +149,7 @@ impl Status {
                     self.hanging.extend(ongoing.map(|t| t.transactional_id));
                 }
                 // Brokers before Kafka 3.8 cannot say which transactions run for long.
-                Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION => {}
+                Err(e) if kt_client::too_old::tolerate(&e) => {}
                 Err(e) => failed = failed.or(Some(e)),
             }
         }

@@ -8,6 +8,7 @@ use kt_formats::wire::messages::{
     DescribeAclsResponse,
 };
 
+use super::versions::Novelty;
 use super::*;
 
 /// Defines one of Kafka's enums, with the codes it has on the wire.
@@ -215,9 +216,14 @@ impl Admin {
         };
         let make = |_| CreateAclsRequest::default().with_creations(acls.iter().map(creation).collect());
         let judge = |r: &CreateAclsResponse| judge_codes(r.results.iter().map(|c| c.error_code));
-        let answer = self
-            .request("createAcls", self.any_or_controller(), make, judge)
-            .await?;
+        let answer = self.request("createAcls", self.any_or_controller(), make, judge).await;
+        if !answer
+            .as_ref()
+            .is_ok_and(|a| a.results.iter().all(|r| r.error_code == 0))
+        {
+            self.note_rejected(acls.iter().filter_map(novelty).collect()).await;
+        }
+        let answer = answer?;
         let missing = "The broker reported no creation result for the given ACL.";
         let outcome = |i: usize| match answer.results.get(i) {
             Some(r) => ApiError::check(r.error_code, r.error_message.as_deref()),
@@ -242,6 +248,14 @@ impl Admin {
             None => Err(ApiError::with_text(ErrorCode::UNKNOWN_SERVER_ERROR, missing)),
         };
         Ok((0..filters.len()).map(outcome).collect())
+    }
+}
+
+fn novelty(acl: &AclBinding) -> Option<Novelty> {
+    match (acl.pattern.resource_type, acl.entry.operation) {
+        (_, AclOperation::TwoPhaseCommit) => Some(("4.1", "the operation TwoPhaseCommit")),
+        (AclResourceType::User, _) => Some(("3.3", "ACLs on users")),
+        _ => None,
     }
 }
 

@@ -33,15 +33,15 @@ impl Admin {
     pub async fn describe_cluster(&self, options: DescribeClusterOptions) -> Result<ClusterDescription, AdminError> {
         let spec = self.spec("listNodes", self.any_or_controller());
         let endpoint_type: i8 = if self.uses_controllers() { 2 } else { 1 };
-        let make = |version: i16| {
+        let make = |_| {
             DescribeClusterRequest::default()
                 .with_include_cluster_authorized_operations(options.include_authorized_operations)
-                .with_endpoint_type(if version >= 1 { endpoint_type } else { 1 })
+                .with_endpoint_type(endpoint_type)
                 .with_include_fenced_brokers(options.include_fenced_brokers)
         };
         let answer = match self.router.call(spec, make, |r| Verdict::of_code(r.error_code)).await {
             Ok(answer) => answer,
-            Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION && !options.include_fenced_brokers => {
+            Err(e) if !options.include_fenced_brokers && !self.uses_controllers() && too_old::tolerate(&e) => {
                 return self.describe_cluster_by_metadata(options).await;
             }
             Err(e) => return Err(e),

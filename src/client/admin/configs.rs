@@ -6,6 +6,7 @@ use kt_formats::wire::messages::describe_configs_response::{DescribeConfigsResou
 use kt_formats::wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use kt_formats::wire::messages::{DescribeConfigsRequest, IncrementalAlterConfigsRequest, ListConfigResourcesRequest};
 
+use super::versions::{Novelty, OrTooOld};
 use super::*;
 
 /// Kafka: `ConfigResource.Type`, with its codes on the wire.
@@ -36,6 +37,15 @@ impl ResourceType {
             Self::BrokerLogger => "BROKER_LOGGER",
             Self::ClientMetrics => "CLIENT_METRICS",
             Self::Group => "GROUP",
+        }
+    }
+
+    fn novelty(self) -> Option<Novelty> {
+        match self {
+            Self::Topic | Self::Broker => None,
+            Self::BrokerLogger => Some(("2.4", "log levels as configurations")),
+            Self::ClientMetrics => Some(("3.7", "client metrics")),
+            Self::Group => Some(("4.0", "configurations of groups")),
         }
     }
 
@@ -220,7 +230,8 @@ impl Admin {
         let asks = groups
             .into_iter()
             .map(|(target, group)| self.describe_configs_at(target, group, options));
-        in_order(resources, join_all(asks).await.into_iter().flatten().collect())
+        let answers = join_all(asks).await.into_iter().flatten().collect();
+        self.in_order(resources, answers).await
     }
 
     async fn describe_configs_at(
@@ -297,11 +308,11 @@ impl Admin {
             }
         });
         let answers = join_all(asks).await.into_iter().flatten().collect();
-        in_order(&resources, answers)
+        self.in_order(&resources, answers).await
     }
 
-    /// Kafka: `listConfigResources` (KIP-1142). An empty `types` lists resources of every type. Brokers before 4.1 list
-    /// only client metrics.
+    /// Kafka: `listConfigResources` (KIP-1142). An empty `types` lists resources of every type. Brokers before 4.1 can
+    /// only be asked for client metrics.
     pub async fn list_config_resources(&self, types: &[ResourceType]) -> Result<Vec<ConfigResource>, AdminError> {
         let make = |version: i16| {
             let resource_types = if version >= 1 {
@@ -312,7 +323,10 @@ impl Admin {
             ListConfigResourcesRequest::default().with_resource_types(resource_types)
         };
         let judge = |r: &kt_formats::wire::messages::ListConfigResourcesResponse| Verdict::of_code(r.error_code);
-        let answer = self.request("listConfigResources", Target::Any, make, judge).await?;
+        let spec = self.spec("listConfigResources", Target::Any);
+        let spec = spec.since(1, types != [ResourceType::ClientMetrics]);
+        let refusal = |_| "The v0 ListConfigResources only supports CLIENT_METRICS".to_owned();
+        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal)?;
         ApiError::check(answer.error_code, None)?;
         let resource = |r: &kt_formats::wire::messages::list_config_resources_response::ConfigResource| {
             Some(ConfigResource::new(
@@ -321,6 +335,19 @@ impl Admin {
             ))
         };
         Ok(answer.config_resources.iter().filter_map(resource).collect())
+    }
+
+    /// Returns the results in request order, and notes the types of resources that the cluster is too old for.
+    async fn in_order<V>(
+        &self,
+        resources: &[ConfigResource],
+        mut answers: Items<ConfigResource, V>,
+    ) -> Items<ConfigResource, V> {
+        let items: Items<_, _> = resources.iter().map(|r| take(&mut answers, r)).collect();
+        let failed = items.iter().filter(|(_, result)| result.is_err());
+        let novelties = failed.filter_map(|(r, _)| r.resource_type.novelty()).collect();
+        self.note_rejected(novelties).await;
+        items
     }
 
     /// Groups resources by the node to ask.
@@ -339,10 +366,6 @@ impl Admin {
         let target = |id: Option<i32>| id.map_or(self.any_or_controller(), Target::Node);
         groups.into_iter().map(|(id, group)| (target(id), group)).collect()
     }
-}
-
-fn in_order<V>(resources: &[ConfigResource], mut answers: Items<ConfigResource, V>) -> Items<ConfigResource, V> {
-    resources.iter().map(|r| take(&mut answers, r)).collect()
 }
 
 fn alter_resource(resource: &ConfigResource, ops: &[AlterConfigOp]) -> AlterConfigsResource {

@@ -256,7 +256,7 @@ impl Admin {
                 };
                 Ok(answer.coordinators.iter().map(item).collect())
             }
-            Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION => {
+            Err(e) if too_old::tolerate(&e) => {
                 let asks = keys.iter().map(|key| async move {
                     let make = |_| {
                         FindCoordinatorRequest::default()

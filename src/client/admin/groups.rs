@@ -14,6 +14,7 @@ use kt_formats::wire::messages::{
 use kt_formats::wire::protocol::Decodable;
 
 use super::driver::{CallNames, Outcome};
+use super::versions::OrTooOld;
 use super::*;
 use kt_formats::TopicPartition;
 
@@ -171,10 +172,14 @@ impl Admin {
             .keys()
             .map(|&node| self.list_groups_at(node, spec.deadline, options));
         let mut all = GroupListings::default();
-        for answer in join_all(asks).await {
+        for (node, answer) in view.nodes.values().zip(join_all(asks).await) {
             match answer {
                 Ok(groups) => all.groups.extend(groups),
-                Err(e) => all.errors.push(e),
+                Err(mut e) => {
+                    let why = e.message.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
+                    e.message = Some(format!("Error listing groups on {node}{why}"));
+                    all.errors.push(e);
+                }
             }
         }
         all.groups
@@ -190,29 +195,38 @@ impl Admin {
         deadline: Instant,
         options: &ListGroupsOptions,
     ) -> Result<Vec<GroupListing>, ApiError> {
+        // Brokers that do not know group types have only classic groups, so that a filter for consumer groups of both
+        // protocols changes nothing.
+        let is_consumers = |t: &GroupType| matches!(t, GroupType::Classic | GroupType::Consumer);
+        let types_are_implied = options.types.is_empty()
+            || (options.types.contains(&GroupType::Classic) && options.types.iter().all(is_consumers));
         let make = |version: i16| {
-            // Brokers that do not know group types have only classic groups.
-            let only_classic = options.types.iter().all(|t| *t == GroupType::Classic);
-            let types = if version < 5 && only_classic {
-                &[]
-            } else {
-                options.types.as_slice()
-            };
+            let types = options.types.iter().filter(|_| version >= 5);
             ListGroupsRequest::default()
                 .with_states_filter(options.states.iter().map(|s| text(s.name())).collect())
-                .with_types_filter(types.iter().map(|t| text(t.name())).collect())
+                .with_types_filter(types.map(|t| text(t.name())).collect())
+        };
+        let refusal = |version| {
+            let only = format!("The broker only supports ListGroups v{version}, but we need");
+            if version < 4 && !options.states.is_empty() {
+                return format!("{only} v4 or newer to request groups by states.");
+            }
+            let types: Vec<&str> = options.types.iter().map(|t| t.name()).collect();
+            let types = types.join(", ");
+            format!("{only} v5 or newer to request groups by type. Requested group types: [{types}].")
         };
         let spec = CallSpec {
             deadline,
             ..self.spec("listGroups", Target::Node(node))
         };
+        let spec = spec.since(4, !options.states.is_empty()).since(5, !types_are_implied);
         let judge = |r: &kt_formats::wire::messages::ListGroupsResponse| match ErrorCode::from(r.error_code) {
             code @ (ErrorCode::COORDINATOR_LOAD_IN_PROGRESS | ErrorCode::COORDINATOR_NOT_AVAILABLE) => {
                 Verdict::Retry(code.into())
             }
             _ => Verdict::Done,
         };
-        let answer = self.router.call(spec, make, judge).await?;
+        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal)?;
         ApiError::check(answer.error_code, None)?;
         let some = |s: &str| (!s.is_empty()).then(|| s.to_string());
         Ok(answer
@@ -237,7 +251,7 @@ impl Admin {
             async move {
                 let mut out = match admin.consumer_group_describe(spec, &keys).await {
                     Ok(out) => out,
-                    Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION => Vec::new(),
+                    Err(e) if too_old::tolerate(&e) => Vec::new(),
                     Err(e) => return Err(e),
                 };
                 // Like Kafka, try the classic API for groups that the new one does not know.
@@ -409,16 +423,21 @@ impl Admin {
         let leave = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
                 let make = |version: i16| {
-                    let members = described.members.iter().map(|m| identity(version, m)).collect();
-                    LeaveGroupRequest::default()
-                        .with_group_id(GroupId(text(group)))
-                        .with_members(members)
+                    let request = LeaveGroupRequest::default().with_group_id(GroupId(text(group)));
+                    let mut members: Vec<_> = described.members.iter().map(|m| identity(version, m)).collect();
+                    match version {
+                        ..3 => request.with_member_id(members.remove(0).member_id),
+                        _ => request.with_members(members),
+                    }
                 };
-                let spec = CallSpec {
-                    versions: kt_formats::wire::protocol::VersionRange { min: 3, max: i16::MAX },
-                    ..spec
+                let count = described.members.len();
+                let refusal = |version| {
+                    format!(
+                        "Version {version} leave group request only supports single member instance than {count} members"
+                    )
                 };
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
+                let answer = admin.router.call(spec.since(3, count > 1), make, |_| Verdict::Done);
+                let answer = answer.await.or_too_old(refusal)?;
                 let member_error = answer
                     .members
                     .iter()

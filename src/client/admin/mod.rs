@@ -26,6 +26,7 @@ mod tokens;
 mod topic_changes;
 mod topics;
 mod transactions;
+mod versions;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,6 +42,7 @@ use super::conn::Conn;
 use super::error::{AdminError, ApiError};
 pub use super::router::NodeInfo;
 use super::router::{ANY_VERSION, CallSpec, Router, Target, Verdict, View};
+use super::too_old;
 use kt_formats::wire::ErrorCode;
 
 pub use acls::*;

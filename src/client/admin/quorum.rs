@@ -189,20 +189,17 @@ impl Admin {
         updates: &[(String, i16, UpgradeType)],
         validate_only: bool,
     ) -> Result<Items<String, ()>, AdminError> {
-        let make = |version: i16| {
+        let make = |_| {
             let key = |(name, level, upgrade): &(String, i16, UpgradeType)| {
-                let key = FeatureUpdateKey::default()
+                FeatureUpdateKey::default()
                     .with_feature(text(name))
-                    .with_max_version_level(*level);
-                match version {
-                    0 => key.with_allow_downgrade(*upgrade != UpgradeType::Upgrade),
-                    _ => key.with_upgrade_type(*upgrade as i8),
-                }
+                    .with_max_version_level(*level)
+                    .with_upgrade_type(*upgrade as i8)
             };
             UpdateFeaturesRequest::default()
                 .with_timeout_ms(self.timeout_ms())
                 .with_feature_updates(updates.iter().map(key).collect())
-                .with_validate_only(validate_only && version >= 1)
+                .with_validate_only(validate_only)
         };
         let judge = |r: &UpdateFeaturesResponse| judge_codes([r.error_code]);
         let answer = self.request("updateFeatures", Target::Controller, make, judge).await?;

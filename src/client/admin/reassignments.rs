@@ -9,6 +9,7 @@ use kt_formats::wire::messages::{
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
 };
 
+use super::versions::OrTooOld;
 use super::*;
 use kt_formats::TopicPartition;
 
@@ -65,7 +66,7 @@ impl Admin {
         targets: &[(TopicPartition, Option<Vec<i32>>)],
         allow_factor_change: bool,
     ) -> Result<Items<TopicPartition, ()>, AdminError> {
-        let make = |version| {
+        let make = |_| {
             let mut topics: IndexMap<&str, Vec<ReassignablePartition>> = IndexMap::new();
             for (tp, replicas) in targets {
                 let partition = ReassignablePartition::default()
@@ -81,12 +82,16 @@ impl Admin {
             AlterPartitionReassignmentsRequest::default()
                 .with_topics(topics.into_iter().map(topic).collect())
                 .with_timeout_ms(self.timeout_ms())
-                .with_allow_replication_factor_change(version < 1 || allow_factor_change)
+                .with_allow_replication_factor_change(allow_factor_change)
         };
         let judge = |r: &AlterPartitionReassignmentsResponse| judge_codes([r.error_code]);
-        let answer = self
-            .request("alterPartitionReassignments", Target::Controller, make, judge)
-            .await?;
+        let refusal = |_| {
+            "The broker does not support the AllowReplicationFactorChange option for the AlterPartitionReassignments \
+             API. Consider re-sending the request without the option or updating the server version"
+                .to_owned()
+        };
+        let answer = self.request("alterPartitionReassignments", Target::Controller, make, judge);
+        let answer = answer.await.or_too_old(refusal)?;
         ApiError::check(answer.error_code, answer.error_message.as_deref())?;
         let mut items = Items::new();
         for topic in &answer.responses {
@@ -141,23 +146,22 @@ impl Admin {
         election: ElectionType,
         partitions: Option<&[TopicPartition]>,
     ) -> Result<Items<TopicPartition, ()>, AdminError> {
-        let make = |version: i16| {
+        let make = |_| {
             let topic = |(name, indexes)| {
                 TopicPartitions::default()
                     .with_topic(topic_name(name))
                     .with_partitions(indexes)
             };
-            let request = ElectLeadersRequest::default()
+            ElectLeadersRequest::default()
                 .with_topic_partitions(partitions.map(|all| by_topic(all).into_iter().map(topic).collect()))
-                .with_timeout_ms(self.timeout_ms());
-            if version >= 1 {
-                request.with_election_type(election as i8)
-            } else {
-                request
-            }
+                .with_timeout_ms(self.timeout_ms())
+                .with_election_type(election as i8)
         };
         let judge = |r: &ElectLeadersResponse| judge_codes([r.error_code]);
-        let answer = self.request("electLeaders", Target::Controller, make, judge).await?;
+        let spec = self.spec("electLeaders", Target::Controller);
+        let spec = spec.since(1, election != ElectionType::Preferred);
+        let refusal = |_| "API Version 0 only supports PREFERRED election type".to_owned();
+        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal)?;
         ApiError::check(answer.error_code, None)?;
         let mut items = Items::new();
         for topic in &answer.replica_election_results {

@@ -19,6 +19,7 @@ use kt_formats::wire::messages::{
 use uuid::Uuid;
 
 use super::topics::empty_name_error;
+use super::versions::OrTooOld;
 use super::*;
 
 /// Kafka: `NewTopic`.
@@ -32,6 +33,14 @@ pub struct NewTopic {
     /// Replicas by partition. If not empty, the two fields above are ignored.
     pub assignments: BTreeMap<i32, Vec<i32>>,
     pub configs: Vec<(String, String)>,
+}
+
+impl NewTopic {
+    /// Whether the broker has to choose the number of partitions or of replicas (KIP-464).
+    fn uses_defaults(&self) -> bool {
+        let (partitions, factor) = (self.partitions.unwrap_or(-1), self.replication_factor.unwrap_or(-1));
+        self.assignments.is_empty() && (partitions == -1 || factor == -1)
+    }
 }
 
 /// A topic that was created. Fields are `None` from brokers before 2.4, and without authorization to describe the
@@ -74,7 +83,17 @@ impl Admin {
                         .with_validate_only(validate_only)
                 };
                 let judge = |r: &CreateTopicsResponse| judge_codes(r.topics.iter().map(|t| t.error_code));
-                let answer = self.router.call(spec, make, judge).await?;
+                let incomplete = topics.iter().filter(|t| pending.contains(&t.name) && t.uses_defaults());
+                let incomplete: Vec<&str> = incomplete.map(|t| t.name.as_str()).collect();
+                let refusal = |_| {
+                    format!(
+                        "Creating topics with default partitions/replication factor are only supported in \
+                         CreateTopicRequest version 4+. The following topics need values for partitions and replicas: [{}]",
+                        incomplete.join(", ")
+                    )
+                };
+                let spec = spec.since(4, !incomplete.is_empty());
+                let answer = self.router.call(spec, make, judge).await.or_too_old(refusal)?;
                 let outcome = |t: &CreatableTopicResult| {
                     let result = ApiError::check(t.error_code, t.error_message.as_deref()).map(|()| created(t));
                     (t.name.to_string(), result)

@@ -7,6 +7,7 @@ use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
 use kt_formats::wire::messages::{DescribeTopicPartitionsRequest, MetadataRequest, MetadataResponse};
 use uuid::Uuid;
 
+use super::versions::OrTooOld;
 use super::*;
 
 /// Kafka: `TopicListing`.
@@ -114,9 +115,7 @@ impl Admin {
             Err(e) => Err(e),
         };
         let answers = match paged {
-            Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION => {
-                self.describe_by_metadata(&unique_names, authorized_operations).await
-            }
+            Err(e) if too_old::tolerate(&e) => self.describe_by_metadata(&unique_names, authorized_operations).await,
             other => other,
         };
         in_request_order(names, answers, |answers| answers)
@@ -135,9 +134,13 @@ impl Admin {
                 .with_allow_auto_topic_creation(false)
                 .with_include_topic_authorized_operations(authorized_operations)
         };
+        let spec = self.spec("describeTopicsWithIds", Target::Any).since(12, true);
+        let refusal = |version| format!("MetadataRequest version {version} does not support non-zero topic IDs.");
         let answer = self
-            .request("describeTopicsWithIds", Target::Any, make, |_| Verdict::Done)
-            .await;
+            .router
+            .call(spec, make, |_| Verdict::Done)
+            .await
+            .or_too_old(refusal);
         let item = |id: &Uuid| {
             let shown = format_topic_id(id);
             if id.is_nil() {
@@ -169,7 +172,7 @@ impl Admin {
             nodes,
             ..View::default()
         };
-        let mut done: Vec<(String, Result<TopicDescription, ApiError>)> = Vec::new();
+        let mut done = Pages::new();
         let mut cursor: Option<(String, i32)> = None;
         loop {
             // Names are in the broker's order, so those before the cursor have been answered.
@@ -196,7 +199,7 @@ impl Admin {
                 .next_cursor
                 .map(|c| (c.topic_name.to_string(), c.partition_index));
             match next {
-                None => return Ok(done),
+                None => return Ok(done.into_iter().collect()),
                 Some(next) if Some(&next) == cursor.as_ref() => {
                     return Err(ApiError::kafka(
                         "DescribeTopicPartitions makes no progress: the broker returned the cursor it was sent.",
@@ -271,13 +274,17 @@ pub(super) fn empty_name_error(name: &str) -> Option<ApiError> {
         .then(|| ApiError::with_text(ErrorCode::INVALID_TOPIC_EXCEPTION, text()))
 }
 
-/// Adds a topic from a response page. It may continue the last topic of the previous page.
-fn merge_page(done: &mut Items<String, TopicDescription>, topic: &DescribeTopicPartitionsResponseTopic, view: &View) {
+/// The topics of all pages so far.
+type Pages = indexmap::IndexMap<String, Result<TopicDescription, ApiError>>;
+
+/// Adds a topic from a response page. It may continue any earlier topic, as brokers end each page with the topics that
+/// the client may not see. An error replaces the partitions so far, which would look like the whole topic.
+fn merge_page(done: &mut Pages, topic: &DescribeTopicPartitionsResponseTopic, view: &View) {
     let Some(name) = topic.name.as_ref().map(|n| n.to_string()) else {
         return;
     };
     if let Err(e) = ApiError::check(topic.error_code, None) {
-        done.push((name, Err(e)));
+        done.insert(name, Err(e));
         return;
     }
     let nodes = |ids: &[BrokerId]| ids.iter().map(|id| view.node_or_placeholder(id.0)).collect::<Vec<_>>();
@@ -291,10 +298,10 @@ fn merge_page(done: &mut Items<String, TopicDescription>, topic: &DescribeTopicP
         elr: Some(nodes(p.eligible_leader_replicas.as_deref().unwrap_or_default())),
         last_known_elr: Some(nodes(p.last_known_elr.as_deref().unwrap_or_default())),
     });
-    if let Some((last, Ok(description))) = done.last_mut()
-        && *last == name
-    {
-        description.partitions.extend(partitions);
+    if let Some(earlier) = done.get_mut(&name) {
+        if let Ok(description) = earlier {
+            description.partitions.extend(partitions);
+        }
         return;
     }
     let description = TopicDescription {
@@ -304,7 +311,7 @@ fn merge_page(done: &mut Items<String, TopicDescription>, topic: &DescribeTopicP
         partitions: partitions.collect(),
         authorized_operations: topic.topic_authorized_operations,
     };
-    done.push((name, Ok(description)));
+    done.insert(name, Ok(description));
 }
 
 fn view_of(answer: &MetadataResponse) -> View {

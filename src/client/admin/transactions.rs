@@ -10,9 +10,9 @@ use kt_formats::wire::messages::{
     DescribeProducersRequest, DescribeTransactionsRequest, InitProducerIdRequest, ListTransactionsRequest,
     ListTransactionsResponse, ProducerId, TransactionalId, WriteTxnMarkersRequest,
 };
-use kt_formats::wire::protocol::VersionRange;
 
 use super::driver::{CallNames, CoordinatorType, Outcome, fixed_node, leaders};
+use super::versions::OrTooOld;
 use super::*;
 use kt_formats::TopicPartition;
 
@@ -105,14 +105,20 @@ impl Admin {
         node: i32,
         options: &ListTransactionsOptions,
     ) -> Result<Vec<TransactionListing>, ApiError> {
-        let min = match options {
-            o if o.transactional_id_pattern.is_some() => 2,
-            o if o.running_longer_than_ms.is_some() => 1,
-            _ => 0,
-        };
-        let spec = CallSpec {
-            versions: VersionRange { min, max: i16::MAX },
-            ..self.spec("listTransactions(api=LIST_TRANSACTIONS)", Target::Node(node))
+        let has_duration = options.running_longer_than_ms.is_some_and(|ms| ms >= 0);
+        let spec = self.spec("listTransactions(api=LIST_TRANSACTIONS)", Target::Node(node));
+        let spec = spec
+            .since(1, has_duration)
+            .since(2, options.transactional_id_pattern.is_some());
+        let refusal = |version| {
+            let (filter, since, advice) = match has_duration && version < 1 {
+                true => ("Duration", 1, "duration filter or set duration filter to -1"),
+                false => ("Transactional ID pattern", 2, "the pattern filter"),
+            };
+            format!(
+                "{filter} filter can be set only when using API version {since} or higher. If client is connected to an \
+                 older broker, do not specify {advice}."
+            )
         };
         let make = |_| {
             ListTransactionsRequest::default()
@@ -125,7 +131,7 @@ impl Admin {
             code @ ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => Verdict::Retry(code.into()),
             _ => Verdict::Done,
         };
-        let answer = self.router.call(spec, make, judge).await?;
+        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal)?;
         match ErrorCode::from(answer.error_code) {
             ErrorCode::NONE => {}
             code @ ErrorCode::COORDINATOR_NOT_AVAILABLE => {

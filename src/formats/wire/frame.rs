@@ -42,6 +42,16 @@ pub enum FrameError {
     Io(#[from] io::Error),
 }
 
+/// How Kafka's message begins for a field that a version lacks.
+const NOT_IN_VERSION: &str = "Attempted to write a non-default";
+
+impl FrameError {
+    /// Whether a field is set that only another version of the message has.
+    pub fn needs_other_version(&self) -> bool {
+        matches!(self, Self::Encode { reason, .. } if reason.starts_with(NOT_IN_VERSION))
+    }
+}
+
 /// Reads a frame without its length prefix. Returns `None` if the stream ends before the frame starts.
 ///
 /// # Errors
@@ -230,10 +240,24 @@ fn malformed(error: &MessageError, version: i16, what: &'static str) -> FrameErr
 /// # Errors
 /// If a field is set that `version` cannot carry.
 pub fn encode(value: &dyn Encodable, out: &mut BytesMut, version: i16, what: &'static str) -> Result<(), FrameError> {
-    value.encode(out, version).map_err(|e| FrameError::Encode {
-        what,
-        version,
-        reason: e.to_string(),
+    value.encode(out, version).map_err(|e| {
+        let reason = match e {
+            MessageError::NotInVersion(field, _) => {
+                format!("{NOT_IN_VERSION} {} at version {version}", java_name(field))
+            }
+            other => other.to_string(),
+        };
+        FrameError::Encode { what, version, reason }
+    })
+}
+
+/// `leaderEpoch` for `leader_epoch`.
+fn java_name(field: &str) -> String {
+    let mut words = field.trim_start_matches('_').split('_');
+    let first = words.next().unwrap_or_default().to_owned();
+    words.fold(first, |name, word| {
+        let (initial, rest) = word.split_at(word.len().min(1));
+        name + &initial.to_ascii_uppercase() + rest
     })
 }
 

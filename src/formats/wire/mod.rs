@@ -3,6 +3,7 @@
 //! - [`error`]: all error codes of Kafka 4.3.1 with their names, Java exceptions and default messages
 //! - [`messages`], [`protocol`]: typed messages, and their encoding
 //! - [`api`]: API keys, the versions this build supports, and header versions
+//! - [`release`]: the API versions of each Kafka release
 //! - [`frame`]: length-prefixed frames; encodes and decodes requests and responses
 //! - [`sasl`]: PLAIN, SCRAM and OAUTHBEARER messages, client and server side
 //! - [`login`]: sends a client's SASL messages over any connection
@@ -21,6 +22,7 @@ pub mod login;
 pub mod messages;
 pub mod oauth;
 pub mod protocol;
+pub mod release;
 pub mod sasl;
 mod security_protocol;
 pub mod tls;

@@ -84,7 +84,7 @@ pub struct ClusterArgs {
     /// --port is 0.
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=99))]
     nodes: u16,
-    /// Act as a broker of this Kafka release (2.3 to 4.3): newer API versions are neither advertised nor accepted.
+    /// Act as a broker of this Kafka release (2.1 to 4.3): newer API versions are neither advertised nor accepted.
     #[arg(long, value_name = "RELEASE")]
     as_version: Option<Release>,
     /// Create a topic. Repeatable.

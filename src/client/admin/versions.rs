@@ -1,0 +1,43 @@
+//! Requests that old versions of their API cannot express (Kafka: the checks in each `Builder.build`). Sending them
+//! without the field would make the broker do something else, so they fail.
+
+use super::*;
+
+impl CallSpec {
+    /// Requires `version` or a newer one, if `is_needed`.
+    pub(super) fn since(mut self, version: i16, is_needed: bool) -> Self {
+        if is_needed {
+            self.versions.min = self.versions.min.max(version);
+        }
+        self
+    }
+}
+
+pub(super) trait OrTooOld {
+    /// Gives the error of a call with [`CallSpec::since`] Kafka's text. `text` gets the node's newest version.
+    fn or_too_old(self, text: impl FnOnce(i16) -> String) -> Self;
+}
+
+impl<T> OrTooOld for Result<T, ApiError> {
+    fn or_too_old(self, text: impl FnOnce(i16) -> String) -> Self {
+        self.map_err(|e| too_old::reword(e, text))
+    }
+}
+
+/// The release that brought a value, and the value in plain words.
+pub(super) type Novelty = (&'static str, &'static str);
+
+impl Admin {
+    /// Old brokers call a value that they do not know invalid, like a mistake. Notes the release that it needs, if the
+    /// cluster is older.
+    pub(super) async fn note_rejected(&self, novelties: Vec<Novelty>) {
+        if novelties.is_empty() {
+            return;
+        }
+        if let Ok(conn) = self.router.connection_to(&self.spec("apiVersions", Target::Any)).await {
+            for (release, what) in novelties {
+                too_old::rejected(&conn, release, what);
+            }
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! Finds out which Kafka release a request needs, if a node is too old for it.
+//!
+//! Tools print errors in Kafka's many ways, and some go on after one. So every request that a node was too old for is
+//! also noted here, and the command line asks for [`advice`] when a command has failed. Code that gets along without
+//! the request says so with [`tolerate`].
+
+use std::cell::RefCell;
+
+use kt_formats::wire::ErrorCode;
+use kt_formats::wire::api::ApiKey;
+use kt_formats::wire::release::Release;
+
+use crate::conn::{ApiRange, Conn};
+use crate::error::ApiError;
+
+/// A version of an API that a node lacks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct MissingApi {
+    key: ApiKey,
+    /// The oldest version that can carry the request.
+    needed: i16,
+    /// The newest version that the node has.
+    available: Option<i16>,
+}
+
+/// Something that a request needed, and the release that brought it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Need {
+    Api(MissingApi),
+    /// A value that old brokers reject as invalid, such as a type of resource.
+    Value(Release, &'static str),
+}
+
+impl Need {
+    fn note(self) {
+        MISSED.with_borrow_mut(|all| {
+            if !all.contains(&self) {
+                all.push(self);
+            }
+        });
+    }
+
+    fn release(&self) -> Option<Release> {
+        match self {
+            Self::Api(missing) => Release::first_with(missing.key, missing.needed),
+            Self::Value(release, _) => Some(*release),
+        }
+    }
+}
+
+thread_local! {
+    /// A command runs on one thread. Each entry occurs once, so the list stays short.
+    static MISSED: RefCell<Vec<Need>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Adds to an error what the node lacks for a request. `fits` tells whether a version can carry the request. Other
+/// errors are returned unchanged.
+pub(crate) fn explain(mut error: ApiError, conn: &Conn, api: ApiRange, fits: &dyn Fn(i16) -> bool) -> ApiError {
+    let (ErrorCode::UNSUPPORTED_VERSION, Ok(key)) = (error.code, ApiKey::try_from(api.key)) else {
+        return error;
+    };
+    let available = conn.versions().get(&api.key).map(|theirs| theirs.max);
+    let is_newer = |version: &i16| available.is_none_or(|newest| *version > newest);
+    let mut newer = (api.versions.min..=api.versions.max).filter(is_newer);
+    if let Some(needed) = newer.find(|version| fits(*version)) {
+        let missing = MissingApi { key, needed, available };
+        error.missing = Some(missing);
+        Need::Api(missing).note();
+    }
+    error
+}
+
+/// Notes that a node has rejected `what`, if it is older than `release`.
+pub(crate) fn rejected(conn: &Conn, release: &str, what: &'static str) {
+    let Ok(release) = release.parse::<Release>() else {
+        return;
+    };
+    // Every broker has these two, and most releases raised one of them.
+    let is_behind = |key: ApiKey| {
+        let both = conn
+            .versions()
+            .get(&(key as i16))
+            .zip(release.versions(key, key.versions()));
+        both.is_some_and(|(theirs, expected)| theirs.max < expected.max)
+    };
+    if is_behind(ApiKey::Fetch) || is_behind(ApiKey::Metadata) {
+        Need::Value(release, what).note();
+    }
+}
+
+/// Replaces the text of an error if the node has the API, but not in the version that the request needs. Kafka's
+/// request builders have a text for each such field. `text` gets the node's newest version.
+pub(crate) fn reword(mut error: ApiError, text: impl FnOnce(i16) -> String) -> ApiError {
+    if let Some(available) = error.missing.and_then(|missing| missing.available) {
+        error.message = Some(text(available));
+    }
+    error
+}
+
+/// Returns whether the node was too old for the request. The caller gets along without it, so it will not be part of
+/// the [`advice`].
+pub fn tolerate(error: &ApiError) -> bool {
+    if let Some(missing) = error.missing {
+        MISSED.with_borrow_mut(|all| all.retain(|need| *need != Need::Api(missing)));
+    }
+    error.code == ErrorCode::UNSUPPORTED_VERSION
+}
+
+/// Names the release that the requests of this thread need. Returns `None` if no node was too old for them.
+pub fn advice() -> Option<String> {
+    let need = MISSED.take().into_iter().max_by_key(Need::release)?;
+    let release = need.release()?;
+    let (mode, lack) = match need {
+        Need::Api(MissingApi { key, needed, available }) => match available {
+            Some(available) => ("", format!("has version {available} of the {key:?} API, not {needed}")),
+            None => (mode(key), format!("does not have the {key:?} API")),
+        },
+        Need::Value(_, what) => ("", format!("does not know {what}")),
+    };
+    Some(format!(
+        "This needs Kafka {release} or later{mode}: the cluster {lack}."
+    ))
+}
+
+/// What it takes besides the release for a broker to have an API.
+fn mode(key: ApiKey) -> &'static str {
+    use ApiKey::*;
+    match key {
+        DescribeQuorum | UnregisterBroker | AddRaftVoter | RemoveRaftVoter | ListConfigResources => ", with KRaft",
+        DescribeUserScramCredentials | AlterUserScramCredentials => " (3.5 with KRaft)",
+        CreateDelegationToken | RenewDelegationToken | ExpireDelegationToken | DescribeDelegationToken => {
+            " (3.6 with KRaft)"
+        }
+        _ => "",
+    }
+}
