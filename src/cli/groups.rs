@@ -112,12 +112,8 @@ struct Filter<'a> {
 impl Filter<'_> {
     fn allows(&self, g: &GroupListing) -> bool {
         if self.consumer {
-            let protocol_fits = g.protocol.is_empty() || g.protocol == "consumer";
-            return match g.group_type {
-                Some(GroupType::Consumer) => true,
-                Some(GroupType::Classic) => protocol_fits,
-                _ => false,
-            };
+            // Brokers before 3.8 report no type.
+            return g.protocol.is_empty() || g.protocol == "consumer" || g.group_type == Some(GroupType::Consumer);
         }
         self.group_type.is_none_or(|t| g.group_type == Some(t)) && self.protocol.is_none_or(|p| g.protocol == p)
     }
