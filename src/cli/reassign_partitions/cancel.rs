@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::actions::read_plan;
-use super::execute::{Failures, failures, lines, move_between_dirs, plural};
+use super::execute::{Failures, alter, lines, move_between_dirs, plural};
 use super::options::opt;
 use super::plan::{self, joined};
 use super::{terse, throttle, verify};
@@ -54,7 +54,7 @@ pub(super) async fn run(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult 
         ui.print_notice("None of the specified partition reassignments are active.")?;
     } else {
         let targets: Vec<_> = active.iter().map(|tp| (tp.clone(), None)).collect();
-        let failed = failures(admin.alter_partition_reassignments(&targets).await?);
+        let failed = alter(admin, &targets, true).await;
         active.iter().for_each(|tp| add(tp, None, &failed));
         if !failed.is_empty() {
             let (s, failed) = (plural(failed.len()), lines(&failed));

@@ -65,7 +65,7 @@ pub(super) async fn run(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult 
     }
     set_throttles(ui, admin, &plan, &current, &now, (throttle, dir_throttle)).await?;
     let allow_factor_change = !opts.has(opt::DISALLOW_REPLICATION_FACTOR_CHANGE);
-    let failed = start(admin, &plan, allow_factor_change).await?;
+    let failed = start(admin, &plan, allow_factor_change).await;
     let mut end = announce(ui, &plan, &failed);
     if end.is_ok() && !plan.log_dirs.is_empty() {
         let timeout = Duration::from_millis(u64::try_from(timeout).unwrap_or(0));
@@ -135,16 +135,28 @@ pub(super) fn plural(n: usize) -> &'static str {
 /// Why partitions cannot be moved.
 pub(super) type Failures = BTreeMap<TopicPartition, ApiError>;
 
-async fn start(admin: &Admin, plan: &Plan, allow_factor_change: bool) -> CliResult<Failures> {
+async fn start(admin: &Admin, plan: &Plan, allow_factor_change: bool) -> Failures {
     let targets: Vec<_> = plan
         .partitions
         .iter()
         .map(|(tp, r)| (tp.clone(), Some(r.clone())))
         .collect();
-    let answers = admin
-        .alter_partition_reassignments_with(&targets, allow_factor_change)
-        .await?;
-    Ok(failures(answers))
+    alter(admin, &targets, allow_factor_change).await
+}
+
+/// Starts or cancels moves. As in Kafka, the failure of the whole request is that of each partition.
+pub(super) async fn alter(
+    admin: &Admin,
+    targets: &[(TopicPartition, Option<Vec<i32>>)],
+    allow_factor_change: bool,
+) -> Failures {
+    match admin
+        .alter_partition_reassignments_with(targets, allow_factor_change)
+        .await
+    {
+        Ok(answers) => answers.into_iter().filter_map(|(tp, r)| Some((tp, r.err()?))).collect(),
+        Err(e) => targets.iter().map(|(tp, _)| (tp.clone(), e.clone())).collect(),
+    }
 }
 
 fn announce(ui: &mut Ui, plan: &Plan, failed: &Failures) -> CliResult {
@@ -158,13 +170,6 @@ fn announce(ui: &mut Ui, plan: &Plan, failed: &Failures) -> CliResult {
         plural(all.len()),
         joined(all, ",")
     ))
-}
-
-pub(super) fn failures(answers: Vec<(TopicPartition, Result<(), ApiError>)>) -> Failures {
-    answers
-        .into_iter()
-        .filter_map(|(tp, r)| r.err().map(|e| (tp, e)))
-        .collect()
 }
 
 /// `partition: message` for each failure.
