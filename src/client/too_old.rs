@@ -8,10 +8,14 @@ use std::cell::RefCell;
 
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
+use kt_formats::wire::messages::{ConsumerGroupHeartbeatRequest, JoinGroupRequest};
 use kt_formats::wire::release::Release;
 
+use crate::admin::Admin;
 use crate::conn::{ApiRange, Conn};
 use crate::error::ApiError;
+use crate::props::Properties;
+use crate::{Bootstrap, ConnectConfig};
 
 /// A version of an API that a node lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,6 +90,44 @@ pub(crate) fn rejected(conn: &Conn, release: &str, what: &'static str) {
     if is_behind(ApiKey::Fetch) || is_behind(ApiKey::Metadata) {
         Need::Value(release, what).note();
     }
+}
+
+/// Returns the error of Java's consumer if the cluster is too old for a group member with these properties, and never
+/// returns otherwise. librdkafka would wait for the new group protocol forever, and drop `group.instance.id`.
+pub async fn member_refusal(props: &Properties) -> ApiError {
+    match check_member(props).await {
+        Some(refusal) => refusal,
+        None => std::future::pending().await,
+    }
+}
+
+async fn check_member(props: &Properties) -> Option<ApiError> {
+    let protocol = props.get("group.protocol");
+    let is_classic = !protocol.is_some_and(|protocol| protocol.trim().eq_ignore_ascii_case("consumer"));
+    if is_classic && !props.contains_key("group.instance.id") {
+        return None;
+    }
+    let connect = ConnectConfig {
+        bootstrap: Bootstrap::FromProps,
+        props: props.clone(),
+    };
+    // The consumer reports invalid properties and unreachable brokers itself.
+    let conn = Admin::connect(&connect).await.ok()?.any_connection().await.ok()?;
+    let text = if is_classic {
+        let version = conn
+            .version_of::<JoinGroupRequest>()
+            .ok()
+            .filter(|version| *version < 5)?;
+        rejected(&conn, "2.3", "group.instance.id");
+        format!("The broker join group protocol version {version} does not support usage of config group.instance.id.")
+    } else {
+        conn.version_of::<ConsumerGroupHeartbeatRequest>().err()?;
+        rejected(&conn, "4.0", "group.protocol=consumer");
+        "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the consumer \
+         configs to revert to the CLASSIC protocol until the cluster is upgraded."
+            .to_owned()
+    };
+    Some(ApiError::with_text(ErrorCode::UNSUPPORTED_VERSION, text))
 }
 
 /// Replaces the text of an error if the node has the API, but not in the version that the request needs. Kafka's

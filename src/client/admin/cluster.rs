@@ -107,10 +107,7 @@ impl Admin {
     /// # Errors
     /// No broker can be reached.
     pub async fn supports(&self, key: ApiKey) -> Result<bool, AdminError> {
-        let conn = self
-            .router
-            .connection_to(&self.spec("apiVersions", Target::Any))
-            .await?;
+        let conn = self.any_connection().await?;
         Ok(conn.versions().contains_key(&(key as i16)))
     }
 }

@@ -28,13 +28,18 @@ impl<T> OrTooOld for Result<T, ApiError> {
 pub(super) type Novelty = (&'static str, &'static str);
 
 impl Admin {
+    /// Returns a connection to any node, to look at its API versions.
+    pub(crate) async fn any_connection(&self) -> Result<Arc<Conn>, ApiError> {
+        self.router.connection_to(&self.spec("apiVersions", Target::Any)).await
+    }
+
     /// Old brokers call a value that they do not know invalid, like a mistake. Notes the release that it needs, if the
     /// cluster is older.
     pub(super) async fn note_rejected(&self, novelties: Vec<Novelty>) {
         if novelties.is_empty() {
             return;
         }
-        if let Ok(conn) = self.router.connection_to(&self.spec("apiVersions", Target::Any)).await {
+        if let Ok(conn) = self.any_connection().await {
             for (release, what) in novelties {
                 too_old::rejected(&conn, release, what);
             }

@@ -21,6 +21,7 @@ use crate::error::ApiError;
 use crate::librdkafka::{self, Callbacks};
 use crate::produce::to_api_error;
 use crate::props::Properties;
+use crate::too_old;
 use kt_formats::TopicPartition;
 
 /// How often the member's thread checks whether to stop.
@@ -140,6 +141,16 @@ impl Member {
         let consumer = Arc::new(consumer);
         let stop = Arc::new(AtomicBool::new(false));
         let (out, changes) = mpsc::unbounded_channel();
+        let (refused, properties) = (out.clone(), props.clone());
+        let check = async move {
+            tokio::select! {
+                refusal = too_old::member_refusal(&properties) => drop(refused.send(Change::Failed(refusal))),
+                () = refused.closed() => {}
+            }
+        };
+        if tokio::runtime::Handle::try_current().is_ok() {
+            kt_formats::spawn(check);
+        }
         let watch = Watch {
             consumer: consumer.clone(),
             context,
@@ -170,7 +181,11 @@ impl Member {
 
     /// Waits for the next change. Returns `None` after [`Change::Failed`]. Cancel safe.
     pub async fn changed(&mut self) -> Option<Change> {
-        self.changes.recv().await
+        let change = self.changes.recv().await;
+        if matches!(change, Some(Change::Failed(_))) {
+            self.changes.close();
+        }
+        change
     }
 
     /// Sets the next offset to read in a partition. It is committed periodically, when partitions are revoked, and on

@@ -76,7 +76,11 @@ pub async fn read(ui: &mut Ui, session: &mut Session, r: ReadOptions<'_>) -> End
         Err(OpenError::Ended(end)) => return end,
         Err(OpenError::Client(e)) => return unknown(ui, &e),
     };
-    let end = receive_all(ui, session, &consumer, range, &r).await;
+    let joins_group = r.partition.is_none() && r.last.is_none() && !r.bounds.any();
+    let end = tokio::select! {
+        end = receive_all(ui, session, &consumer, range, &r) => end,
+        refusal = kt_client::too_old::member_refusal(r.props), if joins_group => terminate(ui, &refusal),
+    };
     consumer.close();
     end
 }
