@@ -169,3 +169,26 @@ fn the_tour_of_replication_runs_through_without_a_terminal() {
         watch.err()
     );
 }
+
+#[test]
+fn a_node_that_is_down_is_restarted_through_its_own_address() {
+    for (nodes, end) in [("1", "kill"), ("3", "kill"), ("3", "stop")] {
+        let broker = Broker::with_args(&["--nodes", nodes, "--topic", "orders:1"]);
+        let first = broker.bootstrap().split(',').next().expect("an address");
+        let run = |server: &str, line: &str| {
+            let words: Vec<&str> = line.split(' ').chain(["--bootstrap-server", server]).collect();
+            let done = run_kt(&words, b"");
+            assert_eq!(done.exit, 0, "{line}: {}", done.err());
+            done.out()
+        };
+        let is_running = || {
+            let shown: Value = serde_json::from_str(&run(first, "broker-ctl show nodes -o json")).expect("JSON");
+            shown[0]["running"].clone()
+        };
+        run(first, &format!("broker-ctl {end} 1"));
+        assert_eq!(is_running(), false);
+        run(&first.replace("127.0.0.1", "localhost"), "broker-ctl restart 1");
+        assert_eq!(is_running(), true);
+        assert_eq!(run(first, "topics list"), "orders\n");
+    }
+}
