@@ -2,10 +2,13 @@
 //!
 //! Slower than [`super::bulk`], which only counts records. [`super::produce`] reports only failures.
 
+use std::sync::Arc;
+
 use rdkafka::message::{DeliveryResult, Message as _};
 use rdkafka::producer::{Producer as _, ProducerContext, ThreadedProducer};
 use tokio::sync::mpsc;
 
+use super::backlog::Backlog;
 use super::error::ApiError;
 use super::librdkafka::{self, Callbacks};
 use super::produce::{OutgoingRecord, enqueue, flush, to_api_error};
@@ -40,7 +43,7 @@ impl ProducerContext for Context {
 
 /// A producer that preserves the order of its records.
 pub struct AckedProducer {
-    inner: ThreadedProducer<Context>,
+    inner: Arc<ThreadedProducer<Context>>,
     out: mpsc::UnboundedSender<Report>,
 }
 
@@ -63,7 +66,13 @@ impl AckedProducer {
             own: out.clone(),
         };
         let inner = config.create(context, |p: &ThreadedProducer<Context>| p.client())?;
-        Ok((Self { inner, out }, reports))
+        Ok((
+            Self {
+                inner: Arc::new(inner),
+                out,
+            },
+            reports,
+        ))
     }
 
     /// Queues a record, blocking while the buffer is full. Its report carries `tag`.
@@ -73,6 +82,11 @@ impl AckedProducer {
             // As above.
             let _ = self.out.send(Report { tag, result });
         }
+    }
+
+    /// A handle to the records that are not acknowledged yet.
+    pub fn backlog(&self) -> Backlog {
+        Backlog::of(&self.inner)
     }
 
     /// Waits until every record has been reported, at most `delivery.timeout.ms`.

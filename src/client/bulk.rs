@@ -13,6 +13,7 @@ use rdkafka::error::KafkaError;
 use rdkafka::producer::{BaseProducer, Producer as _};
 use rdkafka::types::RDKafkaRespErr;
 
+use super::backlog::Backlog;
 use super::error::ApiError;
 use super::librdkafka::statistics::{self, Statistics};
 use super::librdkafka::{self, DataContext};
@@ -363,6 +364,11 @@ impl BulkProducer {
                 }
             }
         }
+    }
+
+    /// A handle to the records that are not acknowledged yet.
+    pub fn backlog(&self) -> Backlog {
+        Backlog::of(&self.inner)
     }
 
     /// Waits until every record has completed.

@@ -27,7 +27,7 @@ use super::props::Properties;
 use super::security::{Credentials, Security};
 use kt_formats::wire::frame::{self, FrameError, MAX_RESPONSE_BYTES};
 use kt_formats::wire::login::SendRequest;
-use kt_formats::wire::{ErrorCode, api};
+use kt_formats::wire::{ErrorCode, api, throttle};
 
 /// A connected byte stream, plain or TLS.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -222,6 +222,8 @@ pub struct Conn {
     versions: NodeVersions,
     /// When to replace the connection, because its session expires soon. `None` if sessions are unlimited.
     renew_at: Option<Instant>,
+    /// Until then, the node reads no request, because this client has exceeded a quota (KIP-219).
+    throttled_until: Mutex<Option<Instant>>,
 }
 
 impl std::fmt::Debug for Conn {
@@ -281,6 +283,7 @@ impl Conn {
             client_id: handshake.client_id,
             versions,
             renew_at,
+            throttled_until: Mutex::default(),
         }
     }
 
@@ -355,23 +358,37 @@ impl Conn {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let out = encode(id, &self.client_id);
         Box::pin(async move {
-            let response = tokio::time::timeout(timeout, self.exchange(id, out?)).await;
-            response.unwrap_or_else(|_| {
+            let out = out?;
+            self.wait_while_throttled().await;
+            let response = tokio::time::timeout(timeout, self.exchange(id, &out)).await;
+            let response = response.unwrap_or_else(|_| {
                 self.close();
                 let text = format!("no response within {} ms", timeout.as_millis());
                 Err(ApiError::disconnected(text))
-            })
+            })?;
+            if let Some(time) = throttle_time(&out, &response) {
+                *self.throttled_until.lock() = Some(Instant::now() + time);
+            }
+            Ok(response)
         })
     }
 
-    async fn exchange(&self, id: i32, out: BytesMut) -> Result<Bytes, ApiError> {
+    /// Returns once the node reads requests again. One that is sent earlier would use up its timeout in the socket.
+    pub(crate) async fn wait_while_throttled(&self) {
+        let until = *self.throttled_until.lock();
+        if let Some(until) = until.filter(|until| *until > Instant::now()) {
+            tokio::time::sleep_until(until).await;
+        }
+    }
+
+    async fn exchange(&self, id: i32, out: &[u8]) -> Result<Bytes, ApiError> {
         let gone = || ApiError::disconnected("the connection was closed before the response came");
         let (sender, receiver) = oneshot::channel();
         match self.pending.lock().as_mut() {
             Some(pending) => pending.insert(id, sender),
             None => return Err(gone()),
         };
-        if let Err(e) = self.write(&out).await {
+        if let Err(e) = self.write(out).await {
             self.close();
             return Err(io_error(&e));
         }
@@ -390,6 +407,12 @@ impl Conn {
         self.pending.lock().take();
         self.reader.abort();
     }
+}
+
+/// The throttle time in the response to a request, which starts with its length, API key and version.
+fn throttle_time(request: &[u8], response: &[u8]) -> Option<Duration> {
+    let number = |at: usize| Some(i16::from_be_bytes(*request.get(at..)?.first_chunk()?));
+    throttle::time(ApiKey::try_from(number(4)?).ok()?, number(6)?, response)
 }
 
 /// Converts an I/O error. A failed TLS handshake is final, a lost connection can be retried.

@@ -9,6 +9,7 @@ use rdkafka::{Offset, TopicPartitionList};
 use super::error::ApiError;
 use super::librdkafka::unread::{self, Unread};
 use super::librdkafka::{self, DataContext};
+use super::needs::{self, Need};
 use super::produce::to_api_error;
 use super::props::Properties;
 use kt_formats::TopicPartition;
@@ -112,6 +113,7 @@ impl Consumer {
     /// # Errors
     /// librdkafka rejects a name.
     pub fn subscribe(&self, topics: &[&str]) -> Result<(), ApiError> {
+        needs::add([Need::Group(self.group.clone())]);
         self.inner.subscribe(topics).map_err(|e| to_api_error(&e))
     }
 
@@ -134,6 +136,11 @@ impl Consumer {
     /// # Errors
     /// librdkafka rejects a partition.
     pub fn assign(&self, partitions: &[(TopicPartition, Position)]) -> Result<(), ApiError> {
+        needs::add(
+            partitions
+                .iter()
+                .map(|(partition, _)| Need::Partition(partition.clone())),
+        );
         let mut list = TopicPartitionList::with_capacity(partitions.len());
         for (tp, position) in partitions {
             let offset = match position {

@@ -17,6 +17,7 @@
 //! - [`admin`]: the methods of Kafka's `Admin`, one file per noun
 //! - [`reach`]: tells the command line whether the cluster answers; [`probe`]: finds out why it does not
 //! - [`too_old`]: the Kafka release that a refused request needs
+//! - [`waits`]: tells it which broker or partition a call waits for; [`needs`]: finds that out for producers and consumers
 //! - [`fetch`]: a fetcher of our own, without librdkafka; [`share`]: the same for share groups
 //! - [`security`], [`oauth`]: authentication and encryption
 //! - `librdkafka` (feature `librdkafka`): maps the same properties to librdkafka; `produce`: a producer built on it; `acked`:
@@ -29,6 +30,8 @@
 pub mod acked;
 pub mod admin;
 pub mod allocator;
+#[cfg(feature = "librdkafka")]
+pub mod backlog;
 #[cfg(feature = "librdkafka")]
 pub mod bulk;
 pub mod changes;
@@ -44,6 +47,7 @@ pub mod error;
 pub mod fetch;
 #[cfg(feature = "librdkafka")]
 pub mod librdkafka;
+pub mod needs;
 pub mod oauth;
 pub mod probe;
 #[cfg(feature = "librdkafka")]
@@ -61,6 +65,7 @@ mod testing;
 pub mod too_old;
 pub mod topic_name;
 pub mod view;
+pub mod waits;
 
 pub use config::{Bootstrap, ClientConfig, ConnectConfig};
 pub use error::{AdminError, ApiError};

@@ -1,8 +1,11 @@
 //! A producer built on librdkafka, with the errors of Java's producer. Feature `librdkafka`.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use super::backlog::Backlog;
+use super::needs;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::{MetadataRequest, TopicName};
 use kt_formats::wire::protocol::StrBytes;
@@ -49,6 +52,7 @@ pub struct OutgoingRecord<'a> {
 struct Reports {
     failed: Mutex<Vec<FailedRecord>>,
     new_failure: Notify,
+    acknowledged: AtomicU64,
 }
 
 impl Reports {
@@ -71,6 +75,8 @@ impl ProducerContext for Context {
                 value_len: m.payload().map(<[u8]>::len),
                 error: to_api_error(e),
             });
+        } else {
+            self.own.acknowledged.fetch_add(1, Ordering::Relaxed);
         }
     }
 }
@@ -94,7 +100,7 @@ pub(super) const TXN_CALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A producer that preserves the order of its records.
 pub struct Producer {
-    inner: ThreadedProducer<Context>,
+    inner: Arc<ThreadedProducer<Context>>,
     reports: Arc<Reports>,
     max_request_size: usize,
 }
@@ -119,7 +125,7 @@ impl Producer {
         };
         let inner = config.create(context, |p: &ThreadedProducer<Context>| p.client())?;
         Ok(Self {
-            inner,
+            inner: Arc::new(inner),
             reports,
             max_request_size: record_size::max_request_size(props),
         })
@@ -177,6 +183,17 @@ impl Producer {
             self.inner.abort_transaction(TXN_CALL_TIMEOUT)
         }
         .map_err(|e| to_api_error(&e))
+    }
+
+    /// A handle to the records that are not acknowledged yet.
+    pub fn backlog(&self) -> Backlog {
+        Backlog::of(&self.inner)
+    }
+
+    /// Returns a function that tells any thread how many records have been acknowledged.
+    pub fn acknowledged(&self) -> impl Fn() -> u64 + Send + Sync + use<> {
+        let reports = self.reports.clone();
+        move || reports.acknowledged.load(Ordering::Relaxed)
     }
 
     /// The number of records not yet acknowledged.
@@ -250,6 +267,7 @@ pub fn max_block(props: &Properties) -> Duration {
 /// Java's `TimeoutException: Topic T not present in metadata after N ms.`, an authorization or authentication error, or
 /// an invalid name.
 pub async fn wait_on_metadata(props: &Properties, topic: &str, max_block: Duration) -> Result<Vec<i32>, ApiError> {
+    needs::add_writes(props, topic);
     let bootstrap = Bootstrap::Servers(props.get("bootstrap.servers").unwrap_or_default().to_string());
     let mut props = props.clone();
     // A producer's `retries` applies to its records, not to this request.

@@ -7,8 +7,10 @@
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
+use super::config::Address;
 use super::probe::Servers;
 
 #[derive(Debug)]
@@ -23,6 +25,7 @@ pub enum Report {
 
 static LISTENER: OnceLock<mpsc::UnboundedSender<Report>> = OnceLock::new();
 static REACHED: AtomicBool = AtomicBool::new(false);
+static BROKERS: Mutex<Vec<Address>> = Mutex::new(Vec::new());
 
 /// Receives the reports from now on. Returns `None` if there is a listener already.
 pub fn listen() -> Option<mpsc::UnboundedReceiver<Report>> {
@@ -32,13 +35,28 @@ pub fn listen() -> Option<mpsc::UnboundedReceiver<Report>> {
 
 /// Whether a listener still waits for the first answer.
 pub fn is_awaited() -> bool {
-    LISTENER.get().is_some() && !REACHED.load(Ordering::Acquire)
+    has_listener() && !REACHED.load(Ordering::Acquire)
 }
 
 /// Ends the wait for the first answer.
 pub fn reached() {
     REACHED.store(true, Ordering::Release);
     report(|| Report::Reached);
+}
+
+/// The brokers that a client learned of last. They may outlive the bootstrap servers.
+pub fn known_brokers() -> Vec<Address> {
+    BROKERS.lock().clone()
+}
+
+pub(crate) fn has_listener() -> bool {
+    LISTENER.get().is_some()
+}
+
+pub(crate) fn learned(brokers: &[Address]) {
+    if has_listener() {
+        *BROKERS.lock() = brokers.to_vec();
+    }
 }
 
 pub(crate) fn started(servers: &Servers) {

@@ -1,24 +1,25 @@
-//! Access to a cluster: bootstrap, metadata, routing, retries and deadlines (Kafka: `KafkaAdminClient`,
-//! `AdminMetadataManager`).
+//! Access to a cluster: bootstrap, metadata, routing, retries and deadlines (Kafka: `KafkaAdminClient`).
 //!
-//! Connections are cached by address, so a bootstrap server that turns out to be a broker is connected only once. The
-//! deadline of a [`CallSpec`] covers everything: finding nodes, connecting, and retries with exponential backoff.
+//! The deadline of a [`CallSpec`] covers everything: finding nodes, connecting, and retries with exponential backoff.
 
-use std::collections::HashMap;
+mod nodes;
+#[cfg(test)]
+mod tests;
+
 use std::future::Future;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use self::nodes::Nodes;
 use super::changes::{Changes, is_change};
+use super::waits::{self, Wait};
 use bytes::{Bytes, BytesMut};
 use futures_util::future::BoxFuture;
 use kt_formats::wire::protocol::{Request, VersionRange};
-use parking_lot::Mutex;
 use rand::RngExt;
 use tokio::time::Instant;
 
-use super::config::{Address, ClientConfig};
+use super::config::ClientConfig;
 use super::conn::{ApiRange, Conn, ConnSettings};
 use super::error::ApiError;
 use super::probe::Servers;
@@ -72,23 +73,17 @@ impl Verdict {
     }
 }
 
-/// The connection to one address. One task connects while the others wait for the lock.
-type Slot = Arc<tokio::sync::Mutex<Option<Arc<Conn>>>>;
-
 /// Encodes a request in a version, with a correlation id and a client id.
 type Encode<'a> = dyn Fn(i16, i32, &str) -> Result<BytesMut, FrameError> + Send + Sync + 'a;
 
-/// The state shared by all clones of an `Admin`.
-#[derive(Debug)]
+/// Sends the calls of an `Admin`. Clones share connections and metadata.
+#[derive(Clone, Debug)]
 pub struct Router {
-    config: ClientConfig,
-    settings: ConnSettings,
-    slots: Mutex<HashMap<Address, Slot>>,
-    view: Mutex<Option<Arc<View>>>,
-    /// Allows one metadata request at a time.
-    refreshing: tokio::sync::Mutex<()>,
-    is_read_only: AtomicBool,
+    nodes: Arc<Nodes>,
     changes: Arc<Changes>,
+    is_read_only: bool,
+    /// Whether a call ends with its first failure, because the caller has a better way to retry.
+    tries_once: bool,
 }
 
 impl Router {
@@ -121,25 +116,25 @@ impl Router {
             let text = "No resolvable bootstrap urls given in bootstrap.servers";
             return Err(ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(ApiError::config(text)));
         }
-        let (slots, view, refreshing, is_read_only, changes) = Default::default();
-        Ok(Self {
-            config,
-            settings: settings?,
-            slots,
-            view,
-            refreshing,
-            is_read_only,
-            changes,
-        })
+        Ok(Self::with_settings(config, settings?))
+    }
+
+    pub(crate) fn with_settings(config: ClientConfig, settings: ConnSettings) -> Self {
+        Self {
+            nodes: Arc::new(Nodes::new(config, settings)),
+            changes: Arc::default(),
+            is_read_only: false,
+            tries_once: false,
+        }
     }
 
     /// Keeps trying until a node answers, if the command line waits for that (see [`reach`]). The first call then has
     /// its whole timeout.
     pub async fn wait_for_first_answer(&self) {
         const FOREVER: Duration = Duration::from_secs(1 << 30);
-        let mut backoff = Backoff::new(self.config.reconnect_backoff, self.config.reconnect_backoff_max);
+        let mut backoff = Backoff::new(self.config().reconnect_backoff, self.config().reconnect_backoff_max);
         while reach::is_awaited() {
-            match self.refresh().await {
+            match self.nodes.refresh().await {
                 Err(e) if !e.is_refusal() => reach::failed(),
                 // If a node refused, the next call returns its error.
                 _ => return reach::reached(),
@@ -149,12 +144,23 @@ impl Router {
     }
 
     pub fn config(&self) -> &ClientConfig {
-        &self.config
+        &self.nodes.config
     }
 
-    /// Refuses all further requests that may change the cluster.
-    pub(crate) fn forbid_changes(&self) {
-        self.is_read_only.store(true, Ordering::Relaxed);
+    /// Returns a router that refuses requests that may change the cluster.
+    pub(crate) fn read_only(self) -> Self {
+        Self {
+            is_read_only: true,
+            ..self
+        }
+    }
+
+    /// Returns a router whose calls end with their first failure.
+    pub(crate) fn once(&self) -> Self {
+        Self {
+            tries_once: true,
+            ..self.clone()
+        }
     }
 
     pub(crate) fn changes(&self) -> Arc<Changes> {
@@ -166,13 +172,13 @@ impl Router {
     /// # Errors
     /// `Timed out waiting for a node assignment. Call: NAME`, or an error that retrying cannot fix (authentication).
     pub async fn view(&self, spec: &CallSpec) -> Result<Arc<View>, ApiError> {
-        if let Some(view) = self.view.lock().clone() {
+        if let Some(view) = self.nodes.cached_view() {
             return Ok(view);
         }
-        let mut backoff = Backoff::new(self.config.reconnect_backoff, self.config.reconnect_backoff_max);
+        let mut backoff = Backoff::new(self.config().reconnect_backoff, self.config().reconnect_backoff_max);
         let no_node = || ApiError::timeout(format!("Timed out waiting for a node assignment. Call: {}", spec.name));
         loop {
-            match within(spec.deadline, self.refresh()).await {
+            match within(spec.deadline, self.nodes.refresh()).await {
                 None => return Err(no_node()),
                 Some(Ok(view)) => return Ok(view),
                 Some(Err(e)) if !e.is_retriable() => return Err(e),
@@ -186,7 +192,7 @@ impl Router {
 
     /// Drops the cached metadata. The next call fetches it again.
     pub fn invalidate(&self) {
-        self.view.lock().take();
+        self.nodes.invalidate();
     }
 
     /// Sends a request to the call's target, in the newest version both sides support. Retries after retriable errors,
@@ -223,13 +229,14 @@ impl Router {
         accept: &'a mut (dyn FnMut(Bytes, i16) -> Result<Verdict, ApiError> + Send),
     ) -> BoxFuture<'a, Result<(), ApiError>> {
         Box::pin(async move {
-            if is_change(api.key) && self.is_read_only.load(Ordering::Relaxed) {
+            if is_change(api.key) && self.is_read_only {
                 let text = format!("{} would change the cluster, but this client may only read", spec.name);
                 return Err(ApiError::with_class("java.lang.IllegalStateException", text));
             }
             let mut attempts = Attempts::new(self, spec);
+            let wait = Wait::begin();
             loop {
-                let response = self.attempt(&spec, api, encode).await;
+                let response = self.attempt(&spec, api, encode, &wait).await;
                 let error = match response.and_then(|(bytes, version)| accept(bytes, version).map_err(Failure::of)) {
                     Ok(Verdict::Done) => return Ok(()),
                     Ok(Verdict::Retry(e)) => e,
@@ -239,17 +246,38 @@ impl Router {
                     }
                     Err(Failure::Final(e)) => return Err(e),
                 };
+                wait.explain(&error);
                 attempts.wait_to_retry(error).await?;
             }
         })
     }
 
-    async fn attempt(&self, spec: &CallSpec, api: ApiRange, encode: &Encode<'_>) -> Result<(Bytes, i16), Failure> {
-        let conn = self.connection(spec).await?;
+    async fn attempt(
+        &self,
+        spec: &CallSpec,
+        api: ApiRange,
+        encode: &Encode<'_>,
+        wait: &Wait,
+    ) -> Result<(Bytes, i16), Failure> {
+        let (node, conn) = self.connection(spec, wait).await?;
         let explain = |e| too_old::explain(e, &conn, api, &|version| encode(version, 0, "").is_ok());
         let version = conn.newest_version(api).map_err(explain).map_err(Failure::Final)?;
+        wait.set(
+            || waits::broker(&node),
+            || "it throttles this client, which has exceeded a quota".to_owned(),
+        );
+        if within(spec.deadline, conn.wait_while_throttled()).await.is_none() {
+            return Err(not_sent(spec));
+        }
+        let is_forwarded = spec.target == Target::Controller || (spec.target == Target::Any && is_change(api.key));
+        let hint = if is_forwarded {
+            ", which needs an active controller"
+        } else {
+            ""
+        };
+        wait.set(|| waits::broker(&node), || format!("no answer to {}{hint}", spec.name));
         let left = spec.deadline.saturating_duration_since(Instant::now());
-        let timeout = self.config.request_timeout.min(left);
+        let timeout = self.config().request_timeout.min(left);
         let changes = is_change(api.key).then_some(&self.changes);
         changes.inspect(|changes| changes.count_request());
         let response = conn.call_encoded(&|id, client_id| encode(version, id, client_id), timeout);
@@ -258,62 +286,34 @@ impl Router {
         Ok((response, version))
     }
 
-    /// Returns an open connection to the call's target.
-    async fn connection(&self, spec: &CallSpec) -> Result<Arc<Conn>, Failure> {
+    /// Returns the call's target, and an open connection to it.
+    async fn connection(&self, spec: &CallSpec, wait: &Wait) -> Result<(NodeInfo, Arc<Conn>), Failure> {
         let view = self.view(spec).await.map_err(Failure::Final)?;
         let no_assignment =
             || ApiError::timeout(format!("Timed out waiting for a node assignment. Call: {}", spec.name));
-        let no_node = || Failure::Lost(no_assignment());
-        let candidates: Vec<Address> = match spec.target {
-            Target::Any => self.connected_first(&view),
-            Target::Controller => match view.controller_id.and_then(|id| view.nodes.get(&id)) {
-                Some(node) => vec![node.address()],
-                None => return Err(no_node()),
-            },
-            Target::Node(id) => match view.nodes.get(&id) {
-                Some(node) => vec![node.address()],
-                None => return Err(no_node()),
-            },
+        let only = |id: Option<i32>| view.nodes.get(&id?).cloned();
+        let candidates: Vec<NodeInfo> = match spec.target {
+            Target::Any => view.nodes.values().cloned().collect(),
+            Target::Controller => only(view.controller_id).into_iter().collect(),
+            Target::Node(id) => only(Some(id)).into_iter().collect(),
         };
-        // Kafka does not count a failed connection as an attempt: the call goes back to waiting for a node.
-        let mut last = no_node();
-        for address in candidates {
-            match within(spec.deadline, self.connect(&address)).await {
-                Some(Ok(conn)) => return Ok(conn),
-                Some(Err(e)) if !e.is_retriable() => return Err(Failure::Final(e)),
-                Some(Err(e)) => last = Failure::Lost(no_assignment().caused_by(e)),
-                None => {
-                    let text = format!("Timed out waiting to send the call. Call: {}", spec.name);
-                    return Err(Failure::Final(ApiError::timeout(text)));
-                }
-            }
+        match (spec.target, candidates.first()) {
+            // If none answers, the whole cluster is away, which `reach` reports.
+            (Target::Any, _) => wait.clear(),
+            (_, Some(node)) => wait.set(|| waits::broker(node), || "it does not answer".to_owned()),
+            (Target::Controller, None) => wait.set(|| "the controller".to_owned(), || "there is none".to_owned()),
+            (Target::Node(id), None) => wait.set(|| format!("broker {id}"), || waits::obstacle(&no_assignment())),
         }
-        Err(last)
-    }
-
-    /// Returns the addresses to try for a call that any node can answer, connected ones first.
-    fn connected_first(&self, view: &View) -> Vec<Address> {
-        let mut all: Vec<Address> = view.nodes.values().map(NodeInfo::address).collect();
-        all.sort_by_key(|address| !self.is_connected(address));
-        all
-    }
-
-    fn is_connected(&self, address: &Address) -> bool {
-        let slots = self.slots.lock();
-        let conn = slots.get(address).and_then(|slot| slot.try_lock().ok()?.clone());
-        conn.is_some_and(|conn| !conn.is_stale())
-    }
-
-    /// Returns the connection to an address, opening it if needed.
-    async fn connect(&self, address: &Address) -> Result<Arc<Conn>, ApiError> {
-        let slot = self.slots.lock().entry(address.clone()).or_default().clone();
-        let mut slot = slot.lock().await;
-        if let Some(conn) = slot.as_ref().filter(|conn| !conn.is_stale()) {
-            return Ok(conn.clone());
+        if candidates.is_empty() {
+            return Err(Failure::Lost(no_assignment()));
         }
-        let conn = Arc::new(self.open(address).await?);
-        *slot = Some(conn.clone());
-        Ok(conn)
+        match within(spec.deadline, self.nodes.connect_any(candidates)).await {
+            Some(Ok(connected)) => Ok(connected),
+            Some(Err(e)) if !e.is_retriable() => Err(Failure::Final(e)),
+            // Kafka does not count a failed connection as an attempt: the call goes back to waiting for a node.
+            Some(Err(e)) => Err(Failure::Lost(no_assignment().caused_by(e))),
+            None => Err(not_sent(spec)),
+        }
     }
 
     /// Returns a connection to the call's target, for callers that need the node's API versions.
@@ -321,7 +321,8 @@ impl Router {
     /// # Errors
     /// The node is unknown or unreachable. There are no retries.
     pub async fn connection_to(&self, spec: &CallSpec) -> Result<Arc<Conn>, ApiError> {
-        self.connection(spec).await.map_err(Failure::into_error)
+        let connected = self.connection(spec, &Wait::begin()).await;
+        connected.map(|(_, conn)| conn).map_err(Failure::into_error)
     }
 
     /// Opens an unshared connection to a node.
@@ -329,51 +330,13 @@ impl Router {
         let view = self.view(spec).await?;
         let unknown = || ApiError::disconnected(format!("node {node} is not in the metadata"));
         let address = view.nodes.get(&node).map(NodeInfo::address).ok_or_else(unknown)?;
-        self.open(&address).await
+        self.nodes.open(&address).await
     }
+}
 
-    async fn open(&self, address: &Address) -> Result<Conn, ApiError> {
-        Conn::open(address, &self.settings)
-            .await
-            .inspect_err(|_| reach::failed())
-    }
-
-    /// Fetches metadata from the first node that answers: connected nodes first, then the bootstrap servers.
-    async fn refresh(&self) -> Result<Arc<View>, ApiError> {
-        let _one_at_a_time = self.refreshing.lock().await;
-        if let Some(view) = self.view.lock().clone() {
-            return Ok(view);
-        }
-        let mut addresses: Vec<Address> = self.slots.lock().keys().cloned().collect();
-        addresses.retain(|a| self.is_connected(a));
-        addresses.extend(
-            self.config
-                .bootstrap
-                .iter()
-                .filter(|a| !addresses.contains(a))
-                .cloned()
-                .collect::<Vec<_>>(),
-        );
-        let mut last: ApiError = ErrorCode::BROKER_NOT_AVAILABLE.into();
-        for address in addresses {
-            match self.ask_metadata(&address).await {
-                Ok(view) if !view.nodes.is_empty() => {
-                    let view = Arc::new(view);
-                    *self.view.lock() = Some(view.clone());
-                    return Ok(view);
-                }
-                Ok(_) => last = ErrorCode::LEADER_NOT_AVAILABLE.into(),
-                Err(e) if !e.is_retriable() => return Err(e),
-                Err(e) => last = e,
-            }
-        }
-        Err(last)
-    }
-
-    async fn ask_metadata(&self, address: &Address) -> Result<View, ApiError> {
-        let conn = self.connect(address).await?;
-        View::fetch(&conn, self.config.to_controllers, self.config.request_timeout).await
-    }
+fn not_sent(spec: &CallSpec) -> Failure {
+    let text = format!("Timed out waiting to send the call. Call: {}", spec.name);
+    Failure::Final(ApiError::timeout(text))
 }
 
 /// Why one attempt failed.
@@ -404,18 +367,19 @@ impl Failure {
 pub(crate) struct Attempts {
     spec: CallSpec,
     tries: i32,
-    max_retries: i32,
+    /// `None` if failures go to the caller as they are.
+    max_retries: Option<i32>,
     backoff: Backoff,
 }
 
 impl Attempts {
     pub(crate) fn new(router: &Router, spec: CallSpec) -> Self {
-        let config = &router.config;
+        let config = router.config();
         let backoff = Backoff::new(config.retry_backoff, config.retry_backoff_max);
         Self {
             spec,
             tries: 0,
-            max_retries: config.retries,
+            max_retries: (!router.tries_once).then_some(config.retries),
             backoff,
         }
     }
@@ -430,8 +394,11 @@ impl Attempts {
     /// # Errors
     /// Kafka's timeout, once the deadline or `retries` is exhausted.
     pub(crate) async fn wait_to_retry(&mut self, error: ApiError) -> Result<(), ApiError> {
+        let Some(max_retries) = self.max_retries else {
+            return Err(error);
+        };
         self.tries = self.tries.saturating_add(1);
-        if self.tries > self.max_retries || !self.backoff.wait(self.spec.deadline).await {
+        if self.tries > max_retries || !self.backoff.wait(self.spec.deadline).await {
             return Err(self.timed_out(error));
         }
         Ok(())

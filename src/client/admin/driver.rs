@@ -14,6 +14,7 @@ use kt_formats::wire::protocol::VersionRange;
 
 use super::*;
 use crate::router::Attempts;
+use crate::waits::{self, Wait};
 use kt_formats::TopicPartition;
 
 /// The outcome for one key in one round.
@@ -69,6 +70,35 @@ pub(super) struct CallNames {
     pub fulfil: &'static str,
 }
 
+impl CallNames {
+    /// What a call waits for if these keys are left.
+    fn awaited<K: std::fmt::Display>(self, keys: &[K]) -> String {
+        match self.lookup.contains("FIND_COORDINATOR") {
+            true if self.lookup.contains("Transaction") || self.lookup.contains("Producer") => {
+                format!("the coordinator of {}", waits::list("transaction", keys))
+            }
+            true => format!("the coordinator of {}", waits::list("group", keys)),
+            false => waits::list("partition", keys),
+        }
+    }
+}
+
+/// A key that has to be tried again.
+struct Failed<K> {
+    key: K,
+    /// The node that was asked, unless the lookup failed.
+    node: Option<i32>,
+    error: ApiError,
+}
+
+impl<K> Failed<K> {
+    fn why(&self) -> String {
+        let why = waits::obstacle(&self.error);
+        self.node
+            .map_or_else(|| why.clone(), |id| format!("broker {id}: {why}"))
+    }
+}
+
 /// Kafka's `CoordinatorType`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
@@ -103,8 +133,9 @@ impl Admin {
         if let Err(e) = self.brokers_only() {
             return keys.iter().map(|k| (k.clone(), Err(e.clone()))).collect();
         }
+        let wait = Wait::begin();
         loop {
-            let mut last: Option<ApiError> = None;
+            let mut failed: Vec<Failed<K>> = Vec::new();
             if !unmapped.is_empty() {
                 let asked = std::mem::take(&mut unmapped);
                 match lookup(self.clone(), lookup_spec, asked.clone()).await {
@@ -114,9 +145,9 @@ impl Admin {
                             match outcome {
                                 Outcome::Done(Ok(node)) => mapped.entry(node).or_default().push(key),
                                 Outcome::Done(Err(e)) => drop(done.insert(key, Err(e))),
-                                Outcome::Retry(e) | Outcome::Unmap(e) => {
-                                    last = Some(e);
-                                    unmapped.push(key);
+                                Outcome::Retry(error) | Outcome::Unmap(error) => {
+                                    unmapped.push(key.clone());
+                                    failed.push(Failed { key, node: None, error });
                                 }
                             }
                         }
@@ -129,11 +160,15 @@ impl Admin {
                     ..fulfil_spec
                 };
                 let fulfil = &fulfil;
-                async move { (node, fulfil(self.clone(), spec, keys.clone()).await, keys) }
+                async move { (node, fulfil(self.once(), spec, keys.clone()).await, keys) }
             });
             for (node, answer, asked) in join_all(asks).await {
                 let mut answers = match answer {
                     Ok(answers) => answers,
+                    // Another node may have taken over (Kafka: `AdminApiDriver.onFailure`).
+                    Err(e) if matches!(e.code, ErrorCode::NETWORK_EXCEPTION | ErrorCode::REQUEST_TIMED_OUT) => {
+                        asked.iter().map(|k| (k.clone(), Outcome::Unmap(e.clone()))).collect()
+                    }
                     Err(e) => asked
                         .iter()
                         .map(|k| (k.clone(), Outcome::Done(Err(e.clone()))))
@@ -143,43 +178,52 @@ impl Admin {
                     let at = answers.iter().position(|(k, _)| *k == key);
                     match at.map(|i| answers.swap_remove(i).1) {
                         Some(Outcome::Done(result)) => drop(done.insert(key, result)),
-                        Some(Outcome::Retry(e)) => {
-                            last = Some(e);
-                            mapped.entry(node).or_default().push(key);
+                        Some(Outcome::Retry(error)) => {
+                            mapped.entry(node).or_default().push(key.clone());
+                            failed.push(Failed {
+                                key,
+                                node: Some(node),
+                                error,
+                            });
                         }
-                        Some(Outcome::Unmap(e)) => {
-                            last = Some(e);
-                            unmapped.push(key);
+                        Some(Outcome::Unmap(error)) => {
+                            unmapped.push(key.clone());
+                            failed.push(Failed {
+                                key,
+                                node: Some(node),
+                                error,
+                            });
                         }
                         None => drop(done.insert(key.clone(), Err(missing_result(node, &key)))),
                     }
                 }
             }
-            let Some(last) = last else { break };
-            let limit = self
-                .unknown_topic_limit
-                .filter(|_| last.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-            if limit.is_some_and(|limit| started.elapsed() >= limit) {
-                let unknown = |k: K| {
-                    let text = format!("{k} does not exist");
-                    (k, Err(ApiError::with_text(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, text)))
-                };
-                let mapped = mapped.into_values().flatten();
-                done.extend(unmapped.into_iter().chain(mapped).map(unknown));
-                break;
+            if self.unknown_topic_limit.is_some_and(|limit| started.elapsed() >= limit) {
+                for unknown in failed.extract_if(.., |f| f.error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) {
+                    let error = ApiError::with_text(unknown.error.code, format!("{} does not exist", unknown.key));
+                    done.insert(unknown.key, Err(error));
+                }
+                unmapped.retain(|key| !done.contains_key(key));
+                mapped.retain(|_, keys| {
+                    keys.retain(|key| !done.contains_key(key));
+                    !keys.is_empty()
+                });
             }
-            attempts.rename(if unmapped.is_empty() {
+            let Some(last) = failed.last() else { break };
+            let alike = failed
+                .iter()
+                .filter(|f| (f.node, f.error.code) == (last.node, last.error.code));
+            wait.set(
+                || names.awaited(&alike.map(|f| &f.key).collect::<Vec<_>>()),
+                || last.why(),
+            );
+            attempts.rename(if last.node.is_some() {
                 names.fulfil
             } else {
                 names.lookup
             });
-            if let Err(e) = attempts.wait_to_retry(last).await {
-                done.extend(
-                    unmapped
-                        .drain(..)
-                        .chain(mapped.drain(..).flat_map(|(_, keys)| keys))
-                        .map(|k| (k, Err(e.clone()))),
-                );
+            if let Err(e) = attempts.wait_to_retry(last.error.clone()).await {
+                done.extend(failed.into_iter().map(|f| (f.key, Err(e.clone()))));
                 break;
             }
         }

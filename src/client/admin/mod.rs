@@ -31,13 +31,14 @@ mod versions;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::probe::Servers;
 use async_recursion::async_recursion as boxed;
 use kt_formats::join_all;
 use kt_formats::wire::messages::{BrokerId, TopicName};
 use kt_formats::wire::protocol::{Request, StrBytes};
 use tokio::time::Instant;
 
-use super::config::{ClientConfig, ConnectConfig};
+use super::config::{Bootstrap, ClientConfig, ConnectConfig};
 use super::conn::Conn;
 use super::error::{AdminError, ApiError};
 pub use super::router::NodeInfo;
@@ -69,7 +70,7 @@ pub type Items<K, V> = Vec<(K, Result<V, ApiError>)>;
 /// Kafka's admin client.
 #[derive(Clone, Debug)]
 pub struct Admin {
-    router: Arc<Router>,
+    router: Router,
     timeout: Duration,
     /// How long to wait for a topic that the cluster does not know. `None` stands for the timeout, as in Kafka.
     unknown_topic_limit: Option<Duration>,
@@ -85,14 +86,27 @@ impl Admin {
     #[boxed]
     pub async fn connect(connect: &ConnectConfig) -> Result<Admin, AdminError> {
         let config = ClientConfig::for_admin(connect)?;
-        let timeout = config.api_timeout;
-        let router = Arc::new(Router::new(config).await?);
+        let router = Router::new(config).await?;
         router.wait_for_first_answer().await;
-        Ok(Admin {
+        Ok(Self::new(router))
+    }
+
+    /// Creates a client with default settings that connects and logs in like another one.
+    pub(crate) fn of_servers(servers: &Servers) -> Result<Admin, AdminError> {
+        let list: Vec<String> = servers.addresses.iter().map(ToString::to_string).collect();
+        let config = ClientConfig::for_admin(&ConnectConfig {
+            bootstrap: Bootstrap::Servers(list.join(",")),
+            ..ConnectConfig::default()
+        })?;
+        Ok(Self::new(Router::with_settings(config, servers.settings.clone())))
+    }
+
+    fn new(router: Router) -> Admin {
+        Admin {
+            timeout: router.config().api_timeout,
             router,
-            timeout,
             unknown_topic_limit: None,
-        })
+        }
     }
 
     /// Returns the same client with a different timeout per call (`--timeout` of several tools, `timeoutMs` in Kafka's
@@ -115,11 +129,23 @@ impl Admin {
         }
     }
 
-    /// Makes this client and its clones refuse every request that may change the cluster.
+    /// Returns the same client, but it refuses every request that may change the cluster.
     #[must_use]
     pub fn read_only(self) -> Admin {
-        self.router.forbid_changes();
-        self
+        Admin {
+            router: self.router.read_only(),
+            ..self
+        }
+    }
+
+    /// Returns the same client, but its calls end with their first failure. For callers that have looked up a leader or
+    /// coordinator: if it is gone, they have to look again.
+    #[must_use]
+    pub fn once(&self) -> Admin {
+        Admin {
+            router: self.router.once(),
+            ..self.clone()
+        }
     }
 
     /// The counts of the changes that this client and its clones ask for.
@@ -156,6 +182,16 @@ impl Admin {
         self.view(&self.spec("metadata", Target::Any)).await
     }
 
+    /// Asks a broker for an answer that costs it nothing.
+    ///
+    /// # Errors
+    /// It does not answer.
+    pub async fn ping(&self, broker: i32) -> Result<(), AdminError> {
+        let make = |_| kt_formats::wire::messages::MetadataRequest::default().with_topics(Some(Vec::new()));
+        let answer = self.request("metadata", Target::Node(broker), make, |_| Verdict::Done);
+        answer.await.map(drop)
+    }
+
     /// Sends a request that has no method of its own. `judge` decides whether to retry.
     ///
     /// # Errors
@@ -183,6 +219,11 @@ impl Admin {
     /// Drops the cached metadata. The next call fetches it again.
     pub(crate) fn invalidate_metadata(&self) {
         self.router.invalidate();
+    }
+
+    /// The value of a client property.
+    pub(crate) fn property(&self, key: &str) -> Option<&str> {
+        self.router.config().props.get(key)
     }
 
     /// `request.timeout.ms`.
@@ -282,7 +323,7 @@ fn judge_codes(codes: impl IntoIterator<Item = i16>) -> Verdict {
 pub(crate) mod live {
     //! Access to a real cluster. Tests that use it pass without running unless `KT_TEST_BOOTSTRAP` is set.
     use super::*;
-    use crate::{Bootstrap, props::Properties};
+    use crate::props::Properties;
 
     pub(crate) async fn admin() -> Option<Admin> {
         let servers = std::env::var("KT_TEST_BOOTSTRAP").ok()?;

@@ -15,10 +15,12 @@ use rdkafka::types::RDKafkaErrorCode;
 use rdkafka::{Offset, TopicPartitionList};
 use tokio::sync::mpsc;
 
-use super::Start;
+use super::{FetchSettings, Fetcher, Start};
+use crate::config::{Address, Bootstrap, ConnectConfig};
 use crate::consume::to_fatal_error;
 use crate::error::ApiError;
 use crate::librdkafka::{self, Callbacks};
+use crate::needs::{self, Need};
 use crate::produce::to_api_error;
 use crate::props::Properties;
 use crate::too_old;
@@ -28,6 +30,11 @@ use kt_formats::TopicPartition;
 const POLL: Duration = Duration::from_millis(100);
 /// Timeout for fetching committed offsets. Shorter than `default.api.timeout.ms`, as nothing is read in the meantime.
 const COMMITTED_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Timeout for what the fetcher can do without: start offsets, and the addresses of brokers.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+/// How many brokers a fetcher is told about, besides the bootstrap servers.
+const MAX_KNOWN_BROKERS: usize = 10;
 
 /// A change in a member's assignment.
 #[derive(Debug)]
@@ -105,6 +112,7 @@ pub struct Member {
     poller: Option<JoinHandle<()>>,
     positions: Positions,
     commits: bool,
+    props: Properties,
 }
 
 impl std::fmt::Debug for Member {
@@ -138,6 +146,7 @@ impl Member {
         };
         let consumer = config.create(context.clone(), |c: &BaseConsumer<Context>| c.client())?;
         consumer.subscribe(topics).map_err(|e| to_api_error(&e))?;
+        needs::add(props.get("group.id").map(|group| Need::Group(group.to_owned())));
         let consumer = Arc::new(consumer);
         let stop = Arc::new(AtomicBool::new(false));
         let (out, changes) = mpsc::unbounded_channel();
@@ -176,7 +185,30 @@ impl Member {
             poller: Some(poller),
             positions,
             commits,
+            props: props.clone(),
         })
+    }
+
+    /// Starts to read an assignment, unless it is empty. The fetcher also gets the brokers that this member knows,
+    /// because the bootstrap servers may be gone by now.
+    ///
+    /// # Errors
+    /// See [`Fetcher::start`].
+    pub fn fetch(&self, starts: Vec<(TopicPartition, Start)>) -> Result<Option<Fetcher>, ApiError> {
+        let Some((first, _)) = starts.first() else {
+            return Ok(None);
+        };
+        let mut servers = vec![self.props.get("bootstrap.servers").unwrap_or_default().to_owned()];
+        let metadata = self.consumer.fetch_metadata(Some(&first.topic), LOOKUP_TIMEOUT);
+        for broker in metadata.iter().flat_map(|m| m.brokers()).take(MAX_KNOWN_BROKERS) {
+            let (host, port) = (broker.host().to_owned(), u16::try_from(broker.port()).unwrap_or(0));
+            servers.push(Address { host, port }.to_string());
+        }
+        let connect = ConnectConfig {
+            bootstrap: Bootstrap::Servers(servers.join(",")),
+            props: self.props.clone(),
+        };
+        Fetcher::start(&connect, FetchSettings::from_props(&self.props), starts).map(Some)
     }
 
     /// Waits for the next change. Returns `None` after [`Change::Failed`]. Cancel safe.
@@ -324,8 +356,9 @@ impl Watch {
             return;
         }
         // `offsets_for_times` passes `Beginning` and `End` on to ListOffsets, where their numbers mean the same.
-        // If it fails, the fetcher looks them up, and only partitions that are read get a commit.
-        if let Ok(found) = self.consumer.offsets_for_times(unknown, COMMITTED_TIMEOUT) {
+        // It fails if one leader is missing. Then the fetcher looks them up, and only partitions that are read get a
+        // commit.
+        if let Ok(found) = self.consumer.offsets_for_times(unknown, LOOKUP_TIMEOUT) {
             let mut positions = self.context.own.positions.lock();
             for p in found.elements() {
                 if let (Offset::Offset(n), Ok(())) = (p.offset(), p.error()) {

@@ -18,6 +18,7 @@
 //! ```
 //!
 //! - if a leader moves, an epoch is fenced or a topic is recreated, only the affected partitions are looked up again
+//! - with `client.rack`, a partition is read from the follower that its leader names (KIP-392)
 //! - compaction gaps, control batches and aborted transactions are skipped
 //! - memory: at most [`FetchSettings::buffer_bytes`] of unprocessed data, plus one response per leader
 //!

@@ -1,5 +1,7 @@
 //! Start positions.
 
+use std::collections::HashMap;
+
 use crate::admin::{Admin, IsolationLevel, OffsetSpec};
 use crate::error::ApiError;
 use kt_formats::TopicPartition;
@@ -13,7 +15,7 @@ pub enum Start {
     Offset(i64),
 }
 
-/// Resolves start positions to offsets.
+/// Resolves start positions to offsets. Leaves out the partitions whose lookup may succeed later.
 ///
 /// # Errors
 /// An offset cannot be looked up.
@@ -21,19 +23,22 @@ pub(super) async fn resolve(
     admin: &Admin,
     isolation: IsolationLevel,
     partitions: Vec<(TopicPartition, Start)>,
-) -> Result<Vec<(TopicPartition, i64)>, ApiError> {
-    let mut known = Vec::with_capacity(partitions.len());
+) -> Result<HashMap<TopicPartition, i64>, ApiError> {
+    let mut known = HashMap::with_capacity(partitions.len());
     let mut requested = Vec::new();
     for (partition, start) in partitions {
         match start {
-            Start::Offset(offset) => known.push((partition, offset)),
+            Start::Offset(offset) => drop(known.insert(partition, offset)),
             Start::Earliest => requested.push((partition, OffsetSpec::Earliest)),
             Start::Latest => requested.push((partition, OffsetSpec::Latest)),
         }
     }
     if !requested.is_empty() {
         for (partition, found) in admin.list_offsets(&requested, isolation).await {
-            known.push((partition, found?.offset));
+            match found {
+                Err(e) if e.is_retriable() => {}
+                found => drop(known.insert(partition, found?.offset)),
+            }
         }
     }
     Ok(known)

@@ -1,9 +1,10 @@
-//! The fetch thread: one task per leader, and one that looks up leaders.
+//! The fetch thread: one task per broker, and one that looks up leaders.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use crate::needs::{self, Need};
 use bytes::Bytes;
 use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use kt_formats::wire::messages::fetch_response::PartitionData;
@@ -32,11 +33,18 @@ const FIRST_WITH_FETCHED_EPOCH: i16 = 12;
 /// Delay before a partition without a leader is looked up again (`retry.backoff.ms`).
 const BACKOFF: Duration = Duration::from_millis(100);
 
+/// The first Fetch version with the consumer's rack (KIP-392).
+const FIRST_WITH_RACK: i16 = 11;
+/// How long to read from a follower before the leader chooses again (`metadata.max.age.ms` by default).
+const FOLLOWER_LEASE: Duration = Duration::from_secs(300);
+
 type Out = mpsc::UnboundedSender<Result<Fetched, ApiError>>;
 
 /// State shared by all tasks.
 struct Shared {
     settings: FetchSettings,
+    /// `client.rack`
+    rack: StrBytes,
     statistics: Arc<Mutex<FetchStatistics>>,
     out: Out,
     /// Partitions whose leader has to be looked up.
@@ -53,9 +61,18 @@ struct Leaderless {
     start: Start,
     /// See [`Cursor::fetched_epoch`].
     fetched_epoch: i32,
+    /// The follower that the leader has sent us to.
+    follower: Option<i32>,
 }
 
-/// The read position in a partition, kept by its leader's task.
+/// A partition with the broker to read it from, but perhaps no offset yet.
+struct Located {
+    entry: Leaderless,
+    topic_id: Uuid,
+    leader_epoch: i32,
+}
+
+/// The read position in a partition, kept by its broker's task.
 #[derive(Debug, Clone)]
 struct Cursor {
     partition: TopicPartition,
@@ -64,6 +81,8 @@ struct Cursor {
     offset: i64,
     /// The leader epoch of the record before `offset`; -1 if unknown. Lets the leader detect a diverging log.
     fetched_epoch: i32,
+    /// Since when it is read from a follower. `None` at the leader.
+    at_follower: Option<Instant>,
 }
 
 impl Cursor {
@@ -74,6 +93,7 @@ impl Cursor {
             partition: self.partition,
             start,
             fetched_epoch: if continues { self.fetched_epoch } else { NO_EPOCH },
+            follower: None,
         }
     }
 }
@@ -88,6 +108,11 @@ pub(super) async fn read(
     partitions: Vec<(TopicPartition, Start)>,
     out: &Out,
 ) -> Result<(), ApiError> {
+    needs::add(
+        partitions
+            .iter()
+            .map(|(partition, _)| Need::Partition(partition.clone())),
+    );
     let admin = Admin::connect(connect).await?;
     let (lost, mut found_lost) = mpsc::unbounded_channel();
     let buffer_kib = u32::try_from(settings.buffer_bytes / 1024)
@@ -95,6 +120,7 @@ pub(super) async fn read(
         .max(1);
     let shared = Arc::new(Shared {
         settings,
+        rack: StrBytes::from_string(admin.property("client.rack").unwrap_or_default().trim().to_owned()),
         statistics,
         out: out.clone(),
         lost,
@@ -106,6 +132,7 @@ pub(super) async fn read(
         partition,
         start,
         fetched_epoch: NO_EPOCH,
+        follower: None,
     };
     let mut next: Vec<Leaderless> = partitions.into_iter().map(leaderless).collect();
     let mut first = true;
@@ -115,8 +142,9 @@ pub(super) async fn read(
                 tokio::time::sleep(BACKOFF).await;
             }
             first = false;
-            for (leader, cursors) in by_leader(&admin, &shared, next).await? {
-                tasks.spawn(fetch_from(admin.clone(), shared.clone(), leader, cursors));
+            next.extend(std::iter::from_fn(|| found_lost.try_recv().ok()).flatten());
+            for (broker, partitions) in by_broker(&admin, &shared, next).await? {
+                tasks.spawn(fetch_from(admin.clone(), shared.clone(), broker, partitions));
             }
         }
         next = tokio::select! {
@@ -132,40 +160,60 @@ pub(super) async fn read(
     }
 }
 
-/// Looks up leaders and offsets. Partitions that still have no leader are queued for another lookup.
-async fn by_leader(admin: &Admin, shared: &Shared, lost: Vec<Leaderless>) -> Result<Vec<(i32, Vec<Cursor>)>, ApiError> {
-    let found = metadata(admin, &lost).await?;
+/// Looks up the brokers to read from. Partitions that still have no leader are queued for another lookup.
+async fn by_broker(
+    admin: &Admin,
+    shared: &Shared,
+    lost: Vec<Leaderless>,
+) -> Result<HashMap<i32, Vec<Located>>, ApiError> {
+    let found = match metadata(admin, &lost).await {
+        // Like Java's consumer, waits for the cluster however long it is away.
+        Err(e) if e.is_retriable() => MetadataResponse::default(),
+        found => found?,
+    };
     let mut waiting = Vec::new();
-    let mut ready = Vec::new();
-    for entry in lost {
-        match leader_of(&found, &entry.partition)? {
-            Some(leader) => ready.push((entry, leader)),
+    let mut brokers: HashMap<i32, Vec<Located>> = HashMap::new();
+    for mut entry in lost {
+        let Some((leader, leader_epoch, topic_id)) = leader_of(&found, &entry.partition)? else {
+            waiting.push(entry);
+            continue;
+        };
+        let is_up = |id: &i32| *id != leader && found.brokers.iter().any(|b| b.node_id.0 == *id);
+        entry.follower = entry.follower.filter(is_up);
+        brokers
+            .entry(entry.follower.unwrap_or(leader))
+            .or_default()
+            .push(Located {
+                entry,
+                topic_id,
+                leader_epoch,
+            });
+    }
+    shared.look_up(waiting);
+    Ok(brokers)
+}
+
+/// Looks up the offsets to start at. Partitions whose leader does not answer are queued for another lookup.
+async fn cursors(admin: &Admin, shared: &Shared, partitions: Vec<Located>) -> Result<Vec<Cursor>, ApiError> {
+    let starts = partitions.iter().map(|p| (p.entry.partition.clone(), p.entry.start));
+    let offsets = resolve(&admin.once(), shared.settings.isolation, starts.collect()).await?;
+    let (mut cursors, mut waiting) = (Vec::new(), Vec::new());
+    for located in partitions {
+        let entry = located.entry;
+        match offsets.get(&entry.partition) {
             None => waiting.push(entry),
+            Some(&offset) => cursors.push(Cursor {
+                offset,
+                partition: entry.partition,
+                topic_id: located.topic_id,
+                leader_epoch: located.leader_epoch,
+                fetched_epoch: entry.fetched_epoch,
+                at_follower: entry.follower.map(|_| Instant::now()),
+            }),
         }
     }
-    if !waiting.is_empty() {
-        // Cannot fail: the loop that calls this owns the receiver.
-        let _ = shared.lost.send(waiting);
-    }
-    let starts = ready
-        .iter()
-        .map(|(entry, _)| (entry.partition.clone(), entry.start))
-        .collect();
-    let offsets: HashMap<TopicPartition, i64> = resolve(admin, shared.settings.isolation, starts)
-        .await?
-        .into_iter()
-        .collect();
-    let mut leaders: HashMap<i32, Vec<Cursor>> = HashMap::new();
-    for (entry, (leader, leader_epoch, topic_id)) in ready {
-        leaders.entry(leader).or_default().push(Cursor {
-            offset: offsets.get(&entry.partition).copied().unwrap_or_default(),
-            partition: entry.partition,
-            topic_id,
-            leader_epoch,
-            fetched_epoch: entry.fetched_epoch,
-        });
-    }
-    Ok(leaders.into_iter().collect())
+    shared.look_up(waiting);
+    Ok(cursors)
 }
 
 async fn metadata(admin: &Admin, lost: &[Leaderless]) -> Result<MetadataResponse, ApiError> {
@@ -212,9 +260,13 @@ fn unreadable(code: ErrorCode, partition: &TopicPartition) -> ApiError {
     ApiError::new(code, None)
 }
 
-/// Fetches from one leader until it has no partitions left to read.
-async fn fetch_from(admin: Admin, shared: Arc<Shared>, leader: i32, mut cursors: Vec<Cursor>) -> Result<(), ApiError> {
-    let conn = match admin.dedicated_connection(leader).await {
+/// Fetches from one broker until it has no partitions left to read.
+async fn fetch_from(admin: Admin, shared: Arc<Shared>, broker: i32, partitions: Vec<Located>) -> Result<(), ApiError> {
+    let mut cursors = cursors(&admin, &shared, partitions).await?;
+    if cursors.is_empty() {
+        return Ok(());
+    }
+    let conn = match admin.dedicated_connection(broker).await {
         Ok(conn) => conn,
         Err(e) if e.is_retriable() => {
             admin.invalidate_metadata();
@@ -264,7 +316,8 @@ async fn fetch(
             });
             topics.len() - 1
         });
-        let is_compared = version >= FIRST_WITH_FETCHED_EPOCH;
+        // A follower that is merely behind would report that the logs diverge.
+        let is_compared = version >= FIRST_WITH_FETCHED_EPOCH && cursor.at_follower.is_none();
         topics[index].partitions.push(
             FetchPartition::default()
                 .with_partition(cursor.partition.partition)
@@ -279,6 +332,11 @@ async fn fetch(
         .with_min_bytes(settings.min_bytes)
         .with_max_bytes(settings.response_bytes)
         .with_isolation_level(i8::from(settings.isolation == IsolationLevel::ReadCommitted))
+        .with_rack_id(if version >= FIRST_WITH_RACK {
+            shared.rack.clone()
+        } else {
+            StrBytes::default()
+        })
         .with_topics(topics);
     let wait = Duration::from_millis(u64::try_from(settings.max_wait_ms).unwrap_or(0));
     conn.call(&request, version, admin.request_timeout() + wait).await
@@ -293,6 +351,8 @@ enum Outcome {
     Truncated(End),
     /// The leader has to be looked up again.
     Lost(Start),
+    /// The leader has a follower in our rack.
+    Redirected(i32),
 }
 
 impl Shared {
@@ -313,8 +373,14 @@ impl Shared {
             let start = Start::Offset(cursor.offset);
             cursor.lost(start)
         });
-        // Fails only if the fetcher is being dropped.
-        let _ = self.lost.send(lost.collect());
+        self.look_up(lost.collect());
+    }
+
+    fn look_up(&self, partitions: Vec<Leaderless>) {
+        if !partitions.is_empty() {
+            // Fails only if the fetcher is being dropped.
+            let _ = self.lost.send(partitions);
+        }
     }
 
     /// Passes data to the caller and advances the positions. Returns those that need no leader lookup.
@@ -349,6 +415,13 @@ impl Shared {
                 match self.classify(data, &cursors[index])? {
                     Outcome::Nothing => {}
                     Outcome::Lost(start) => lost.push(cursors.remove(index).lost(start)),
+                    Outcome::Redirected(follower) => {
+                        let stay = Start::Offset(cursors[index].offset);
+                        lost.push(Leaderless {
+                            follower: Some(follower),
+                            ..cursors.remove(index).lost(stay)
+                        });
+                    }
                     Outcome::Truncated(end) => {
                         cursors[index].offset = end.offset;
                         cursors[index].fetched_epoch = end.leader_epoch;
@@ -366,9 +439,7 @@ impl Shared {
             }
         }
         debug_assert!(got <= cursors.len());
-        if !lost.is_empty() {
-            let _ = self.lost.send(lost);
-        }
+        self.look_up(lost);
         Ok(cursors)
     }
 
@@ -384,6 +455,12 @@ impl Shared {
     fn classify(&self, data: PartitionData, cursor: &Cursor) -> Result<Outcome, ApiError> {
         let stay = Start::Offset(cursor.offset);
         match ErrorCode::from(data.error_code) {
+            _ if cursor.at_follower.is_some_and(|since| since.elapsed() > FOLLOWER_LEASE) => Ok(Outcome::Lost(stay)),
+            // Only the leader knows whether the offset is really out of range.
+            ErrorCode::OFFSET_OUT_OF_RANGE if cursor.at_follower.is_some() => Ok(Outcome::Lost(stay)),
+            ErrorCode::NONE if data.preferred_read_replica.0 >= 0 => {
+                Ok(Outcome::Redirected(data.preferred_read_replica.0))
+            }
             ErrorCode::NONE if data.diverging_epoch.end_offset >= 0 => self.truncated(&data, cursor),
             ErrorCode::NONE => self.records(data, cursor),
             ErrorCode::OFFSET_OUT_OF_RANGE => match self.settings.reset {

@@ -26,9 +26,11 @@ use super::config::parse_addresses;
 use super::config_def::{self, Client};
 use super::conn::{ConnSecurity, ConnSettings};
 use super::error::ApiError;
+use super::needs::{self, Need};
 use super::probe::Servers;
 use super::props::Properties;
 use super::reach;
+use kt_formats::TopicPartition;
 
 pub use consumer::consumer;
 pub use producer::producer;
@@ -84,6 +86,11 @@ impl DataConfig {
         T: FromClientConfigAndContext<C>,
     {
         reach::started(&self.reported);
+        needs::add(
+            self.rdkafka
+                .get("transactional.id")
+                .map(|id| Need::Transaction(id.to_owned())),
+        );
         let client = self.rdkafka.create_with_context(context);
         let client = client.map_err(|e| ApiError::kafka(e.to_string()))?;
         if self.tunnel.is_some() {
@@ -172,6 +179,10 @@ impl ConsumerContext for DataContext {
         if is_assigned && let Some(start) = self.start.lock().take() {
             // Fails only for offsets that librdkafka does not have.
             let _ = partitions.set_all_offsets(start);
+        }
+        if is_assigned {
+            let assigned = partitions.elements().into_iter();
+            needs::add(assigned.map(|p| Need::Partition(TopicPartition::new(p.topic(), p.partition()))));
         }
         // librdkafka reports errors through the consumer.
         let _ = match (is_assigned, cooperative) {

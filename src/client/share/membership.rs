@@ -109,7 +109,8 @@ impl Membership {
                 .with_subscribed_topic_names(joining.then(|| self.topics.clone()))
         };
         let target = Target::Node(coordinator);
-        self.admin
+        let admin = self.admin.once();
+        admin
             .request("shareGroupHeartbeat", target, make, |_| Verdict::Done)
             .await
     }

@@ -39,6 +39,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::needs::{self, Need};
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::{MetadataRequest, MetadataResponse, TopicName};
 use kt_formats::wire::protocol::StrBytes;
@@ -126,6 +127,8 @@ impl ShareConsumer {
             return Err(ApiError::with_class("java.lang.IllegalArgumentException", text));
         }
         let admin = Admin::connect(connect).await?;
+        needs::add(topics.iter().cloned().map(Need::Topic));
+        needs::add([Need::Group(settings.group.clone())]);
         let membership = Membership::new(admin.clone(), &settings, topics);
         let (out, incoming) = mpsc::channel(MAX_BATCHES_AHEAD);
         let (commands, inbox) = mpsc::unbounded_channel();
@@ -274,7 +277,10 @@ impl Driver {
 
     /// Hands each leader's task its partitions. Returns whether every partition has a leader.
     async fn distribute(&mut self) -> Result<bool, ApiError> {
-        let found = self.metadata().await?;
+        let found = match self.metadata().await {
+            Err(e) if e.is_retriable() => return Ok(false),
+            found => found?,
+        };
         let mut by_leader: BTreeMap<i32, Vec<TopicIdPartition>> = BTreeMap::new();
         let mut complete = true;
         for (topic_id, partitions) in &self.assignment {

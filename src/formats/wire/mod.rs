@@ -5,6 +5,7 @@
 //! - [`api`]: API keys, the versions this build supports, and header versions
 //! - [`release`]: the API versions of each Kafka release
 //! - [`frame`]: length-prefixed frames; encodes and decodes requests and responses
+//! - [`throttle`]: the throttle time in a response
 //! - [`sasl`]: PLAIN, SCRAM and OAUTHBEARER messages, client and server side
 //! - [`login`]: sends a client's SASL messages over any connection
 //! - [`jaas`]: the syntax of `sasl.jaas.config`
@@ -25,6 +26,7 @@ pub mod protocol;
 pub mod release;
 pub mod sasl;
 mod security_protocol;
+pub mod throttle;
 pub mod tls;
 
 pub use error::ErrorCode;

@@ -1,0 +1,56 @@
+//! Tests of calls to scripted brokers that are silent or throttle.
+
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use kt_formats::wire::messages::DescribeClusterResponse;
+use parking_lot::Mutex;
+
+use crate::admin::{Admin, DescribeClusterOptions};
+use crate::testing::{Reply, Script, ScriptedRequest, one_broker, serve};
+use crate::{Bootstrap, ConnectConfig};
+
+/// A broker whose metadata names itself, and that leaves other requests to `answer`.
+async fn broker(answer: impl Fn(&ScriptedRequest) -> Reply + Send + Sync + 'static) -> u16 {
+    let port = Arc::new(OnceLock::new());
+    let own = port.clone();
+    let script: Script =
+        Arc::new(move |asked| one_broker(asked, "127.0.0.1", *own.wait()).unwrap_or_else(|| answer(asked)));
+    let served = serve(None, script).await;
+    *port.get_or_init(|| served)
+}
+
+async fn admin(servers: String) -> Admin {
+    let connect = ConnectConfig {
+        bootstrap: Bootstrap::Servers(servers),
+        // A call fails if it waits until a request times out.
+        props: [("request.timeout.ms", "20000"), ("default.api.timeout.ms", "20000")]
+            .into_iter()
+            .collect(),
+    };
+    Admin::connect(&connect).await.unwrap()
+}
+
+#[tokio::test]
+async fn a_silent_first_server_is_not_waited_for() {
+    let silent = serve(None, Arc::new(|_| Reply::Silence)).await;
+    let port = broker(|_| Reply::HangUp).await;
+    let admin = admin(format!("127.0.0.1:{silent},127.0.0.1:{port}")).await;
+    assert_eq!(admin.cluster().await.unwrap().nodes[&1].port, port);
+}
+
+#[tokio::test]
+async fn nothing_is_sent_while_the_client_is_throttled() {
+    let arrivals = Arc::new(Mutex::new(Vec::new()));
+    let seen = arrivals.clone();
+    let port = broker(move |asked| {
+        seen.lock().push(Instant::now());
+        asked.answer(&DescribeClusterResponse::default().with_throttle_time_ms(300))
+    });
+    let admin = admin(format!("127.0.0.1:{}", port.await)).await;
+    for _ in 0..2 {
+        admin.describe_cluster(DescribeClusterOptions::default()).await.unwrap();
+    }
+    let arrivals = arrivals.lock();
+    assert!(arrivals[1] - arrivals[0] >= Duration::from_millis(300));
+}

@@ -1,0 +1,128 @@
+//! What the calls of this process are waiting for: which broker, partition or coordinator, and why. The listener of
+//! [`crate::reach`] tells the user. Without one, nothing is recorded.
+
+use std::fmt::Display;
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+
+use super::error::ApiError;
+use super::reach;
+use super::view::NodeInfo;
+use kt_formats::wire::ErrorCode;
+
+/// Something that a call cannot go on without.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Awaited {
+    /// `broker 2 (b2:9092)`, `partition orders-3`
+    pub subject: String,
+    pub why: String,
+}
+
+#[derive(Debug)]
+struct Entry {
+    since: Instant,
+    awaited: Mutex<Option<Awaited>>,
+}
+
+static ENTRIES: Mutex<Vec<Weak<Entry>>> = Mutex::new(Vec::new());
+
+/// Returns what the calls that began at least `age` ago are waiting for.
+pub fn older_than(age: Duration) -> Vec<Awaited> {
+    let entries = ENTRIES.lock();
+    let old = entries
+        .iter()
+        .filter_map(Weak::upgrade)
+        .filter(|e| e.since.elapsed() >= age);
+    old.filter_map(|entry| entry.awaited.lock().clone()).collect()
+}
+
+/// The wait of one call. It ends when this is dropped.
+#[derive(Debug)]
+pub(crate) struct Wait(Option<Arc<Entry>>);
+
+impl Wait {
+    pub fn begin() -> Self {
+        Self(reach::has_listener().then(|| {
+            let entry = Arc::new(Entry {
+                since: Instant::now(),
+                awaited: Mutex::default(),
+            });
+            let mut entries = ENTRIES.lock();
+            if entries.len() == entries.capacity() {
+                entries.retain(|entry| entry.strong_count() > 0);
+            }
+            entries.push(Arc::downgrade(&entry));
+            entry
+        }))
+    }
+
+    pub fn set(&self, subject: impl FnOnce() -> String, why: impl FnOnce() -> String) {
+        if let Some(entry) = &self.0 {
+            let (subject, why) = (subject(), why());
+            *entry.awaited.lock() = Some(Awaited { subject, why });
+        }
+    }
+
+    /// Gives an error as the reason for the current wait.
+    pub fn explain(&self, error: &ApiError) {
+        if let Some(entry) = &self.0
+            && let Some(awaited) = entry.awaited.lock().as_mut()
+        {
+            awaited.why = obstacle(error);
+        }
+    }
+
+    pub fn clear(&self) {
+        if let Some(entry) = &self.0 {
+            entry.awaited.lock().take();
+        }
+    }
+}
+
+/// `broker 2 (b2:9092)`
+pub fn broker(node: &NodeInfo) -> String {
+    format!("broker {} ({})", node.id, node.address())
+}
+
+/// `partition t-1`, `partitions t-1, t-2, t-3, t-4, t-5 and 7 more`
+pub fn list<T: Display>(noun: &str, all: &[T]) -> String {
+    const MAX_NAMED: usize = 5;
+    let named: Vec<String> = all.iter().take(MAX_NAMED).map(ToString::to_string).collect();
+    let (named, plural) = (named.join(", "), if all.len() == 1 { "" } else { "s" });
+    match all.len().saturating_sub(MAX_NAMED) {
+        0 => format!("{noun}{plural} {named}"),
+        more => format!("{noun}{plural} {named} and {more} more"),
+    }
+}
+
+/// Says in plain words why a call failed that may succeed later.
+pub fn obstacle(error: &ApiError) -> String {
+    let cause = error.chain().last().unwrap_or(error);
+    let text = cause.text();
+    match cause.code {
+        ErrorCode::REQUEST_TIMED_OUT if text.contains("node assignment") => "it is down",
+        ErrorCode::REQUEST_TIMED_OUT => "no answer",
+        ErrorCode::LEADER_NOT_AVAILABLE => "there is no leader",
+        ErrorCode::COORDINATOR_NOT_AVAILABLE => "there is no coordinator",
+        ErrorCode::NOT_CONTROLLER => "there is no active controller",
+        ErrorCode::KAFKA_STORAGE_ERROR => "its log directory is offline",
+        _ => text.split(" (os error").next().unwrap_or(text),
+    }
+    .to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_lists_are_cut() {
+        assert_eq!(list("partition", &["t-1"]), "partition t-1");
+        assert_eq!(
+            list("broker", &[1, 2, 3, 4, 5, 6, 7]),
+            "brokers 1, 2, 3, 4, 5 and 2 more"
+        );
+    }
+}
