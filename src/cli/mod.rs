@@ -21,6 +21,7 @@ pub mod generate;
 pub mod get_offsets;
 pub mod group_tools;
 pub mod groups;
+mod health;
 pub mod install_links;
 pub mod jvm_scripts;
 pub mod lag;

@@ -1,8 +1,11 @@
 //! Asks the cluster for everything that `kt status` reports. Independent questions are asked at the same time.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::time::Duration;
 
+use super::disks::{self, Disks};
 use crate::cli::CliResult;
+use crate::cli::health::{self, Quorum};
 use crate::cli::lag::record_ages;
 use kt_client::ApiError;
 use kt_client::admin::{
@@ -19,6 +22,9 @@ const MAX_GROUPS_WITH_TIME_LAG: usize = 20;
 /// Transactions that run longer than this are hanging, as brokers abort them after at most 15 minutes by default.
 const HANGING_MS: i64 = 15 * 60 * 1000;
 
+/// How long each question may take in a cluster that is known to be sick, where some get no answer.
+const SICK_LIMIT: Duration = Duration::from_secs(2);
+
 /// Dynamic configurations that slow replication down, and that are easily left behind after a move.
 const THROTTLES: [&str; 3] = [
     "leader.replication.throttled.rate",
@@ -29,9 +35,15 @@ const THROTTLES: [&str; 3] = [
 /// The state of a cluster.
 #[derive(Debug, Default)]
 pub struct Status {
+    /// The bootstrap servers, and what named them.
+    pub servers: String,
+    pub chosen_by: String,
     pub cluster_id: Option<String>,
     pub brokers: Vec<NodeInfo>,
     pub controller: Option<i32>,
+    pub quorum: Quorum,
+    /// Brokers that the cluster counts as running, but that do not answer, and why.
+    pub silent_brokers: Vec<(NodeInfo, String)>,
     /// Brokers that should have replicas but are down.
     pub missing_brokers: Vec<i32>,
     pub topics: usize,
@@ -43,12 +55,11 @@ pub struct Status {
     /// Replication throttles: broker and configuration.
     pub throttles: Vec<(String, String)>,
     pub groups: Vec<GroupLag>,
-    /// The largest topics first, with the bytes of all replicas.
-    pub sizes: Vec<(String, i64)>,
+    pub disks: Disks,
     /// Transactional ids of transactions that run for too long.
     pub hanging: Vec<String>,
     /// Parts that could not be determined, and why.
-    pub unknown: Vec<(&'static str, String)>,
+    pub unknown: Vec<(&'static str, ApiError)>,
 }
 
 /// How far a group is behind.
@@ -61,52 +72,86 @@ pub struct GroupLag {
     pub lag_ms: Option<i64>,
 }
 
+/// `wait` replaces the short timeouts that keep a sick cluster from delaying its status.
+///
 /// # Errors
 /// The cluster or its topics cannot be described. Other failures leave out a part of the status.
-pub async fn status(admin: &Admin) -> CliResult<Status> {
+pub async fn status(admin: &Admin, wait: Option<Duration>) -> CliResult<Status> {
     let (cluster, topics) = tokio::join!(
         admin.describe_cluster(DescribeClusterOptions::default()),
         describe_all(admin)
     );
     let (cluster, topics) = (cluster?, topics?);
-    let ids: Vec<i32> = cluster.nodes.iter().map(|n| n.id).collect();
+    let mut status = Status {
+        cluster_id: cluster.cluster_id,
+        controller: cluster.controller.map(|n| n.id),
+        ..Status::default()
+    };
+    status.add_topics(&topics, &cluster.nodes.iter().map(|n| n.id).collect());
+    let prompt = admin.with_timeout(wait.unwrap_or(health::ANSWER_LIMIT));
+    status.silent_brokers = health::silent_brokers(&prompt, &cluster.nodes).await;
+    let is_silent = |id: &i32| status.silent_brokers.iter().any(|(node, _)| node.id == *id);
+    let answering: Vec<i32> = cluster.nodes.iter().map(|n| n.id).filter(|id| !is_silent(id)).collect();
+    status.brokers = cluster.nodes;
+    status.disks = disks::describe(admin, &answering).await;
+    // Managed clusters do not show their disks, which is no problem.
+    let disk_error = status.disks.error.clone().filter(ApiError::is_retriable);
+    status.unknown.extend(disk_error.map(|e| ("disks", e)));
+    // Alone, because a broker that waits for the controller answers nothing else on that connection.
+    status.quorum = health::quorum(&prompt).await;
+    match status.quorum {
+        Quorum::Led { leader, .. } => status.controller = Some(leader),
+        Quorum::Lost => status.controller = None,
+        Quorum::Unknown => {}
+    }
+    let admin = &match status.is_sick() {
+        true => admin.with_timeout(wait.unwrap_or(SICK_LIMIT)),
+        false => admin.clone(),
+    };
     let transactions = ListTransactionsOptions {
         running_longer_than_ms: Some(HANGING_MS),
         ..ListTransactionsOptions::default()
     };
-    let (moving, throttles, groups, sizes, hanging) = tokio::join!(
-        admin.list_partition_reassignments(None),
-        throttles(admin, &ids),
-        group_lags(admin),
-        sizes(admin, &ids),
+    let moving = async {
+        match status.controller {
+            Some(_) => admin.list_partition_reassignments(None).await,
+            None => Ok(Vec::new()),
+        }
+    };
+    let readable = led_by(&topics, &answering);
+    let (moving, throttles, groups, hanging) = tokio::join!(
+        moving,
+        throttles(admin, &answering),
+        group_lags(admin, &readable),
         admin.list_transactions(&transactions),
     );
-    let mut status = Status {
-        cluster_id: cluster.cluster_id,
-        controller: cluster.controller.map(|n| n.id),
-        brokers: cluster.nodes,
-        throttles,
-        sizes,
-        ..Status::default()
-    };
-    status.add_topics(&topics, &ids.into_iter().collect());
+    status.throttles = throttles;
     match moving {
         Ok(moving) => status.moving = moving.into_iter().map(|(tp, _)| tp).collect(),
-        Err(e) => status.unknown.push(("reassignments", e.text().to_owned())),
+        // Brokers before Kafka 2.4 cannot say.
+        Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION => {}
+        Err(e) => status.unknown.push(("reassignments", e)),
     }
     match groups {
         Ok((groups, failed)) => {
             status.groups = groups;
-            let failed = failed.map(|e| ("groups", e.text().to_owned()));
-            status.unknown.extend(failed);
+            status.unknown.extend(failed.map(|e| ("groups", e)));
         }
-        Err(e) => status.unknown.push(("groups", e.text().to_owned())),
+        Err(e) => status.unknown.push(("groups", e)),
     }
     match hanging {
         Ok(listed) => status.add_transactions(listed),
-        Err(e) => status.unknown.push(("transactions", e.text().to_owned())),
+        Err(e) => status.unknown.push(("transactions", e)),
     }
     Ok(status)
+}
+
+/// The partitions whose leader is one of these brokers.
+fn led_by(topics: &[TopicDescription], brokers: &[i32]) -> HashSet<TopicPartition> {
+    let partitions = topics.iter().flat_map(|t| t.partitions.iter().map(move |p| (t, p)));
+    let led = partitions.filter(|(_, p)| p.leader.as_ref().is_some_and(|leader| brokers.contains(&leader.id)));
+    led.map(|(t, p)| TopicPartition::new(t.name.as_str(), p.partition))
+        .collect()
 }
 
 async fn describe_all(admin: &Admin) -> Result<Vec<TopicDescription>, ApiError> {
@@ -121,6 +166,12 @@ async fn describe_all(admin: &Admin) -> Result<Vec<TopicDescription>, ApiError> 
 }
 
 impl Status {
+    /// Whether some questions may get no answer.
+    fn is_sick(&self) -> bool {
+        let has_offline_disk = self.disks.all.iter().any(|disk| disk.is_offline);
+        self.controller.is_none() || has_offline_disk || !self.silent_brokers.is_empty() || !self.offline.is_empty()
+    }
+
     fn add_topics(&mut self, topics: &[TopicDescription], live: &BTreeSet<i32>) {
         let mut missing = BTreeSet::new();
         self.topics = topics.len();
@@ -153,8 +204,7 @@ impl Status {
                 Err(e) => failed = failed.or(Some(e)),
             }
         }
-        let failed = failed.map(|e| ("transactions", e.text().to_owned()));
-        self.unknown.extend(failed);
+        self.unknown.extend(failed.map(|e| ("transactions", e)));
     }
 }
 
@@ -180,9 +230,12 @@ async fn throttles(admin: &Admin, brokers: &[i32]) -> Vec<(String, String)> {
     found
 }
 
-/// The lag of every consumer group, those furthest behind in time first, and the error of the first broker that could
-/// not list its groups.
-async fn group_lags(admin: &Admin) -> Result<(Vec<GroupLag>, Option<ApiError>), ApiError> {
+/// The lag of every consumer group, those furthest behind in time first, in the partitions that are `readable`. Also
+/// returns an error if groups or offsets are missing because a broker did not answer.
+async fn group_lags(
+    admin: &Admin,
+    readable: &HashSet<TopicPartition>,
+) -> Result<(Vec<GroupLag>, Option<ApiError>), ApiError> {
     let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
     let consumers = listed.groups.into_iter().filter(|g| {
         let is_consumer = matches!(g.group_type, None | Some(GroupType::Classic | GroupType::Consumer));
@@ -193,6 +246,7 @@ async fn group_lags(admin: &Admin) -> Result<(Vec<GroupLag>, Option<ApiError>), 
         .collect();
     let requests: Vec<_> = states.keys().map(|group| (group.clone(), None)).collect();
     let committed = admin.list_group_offsets(&requests, false).await;
+    let failed = listed.errors.into_iter().next().or_else(|| timeout_in(&committed));
     let committed: Vec<(String, Vec<(TopicPartition, i64)>)> = committed
         .into_iter()
         .filter_map(|(group, offsets)| {
@@ -204,8 +258,10 @@ async fn group_lags(admin: &Admin) -> Result<(Vec<GroupLag>, Option<ApiError>), 
         .iter()
         .flat_map(|(_, o)| o.iter().map(|(tp, _)| tp.clone()))
         .collect();
-    let lookups: Vec<_> = partitions.into_iter().map(|tp| (tp, OffsetSpec::Latest)).collect();
+    let partitions = partitions.into_iter().filter(|tp| readable.contains(tp));
+    let lookups: Vec<_> = partitions.map(|tp| (tp, OffsetSpec::Latest)).collect();
     let ends = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+    let failed = failed.or_else(|| timeout_in(&ends));
     let ends: HashMap<TopicPartition, i64> = ends
         .into_iter()
         .filter_map(|(tp, end)| Some((tp, end.ok()?.offset)))
@@ -237,17 +293,10 @@ async fn group_lags(admin: &Admin) -> Result<(Vec<GroupLag>, Option<ApiError>), 
         })
         .collect();
     lags.sort_by_key(|g| std::cmp::Reverse((g.lag_ms, g.lag)));
-    Ok((lags, listed.errors.into_iter().next()))
+    Ok((lags, failed))
 }
 
-async fn sizes(admin: &Admin, brokers: &[i32]) -> Vec<(String, i64)> {
-    let mut sizes: HashMap<String, i64> = HashMap::new();
-    for (_, dirs) in admin.describe_log_dirs(brokers).await {
-        for (tp, replica) in dirs.into_iter().flatten().flat_map(|dir| dir.replicas) {
-            *sizes.entry(tp.topic.to_string()).or_default() += replica.size;
-        }
-    }
-    let mut sizes: Vec<(String, i64)> = sizes.into_iter().collect();
-    sizes.sort_by(|a, b| (b.1, &a.0).cmp(&(a.1, &b.0)));
-    sizes
+fn timeout_in<K, V>(items: &Items<K, V>) -> Option<ApiError> {
+    let mut errors = items.iter().filter_map(|(_, item)| item.as_ref().err());
+    errors.find(|e| e.code == ErrorCode::REQUEST_TIMED_OUT).cloned()
 }

@@ -1,5 +1,6 @@
 //! `kt status`: what is wrong with a cluster, and what to do next. The first command in an incident.
 
+mod disks;
 mod gather;
 mod report;
 
@@ -8,7 +9,7 @@ use std::time::Duration;
 use super::compat::time::parse_duration;
 use super::connect::{Access, ServerArgs};
 use super::ui::Format;
-use super::{CliError, CliResult, Ui};
+use super::{CliError, CliResult, Ui, patience};
 pub use report::STATUS;
 
 #[derive(Debug, clap::Args)]
@@ -37,7 +38,11 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let target = args.server.choose(ui)?.open(ui, Access::Read)?;
     let admin = target.admin(ui).await?;
     loop {
-        let status = gather::status(&admin).await?;
+        let status = gather::Status {
+            servers: target.bootstrap_servers().to_owned(),
+            chosen_by: target.source().to_string(),
+            ..gather::status(&admin, patience::given(&ui.common)?).await?
+        };
         let problems = report::problems(&status);
         if args.watch.is_some() && ui.out_is_terminal() {
             // Move to the top left and clear the screen.

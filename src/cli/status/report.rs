@@ -4,11 +4,14 @@ use std::fmt::Display;
 
 use serde_json::json;
 
+use super::disks::Disk;
 use super::gather::Status;
 use crate::cli::compat::time::short_duration;
+use crate::cli::health::Quorum;
 use crate::cli::table::{self, Shape};
 use crate::cli::ui::{Format, count};
 use crate::cli::{CliError, CliResult, Ui};
+use kt_client::waits;
 
 /// How many items a list shows before it says how many more there are.
 const MAX_ITEMS: usize = 5;
@@ -31,6 +34,35 @@ pub fn problems(status: &Status) -> Vec<Problem> {
     };
     let s = status;
     add(
+        s.quorum == Quorum::Lost,
+        "the controllers have no quorum: no leader is elected and nothing can be changed".to_owned(),
+        "start a majority of the controllers; until then, what follows may be out of date",
+    );
+    add(
+        s.quorum == Quorum::Unknown && s.controller.is_none() && !s.brokers.is_empty(),
+        "there is no active controller".to_owned(),
+        "check that the brokers can reach ZooKeeper or the controllers",
+    );
+    for (node, why) in &s.silent_brokers {
+        add(
+            true,
+            format!("{} does not answer: {why}", waits::broker(node)),
+            "start the broker, or check that this machine can reach its advertised address",
+        );
+    }
+    for disk in &s.disks.all {
+        add(
+            disk.is_offline,
+            format!("log directory {} of broker {} is offline", disk.log_dir, disk.broker),
+            "free or repair the disk, and restart the broker; its log says what failed",
+        );
+        add(
+            disk.is_nearly_full(),
+            format!("the disk is nearly full: {}", disk_text(disk)),
+            "lower retention.ms or retention.bytes of the largest topics, or move partitions with kt reassign-partitions",
+        );
+    }
+    add(
         !s.offline.is_empty(),
         format!(
             "{} without a leader: {}",
@@ -48,6 +80,13 @@ pub fn problems(status: &Status) -> Vec<Problem> {
         ),
         "start the broker, or move its partitions with kt reassign-partitions",
     );
+    if let Quorum::Led { silent, .. } = &s.quorum {
+        add(
+            !silent.is_empty(),
+            format!("{} down: {}", count(silent.len(), "controller"), brief(silent)),
+            "kt metadata-quorum describe --replication",
+        );
+    }
     let (n, list) = (s.under_replicated.len(), brief(&s.under_replicated));
     add(
         n > 0,
@@ -73,10 +112,27 @@ pub fn problems(status: &Status) -> Vec<Problem> {
         format!("replication is throttled, but nothing is moving: {}", brief(&throttles)),
         "kt configs --alter --broker ID --delete-config NAME",
     );
-    for (part, why) in &s.unknown {
-        add(true, format!("{part}: {why}"), "check the permissions of this user");
+    for (part, e) in &s.unknown {
+        let (why, next) = match e.exception().contains("Authorization") {
+            true => (e.text().to_owned(), "check the permissions of this user"),
+            false => (
+                format!("not fully known: {}", waits::obstacle(e)),
+                "ask again when the cluster has recovered, or wait longer with --wait",
+            ),
+        };
+        add(true, format!("{part}: {why}"), next);
     }
     all
+}
+
+/// `broker 1, /var/lib/kafka: 43% full, 80.00 GiB free`
+fn disk_text(disk: &Disk) -> String {
+    let state = match (disk.percent_full(), disk.usable_bytes) {
+        _ if disk.is_offline => "offline".to_owned(),
+        (Some(percent), Some(free)) => format!("{percent}% full, {} free", indicatif::BinaryBytes(free.unsigned_abs())),
+        _ => "only Kafka 3.3 and later tell how full it is".to_owned(),
+    };
+    format!("broker {}, {}: {state}", disk.broker, disk.log_dir)
 }
 
 fn brief<T: Display>(all: &[T]) -> String {
@@ -110,6 +166,7 @@ fn print_text(ui: &mut Ui, s: &Status, problems: &[Problem]) -> CliResult {
         count(s.partitions, "partition"),
         count(s.groups.len(), "consumer group"),
     )?;
+    writeln!(ui.out(), "Servers {}, from {}", s.servers, s.chosen_by)?;
     if !s.moving.is_empty() {
         writeln!(
             ui.out(),
@@ -140,10 +197,17 @@ fn print_text(ui: &mut Ui, s: &Status, problems: &[Problem]) -> CliResult {
             count_records(g.lag)
         )?;
     }
-    if !s.sizes.is_empty() {
+    writeln!(ui.out(), "\nFullest disks")?;
+    for disk in s.disks.all.iter().take(MAX_ITEMS) {
+        writeln!(ui.out(), "  {}", disk_text(disk))?;
+    }
+    if let Some(e) = &s.disks.error {
+        writeln!(ui.out(), "  not known: {}", waits::obstacle(e))?;
+    }
+    if !s.disks.topic_sizes.is_empty() {
         writeln!(ui.out(), "\nLargest topics")?;
     }
-    for (topic, bytes) in s.sizes.iter().take(MAX_ITEMS) {
+    for (topic, bytes) in s.disks.topic_sizes.iter().take(MAX_ITEMS) {
         writeln!(ui.out(), "  {topic}: {}", indicatif::BinaryBytes(bytes.unsigned_abs()))?;
     }
     Ok(())
@@ -184,6 +248,19 @@ pub static STATUS: Shape = Shape {
             "hanging_transactions",
             "partitions with a transaction that does not end",
         ),
+        table::text("bootstrap_server", "the servers that were asked"),
+        table::text(
+            "chosen_by",
+            "what named them: the command line, a context, a variable or the default",
+        ),
+        table::list(
+            "silent_brokers",
+            "ids of brokers that count as running but do not answer",
+        ),
+        table::list(
+            "disks",
+            "broker, log_dir, offline, total_bytes and usable_bytes of each log directory",
+        ),
     ],
 };
 
@@ -197,6 +274,15 @@ fn as_json(s: &Status, problems: &[Problem]) -> serde_json::Value {
         .groups
         .iter()
         .map(|g| json!({"group": g.group, "state": g.state, "lag": g.lag, "lag_ms": g.lag_ms}));
+    let disk = |d: &Disk| {
+        json!({
+            "broker": d.broker,
+            "log_dir": d.log_dir,
+            "offline": d.is_offline,
+            "total_bytes": d.total_bytes,
+            "usable_bytes": d.usable_bytes,
+        })
+    };
     json!({
         "ok": problems.is_empty(),
         "problems": problems.iter().map(|p| json!({"what": p.what, "next": p.next})).collect::<Vec<_>>(),
@@ -211,8 +297,12 @@ fn as_json(s: &Status, problems: &[Problem]) -> serde_json::Value {
         "moving_partitions": names(&s.moving),
         "throttles": s.throttles.iter().map(|(id, name)| json!({"broker": id, "name": name})).collect::<Vec<_>>(),
         "groups": groups.collect::<Vec<_>>(),
-        "topic_sizes": s.sizes.iter().map(|(t, n)| json!({"topic": t, "bytes": n})).collect::<Vec<_>>(),
+        "topic_sizes": s.disks.topic_sizes.iter().map(|(t, n)| json!({"topic": t, "bytes": n})).collect::<Vec<_>>(),
         "hanging_transactions": s.hanging,
+        "bootstrap_server": s.servers,
+        "chosen_by": s.chosen_by,
+        "silent_brokers": s.silent_brokers.iter().map(|(node, _)| node.id).collect::<Vec<_>>(),
+        "disks": s.disks.all.iter().map(disk).collect::<Vec<_>>(),
     })
 }
 

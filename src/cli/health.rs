@@ -1,0 +1,64 @@
+//! Whether the brokers and the controllers of a cluster answer. Metadata cannot tell: without a quorum, it stays as it
+//! was.
+
+use std::time::Duration;
+
+use kt_client::admin::{Admin, NodeInfo, QuorumInfo};
+use kt_client::waits;
+use kt_formats::join_all;
+
+/// How long a healthy node needs at most to answer these questions.
+pub const ANSWER_LIMIT: Duration = Duration::from_secs(3);
+/// A controller that has not fetched for this long is down. They fetch twice a second.
+const SILENT_CONTROLLER_MS: i64 = 10_000;
+
+/// The state of the controllers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Quorum {
+    /// The cluster uses ZooKeeper, or does not tell this user.
+    #[default]
+    Unknown,
+    Led {
+        leader: i32,
+        /// The voters that do not follow it.
+        silent: Vec<i32>,
+    },
+    /// No controller is active, so nothing about the cluster can change.
+    Lost,
+}
+
+/// Asks for the quorum, as long as the client's timeout allows.
+pub async fn quorum(admin: &Admin) -> Quorum {
+    match admin.describe_metadata_quorum().await {
+        Ok(info) if info.leader_id >= 0 => Quorum::Led {
+            leader: info.leader_id,
+            silent: silent_voters(&info),
+        },
+        Err(e) if !e.is_retriable() => Quorum::Unknown,
+        _ => Quorum::Lost,
+    }
+}
+
+fn silent_voters(info: &QuorumInfo) -> Vec<i32> {
+    // The leader's own time, because the clock of this machine may differ. Kafka 3.3 has none.
+    let leader = info.voters.iter().find(|v| v.replica_id == info.leader_id);
+    let Some(now_ms) = leader.and_then(|v| v.last_fetch_timestamp) else {
+        return Vec::new();
+    };
+    let is_silent = |ms: Option<i64>| ms.is_none_or(|ms| now_ms - ms > SILENT_CONTROLLER_MS);
+    let silent = info.voters.iter().filter(|v| is_silent(v.last_fetch_timestamp));
+    silent.map(|v| v.replica_id).collect()
+}
+
+/// Asks each broker once. Returns those that do not answer, and why.
+pub async fn silent_brokers(admin: &Admin, brokers: &[NodeInfo]) -> Vec<(NodeInfo, String)> {
+    let admin = &admin.once();
+    let ask = |node: &NodeInfo| {
+        let node = node.clone();
+        async move {
+            let error = admin.ping(node.id).await.err().filter(|e| !e.is_refusal())?;
+            Some((node, waits::obstacle(&error)))
+        }
+    };
+    join_all(brokers.iter().map(ask)).await.into_iter().flatten().collect()
+}
