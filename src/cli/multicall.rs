@@ -10,7 +10,8 @@ use super::compat::{common, help};
 use super::spelling::closest;
 use super::tool::{Grammar, KAFKA_VERSION, Line, Tool};
 use super::{
-    CliError, CliResult, Invocation, Ui, argv, completions, jvm_scripts, overview, reference, run_class, runtime, table,
+    CliError, CliResult, Invocation, Ui, argv, completions, jvm_scripts, overview, reference, run_class, runtime,
+    shutdown, table,
 };
 
 /// All scripts that `kt` can run, sorted by name.
@@ -119,6 +120,7 @@ fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResu
 
 /// Prints the error of a failed command and flushes its output.
 fn conclude(ui: &mut Ui, tool: Option<&Tool>, end: CliResult) -> CliResult {
+    shutdown::end_if_dropped(ui);
     let printed = match &end {
         Ok(()) | Err(CliError::Reported { .. } | CliError::Exit(_)) => Ok(()),
         Err(CliError::Io(e)) if e.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
@@ -203,7 +205,7 @@ fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
             p
         }
     };
-    runtime::block_on((tool.run)(ui, Line { tool, words, options }))?
+    runtime::block_on(shutdown::interruptible((tool.run)(ui, Line { tool, words, options })))?
 }
 
 /// Reads the words without dashes: an action (`kt topics list`) and what it applies to (`kt topics describe orders`).

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{CommandFactory, Parser, Subcommand};
 
+use super::shutdown::interruptible;
 use super::table::Shape;
 use super::tool::Purpose;
 use super::ui::OutputArgs;
@@ -216,17 +217,17 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
         Native::Broker(command) => command.run(ui),
         Native::BrokerCtl { args, output } => {
             output.apply(ui)?;
-            runtime::block_on(broker_ctl::run(ui, args))?
+            runtime::block_on(interruptible(broker_ctl::run(ui, args)))?
         }
         Native::Dev(a) => runtime::block_on_all(dev::run(ui, a))?,
         #[cfg(feature = "schemas")]
         Native::SchemaRegistry(a) => runtime::block_on_all(schema_registry::run(ui, a))?,
         Native::Ready { args, output } => {
             output.apply(ui)?;
-            runtime::block_on(ready::run(ui, args))?
+            runtime::block_on(interruptible(ready::run(ui, args)))?
         }
         Native::Tour(a) => runtime::block_on_all(tour::run(ui, a))?,
-        Native::Status(a) => runtime::block_on(status::run(ui, a))?,
+        Native::Status(a) => runtime::block_on(interruptible(status::run(ui, a)))?,
         Native::Context { command, output } => {
             output.apply(ui)?;
             context::run(ui, command)

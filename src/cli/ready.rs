@@ -6,17 +6,19 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::compat::time::parse_duration;
-use super::connect::{Access, ServerArgs};
+use super::connect::{Access, ServerArgs, Target};
+use super::health::{self, Quorum};
 use super::patience::{self, MAX_LIMIT};
+use super::shutdown::{self, ShutdownSignal};
 use super::table::{self, Shape, Sheet};
 use super::ui::count;
 use super::{CliError, CliResult, Ui};
 use kt_client::acked::AckedProducer;
-use kt_client::admin::{Admin, NewTopic};
+use kt_client::admin::{Admin, NewTopic, NodeInfo};
 use kt_client::consume::{Consumer, Event, Position};
 use kt_client::probe::{Finding, Servers};
 use kt_client::produce::OutgoingRecord;
-use kt_client::{ApiError, ConnectConfig};
+use kt_client::{ApiError, ConnectConfig, waits};
 use kt_formats::TopicPartition;
 
 #[derive(Debug, clap::Args)]
@@ -56,14 +58,20 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         CliError::failed(format!("not ready after {seconds:.1} s: {why}"))
     };
     let servers = choice.servers()?;
-    let brokers = wait_for_brokers(&servers, args.brokers, deadline)
+    let target = choice.clone().open(ui, Access::Read)?;
+    let brokers = wait_for_brokers(&servers, &target, args.brokers, deadline)
         .await
         .map_err(|why| failed(&why))?;
     if args.round_trip {
         let target = choice.open(ui, Access::Change)?;
-        round_trip(&target.connect, target.bootstrap_servers(), deadline)
-            .await
-            .map_err(|e| failed(e.text()))?;
+        round_trip(
+            &target.connect,
+            target.bootstrap_servers(),
+            deadline,
+            ShutdownSignal::listen()?,
+        )
+        .await
+        .map_err(|e| failed(e.text()))?;
     }
     let ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
     if ui.wants_data() {
@@ -76,13 +84,24 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     Ok(())
 }
 
-/// Asks the servers until they know enough brokers. Returns the number of brokers, or what the servers said last.
-async fn wait_for_brokers(servers: &Servers, min_brokers: usize, deadline: Instant) -> Result<usize, String> {
+/// Asks the servers until the cluster works. Returns the number of brokers, or what was wrong last.
+async fn wait_for_brokers(
+    servers: &Servers,
+    target: &Target,
+    min_brokers: usize,
+    deadline: Instant,
+) -> Result<usize, String> {
     const RETRY_DELAY: Duration = Duration::from_millis(50);
     loop {
         let finding = servers.survey(deadline).await;
         let why = match &finding {
-            Finding::Up(view) if view.nodes.len() >= min_brokers => return Ok(view.nodes.len()),
+            Finding::Up(view) if view.nodes.len() >= min_brokers => {
+                let brokers: Vec<NodeInfo> = view.nodes.values().cloned().collect();
+                match working_brokers(target, &brokers, min_brokers, deadline).await {
+                    Ok(working) => return Ok(working),
+                    Err(why) => why,
+                }
+            }
             Finding::Up(view) => format!("{} of {min_brokers} brokers", view.nodes.len()),
             _ => finding.lines().join("; "),
         };
@@ -93,8 +112,38 @@ async fn wait_for_brokers(servers: &Servers, min_brokers: usize, deadline: Insta
     }
 }
 
-/// Sends a record to a temporary topic and reads it back. Deletes the topic even if the time is up.
-async fn round_trip(connect: &ConnectConfig, servers: &str, deadline: Instant) -> Result<(), ApiError> {
+/// Returns how many of the brokers answer, if these are enough and the controllers have a quorum.
+async fn working_brokers(
+    target: &Target,
+    brokers: &[NodeInfo],
+    min_brokers: usize,
+    deadline: Instant,
+) -> Result<usize, String> {
+    /// The last attempt still has this long.
+    const SHORTEST_LIMIT: Duration = Duration::from_secs(1);
+    let left = deadline.saturating_duration_since(Instant::now());
+    let admin = target.admin_without_warnings().await.map_err(|e| e.text().to_owned())?;
+    let admin = admin.with_timeout(left.clamp(SHORTEST_LIMIT, health::ANSWER_LIMIT));
+    let silent = health::silent_brokers(&admin, brokers).await;
+    let working = brokers.len() - silent.len();
+    let why = match working >= min_brokers {
+        false => format!("{working} of {min_brokers} brokers"),
+        true if health::quorum(&admin).await == Quorum::Lost => "the controllers have no quorum".to_owned(),
+        true => return Ok(working),
+    };
+    let silent = silent
+        .iter()
+        .map(|(node, why)| format!("{}: {why}", waits::broker(node)));
+    Err(std::iter::once(why).chain(silent).collect::<Vec<_>>().join("; "))
+}
+
+/// Sends a record to a temporary topic and reads it back. Deletes the topic even if the time is up, or after a signal.
+async fn round_trip(
+    connect: &ConnectConfig,
+    servers: &str,
+    deadline: Instant,
+    mut stop: ShutdownSignal,
+) -> Result<(), ApiError> {
     /// How long the deletion may take.
     const DELETE_LIMIT: Duration = Duration::from_secs(5);
     let admin = Admin::connect(connect).await?;
@@ -103,7 +152,12 @@ async fn round_trip(connect: &ConnectConfig, servers: &str, deadline: Instant) -
         create(&admin, &topic).await?;
         send_and_read(connect, servers, &topic).await
     };
-    let done = tokio::time::timeout_at(deadline, trip).await;
+    let left = format!("the topic {topic} may be left");
+    shutdown::report_progress(move || left.clone());
+    let done = tokio::select! {
+        done = tokio::time::timeout_at(deadline, trip) => done,
+        _ = stop.requested() => Ok(Err(ApiError::kafka("interrupted before the test record came back"))),
+    };
     let deleted = admin.with_timeout(DELETE_LIMIT).delete_topics(&[topic]).await;
     done.unwrap_or_else(|_| Err(ApiError::timeout("the test record did not come back in time")))?;
     deleted.into_iter().try_for_each(|(_, deleted)| deleted)

@@ -10,7 +10,7 @@ use super::compat::argparse::{Namespace, Number, Spec};
 use super::compat::help;
 use super::connect::{Access, Choice, ConnectionOptions};
 use super::perf_test::construction_error;
-use super::shutdown::ShutdownSignal;
+use super::shutdown::{self, ShutdownSignal};
 use super::tool::{Grammar, Line, Purpose, Tool};
 use super::verifiable_events as events;
 use super::verifiable_producer::config_file;
@@ -19,7 +19,7 @@ use kt_cli_base::runs;
 use kt_client::fetch::membership::{Change, Member};
 use kt_client::fetch::{FetchSettings, Fetched, Fetcher};
 use kt_client::props::Properties;
-use kt_client::{ApiError, Bootstrap, ConnectConfig, topic_name};
+use kt_client::{ApiError, topic_name};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
@@ -120,11 +120,6 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut consumer = VerifiableConsumer {
         member,
         fetcher: None,
-        connect: ConnectConfig {
-            bootstrap: Bootstrap::Servers(props.get("bootstrap.servers").unwrap_or_default().to_owned()),
-            props: props.clone(),
-        },
-        settings,
         assigned: Vec::new(),
         joined: false,
         buffered: VecDeque::new(),
@@ -149,6 +144,8 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 
 /// Prints the final events. After a signal, `shutdown_requested` comes first, as in Java's shutdown hook.
 fn finish(ui: &mut Ui, mut consumer: VerifiableConsumer, ended: CliResult) -> CliResult {
+    let consumed = consumer.consumed;
+    shutdown::report_progress(move || format!("{consumed} records were read"));
     match &ended {
         Err(CliError::Exit(_)) => events::print_bare(ui, "shutdown_requested")?,
         Err(CliError::Request(e)) => {
@@ -270,8 +267,6 @@ fn ends(polled: &[ConsumedRecord]) -> Vec<(TopicPartition, i64)> {
 struct VerifiableConsumer {
     member: Option<Member>,
     fetcher: Option<Fetcher>,
-    connect: ConnectConfig,
-    settings: FetchSettings,
     assigned: Vec<TopicPartition>,
     /// Whether an assignment has been reported.
     joined: bool,
@@ -351,9 +346,9 @@ impl VerifiableConsumer {
         self.buffered.retain(|read| now.contains(&read.partition));
         self.assigned = now;
         self.assigned.sort();
-        self.fetcher = match starts.is_empty() {
-            true => None,
-            false => Some(Fetcher::start(&self.connect, self.settings.clone(), starts)?),
+        self.fetcher = match &self.member {
+            Some(member) => member.fetch(starts)?,
+            None => None,
         };
         // Buffered records of partitions that stay assigned are fetched again from their position.
         self.buffered.clear();

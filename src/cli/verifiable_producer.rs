@@ -8,7 +8,7 @@ use super::compat::argparse::{Namespace, Number, Spec};
 use super::compat::help;
 use super::connect::{Access, Choice, ConnectionOptions};
 use super::perf_test::construction_error;
-use super::shutdown::ShutdownSignal;
+use super::shutdown::{self, ShutdownSignal};
 use super::tool::{Grammar, Line, Purpose, Tool};
 use super::verifiable_events as events;
 use super::{CliError, CliResult, Invocation, Opt, Ui};
@@ -104,6 +104,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let plan = plan(ui, &ns)?;
     let mut stop = ShutdownSignal::listen()?;
     let (producer, reports) = AckedProducer::new(&plan.props).map_err(|e| construction_error("producer", e))?;
+    shutdown::watch_backlog(producer.backlog());
     let started = Instant::now();
     let mut counts = Counts::default();
     events::print_bare(ui, "startup_complete")?;
@@ -231,7 +232,7 @@ impl Sender<'_> {
                 biased;
                 signal = stop.requested(), if end.is_ok() => end = Err(signal),
                 Some(report) = self.reports.recv() => self.print_report(ui, &report, counts)?,
-                () = tokio::time::sleep_until(due), if more => self.send(ui, counts).await?,
+                () = tokio::time::sleep_until(due), if more => self.send(ui, stop, counts).await?,
             }
         }
         end
@@ -262,7 +263,7 @@ impl Sender<'_> {
         Some(repeat.map_or(n, |r| n % r).to_string())
     }
 
-    async fn send(&mut self, ui: &mut Ui, counts: &mut Counts) -> CliResult {
+    async fn send(&mut self, ui: &mut Ui, stop: &ShutdownSignal, counts: &mut Counts) -> CliResult {
         let n = counts.sent;
         let (key, value) = (self.key(n), self.value(n));
         let timestamp = self.create_time();
@@ -274,7 +275,13 @@ impl Sender<'_> {
             ..OutgoingRecord::default()
         };
         counts.sent += 1;
-        let failed = match self.queue_error(&record).await {
+        let mut stop = stop.clone();
+        let refusal = tokio::select! {
+            biased;
+            refusal = self.queue_error(&record) => refusal,
+            _ = stop.requested() => Some(ApiError::kafka("Producer closed while send in progress")),
+        };
+        let failed = match refusal {
             None => {
                 self.producer.send(record, usize::try_from(n).unwrap_or(usize::MAX));
                 return Ok(());

@@ -3,10 +3,15 @@
 //! One thread listens to the connection attempts of all clients. After a second without an answer, it asks the
 //! servers itself, and after two seconds it prints what they say. Once the time is up, or if waiting cannot help, it
 //! ends the process.
+//!
+//! While the cluster answers, the thread names the brokers, partitions and coordinators that calls have been waiting
+//! for.
 
+use std::collections::HashMap;
 use std::io::Write;
 use std::time::Duration;
 
+use tokio::sync::Notify;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
@@ -14,10 +19,12 @@ use super::compat::opts::{self, Parsed};
 use super::compat::time::parse_duration;
 use super::{CliError, CliResult, runtime};
 use kt_client::config::Address;
+use kt_client::needs;
 use kt_client::probe::{Finding, Refusal, Servers};
 use kt_client::props::Properties;
 use kt_client::reach::{self, Report};
 use kt_client::security::SecurityProtocol;
+use kt_client::waits::{self, Awaited};
 
 /// How long to wait without `--wait`.
 const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
@@ -33,6 +40,13 @@ pub const MAX_LIMIT: Duration = Duration::from_secs(365 * 24 * 3600);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long failed connections are ignored while the cluster works. One of its brokers may be down for days.
 const FAILURE_COOLDOWN: Duration = Duration::from_secs(10);
+
+/// How long a call waits before it is reported. A new leader is usually there sooner.
+const SLOW_CALL: Duration = Duration::from_secs(3);
+/// How often the calls are looked at.
+const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+/// How long nobody must have waited for something until it is reported again.
+const REPEAT_AFTER: Duration = Duration::from_secs(30);
 
 /// Returns how long to wait: `--wait`, or the timeout in the client properties, or the default.
 pub fn limit(options: &Parsed, props: &Properties) -> CliResult<Duration> {
@@ -83,9 +97,17 @@ impl Watch {
         };
         let begin = Instant::now();
         self.wait_for_cluster(&servers, begin).await;
-        loop {
-            self.report_outage(&servers, begin).await;
-        }
+        let suspicion = Notify::new();
+        let outages = async {
+            loop {
+                self.report_outage(&servers, begin, &suspicion).await;
+            }
+        };
+        tokio::join!(
+            outages,
+            report_waits(&servers, &suspicion),
+            needs::keep_checking(&servers)
+        );
     }
 
     /// Returns once the cluster has answered.
@@ -134,16 +156,19 @@ impl Watch {
         }
     }
 
-    /// Waits until connections fail, and says so once. Returns when the cluster answers again.
-    async fn report_outage(&mut self, servers: &Servers, begin: Instant) {
-        while !matches!(self.reports.recv().await, Some(Report::Failed)) {}
+    /// Waits until connections fail or there is a `suspicion`, and says so once. Returns when the cluster answers again.
+    async fn report_outage(&mut self, servers: &Servers, begin: Instant, suspicion: &Notify) {
+        tokio::select! {
+            () = async { while !matches!(self.reports.recv().await, Some(Report::Failed)) {} } => {}
+            () = suspicion.notified() => {}
+        }
         // If connections fail this early, only the bootstrap servers have answered so far.
         let never_worked = begin.elapsed() < SILENCE;
         let end_at = begin + self.limit.max(SILENCE);
         sleep(SILENCE).await;
         let mut printed = Vec::new();
         loop {
-            let finding = servers.survey(Instant::now() + SILENCE).await;
+            let finding = survey(servers).await;
             let is_misconfigured = match &finding {
                 Finding::Up(_) => break,
                 Finding::BrokersUnreachable { .. } => never_worked,
@@ -184,6 +209,49 @@ impl Watch {
 
     async fn wait_until_reached(&mut self) {
         while !matches!(self.reports.recv().await, Some(Report::Reached) | None) {}
+    }
+}
+
+/// Asks the servers. If none of them answers, also asks the brokers that the clients know.
+async fn survey(servers: &Servers) -> Finding {
+    let finding = servers.survey(Instant::now() + SILENCE).await;
+    let mut addresses = reach::known_brokers();
+    addresses.retain(|address| !servers.addresses.contains(address));
+    if !matches!(finding, Finding::Down(_)) || addresses.is_empty() {
+        return finding;
+    }
+    let others = Servers {
+        addresses,
+        ..servers.clone()
+    };
+    match others.survey(Instant::now() + SILENCE).await {
+        up @ Finding::Up(_) => up,
+        _ => finding,
+    }
+}
+
+/// Says once what slow calls wait for. If the whole cluster is away, raises a `suspicion` instead.
+async fn report_waits(servers: &Servers, suspicion: &Notify) {
+    let mut last_seen: HashMap<String, Instant> = HashMap::new();
+    loop {
+        sleep(LOOK_INTERVAL).await;
+        last_seen.retain(|_, at| at.elapsed() < REPEAT_AFTER);
+        let is_new = |awaited: &Awaited| !last_seen.contains_key(&awaited.subject);
+        if waits::older_than(SLOW_CALL).iter().any(is_new) && !matches!(survey(servers).await, Finding::Up(_)) {
+            suspicion.notify_one();
+            while !matches!(survey(servers).await, Finding::Up(_)) {
+                sleep(SILENCE).await;
+            }
+            // The calls are about to notice, too.
+            sleep(SLOW_CALL).await;
+            continue;
+        }
+        for Awaited { subject, why } in waits::older_than(SLOW_CALL) {
+            let line = format!("waiting for {subject}: {why}");
+            if last_seen.insert(subject, Instant::now()).is_none() {
+                print_lines(&[line]);
+            }
+        }
     }
 }
 

@@ -13,7 +13,7 @@ use super::console_consumer::formatter::{FormatError, Received, Timestamp};
 use super::console_consumer::options::{DEFAULT_FORMATTER, formatter_props, given_props};
 use super::console_consumer::printer::Printer;
 use super::record_format::Reader;
-use super::shutdown::ShutdownSignal;
+use super::shutdown::{self, ShutdownSignal};
 use super::tool::{Line, Purpose, Tool};
 use super::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
 use crate::runs;
@@ -241,6 +241,8 @@ impl Session {
                 last = Instant::now();
             }
         };
+        let read = self.read;
+        shutdown::report_progress(move || format!("{read} records were read, but some may not be acknowledged"));
         consumer.close().await;
         end
     }

@@ -5,7 +5,7 @@ use std::fmt;
 use super::{Access, ConnectionOptions, Target, servers_of};
 use crate::compat::opts::{self, Parsed};
 use crate::contexts_file::Contexts;
-use crate::{CliError, CliResult, Invocation, Ui, patience, protection};
+use crate::{CliError, CliResult, Invocation, Ui, patience, protection, shutdown};
 use kt_client::probe::Servers;
 use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, ConnectConfig};
@@ -148,8 +148,13 @@ impl Choice {
             if !self.waits_by_itself {
                 patience::watch(limit);
             }
+            shutdown::report_progress(|| "nothing was changed".to_owned());
+            shutdown::catch_if_interruptible()?;
             if access == Access::Change && !ui.common.has(opts::YES) {
                 protection::check(&self.connect)?;
+            }
+            if access == Access::Change {
+                shutdown::report_progress(|| "a part of the work may be done".to_owned());
             }
         }
         Ok(self.into_target(ui.invocation, access))

@@ -11,8 +11,10 @@ mod deprecated;
 use std::time::Duration;
 
 use super::compat::opts::{self, Parsed};
-use super::{CliResult, Invocation, Ui, contexts_file};
+use super::ui::count;
+use super::{CliResult, Invocation, Ui, contexts_file, shutdown};
 use kt_client::admin::Admin;
+use kt_client::changes::Changes;
 use kt_client::props::Properties;
 use kt_client::{AdminError, Bootstrap, ConnectConfig};
 
@@ -159,7 +161,10 @@ impl Target {
     /// # Errors
     /// The properties are invalid.
     pub async fn admin(&self, ui: &mut Ui) -> CliResult<Admin> {
+        shutdown::report_progress(|| describe(&Changes::default()));
         let mut admin = self.admin_without_warnings().await?;
+        let changes = admin.changes();
+        shutdown::report_progress(move || describe(&changes));
         if ui.invocation == Invocation::Kt {
             admin = admin.with_unknown_topic_limit(UNKNOWN_TOPIC_LIMIT);
         }
@@ -200,6 +205,20 @@ impl Target {
     /// What chose this cluster.
     pub fn source(&self) -> &Source {
         &self.source
+    }
+}
+
+/// Says what an Admin client has changed so far.
+fn describe(changes: &Changes) -> String {
+    let requests = |n: u64| count(usize::try_from(n).unwrap_or(usize::MAX), "request");
+    match (changes.answered(), changes.unanswered()) {
+        (0, 0) => "nothing was changed".to_owned(),
+        (done, 0) => format!("the cluster has answered {} for changes", requests(done)),
+        (done, open) => format!(
+            "the cluster has answered {} for changes; {} without an answer may still take effect",
+            requests(done),
+            requests(open)
+        ),
     }
 }
 

@@ -5,8 +5,8 @@
 mod imp;
 
 pub use imp::{
-    IgnoredInterrupts, Interrupt, SIGNALS, TerminalMode, Terminate, detach, exit_code, interrupt, is_append_mode,
-    is_run_by_script, link, private_file, raise_open_files_limit, run_as, send_signal, stdout_closed, stdout_file,
-    terminal_size, terminate, terminate_with_parent,
+    IgnoredInterrupts, Interrupt, SIGNALS, TerminalMode, Terminate, detach, end_by_signal, exit_code, interrupt,
+    is_append_mode, is_run_by_script, link, private_file, raise_open_files_limit, run_as, send_signal, stdout_closed,
+    stdout_file, terminal_size, terminate, terminate_with_parent,
 };
 pub use kt_formats::files::create_private_dir;

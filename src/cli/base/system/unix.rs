@@ -43,6 +43,17 @@ pub fn send_signal(pid: i32, signal: i32) -> io::Result<()> {
     }
 }
 
+/// Ends the process as if it had not caught the signal.
+pub fn end_by_signal(signal: i32) -> ! {
+    // SAFETY: the default action runs no handler, and both calls take only numbers.
+    unsafe {
+        libc::signal(signal, libc::SIG_DFL);
+        libc::raise(signal);
+    }
+    // The first process of a container has no default actions.
+    std::process::exit(128 + signal)
+}
+
 /// Restores the terminal's mode when dropped.
 #[derive(Debug)]
 pub struct TerminalMode(Option<Termios>);
@@ -64,20 +75,30 @@ impl Drop for TerminalMode {
 }
 
 /// Leaves Ctrl-C to another process until dropped.
-#[derive(Debug)]
-pub struct IgnoredInterrupts(libc::sighandler_t);
+pub struct IgnoredInterrupts(libc::sigaction);
+
+impl std::fmt::Debug for IgnoredInterrupts {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("IgnoredInterrupts").finish_non_exhaustive()
+    }
+}
 
 impl IgnoredInterrupts {
     pub fn begin() -> Self {
-        // SAFETY: ignoring a signal runs no handler.
-        Self(unsafe { libc::signal(libc::SIGINT, libc::SIG_IGN) })
+        // SAFETY: all zeros are a valid action, which the first call overwrites. Ignoring a signal runs no handler.
+        unsafe {
+            let mut before = std::mem::zeroed();
+            libc::sigaction(libc::SIGINT, std::ptr::null(), &raw mut before);
+            libc::signal(libc::SIGINT, libc::SIG_IGN);
+            Self(before)
+        }
     }
 }
 
 impl Drop for IgnoredInterrupts {
     fn drop(&mut self) {
-        // SAFETY: this is the handler that `signal` returned.
-        unsafe { libc::signal(libc::SIGINT, self.0) };
+        // SAFETY: this is the action that `sigaction` returned.
+        unsafe { libc::sigaction(libc::SIGINT, &raw const self.0, std::ptr::null_mut()) };
     }
 }
 

@@ -28,6 +28,10 @@ pub fn send_signal(_: i32, _: i32) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
+pub fn end_by_signal(signal: i32) -> ! {
+    std::process::exit(128 + signal)
+}
+
 /// Does nothing, because there is no pager.
 #[derive(Debug)]
 pub struct IgnoredInterrupts;

@@ -26,6 +26,7 @@ use self::range::Bounds;
 use self::read::{End, ReadOptions, Session, read, unknown_error};
 use super::record_format::Reader;
 use super::tool::{Line, Purpose, Tool};
+use super::ui::count;
 use super::{CliError, CliResult, Invocation, Ui};
 use crate::runs;
 use options::opt;
@@ -97,6 +98,7 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         skip_errors: opts.has(opt::SKIP_MESSAGE_ON_ERROR),
         read: 0,
         max: None,
+        left_out: 0,
     };
     if ui.invocation == Invocation::Kt {
         props.set("allow.auto.create.topics", "false");
@@ -147,10 +149,13 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         ui.print_notice("shutdown_complete")?;
     }
     match end {
+        End::Done | End::TimedOut if session.left_out > 0 => Err(CliError::failed(format!(
+            "{} could not be read; see 'kt status', or wait longer with --wait",
+            count(session.left_out, "partition")
+        ))),
         End::Done => Ok(()),
         End::TimedOut if session.max.is_none() => Ok(()),
         End::TimedOut | End::Failed => Err(CliError::reported_with_exit_zero()),
-        End::Signal(code) => Err(CliError::Exit(code)),
         End::Fatal(e) => Err(e),
     }
 }

@@ -1,7 +1,8 @@
 //! The partitions and offsets to read with `--last`, `--stop-at-end`, `--from-time` or `--until-time`, which Kafka's
 //! script lacks.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::time::Duration;
 
 use chrono::Utc;
 
@@ -9,13 +10,17 @@ use super::options::{Start, opt};
 use crate::compat::java_regex::JavaRegex;
 use crate::compat::time::parse_time;
 use crate::spelling::closest;
-use crate::{CliError, CliResult, Opt, Parsed};
-use kt_client::admin::{Admin, IsolationLevel, OffsetInfo, OffsetSpec};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
+use kt_cli_base::patience;
+use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_client::consume::Position;
 use kt_client::props::Properties;
-use kt_client::{ApiError, Bootstrap, ConnectConfig};
+use kt_client::{ApiError, Bootstrap, ConnectConfig, waits};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+
+/// How long to wait without `--wait` for a partition that had no leader to begin with.
+const OFFLINE_LIMIT: Duration = Duration::from_secs(2);
 
 /// The bounds given on the command line.
 #[derive(Clone, Copy, Debug, Default)]
@@ -90,8 +95,15 @@ pub async fn ensure_exists(props: &Properties, topic: &str, partition: Option<i3
 #[derive(Debug)]
 pub struct Partitions {
     all: Vec<TopicPartition>,
+    /// Those that had no leader at the start.
+    offline: HashSet<TopicPartition>,
+    /// Those that were taken out of `all`, by the reason.
+    left_out: BTreeMap<String, Vec<TopicPartition>>,
     admin: Admin,
     isolation: IsolationLevel,
+    /// How long to wait for leaders, and for those of offline partitions.
+    limit: Duration,
+    offline_limit: Duration,
 }
 
 impl Partitions {
@@ -111,11 +123,13 @@ impl Partitions {
             }
         };
         let only: Option<i32> = options.parsed(opt::PARTITION)?;
-        let mut all = Vec::new();
+        let (mut all, mut offline) = (Vec::new(), HashSet::new());
         for (name, description) in admin.describe_topics(&topics, false).await {
             for p in description.map_err(failed)?.partitions {
                 if only.is_none_or(|n| n == p.partition) {
-                    all.push(TopicPartition::new(name.as_str(), p.partition));
+                    let partition = TopicPartition::new(name.as_str(), p.partition);
+                    offline.extend(p.leader.is_none().then(|| partition.clone()));
+                    all.push(partition);
                 }
             }
         }
@@ -123,21 +137,49 @@ impl Partitions {
             Some("read_committed") => IsolationLevel::ReadCommitted,
             _ => IsolationLevel::ReadUncommitted,
         };
-        Ok(Self { all, admin, isolation })
+        Ok(Self {
+            all,
+            offline,
+            left_out: BTreeMap::new(),
+            admin,
+            isolation,
+            limit: patience::limit(options, props)?,
+            offline_limit: patience::given(options)?.unwrap_or(OFFLINE_LIMIT),
+        })
     }
 
-    /// Asks the partition leaders for offsets.
+    /// Asks the partition leaders for offsets. Partitions whose leader does not answer are left out from now on.
     ///
     /// # Errors
-    /// A leader does not answer.
-    pub async fn offsets(&self, spec: OffsetSpec) -> CliResult<Vec<(TopicPartition, i64)>> {
-        let specs: Vec<_> = self.all.iter().map(|tp| (tp.clone(), spec)).collect();
-        let offsets = self.admin.list_offsets(&specs, self.isolation).await;
-        let offset = |(tp, found): (TopicPartition, Result<OffsetInfo, ApiError>)| match found {
-            Ok(info) => Ok((tp, info.offset)),
-            Err(e) => Err(CliError::failed(e.text())),
-        };
-        offsets.into_iter().map(offset).collect()
+    /// A leader refuses.
+    pub async fn offsets(&mut self, spec: OffsetSpec) -> CliResult<Vec<(TopicPartition, i64)>> {
+        let specs = self.all.iter().map(|tp| (tp.clone(), spec));
+        let (offline, led): (Vec<_>, Vec<_>) = specs.partition(|(tp, _)| self.offline.contains(tp));
+        let ask = async |specs, limit| self.admin.with_timeout(limit).list_offsets(specs, self.isolation).await;
+        let (led, offline) = tokio::join!(ask(&led, self.limit), ask(&offline, self.offline_limit));
+        let mut offsets = Vec::new();
+        for (partition, found) in led.into_iter().chain(offline) {
+            match found {
+                Ok(info) => offsets.push((partition, info.offset)),
+                Err(e) if e.code == ErrorCode::REQUEST_TIMED_OUT => {
+                    self.left_out.entry(waits::obstacle(&e)).or_default().push(partition);
+                }
+                Err(e) => return Err(CliError::failed(e.text())),
+            }
+        }
+        self.all = offsets.iter().map(|(partition, _)| partition.clone()).collect();
+        Ok(offsets)
+    }
+
+    /// Names the partitions that were left out, and returns their number.
+    ///
+    /// # Errors
+    /// Stderr cannot be written.
+    pub fn report_left_out(&self, ui: &mut Ui) -> CliResult<usize> {
+        for (why, partitions) in &self.left_out {
+            ui.print_err(&format!("leaving out {}: {why}", waits::list("partition", partitions)))?;
+        }
+        Ok(self.left_out.values().map(Vec::len).sum())
     }
 }
 
@@ -153,8 +195,8 @@ pub struct Span {
 /// Resolves the bounds to offsets.
 ///
 /// # Errors
-/// A leader does not answer.
-pub async fn resolve(partitions: &Partitions, bounds: Bounds, start: Start) -> CliResult<Vec<Span>> {
+/// A leader refuses.
+pub async fn resolve(partitions: &mut Partitions, bounds: Bounds, start: Start) -> CliResult<Vec<Span>> {
     let ends: HashMap<_, _> = partitions.offsets(OffsetSpec::Latest).await?.into_iter().collect();
     let starts = match (bounds.from_time, start) {
         (Some(ms), _) => partitions.offsets(OffsetSpec::Timestamp(ms)).await?,

@@ -14,7 +14,8 @@ use super::options::{Start, opt};
 use super::printer::Printer;
 use super::range::{self, Bounds, Partitions, Range};
 use crate::error::without_exceptions;
-use crate::{CliError, CliResult, Invocation, Parsed, Ui, system};
+use crate::shutdown::{self, ShutdownSignal};
+use crate::{CliError, CliResult, Invocation, Parsed, Ui};
 use kt_client::ApiError;
 use kt_client::admin::OffsetSpec;
 use kt_client::consume::{Consumer, Event, Position, Record};
@@ -30,9 +31,8 @@ pub enum End {
     TimedOut,
     /// An error that Kafka logs before it exits with 0.
     Failed,
-    /// An error for which Kafka exits with 1.
+    /// An error for which Kafka exits with 1, or a signal.
     Fatal(CliError),
-    Signal(u8),
 }
 
 /// Logs an unexpected error like Kafka, which then exits with 1.
@@ -81,6 +81,10 @@ pub async fn read(ui: &mut Ui, session: &mut Session, r: ReadOptions<'_>) -> End
         end = receive_all(ui, session, &consumer, range, &r) => end,
         refusal = kt_client::too_old::member_refusal(r.props), if joins_group => terminate(ui, &refusal),
     };
+    // Closing blocks while the coordinator is away. A closed pipe is reported by the next flush.
+    let _ = ui.flush();
+    let read = session.read;
+    shutdown::report_progress(move || format!("{read} records were read, but their offsets may not be committed"));
     consumer.close();
     end
 }
@@ -125,8 +129,9 @@ async fn open(ui: &mut Ui, session: &mut Session, r: &ReadOptions<'_>) -> Result
         return Ok((consumer, None));
     }
     if r.bounds.any() {
-        let partitions = Partitions::find(r.props, r.opts).await?;
-        let spans = range::resolve(&partitions, r.bounds, r.start).await?;
+        let mut partitions = Partitions::find(r.props, r.opts).await?;
+        let spans = range::resolve(&mut partitions, r.bounds, r.start).await?;
+        session.left_out = partitions.report_left_out(ui)?;
         let consumer = consumer(r)?;
         if r.bounds.stop_at_end {
             return Ok((consumer, Some(Range::new(spans, r.bounds.until_time))));
@@ -184,9 +189,11 @@ async fn show_last(
     r: &ReadOptions<'_>,
     count: usize,
 ) -> Result<(Consumer, Vec<(TopicPartition, Position)>), OpenError> {
-    let partitions = Partitions::find(r.props, r.opts).await?;
-    let ends = partitions.offsets(OffsetSpec::Latest).await?;
+    let mut partitions = Partitions::find(r.props, r.opts).await?;
+    let mut ends = partitions.offsets(OffsetSpec::Latest).await?;
     let firsts: HashMap<_, _> = partitions.offsets(OffsetSpec::Earliest).await?.into_iter().collect();
+    ends.retain(|(partition, _)| firsts.contains_key(partition));
+    session.left_out = partitions.report_left_out(ui)?;
     let tails = ends.iter().map(|(partition, end)| Tail {
         partition: partition.clone(),
         first: firsts.get(partition).copied().unwrap_or(0),
@@ -226,10 +233,12 @@ async fn receive_all(
     mut range: Option<Range>,
     r: &ReadOptions<'_>,
 ) -> End {
-    let (mut interrupt, mut terminated) = match (system::interrupt(), system::terminate()) {
-        (Ok(i), Ok(t)) => (i, t),
-        (Err(e), _) | (_, Err(e)) => return End::Fatal(e.into()),
+    let mut signal = match ShutdownSignal::listen() {
+        Ok(signal) => signal,
+        Err(e) => return End::Fatal(e),
     };
+    let stopped = signal.requested();
+    tokio::pin!(stopped);
     let closed = ui.out_closed();
     tokio::pin!(closed);
     // Kafka's script notices a closed pipe at the next record.
@@ -248,8 +257,7 @@ async fn receive_all(
         let give_up = r.timeout.map(|t| last + t);
         let event = tokio::select! {
             biased;
-            _ = interrupt.recv() => return End::Signal(130),
-            _ = terminated.recv() => return End::Signal(143),
+            signal = &mut stopped => return End::Fatal(signal),
             event = consumer.recv() => event,
             () = &mut closed, if ends_with_pipe => return End::Fatal(io::Error::from(io::ErrorKind::BrokenPipe).into()),
             () = idle_until(ui, give_up) => return timed_out(ui),
@@ -304,6 +312,8 @@ pub struct Session {
     /// How many records passed the filters.
     pub read: u64,
     pub max: Option<u64>,
+    /// How many partitions of a range could not be read.
+    pub left_out: usize,
 }
 
 impl Session {

@@ -9,6 +9,8 @@ pub mod reader;
 
 use std::fs::File;
 use std::io::{BufReader, IsTerminal, Read};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::sync::mpsc;
@@ -18,8 +20,9 @@ use self::reader::{LineReader, Record};
 use super::connect::log_producer_error;
 use super::json_record;
 use super::record_format::{self, Writer};
+use super::shutdown::{self, ShutdownSignal};
 use super::tool::{Line, Purpose, Tool};
-use super::{CliError, CliResult, Invocation, Parsed, Ui, system, ui};
+use super::{CliError, CliResult, Invocation, Parsed, Ui, ui};
 use crate::runs;
 use kt_client::ApiError;
 use kt_client::produce::{FailedRecord, OutgoingRecord, Producer, max_block, wait_on_metadata};
@@ -85,6 +88,7 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut sender = Sender::new(&props, topic, opts.has(opt::SYNC))?;
     let is_kt = ui.invocation == Invocation::Kt;
     sender.reports_line_numbers = json || (is_kt && record_format::options::has_format(opts));
+    sender.report_progress(atomic);
     if atomic {
         sender.producer.begin_transaction()?;
         sender.in_transaction = true;
@@ -105,27 +109,31 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         Ok(record)
     };
     let mut batches = spawn_reader(input);
-    let mut interrupt = system::interrupt()?;
-    let mut terminate = system::terminate()?;
+    let mut stop = ShutdownSignal::listen()?;
+    sender.stop = Some(stop.clone());
     if prompt {
         write!(ui.out(), ">")?;
         ui.flush()?;
     }
     let end = loop {
         let lines = tokio::select! {
-            lines = batches.recv() => lines,
+            biased;
+            signal = stop.requested() => break Err(signal),
             () = sender.producer.wait_for_failure() => {
                 sender.report_failures(ui)?;
                 continue;
             }
-            _ = interrupt.recv() => break Err(CliError::Exit(130)),
-            _ = terminate.recv() => break Err(CliError::Exit(143)),
+            lines = batches.recv() => lines,
         };
         let Some(lines) = lines else { break Ok(()) };
         let done = match lines {
             Ok(lines) => {
                 progress.inc(lines.iter().map(|l| l.len() as u64 + 1).sum());
-                sender.send_lines(ui, &lines, &mut read).await
+                tokio::select! {
+                    biased;
+                    done = sender.send_lines(ui, &lines, &mut read) => done,
+                    signal = stop.requested() => Err(signal),
+                }
             }
             Err(e) => Err(CliError::Io(e)),
         };
@@ -140,11 +148,20 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     progress.finish_and_clear();
     sender.finish(ui)?;
     if atomic {
-        let commit = end.is_ok() && !sender.any_failed;
+        let commit = end.is_ok() && !sender.any_failed && !stop.is_requested();
+        if commit {
+            shutdown::report_progress(|| "the transaction may or may not be committed".to_owned());
+        }
         sender.producer.end_transaction(commit)?;
+        if commit {
+            shutdown::report_progress(|| "the transaction was committed".to_owned());
+        }
     }
     let any_failed = sender.any_failed;
-    let sent = sender.sent;
+    if stop.is_requested() && (is_kt || any_failed) {
+        ui.print_err(&shutdown::summary())?;
+    }
+    let sent = sender.sent.load(Ordering::Relaxed);
     sender.producer.abandon();
     end.map_err(|e| match e {
         CliError::Failed { message, script_exit } if json || atomic => CliError::Failed {
@@ -232,7 +249,8 @@ struct Sender {
     any_failed: bool,
     in_transaction: bool,
     /// How many lines were sent.
-    sent: u64,
+    sent: Arc<AtomicU64>,
+    stop: Option<ShutdownSignal>,
     /// Whether an error names the line in plain words. Otherwise it is an exception, like Kafka's.
     reports_line_numbers: bool,
 }
@@ -249,9 +267,30 @@ impl Sender {
             topic_is_known: false,
             any_failed: false,
             in_transaction: false,
-            sent: 0,
+            sent: Arc::default(),
+            stop: None,
             reports_line_numbers: false,
         })
+    }
+
+    /// Prepares for a signal.
+    fn report_progress(&self, atomic: bool) {
+        let (sent, acknowledged) = (self.sent.clone(), self.producer.acknowledged());
+        shutdown::watch_backlog(self.producer.backlog());
+        shutdown::report_progress(move || {
+            let (acknowledged, sent) = (acknowledged(), sent.load(Ordering::Relaxed));
+            match atomic {
+                true => format!("the transaction with {acknowledged} records was not committed"),
+                false => format!(
+                    "the cluster has acknowledged {acknowledged} of {} records",
+                    sent.max(acknowledged)
+                ),
+            }
+        });
+    }
+
+    fn is_interrupted(&self) -> bool {
+        self.stop.as_ref().is_some_and(ShutdownSignal::is_requested)
     }
 
     async fn send_lines(
@@ -261,14 +300,21 @@ impl Sender {
         read: &mut impl FnMut(&str) -> Result<Record, String>,
     ) -> CliResult {
         for line in lines {
+            if self.is_interrupted() {
+                break;
+            }
             let record = read(line).map_err(|e| {
                 CliError::failed(match self.reports_line_numbers {
-                    true => format!("line {}: {}", self.sent + 1, e.replace("line 1 column", "column")),
+                    true => format!(
+                        "line {}: {}",
+                        self.sent.load(Ordering::Relaxed) + 1,
+                        e.replace("line 1 column", "column")
+                    ),
                     false => format!("org.apache.kafka.common.KafkaException: {e}"),
                 })
             })?;
             self.send(ui, &record).await?;
-            self.sent += 1;
+            self.sent.fetch_add(1, Ordering::Relaxed);
         }
         self.report_failures(ui)
     }
@@ -320,6 +366,10 @@ impl Sender {
     /// Reports a failed record. With `--sync` it ends the command, otherwise it is only logged.
     fn report(&mut self, ui: &mut Ui, failed: &FailedRecord) -> CliResult {
         self.any_failed = true;
+        if self.is_interrupted() {
+            // The summary counts them.
+            return Ok(());
+        }
         if self.sync {
             log_producer_error(ui, &self.props, &failed.topic, &failed.error)?;
             return Err(CliError::failed(format!(

@@ -15,12 +15,13 @@ use crate::compat::date_format::JavaDateFormat;
 use crate::compat::key_values;
 use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::runs;
+use crate::shutdown::{self, ShutdownSignal};
 use crate::tool::{Line, Purpose, Tool};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, system};
+use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
 use kt_client::fetch::membership::{Change, Member};
 use kt_client::fetch::{FetchSettings, Fetched, Fetcher};
 use kt_client::props::Properties;
-use kt_client::{ApiError, Bootstrap, ConnectConfig, topic_name};
+use kt_client::{ApiError, topic_name};
 use kt_formats::TopicPartition;
 use kt_formats::record::RecordError;
 
@@ -144,6 +145,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let (end, elapsed) = (Local::now(), started.elapsed());
     let mut summary = recorder.finish(1, 0);
     summary.rebalance_ms = u64::try_from(read.join.as_millis()).ok();
+    shutdown::report_progress(move || format!("{} records were read", read.records));
     let fetches = reader.close();
     if !opts.has(opt::SHOW_DETAILED_STATS) && kafka_text {
         let fetch = elapsed.saturating_sub(read.join);
@@ -258,8 +260,6 @@ fn props(ui: &Ui, opts: &Parsed) -> CliResult<Properties> {
 pub(super) struct Reader {
     member: Member,
     fetcher: Option<Fetcher>,
-    connect: ConnectConfig,
-    settings: FetchSettings,
     fetches: Fetches,
     joining: Instant,
 }
@@ -278,11 +278,6 @@ impl Reader {
         Ok(Self {
             member: Member::join(props, &[topic], settings.reset)?,
             fetcher: None,
-            connect: ConnectConfig {
-                bootstrap: Bootstrap::Servers(props.get("bootstrap.servers").unwrap_or_default().to_owned()),
-                props: props.clone(),
-            },
-            settings,
             fetches: Fetches::default(),
             joining: Instant::now(),
         })
@@ -350,10 +345,7 @@ impl Reader {
                 self.fetches
                     .rebalances
                     .add(self.joining.elapsed().as_secs_f64() * 1000.0);
-                self.fetcher = match starts.is_empty() {
-                    true => None,
-                    false => Some(Fetcher::start(&self.connect, self.settings.clone(), starts).map_err(java)?),
-                };
+                self.fetcher = self.member.fetch(starts).map_err(java)?;
                 Ok(Event::Assigned)
             }
             Some(Change::Failed(e)) => Err(java(e)),
@@ -403,7 +395,7 @@ impl Test {
 
     async fn consume(&self, ui: &mut Ui, reader: &mut Reader, recorder: &mut Recorder) -> CliResult<Read> {
         let idle = Duration::from_millis(u64::try_from(self.timeout_ms).unwrap_or(0));
-        let mut interrupt = system::interrupt()?;
+        let mut stop = ShutdownSignal::listen()?;
         let mut read = Read::default();
         let started = Instant::now();
         let mut reported = (started, Read::default());
@@ -411,6 +403,7 @@ impl Test {
         while read.records < self.wanted() {
             let event = tokio::select! {
                 biased;
+                _ = stop.requested() => break,
                 event = reader.next() => event?,
                 () = tokio::time::sleep_until(last_record + idle) => {
                     writeln!(
@@ -421,7 +414,6 @@ impl Test {
                     )?;
                     break;
                 }
-                _ = interrupt.recv() => break,
             };
             match event {
                 Event::Assigned if read.join.is_zero() => read.join = started.elapsed(),

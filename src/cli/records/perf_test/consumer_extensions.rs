@@ -1,6 +1,7 @@
 //! `kt` extensions of `perf-test consumer`: parallel members of the group, and a duration instead of a record count.
 
 use super::consumer::opt;
+use crate::shutdown::{self, ShutdownSignal};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -13,7 +14,7 @@ use super::construction_error;
 use super::consumer::{Event, Read, Reader, Test, columns};
 use super::recorder::{Recorder, kafka_text};
 use crate::compat::time::parse_duration;
-use crate::{CliError, CliResult, Opt, Parsed, Ui, system};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 
@@ -145,11 +146,13 @@ pub(super) async fn run(ui: &mut Ui, job: Job<'_>) -> CliResult {
         let reader = Reader::join(&props, topic).map_err(|e| construction_error("consumer", e))?;
         reads.push(runtime.spawn(read(shared.clone(), reader)));
     }
-    let mut interrupt = system::interrupt()?;
+    let counted = shared.clone();
+    shutdown::report_progress(move || format!("{} records were read", counted.records.load(Ordering::Relaxed)));
+    let mut stop = ShutdownSignal::listen()?;
     let mut all = kt_formats::join_all(reads);
     let ended = tokio::select! {
         ended = &mut all => ended,
-        _ = interrupt.recv() => {
+        _ = stop.requested() => {
             shared.stop.store(true, Ordering::Relaxed);
             all.await
         }

@@ -14,11 +14,13 @@ use super::{construction_error, recorder, summary};
 use crate::compat::deserialize::java_double;
 use crate::connect::{Access, Target};
 use crate::runs;
+use crate::shutdown;
 use crate::tool::{Grammar, Line, Purpose, Tool};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
 use kt_client::acked::{AckedProducer, Reports};
 use kt_client::admin::{Admin, IsolationLevel, NewTopic, OffsetInfo, OffsetSpec};
 use kt_client::fetch::{FetchSettings, Fetcher, Start};
+use kt_client::needs;
 use kt_client::produce::{OutgoingRecord, max_block};
 use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, ConnectConfig, librdkafka, record_size};
@@ -165,7 +167,9 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut latencies = Vec::with_capacity(test.records as usize);
     let mut recorder = Recorder::with_latencies("e2e-latency");
     let kafka_text = recorder::kafka_text(ui);
+    needs::add_writes(&clients.props, &test.topic);
     for n in 0..test.records {
+        shutdown::report_progress(move || format!("{n} records have made the round trip"));
         let sample = Sample::new(&test);
         let begin = Instant::now();
         let got = clients.round_trip(&test.topic, &sample).await?;

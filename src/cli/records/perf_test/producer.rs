@@ -16,6 +16,7 @@ use super::stats::Stats;
 use super::{construction_error, producer_extensions, summary};
 use crate::compat::help;
 use crate::runs;
+use crate::shutdown::{self, ShutdownSignal};
 use crate::tool::{Grammar, Line, Purpose, Tool};
 use crate::{CliError, CliResult, Invocation, Ui};
 use kt_client::ApiError;
@@ -71,6 +72,9 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let created = Instant::now();
     let producer = BulkProducer::new(&plan.props, &plan.topic, options, outcome.clone())
         .map_err(|e| construction_error("producer", e))?;
+    let counted = outcome.clone();
+    shutdown::report_progress(move || acknowledged(counted.stats.lock().0.records()));
+    shutdown::watch_backlog(producer.backlog());
     if plan.transaction_ms.is_some() {
         producer.init_transactions().map_err(java)?;
     }
@@ -89,6 +93,11 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     producer.flush();
     let statistics = plan.print_metrics.then(|| (producer.statistics(), created.elapsed()));
     report(ui, &plan, &outcome, statistics)
+}
+
+/// The progress of a producer, for [`shutdown::report_progress`].
+pub(super) fn acknowledged(records: u64) -> String {
+    format!("the cluster has acknowledged {records} records")
 }
 
 /// Returns options that limit the bytes in flight: more would only wait in the queue and drop out of the CPU caches.
@@ -195,7 +204,11 @@ async fn send_all(
     let mut transaction: Option<i64> = None;
     let mut sent = 0;
     let mut call_size = CallSize::new(plan);
-    while sent < plan.records {
+    // A signal ends Kafka's script without a result.
+    let mut stop = (ui.invocation == Invocation::Kt)
+        .then(ShutdownSignal::listen)
+        .transpose()?;
+    while sent < plan.records && !stop.as_ref().is_some_and(ShutdownSignal::is_requested) {
         let count = call_size.count.min(plan.records - sent);
         let begun = Instant::now();
         let now = now_ms();
@@ -228,7 +241,15 @@ async fn send_all(
             transaction = None;
         }
         print_progress(ui, plan, outcome, now)?;
-        throttle(plan.throughput, sent - 1, start).await;
+        let pause = throttle(plan.throughput, sent - 1, start);
+        match &mut stop {
+            Some(stop) => tokio::select! {
+                biased;
+                () = pause => {}
+                _ = stop.requested() => {}
+            },
+            None => pause.await,
+        }
         call_size.adjust(begun.elapsed());
     }
     if transaction.is_some() {

@@ -21,7 +21,8 @@ use super::stats::java_fixed;
 use super::summary::Summary;
 use crate::compat::time::parse_duration;
 use crate::extensions::take_value;
-use crate::{CliError, CliResult, Invocation, Opt, Ui, system};
+use crate::shutdown::{self, ShutdownSignal};
+use crate::{CliError, CliResult, Invocation, Opt, Ui};
 use kt_client::ApiError;
 use kt_client::acked::AckedProducer;
 use kt_client::bulk::{self, BulkProducer, Completions};
@@ -188,11 +189,13 @@ pub async fn run(ui: &mut Ui, plan: Plan, extensions: ExtensionOptions) -> CliRe
             tokio::task::spawn_blocking(move || one.run())
         })
         .collect();
-    let mut interrupt = system::interrupt()?;
+    let counted = shared.clone();
+    shutdown::report_progress(move || super::producer::acknowledged(counted.recorder.lock().records()));
+    let mut stop = ShutdownSignal::listen()?;
     let mut all = kt_formats::join_all(clients);
     let ended = tokio::select! {
         ended = &mut all => ended,
-        _ = interrupt.recv() => {
+        _ = stop.requested() => {
             shared.stop.store(true, Ordering::Relaxed);
             all.await
         }
@@ -337,6 +340,7 @@ impl Client {
         let plan = &*self.plan;
         let producer = BulkProducer::new(props, &plan.topic, bulk_options(props), self.shared.clone())
             .map_err(|e| construction_error("producer", e))?;
+        shutdown::watch_backlog(producer.backlog());
         if plan.transaction_ms.is_some() {
             producer.init_transactions().map_err(java)?;
         }
@@ -404,6 +408,7 @@ impl Client {
             return Err(CliError::usage("--key-distribution cannot be used with transactions"));
         }
         let (producer, mut reports) = AckedProducer::new(props).map_err(|e| construction_error("producer", e))?;
+        shutdown::watch_backlog(producer.backlog());
         let shared = self.shared.clone();
         let counting = std::thread::spawn(move || {
             while let Some(report) = reports.blocking_recv() {

@@ -87,6 +87,11 @@ impl Recorder {
         }
     }
 
+    /// The number of records so far.
+    pub fn records(&self) -> u64 {
+        self.total.records
+    }
+
     /// Counts records that were just received or acknowledged.
     pub fn add(&mut self, records: u64, bytes: u64) {
         self.end_finished_windows();

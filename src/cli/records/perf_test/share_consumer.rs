@@ -16,6 +16,7 @@ use crate::compat::date_format::JavaDateFormat;
 use crate::compat::key_values;
 use crate::connect::{Access, Choice, ConnectionOptions, log_invalid_topic};
 use crate::runs;
+use crate::shutdown::{self, ShutdownSignal};
 use crate::tool::{Line, Purpose, Tool};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
 use kt_client::props::Properties;
@@ -282,6 +283,12 @@ async fn read_all(ui: &mut Ui, test: &Arc<Test>, props: &Properties, consumers: 
         .enable_all()
         .build()?;
     let (lines, mut printed) = mpsc::unbounded_channel();
+    // A signal ends Kafka's script without a result.
+    let stop = (ui.invocation == Invocation::Kt)
+        .then(ShutdownSignal::listen)
+        .transpose()?;
+    let counted = test.clone();
+    shutdown::report_progress(move || format!("{} records were read", counted.totals().0));
     let reads: Vec<_> = (0..consumers)
         .map(|index| {
             let mut props = props.clone();
@@ -290,6 +297,7 @@ async fn read_all(ui: &mut Ui, test: &Arc<Test>, props: &Properties, consumers: 
                 test: test.clone(),
                 index,
                 lines: lines.clone(),
+                stop: stop.clone(),
                 read: Read::default(),
                 reported: (Local::now(), Instant::now(), Read::default()),
             };
@@ -325,6 +333,7 @@ struct Reading {
     test: Arc<Test>,
     index: usize,
     lines: mpsc::UnboundedSender<String>,
+    stop: Option<ShutdownSignal>,
     read: Read,
     /// When the last line was printed, and the counts at that time.
     reported: (DateTime<Local>, Instant, Read),
@@ -345,6 +354,9 @@ impl Reading {
         let timeout = Duration::from_millis(u64::try_from(self.test.timeout_ms).unwrap_or(0));
         let mut last = Instant::now();
         while self.test.totals().0 < self.test.wanted() && last.elapsed() <= timeout {
+            if self.stop.as_ref().is_some_and(ShutdownSignal::is_requested) {
+                break;
+            }
             let Ok(next) = tokio::time::timeout(POLL, consumer.next()).await else {
                 continue;
             };
