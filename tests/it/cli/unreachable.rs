@@ -1,75 +1,26 @@
 //! What `kt TOOL` says and does if its cluster does not answer.
 
-use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::sync::mpsc::{Receiver, channel};
+use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::support::broker::Broker;
 use crate::support::process::{Process, run_kt};
+use crate::support::running::Running;
 use crate::support::{free_ports, kt};
 
 /// Far more than anything here takes, even on a busy machine.
 const LIMIT: Duration = Duration::from_secs(60);
 
-/// A running `kt` whose lines can be awaited. Killed when dropped.
-struct Running {
-    child: Child,
-    lines: Receiver<String>,
-}
-
-impl Running {
-    fn start(words: &[&str]) -> Self {
-        let mut child = Command::new(kt())
+fn start(words: &[&str]) -> Running {
+    Running::start(
+        Command::new(kt())
             .args(words)
-            .env("KT_CONFIG", "/nonexistent/config.toml")
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
-            .expect("kt starts");
-        let (sender, lines) = channel();
-        let errors = sender.clone();
-        let (out, err) = (
-            child.stdout.take().expect("a pipe"),
-            child.stderr.take().expect("a pipe"),
-        );
-        thread::spawn(move || {
-            BufReader::new(out)
-                .lines()
-                .map_while(Result::ok)
-                .try_for_each(|l| sender.send(l))
-        });
-        thread::spawn(move || {
-            BufReader::new(err)
-                .lines()
-                .map_while(Result::ok)
-                .try_for_each(|l| errors.send(l))
-        });
-        Self { child, lines }
-    }
-
-    /// Waits for a line with this text. Returns the lines before it.
-    fn wait_for(&self, text: &str) -> Vec<String> {
-        let mut before = Vec::new();
-        loop {
-            match self.lines.recv_timeout(LIMIT) {
-                Ok(line) if line.contains(text) => return before,
-                Ok(line) => before.push(line),
-                Err(e) => panic!("no line with {text:?} ({e}): {before:?}"),
-            }
-        }
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        self.child.kill().ok();
-        self.child.wait().ok();
-    }
+            .env("KT_CONFIG", "/nonexistent/config.toml"),
+        "",
+    )
 }
 
 fn broker_on(port: u16, data: &Path) -> Broker {
@@ -202,10 +153,10 @@ fn permanent_errors_end_the_command_at_once() {
 fn a_patient_command_runs_once_the_broker_is_up() {
     let (port, data) = (free_ports(1)[0], tempfile::tempdir().expect("a temp dir"));
     let server = format!("127.0.0.1:{port}");
-    let mut list = Running::start(&["topics", "--list", "--wait", "60s", "--bootstrap-server", &server]);
+    let mut list = start(&["topics", "--list", "--wait", "60s", "--bootstrap-server", &server]);
     list.wait_for("trying for another");
     let _broker = broker_on(port, data.path());
-    assert!(list.child.wait().expect("an exit code").success());
+    assert_eq!(list.finish().0, 0);
 }
 
 #[test]
@@ -228,7 +179,7 @@ fn a_consumer_survives_the_loss_of_its_cluster_and_reports_it_once() {
         "--bootstrap-server",
         &server,
     ];
-    let consumer = Running::start(&words);
+    let mut consumer = start(&words);
     assert!(consumer.wait_for("first").is_empty());
     broker.kill();
     assert_eq!(

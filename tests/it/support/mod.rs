@@ -7,6 +7,7 @@ pub mod load;
 pub mod nodes;
 pub mod process;
 pub mod rdkafka;
+pub mod running;
 pub mod terminal;
 pub mod tools;
 pub mod usage;

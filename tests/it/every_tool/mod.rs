@@ -1,0 +1,206 @@
+//! What every tool must do: obey the common options, and cope with sick clusters and signals. tools.txt has the command
+//! lines.
+
+mod incidents;
+mod options;
+mod sick;
+mod signals;
+
+use std::process::Command;
+use std::sync::LazyLock;
+use std::thread;
+
+use kt::cli::multicall::TOOLS;
+
+use crate::support::broker::Broker;
+use crate::support::running::Running;
+use crate::support::{free_port_range, http, kt};
+
+/// A row of tools.txt.
+#[derive(Clone, Copy)]
+struct Line {
+    is_change: bool,
+    command: &'static str,
+    output: &'static str,
+}
+
+static LINES: LazyLock<Vec<Line>> = LazyLock::new(|| {
+    let rows = include_str!("tools.txt").lines();
+    let rows = rows.filter(|row| !row.is_empty() && !row.starts_with('#'));
+    let line = |row: &'static str| match row.split('|').map(str::trim).collect::<Vec<_>>()[..] {
+        [access @ ("read" | "change"), command, output] => Line {
+            is_change: access == "change",
+            command,
+            output,
+        },
+        _ => panic!("not a row: {row}"),
+    };
+    let has_registry = |line: &Line| cfg!(feature = "schemas") || !line.command.contains("$R");
+    rows.map(line).filter(has_registry).collect()
+});
+
+impl Line {
+    fn is_done(&self, code: i32, printed: &str) -> bool {
+        match self.output.strip_prefix('!') {
+            Some(refusal) => code == 1 && printed.contains(refusal.trim()) && !printed.contains("imed out"),
+            None => code == 0 && printed.contains(self.output),
+        }
+    }
+}
+
+/// Runs `judge` for all lines at the same time, and fails with what it returns.
+fn for_all_lines(judge: impl Fn(&Line) -> Option<String> + Sync) {
+    let failures: Vec<String> = thread::scope(|scope| {
+        let judge = &judge;
+        let judge =
+            |line: &'static Line| scope.spawn(move || judge(line).map(|why| format!("$ kt {}\n{why}\n", line.command)));
+        let running: Vec<_> = LINES.iter().map(judge).collect();
+        running
+            .into_iter()
+            .filter_map(|one| one.join().expect("no panic"))
+            .collect()
+    });
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+/// A user's directory, with files and contexts.
+struct Home {
+    dir: tempfile::TempDir,
+    variables: Vec<(&'static str, String)>,
+    registry_url: String,
+}
+
+impl Home {
+    fn new() -> Self {
+        let dir = tempfile::tempdir().expect("a temp dir");
+        let plan = r#"{"version":1,"partitions":[{"topic":"w","partition":0,"replicas":[1]}]}"#;
+        let home = Self {
+            dir,
+            variables: Vec::new(),
+            registry_url: format!("http://127.0.0.1:{}", free_port_range(1)),
+        };
+        home.write("plan.json", plan);
+        home.write("empty.properties", "");
+        home
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        std::fs::write(self.dir.path().join(name), text).expect("a file in a fresh directory");
+    }
+
+    fn set(&mut self, variable: &'static str, value: &str) {
+        self.variables.push((variable, value.to_owned()));
+    }
+
+    /// Starts a line with more options. Each word after ` < ` is a line of input.
+    fn start_with(&self, line: &str, options: &str) -> Running {
+        let line = line.replace("$R", &self.registry_url);
+        let (line, input) = line.split_once(" < ").unwrap_or((&line, ""));
+        let mut command = Command::new(kt());
+        command
+            .args(line.split_whitespace().chain(options.split_whitespace()))
+            .current_dir(self.dir.path())
+            .env("KT_CONFIG", self.dir.path().join("config.toml"))
+            .env_remove("KT_BOOTSTRAP_SERVER")
+            .env_remove("KT_CLIENT_CONFIG")
+            .env_remove("KT_CONTROL")
+            .envs(self.variables.iter().cloned());
+        Running::start(&mut command, &input.replace(' ', "\n"))
+    }
+
+    fn start(&self, line: &str) -> Running {
+        self.start_with(line, "")
+    }
+
+    fn run(&self, line: &str) -> (i32, String) {
+        self.start(line).finish()
+    }
+
+    fn succeed(&self, line: &str) -> String {
+        let (code, printed) = self.run(line);
+        assert_eq!(code, 0, "{line}: {printed}");
+        printed
+    }
+
+    /// Writes thirty records, whose keys reach each of three partitions.
+    fn fill(&self, topic: &str) {
+        let records: Vec<String> = (0..30).map(|n| format!("{n}:value-{n}")).collect();
+        let keyed = "--reader-property parse.key=true --reader-property key.separator=:";
+        self.succeed(&format!("console-producer {topic} {keyed} < {}", records.join(" ")));
+    }
+
+    /// Creates what tools.txt needs. Returns the broker of the schema registry.
+    fn prepare(&self, replicas: u8) -> Broker {
+        let port = self.registry_url.rsplit(':').next().expect("a port");
+        let registry = match cfg!(feature = "schemas") {
+            true => Broker::with_args(&[&format!("--schema-registry={port}")]),
+            false => Broker::start(),
+        };
+        for topic in ["t", "w", "old", "echo", "avro", "json", "proto"] {
+            self.succeed(&format!(
+                "topics create {topic} --partitions 3 --replication-factor {replicas}"
+            ));
+        }
+        self.fill("t");
+        self.succeed("consumer-groups reset-offsets billing --topic t --to-earliest --execute");
+        for group in ["share", "share-perf", "share-verifier"] {
+            self.succeed(&format!(
+                "share-groups reset-offsets --group {group} --topic t --to-earliest --execute"
+            ));
+        }
+        let writers = LINES.iter().filter(|line| line.command.contains("console-producer"));
+        writers.for_each(|line| drop(self.succeed(line.command)));
+        registry
+    }
+}
+
+/// The options of a broker on which every tool works.
+const WITH_ACLS: [&str; 4] = [
+    "--override",
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "--override",
+    "super.users=User:ANONYMOUS",
+];
+
+/// Three nodes, and a user whose commands connect to them.
+struct Cluster {
+    home: Home,
+    broker: Broker,
+    control_url: String,
+}
+
+impl Cluster {
+    fn start(more: &[&str]) -> Self {
+        let control = format!("127.0.0.1:{}", free_port_range(1));
+        let broker = Broker::with_args(&[&["--nodes", "3", "--control", &control], &WITH_ACLS[..], more].concat());
+        let mut home = Home::new();
+        home.set("KT_BOOTSTRAP_SERVER", broker.bootstrap());
+        Self {
+            home,
+            broker,
+            control_url: format!("http://{control}"),
+        }
+    }
+
+    /// Gives a command of `kt broker-ctl`, and returns the answer.
+    fn control(&self, command: &str) -> serde_json::Value {
+        let answer = http::ask_with(&self.control_url, "POST /", "", command).expect("an answer");
+        assert_eq!(answer.status, 200, "{command}: {}", answer.json());
+        answer.json()
+    }
+
+    fn address_of(&self, node: usize) -> String {
+        let address = self.broker.bootstrap().split(',').nth(node - 1);
+        address.expect("one of three nodes").to_owned()
+    }
+}
+
+#[test]
+fn every_tool_that_connects_has_a_line() {
+    let without_cluster = ["dump-log", "metadata-shell", "server-start", "server-stop", "storage"];
+    let names = TOOLS.iter().map(|tool| tool.names[0]);
+    for name in names.filter(|name| !without_cluster.contains(name)) {
+        let has_line = include_str!("tools.txt").contains(&format!("| {name} "));
+        assert!(has_line, "tools.txt has no line for {name}");
+    }
+}

@@ -1,0 +1,151 @@
+//! Which cluster a command uses, and what protects it.
+
+use serde_json::Value;
+
+use super::{Home, WITH_ACLS, for_all_lines};
+use crate::support::broker::Broker;
+use crate::support::free_port_range;
+
+fn add_context(home: &Home, name: &str, servers: &str, more: &str) {
+    home.succeed(&format!("context add {name} --bootstrap-server {servers} {more}"));
+}
+
+fn json(home: &Home, line: &str) -> Value {
+    let printed = home.succeed(&format!("{line} -o jsonl"));
+    let row = printed.lines().find(|row| row.starts_with('{'));
+    serde_json::from_str(row.expect("a row")).expect("JSON")
+}
+
+#[test]
+fn every_tool_obeys_context_and_wait() {
+    let (current, home) = (Broker::start(), Home::new());
+    let away = format!("127.0.0.1:{}", free_port_range(1));
+    add_context(&home, "current", current.bootstrap(), "");
+    add_context(&home, "away", &away, "");
+    home.succeed("context use current");
+    for_all_lines(|line| {
+        // A schema is registered before the first record is sent.
+        let command = line.command.split(" < ").next().filter(|_| line.command.contains("$R"));
+        let mut tool = home.start_with(command.unwrap_or(line.command), "--context away --wait 1500ms");
+        let (code, printed) = tool.finish();
+        let has_waited = printed.contains("after 1s 500ms") || printed.contains("not ready after");
+        let is_right = code == 1 && has_waited && printed.contains(&away);
+        // Without input, a producer has nothing to wait for.
+        let had_no_work = command.is_some() && line.is_change && code == 0;
+        (!is_right && !had_no_work).then_some(printed)
+    });
+}
+
+#[test]
+fn every_change_of_a_protected_cluster_needs_yes() {
+    let (current, prod, home) = (Broker::start(), Broker::with_args(&WITH_ACLS), Home::new());
+    add_context(&home, "prod", prod.bootstrap(), "");
+    home.succeed("context use prod");
+    let _registry = home.prepare(1);
+    home.succeed("context edit prod --protected");
+    add_context(&home, "current", current.bootstrap(), "");
+    home.succeed("context use current");
+    for_all_lines(|line| {
+        let (code, printed) = home.start_with(line.command, "--context prod").finish();
+        let is_refused = code == 1 && printed.contains("context 'prod' is protected");
+        let is_right = if line.is_change {
+            is_refused
+        } else {
+            line.is_done(code, &printed)
+        };
+        (!is_right).then_some(printed)
+    });
+    let offsets = home.succeed("consumer-groups list --context prod");
+    assert!(!offsets.contains("reader"), "no refused consumer has joined: {offsets}");
+    for_all_lines(|line| {
+        let (code, printed) = line
+            .is_change
+            .then(|| home.start_with(line.command, "--context prod --yes").finish())?;
+        (!line.is_done(code, &printed)).then_some(printed)
+    });
+    assert_eq!(home.succeed("topics list"), "", "the current cluster is untouched");
+}
+
+#[cfg(feature = "schemas")]
+#[test]
+fn a_schema_registry_changes_its_cluster() {
+    let (prod, home) = (Broker::start(), Home::new());
+    add_context(&home, "prod", prod.bootstrap(), "--protected");
+    let (code, printed) = home.run("schema-registry --port 0 --context prod");
+    assert!(code == 1 && printed.contains("is protected"), "{printed}");
+    let mut registry = home.start("schema-registry --port 0 --context prod --yes");
+    registry.wait_for("schema.registry.url=");
+}
+
+#[tokio::test]
+async fn a_client_that_only_reads_refuses_changes() {
+    let broker = Broker::with_args(&["--topic", "t"]);
+    let connect = kt::client::ConnectConfig {
+        bootstrap: kt::client::Bootstrap::Servers(broker.bootstrap().to_owned()),
+        ..Default::default()
+    };
+    let admin = kt::client::admin::Admin::connect(&connect).await.unwrap().read_only();
+    let refusal = admin.delete_topics(&["t".to_owned()]).await.remove(0).1.unwrap_err();
+    assert!(refusal.text().contains("may only read"), "{refusal}");
+    assert_eq!(admin.list_topics(false).await.unwrap().len(), 1);
+}
+
+#[test]
+fn status_and_the_list_of_contexts_name_the_cluster_in_use() {
+    let (a, b, mut home) = (Broker::start(), Broker::start(), Home::new());
+    home.write("b.properties", &format!("bootstrap.servers={}", b.bootstrap()));
+    let in_use = |home: &Home| {
+        let status = json(home, "status");
+        format!("{} {}", status["bootstrap_server"], status["chosen_by"]).replace('"', "")
+    };
+    home.succeed("context add prod --command-config b.properties");
+    home.succeed("context use prod");
+    assert_eq!(in_use(&home), format!("{} context 'prod'", b.bootstrap()));
+    assert_eq!(json(&home, "context list")["bootstrap_server"], b.bootstrap());
+
+    // As the option wins over the file on a command line.
+    home.succeed(&format!("context edit prod --bootstrap-server {}", a.bootstrap()));
+    assert_eq!(in_use(&home), format!("{} context 'prod'", a.bootstrap()));
+    let listed = json(&home, "context list");
+    assert_eq!([&listed["current"], &listed["bootstrap_server"]], ["*", a.bootstrap()]);
+
+    home.set("KT_BOOTSTRAP_SERVER", b.bootstrap());
+    assert_eq!(in_use(&home), format!("{} KT_BOOTSTRAP_SERVER", b.bootstrap()));
+    assert_eq!(json(&home, "context list")["current"], "");
+    let note = format!(
+        "KT_BOOTSTRAP_SERVER is set, so commands without --context connect to {}",
+        b.bootstrap()
+    );
+    assert!(home.succeed("context list").contains(&note));
+}
+
+#[test]
+fn the_file_in_kt_client_config_applies_only_to_its_own_cluster() {
+    let mut home = Home::new();
+    let file = home.dir.path().join("login.properties").display().to_string();
+    let login = ["--tls", "--sasl", "plain:alice:secret", "--client-config", &file];
+    let secured = Broker::with_args(&[&login[..], &["--topic", "secured"]].concat());
+    let plain = Broker::with_args(&["--topic", "plain"]);
+    add_context(&home, "plain", plain.bootstrap(), "");
+    home.succeed("context use plain");
+    home.set("KT_CLIENT_CONFIG", &file);
+    let list = |home: &Home, options: &str| home.succeed(&format!("topics list {options}"));
+    assert_eq!(list(&home, ""), "secured");
+    assert_eq!(
+        list(&home, &format!("--bootstrap-server {}", secured.bootstrap())),
+        "secured"
+    );
+    assert_eq!(
+        list(&home, &format!("--bootstrap-server {}", plain.bootstrap())),
+        "plain"
+    );
+    assert_eq!(list(&home, "--context plain"), "plain");
+    home.set("KT_BOOTSTRAP_SERVER", secured.bootstrap());
+    assert_eq!(list(&home, ""), "secured");
+    home.set("KT_CLIENT_CONFIG", "missing.properties");
+    let (code, printed) = home.run("topics list");
+    assert!(
+        code == 1 && printed.contains("KT_CLIENT_CONFIG: cannot read missing.properties"),
+        "{printed}"
+    );
+}

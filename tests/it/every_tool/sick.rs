@@ -1,0 +1,153 @@
+//! Every tool on every kind of sick cluster: it does its work, or it says which broker or partition it waits for.
+
+use std::net::TcpListener;
+use std::time::Duration;
+
+use super::{Cluster, Home, Line, WITH_ACLS, for_all_lines};
+use crate::support::broker::Broker;
+use crate::support::free_port_range;
+use crate::support::running::Event;
+
+/// Far more than a tool needs, but less than Kafka's timeouts for a call, after which a stuck one would speak, too.
+const LIMIT: Duration = Duration::from_secs(50);
+
+/// How tools name what they are missing.
+const NAMINGS: [&str; 9] = [
+    "waiting for broker ",
+    "waiting for partition",
+    "waiting for the coordinator of ",
+    "leaving out partition",
+    // status and ready
+    " down: ",
+    " does not answer: ",
+    " is offline",
+    "have no quorum",
+    // replica-verification
+    " is not running",
+];
+
+fn names_what_is_missing(line: &str) -> bool {
+    NAMINGS.iter().any(|naming| line.contains(naming))
+}
+
+/// Runs all lines. Those that `must_work` may wait, but have to do their work in the end.
+fn run_all(home: &Home, must_work: impl Fn(&Line) -> bool + Sync) {
+    for_all_lines(|line| {
+        let may_wait = !must_work(line);
+        let (event, printed) = home
+            .start(line.command)
+            .until(LIMIT, |l| may_wait && names_what_is_missing(l));
+        let printed = printed.join("\n");
+        match event {
+            Event::Line => None,
+            Event::Exit(code) if line.is_done(code, &printed) => None,
+            _ => Some(format!("{printed}\n{event:?}")),
+        }
+    });
+}
+
+/// Whether a line needs no particular broker.
+fn can_do_without_a_broker(line: &Line) -> bool {
+    let asks_all = [
+        "status",
+        "groups --list",
+        "consumer-groups list",
+        "share-groups list",
+        "transactions list",
+        "configs describe --entity-type brokers",
+        "log-dirs",
+        "broker-api-versions",
+        "replica-verification",
+    ];
+    !asks_all.iter().any(|start| line.command.starts_with(start))
+}
+
+/// The cluster needs some seconds to notice a dead broker, so the tools are sent to it first.
+fn slow_to_notice() -> Cluster {
+    Cluster::start(&["--override", "broker.session.timeout.ms=16000"])
+}
+
+#[test]
+fn a_dead_leader() {
+    let cluster = slow_to_notice();
+    let _registry = cluster.home.prepare(3);
+    for partition in ["t-0", "t-1", "w-0", "w-1", "echo-0"] {
+        cluster.control(&format!("move leader {partition} 3"));
+    }
+    cluster.control("kill 3");
+    run_all(&cluster.home, can_do_without_a_broker);
+}
+
+#[test]
+fn a_dead_coordinator() {
+    let cluster = slow_to_notice();
+    let _registry = cluster.home.prepare(3);
+    for group in [
+        "billing",
+        "reader",
+        "fresh",
+        "nope",
+        "app",
+        "share",
+        "share-perf",
+        "verifier",
+    ] {
+        cluster.control(&format!("move group {group} 2"));
+    }
+    cluster.control("move transaction tx 2");
+    cluster.control("kill 2");
+    run_all(&cluster.home, can_do_without_a_broker);
+}
+
+fn with_first_server(first: &str) {
+    let (broker, mut home) = (Broker::with_args(&WITH_ACLS), Home::new());
+    home.set("KT_BOOTSTRAP_SERVER", broker.bootstrap());
+    let _registry = home.prepare(1);
+    home.set("KT_BOOTSTRAP_SERVER", &format!("{first},{}", broker.bootstrap()));
+    run_all(&home, |_| true);
+}
+
+#[test]
+fn a_dead_first_bootstrap_server() {
+    with_first_server(&format!("127.0.0.1:{}", free_port_range(1)));
+}
+
+#[test]
+fn a_silent_first_bootstrap_server() {
+    let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
+    with_first_server(&silent.local_addr().expect("an address").to_string());
+}
+
+#[test]
+fn an_offline_partition() {
+    let cluster = Cluster::start(&[]);
+    let _registry = cluster.home.prepare(1);
+    cluster.control("stop 2");
+    run_all(&cluster.home, |line| line.command.starts_with("topics"));
+}
+
+#[test]
+fn a_full_disk() {
+    const MAX_FILE_BYTES: u64 = 1 << 20;
+    let mut home = Home::new();
+    let settings: Vec<_> = WITH_ACLS.iter().filter_map(|word| word.split_once('=')).collect();
+    let data = home.dir.path().join("data");
+    let broker = Broker::with_file_limit(&data, &settings, MAX_FILE_BYTES).expect("a broker");
+    home.set("KT_BOOTSTRAP_SERVER", broker.bootstrap());
+    let _registry = home.prepare(1);
+    let mut filler = home.start("perf-test producer --topic w --num-records 9000 --record-size 1000 --throughput -1");
+    filler.wait_for("its log directory is offline");
+    drop(filler);
+    run_all(&home, |_| false);
+    let (code, printed) = home.run("status");
+    let problem = format!("! log directory {} of broker 1 is offline", data.display());
+    assert!(code == 1 && printed.contains(&problem), "{printed}");
+}
+
+#[test]
+fn a_lost_quorum() {
+    let cluster = Cluster::start(&[]);
+    let _registry = cluster.home.prepare(3);
+    cluster.control("kill 2 3");
+    run_all(&cluster.home, |_| false);
+}
