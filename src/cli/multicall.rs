@@ -121,6 +121,11 @@ fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResu
 /// Prints the error of a failed command and flushes its output.
 fn conclude(ui: &mut Ui, tool: Option<&Tool>, end: CliResult) -> CliResult {
     shutdown::end_if_dropped(ui);
+    let gaps = Vec::from_iter(kt_client::gaps::take());
+    let end = match end {
+        Ok(()) if !gaps.is_empty() => Err(CliError::failed(gaps.join("\n") + "; see 'kt status'")),
+        end => end,
+    };
     let printed = match &end {
         Ok(()) | Err(CliError::Reported { .. } | CliError::Exit(_)) => Ok(()),
         Err(CliError::Io(e)) if e.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),

@@ -18,7 +18,7 @@ use kt_client::admin::{Admin, NewTopic, NodeInfo};
 use kt_client::consume::{Consumer, Event, Position};
 use kt_client::probe::{Finding, Servers};
 use kt_client::produce::OutgoingRecord;
-use kt_client::{ApiError, ConnectConfig, waits};
+use kt_client::{ApiError, ConnectConfig, needs, waits};
 use kt_formats::TopicPartition;
 
 #[derive(Debug, clap::Args)]
@@ -51,15 +51,15 @@ pub static READY: Shape = Shape {
 /// The cluster is not ready in time, or a request failed. The text says what each server answered.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let started = Instant::now();
-    let choice = args.server.choose(ui)?.waiting_by_itself();
+    let choice = args.server.choose(ui)?;
     let deadline = started + patience::given(&ui.common)?.unwrap_or(args.timeout.min(MAX_LIMIT));
     let failed = |why: &str| {
         let seconds = started.elapsed().as_secs_f64();
         CliError::failed(format!("not ready after {seconds:.1} s: {why}"))
     };
     let servers = choice.servers()?;
-    let target = choice.clone().open(ui, Access::Read)?;
-    let brokers = wait_for_brokers(&servers, &target, args.brokers, deadline)
+    let target = choice.clone().waiting_by_itself().open(ui, Access::Read)?;
+    let brokers = wait_for_brokers(ui, &servers, &target, args.brokers, deadline)
         .await
         .map_err(|why| failed(&why))?;
     if args.round_trip {
@@ -86,12 +86,16 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
 
 /// Asks the servers until the cluster works. Returns the number of brokers, or what was wrong last.
 async fn wait_for_brokers(
+    ui: &mut Ui,
     servers: &Servers,
     target: &Target,
     min_brokers: usize,
     deadline: Instant,
 ) -> Result<usize, String> {
     const RETRY_DELAY: Duration = Duration::from_millis(50);
+    /// How long the command is silent, and how often it says that something else is wrong.
+    const SILENCE: Duration = Duration::from_secs(3);
+    let (mut said, mut said_at) = (String::new(), Instant::now());
     loop {
         let finding = servers.survey(deadline).await;
         let why = match &finding {
@@ -107,6 +111,11 @@ async fn wait_for_brokers(
         };
         if finding.is_final() || Instant::now() + RETRY_DELAY >= deadline {
             return Err(why);
+        }
+        if why != said && said_at.elapsed() >= SILENCE {
+            // The result does not depend on stderr.
+            let _ = ui.print_err(&format!("not ready yet: {why}"));
+            (said, said_at) = (why, Instant::now());
         }
         tokio::time::sleep(RETRY_DELAY).await;
     }
@@ -183,6 +192,7 @@ async fn send_and_read(connect: &ConnectConfig, servers: &str, topic: &str) -> R
     props.set("linger.ms", "0");
     // librdkafka waits half a second before it asks for a producer id, and before it looks up the earliest offset.
     props.set("enable.idempotence", "false");
+    needs::add_writes(&props, topic);
     let (producer, mut reports) = AckedProducer::new(&props)?;
     let record = OutgoingRecord {
         topic,

@@ -45,6 +45,7 @@ mod conn_tests;
 pub mod consume;
 pub mod error;
 pub mod fetch;
+pub mod gaps;
 #[cfg(feature = "librdkafka")]
 pub mod librdkafka;
 pub mod needs;

@@ -1,11 +1,13 @@
 //! A producer built on librdkafka, with the errors of Java's producer. Feature `librdkafka`.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use super::backlog::Backlog;
 use super::needs;
+use kt_formats::TopicPartition;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::{MetadataRequest, TopicName};
 use kt_formats::wire::protocol::StrBytes;
@@ -53,6 +55,7 @@ struct Reports {
     failed: Mutex<Vec<FailedRecord>>,
     new_failure: Notify,
     acknowledged: AtomicU64,
+    failed_partitions: Mutex<BTreeSet<TopicPartition>>,
 }
 
 impl Reports {
@@ -69,6 +72,8 @@ impl ProducerContext for Context {
 
     fn delivery(&self, result: &DeliveryResult<'_>, (): ()) {
         if let Err((e, m)) = result {
+            let partition = (m.partition() >= 0).then(|| TopicPartition::new(m.topic(), m.partition()));
+            self.own.failed_partitions.lock().extend(partition);
             self.own.push(FailedRecord {
                 topic: m.topic().to_string(),
                 key_len: m.key().map(<[u8]>::len),
@@ -204,6 +209,11 @@ impl Producer {
     /// Waits until [`Producer::take_failed`] has something to return.
     pub async fn wait_for_failure(&self) {
         self.reports.new_failure.notified().await;
+    }
+
+    /// The partitions that have not taken a record.
+    pub fn failed_partitions(&self) -> Vec<TopicPartition> {
+        self.reports.failed_partitions.lock().iter().cloned().collect()
     }
 
     /// Returns the records that failed since the last call, in order of failure.

@@ -163,6 +163,10 @@ impl Router {
         }
     }
 
+    pub(crate) fn tries_once(&self) -> bool {
+        self.tries_once
+    }
+
     pub(crate) fn changes(&self) -> Arc<Changes> {
         self.changes.clone()
     }

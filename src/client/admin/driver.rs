@@ -223,7 +223,13 @@ impl Admin {
                 names.lookup
             });
             if let Err(e) = attempts.wait_to_retry(last.error.clone()).await {
-                done.extend(failed.into_iter().map(|f| (f.key, Err(e.clone()))));
+                // With a single attempt, the caller gets each key's own error.
+                let is_own = self.router.tries_once();
+                done.extend(
+                    failed
+                        .into_iter()
+                        .map(|f| (f.key, Err(if is_own { f.error } else { e.clone() }))),
+                );
                 break;
             }
         }

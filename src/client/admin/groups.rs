@@ -182,6 +182,9 @@ impl Admin {
                 }
             }
         }
+        if all.errors.is_empty() {
+            crate::gaps::look_for(self, "__consumer_offsets", "groups").await;
+        }
         all.groups
             .retain(|g| options.protocol_types.is_empty() || options.protocol_types.contains(&g.protocol));
         all.groups.sort_by(|a, b| a.group_id.cmp(&b.group_id));

@@ -97,7 +97,11 @@ impl Admin {
             .nodes
             .keys()
             .map(|&node| async move { (node, self.list_transactions_at(node, options).await) });
-        Ok(join_all(asks).await)
+        let listed = join_all(asks).await;
+        if listed.iter().all(|(_, found)| found.is_ok()) {
+            crate::gaps::look_for(self, "__transaction_state", "transactions").await;
+        }
+        Ok(listed)
     }
 
     async fn list_transactions_at(

@@ -167,6 +167,11 @@ impl Worker {
                 self.recover(sent).await?;
                 continue;
             }
+            if self.session.is_new() && !self.session.is_busy() {
+                // This broker is no leader any more, and will get no request that could carry them.
+                let unsent = self.results.take();
+                self.results.fail(unsent, &ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
+            }
             let out = self.context.out.clone();
             let waits = !self.context.settings.fetch_ahead && self.unacknowledged > 0;
             if waits || !self.session.is_busy() || out.is_closed() {

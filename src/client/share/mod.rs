@@ -250,10 +250,6 @@ impl Driver {
                     Some(DriverCommand::Commit) => self.fetchers.values().for_each(|f| f.send(Command::Commit)),
                     Some(DriverCommand::Close) | None => return Ok(()),
                 },
-                _ = lost.changed() => {
-                    tokio::time::sleep(BACKOFF).await;
-                    stale = true;
-                }
                 () = tokio::time::sleep_until(next_heartbeat) => {
                     let assignment = tokio::select! {
                         assignment = self.membership.heartbeat() => assignment?,
@@ -263,6 +259,11 @@ impl Driver {
                         self.assignment = assignment;
                         stale = true;
                     }
+                }
+                // After the heartbeat, because a dead leader is lost again and again.
+                _ = lost.changed() => {
+                    tokio::time::sleep(BACKOFF).await;
+                    stale = true;
                 }
                 () = tokio::time::sleep(BACKOFF), if stale => {}
             }

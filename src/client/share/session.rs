@@ -59,9 +59,10 @@ impl Session {
         list.extend(ranges.iter().map(|(first, last)| (*first, *last, kind)));
     }
 
-    /// Whether there is anything to fetch, forget or acknowledge.
+    /// Whether there is anything to fetch, forget or acknowledge. A session that is lost has nothing of the latter two.
     pub fn is_busy(&self) -> bool {
-        !self.assigned.is_empty() || !self.known.is_empty() || !self.pending.is_empty()
+        let has_rest = !self.known.is_empty() || !self.pending.is_empty();
+        !self.assigned.is_empty() || (has_rest && !self.is_new())
     }
 
     /// Whether the next request starts a session. It cannot acknowledge anything.

@@ -88,6 +88,22 @@ fn ranges_leave_out_an_offline_partition_and_fail() {
 }
 
 #[test]
+fn a_list_of_groups_says_if_some_are_offline() {
+    let cluster = Cluster::start(&["--topic", "t", "--override", "offsets.topic.replication.factor=1"]);
+    cluster
+        .home
+        .succeed("consumer-groups reset-offsets billing --topic t --to-earliest --execute");
+    cluster.control("move group billing 2");
+    assert_eq!(cluster.home.succeed("consumer-groups list"), "billing");
+    cluster.control("stop 2");
+    let (code, printed) = cluster.home.run("consumer-groups list");
+    assert!(
+        code == 1 && printed.contains("the groups in there are offline"),
+        "{printed}"
+    );
+}
+
+#[test]
 fn a_producer_names_a_partition_with_too_few_replicas() {
     let cluster = Cluster::start(&[]);
     cluster

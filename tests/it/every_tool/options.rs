@@ -23,16 +23,11 @@ fn every_tool_obeys_context_and_wait() {
     add_context(&home, "current", current.bootstrap(), "");
     add_context(&home, "away", &away, "");
     home.succeed("context use current");
+    let _registry = home.prepare(1);
     for_all_lines(|line| {
-        // A schema is registered before the first record is sent.
-        let command = line.command.split(" < ").next().filter(|_| line.command.contains("$R"));
-        let mut tool = home.start_with(command.unwrap_or(line.command), "--context away --wait 1500ms");
-        let (code, printed) = tool.finish();
+        let (code, printed) = home.start_with(line.command, "--context away --wait 1500ms").finish();
         let has_waited = printed.contains("after 1s 500ms") || printed.contains("not ready after");
-        let is_right = code == 1 && has_waited && printed.contains(&away);
-        // Without input, a producer has nothing to wait for.
-        let had_no_work = command.is_some() && line.is_change && code == 0;
-        (!is_right && !had_no_work).then_some(printed)
+        (!(code == 1 && has_waited && printed.contains(&away))).then_some(printed)
     });
 }
 

@@ -12,11 +12,12 @@ use crate::support::running::Event;
 const LIMIT: Duration = Duration::from_secs(50);
 
 /// How tools name what they are missing.
-const NAMINGS: [&str; 9] = [
+const NAMINGS: &[&str] = &[
     "waiting for broker ",
     "waiting for partition",
     "waiting for the coordinator of ",
     "leaving out partition",
+    "records are missing in partition",
     // status and ready
     " down: ",
     " does not answer: ",
@@ -24,6 +25,12 @@ const NAMINGS: [&str; 9] = [
     "have no quorum",
     // replica-verification
     " is not running",
+    // Where Kafka's tools do not wait either: reset-offsets, broker-api-versions, describe-producers, log-dirs and
+    // verifiable-producer.
+    "have no leader",
+    "isFenced: false) -> ERROR",
+    "Failed to describe producers for partition",
+    "errors.KafkaStorageException",
 ];
 
 fn names_what_is_missing(line: &str) -> bool {
@@ -58,6 +65,9 @@ fn can_do_without_a_broker(line: &Line) -> bool {
         "log-dirs",
         "broker-api-versions",
         "replica-verification",
+        "share-groups delete",
+        "streams-groups delete",
+        "reassign-partitions cancel",
     ];
     !asks_all.iter().any(|start| line.command.starts_with(start))
 }

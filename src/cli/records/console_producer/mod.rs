@@ -24,9 +24,9 @@ use super::shutdown::{self, ShutdownSignal};
 use super::tool::{Line, Purpose, Tool};
 use super::{CliError, CliResult, Invocation, Parsed, Ui, ui};
 use crate::runs;
-use kt_client::ApiError;
 use kt_client::produce::{FailedRecord, OutgoingRecord, Producer, max_block, wait_on_metadata};
 use kt_client::props::Properties;
+use kt_client::{ApiError, waits};
 use options::opt;
 
 pub static TOOL: Tool = Tool {
@@ -160,6 +160,8 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let any_failed = sender.any_failed;
     if stop.is_requested() && (is_kt || any_failed) {
         ui.print_err(&shutdown::summary())?;
+    } else if is_kt && let failed @ [_, ..] = &sender.producer.failed_partitions()[..] {
+        ui.print_err(&format!("records are missing in {}", waits::list("partition", failed)))?;
     }
     let sent = sender.sent.load(Ordering::Relaxed);
     sender.producer.abandon();

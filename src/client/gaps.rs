@@ -1,0 +1,43 @@
+//! What a list of groups or transactions lacks without an error: brokers list only those that they coordinate, and
+//! nobody coordinates those in an offline partition. Only looked for if [`crate::reach`] has a listener.
+
+use std::collections::BTreeSet;
+
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+use parking_lot::Mutex;
+
+use super::admin::{Admin, IsolationLevel, OffsetSpec};
+use super::{reach, waits};
+
+static GAPS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+/// Returns a sentence for each incomplete list since the last call.
+pub fn take() -> BTreeSet<String> {
+    std::mem::take(&mut GAPS.lock())
+}
+
+/// Notes the offline partitions of the topic that holds `what`, if this user may describe it.
+pub(crate) async fn look_for(admin: &Admin, topic: &str, what: &str) {
+    if !reach::has_listener() {
+        return;
+    }
+    let admin = admin.once();
+    let described = admin.describe_topics(&[topic.to_owned()], false).await;
+    let partitions = described
+        .iter()
+        .flat_map(|(_, topic)| topic)
+        .flat_map(|t| &t.partitions);
+    let ends: Vec<_> = partitions
+        .map(|p| (TopicPartition::new(topic, p.partition), OffsetSpec::Latest))
+        .collect();
+    let is_offline = |code| matches!(code, ErrorCode::LEADER_NOT_AVAILABLE | ErrorCode::KAFKA_STORAGE_ERROR);
+    let mut answers = admin.list_offsets(&ends, IsolationLevel::ReadUncommitted).await;
+    answers.retain(|(_, end)| end.as_ref().is_err_and(|e| is_offline(e.code)));
+    if !answers.is_empty() {
+        let offline: Vec<_> = answers.into_iter().map(|(partition, _)| partition).collect();
+        let partitions = waits::list("partition", &offline);
+        GAPS.lock()
+            .insert(format!("leaving out {partitions}: the {what} in there are offline"));
+    }
+}
