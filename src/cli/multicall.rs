@@ -121,11 +121,7 @@ fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResu
 /// Prints the error of a failed command and flushes its output.
 fn conclude(ui: &mut Ui, tool: Option<&Tool>, end: CliResult) -> CliResult {
     shutdown::end_if_dropped(ui);
-    let gaps = Vec::from_iter(kt_client::gaps::take());
-    let end = match end {
-        Ok(()) if !gaps.is_empty() => Err(CliError::failed(gaps.join("\n") + "; see 'kt status'")),
-        end => end,
-    };
+    let end = report_gaps(ui, end);
     let printed = match &end {
         Ok(()) | Err(CliError::Reported { .. } | CliError::Exit(_)) => Ok(()),
         Err(CliError::Io(e)) if e.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
@@ -149,6 +145,14 @@ fn conclude(ui: &mut Ui, tool: Option<&Tool>, end: CliResult) -> CliResult {
     let advice = kt_client::too_old::advice().filter(|_| end.is_err() && ui.invocation == Invocation::Kt);
     let advised = advice.map_or(Ok(()), |advice| ui.print_err(&advice));
     end.and(printed).and(advised).and(ui.flush())
+}
+
+/// Fails a command whose list of groups or transactions was incomplete.
+fn report_gaps(ui: &mut Ui, mut end: CliResult) -> CliResult {
+    for gap in kt_client::gaps::take() {
+        end = end.and(ui.print_err(&gap)).and(Err(CliError::reported()));
+    }
+    end
 }
 
 /// All scripts, including those that `kt` cannot run.

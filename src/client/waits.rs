@@ -103,7 +103,7 @@ pub fn obstacle(error: &ApiError) -> String {
     let text = cause.text();
     match cause.code {
         ErrorCode::REQUEST_TIMED_OUT if text.contains("node assignment") => "it is down",
-        ErrorCode::REQUEST_TIMED_OUT => "no answer",
+        ErrorCode::REQUEST_TIMED_OUT => "a request timed out",
         ErrorCode::LEADER_NOT_AVAILABLE => "there is no leader",
         ErrorCode::COORDINATOR_NOT_AVAILABLE => "there is no coordinator",
         ErrorCode::NOT_CONTROLLER => "there is no active controller",

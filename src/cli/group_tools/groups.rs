@@ -57,7 +57,13 @@ impl Service<'_> {
     /// The groups cannot be listed.
     pub async fn all_groups(&self) -> CliResult<Vec<GroupListing>> {
         let listed = self.list_groups(self.kind.types(), Vec::new()).await;
-        listed.map_err(|e| future_failed(&e))
+        let listed = listed.map_err(|e| future_failed(&e))?;
+        let named = self.named_groups();
+        if !named.is_empty() && named.iter().all(|name| listed.iter().any(|g| g.group_id == *name)) {
+            // The command is about these groups alone, so others that are offline do not matter.
+            kt_client::gaps::take();
+        }
+        Ok(listed)
     }
 
     /// The groups of this kind in one of the states, in Kafka's order. An empty list means all states.

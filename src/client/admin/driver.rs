@@ -163,8 +163,8 @@ impl Admin {
                 async move { (node, fulfil(self.once(), spec, keys.clone()).await, keys) }
             });
             for (node, answer, asked) in join_all(asks).await {
-                let mut answers = match answer {
-                    Ok(answers) => answers,
+                let mut answers: HashMap<K, Outcome<V>> = match answer {
+                    Ok(answers) => answers.into_iter().collect(),
                     // Another node may have taken over (Kafka: `AdminApiDriver.onFailure`).
                     Err(e) if matches!(e.code, ErrorCode::NETWORK_EXCEPTION | ErrorCode::REQUEST_TIMED_OUT) => {
                         asked.iter().map(|k| (k.clone(), Outcome::Unmap(e.clone()))).collect()
@@ -175,8 +175,7 @@ impl Admin {
                         .collect(),
                 };
                 for key in asked {
-                    let at = answers.iter().position(|(k, _)| *k == key);
-                    match at.map(|i| answers.swap_remove(i).1) {
+                    match answers.remove(&key) {
                         Some(Outcome::Done(result)) => drop(done.insert(key, result)),
                         Some(Outcome::Retry(error)) => {
                             mapped.entry(node).or_default().push(key.clone());

@@ -11,6 +11,7 @@ use std::sync::LazyLock;
 use std::thread;
 
 use kt::cli::multicall::TOOLS;
+use parking_lot::Mutex;
 
 use crate::support::broker::Broker;
 use crate::support::running::Running;
@@ -50,6 +51,15 @@ impl Line {
 
 /// Runs `judge` for all lines at the same time, and fails with what it returns.
 fn for_all_lines(judge: impl Fn(&Line) -> Option<String> + Sync) {
+    for_all_lines_after(|| (), judge);
+}
+
+/// Like [`for_all_lines`], right after an `event`.
+fn for_all_lines_after(event: impl FnOnce(), judge: impl Fn(&Line) -> Option<String> + Sync) {
+    // So many processes twice over would starve the brokers of other tests.
+    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+    let _turn = ONE_AT_A_TIME.lock();
+    event();
     let failures: Vec<String> = thread::scope(|scope| {
         let judge = &judge;
         let judge =

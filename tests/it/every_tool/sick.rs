@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 use std::time::Duration;
 
-use super::{Cluster, Home, Line, WITH_ACLS, for_all_lines};
+use super::{Cluster, Home, Line, WITH_ACLS, for_all_lines_after};
 use crate::support::broker::Broker;
 use crate::support::free_port_range;
 use crate::support::running::Event;
@@ -37,9 +37,9 @@ fn names_what_is_missing(line: &str) -> bool {
     NAMINGS.iter().any(|naming| line.contains(naming))
 }
 
-/// Runs all lines. Those that `must_work` may wait, but have to do their work in the end.
-fn run_all(home: &Home, must_work: impl Fn(&Line) -> bool + Sync) {
-    for_all_lines(|line| {
+/// Runs all lines right after a `fault`. Those that `must_work` may wait, but have to do their work in the end.
+fn run_all(home: &Home, fault: impl FnOnce(), must_work: impl Fn(&Line) -> bool + Sync) {
+    for_all_lines_after(fault, |line| {
         let may_wait = !must_work(line);
         let (event, printed) = home
             .start(line.command)
@@ -84,8 +84,11 @@ fn a_dead_leader() {
     for partition in ["t-0", "t-1", "w-0", "w-1", "echo-0"] {
         cluster.control(&format!("move leader {partition} 3"));
     }
-    cluster.control("kill 3");
-    run_all(&cluster.home, can_do_without_a_broker);
+    run_all(
+        &cluster.home,
+        || drop(cluster.control("kill 3")),
+        can_do_without_a_broker,
+    );
 }
 
 #[test]
@@ -105,8 +108,11 @@ fn a_dead_coordinator() {
         cluster.control(&format!("move group {group} 2"));
     }
     cluster.control("move transaction tx 2");
-    cluster.control("kill 2");
-    run_all(&cluster.home, can_do_without_a_broker);
+    run_all(
+        &cluster.home,
+        || drop(cluster.control("kill 2")),
+        can_do_without_a_broker,
+    );
 }
 
 fn with_first_server(first: &str) {
@@ -114,7 +120,7 @@ fn with_first_server(first: &str) {
     home.set("KT_BOOTSTRAP_SERVER", broker.bootstrap());
     let _registry = home.prepare(1);
     home.set("KT_BOOTSTRAP_SERVER", &format!("{first},{}", broker.bootstrap()));
-    run_all(&home, |_| true);
+    run_all(&home, || (), |_| true);
 }
 
 #[test]
@@ -132,8 +138,11 @@ fn a_silent_first_bootstrap_server() {
 fn an_offline_partition() {
     let cluster = Cluster::start(&[]);
     let _registry = cluster.home.prepare(1);
-    cluster.control("stop 2");
-    run_all(&cluster.home, |line| line.command.starts_with("topics"));
+    run_all(
+        &cluster.home,
+        || drop(cluster.control("stop 2")),
+        |line| line.command.starts_with("topics"),
+    );
 }
 
 #[test]
@@ -148,7 +157,7 @@ fn a_full_disk() {
     let mut filler = home.start("perf-test producer --topic w --num-records 9000 --record-size 1000 --throughput -1");
     filler.wait_for("its log directory is offline");
     drop(filler);
-    run_all(&home, |_| false);
+    run_all(&home, || (), |_| false);
     let (code, printed) = home.run("status");
     let problem = format!("! log directory {} of broker 1 is offline", data.display());
     assert!(code == 1 && printed.contains(&problem), "{printed}");
@@ -158,6 +167,5 @@ fn a_full_disk() {
 fn a_lost_quorum() {
     let cluster = Cluster::start(&[]);
     let _registry = cluster.home.prepare(3);
-    cluster.control("kill 2 3");
-    run_all(&cluster.home, |_| false);
+    run_all(&cluster.home, || drop(cluster.control("kill 2 3")), |_| false);
 }
