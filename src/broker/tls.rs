@@ -2,7 +2,7 @@
 
 use std::io;
 
-use kt_formats::wire::tls::{ClientAuth, TlsMaterial, server_config};
+use kt_formats::wire::tls::{ClientAuth, TlsMaterial, server_config_choosing};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::config::BrokerConfig;
@@ -31,7 +31,12 @@ fn material(config: &BrokerConfig, listener: &str) -> io::Result<TlsMaterial> {
 /// # Errors
 /// A certificate or key is missing or unreadable.
 pub(super) fn acceptor(config: &BrokerConfig, listener: &str) -> io::Result<TlsAcceptor> {
-    let TlsMaterial { trusted, identity, .. } = material(config, listener)?;
+    let TlsMaterial {
+        trusted,
+        identity,
+        alternatives,
+        ..
+    } = material(config, listener)?;
     let no_key = || {
         invalid_listener(
             listener,
@@ -45,7 +50,8 @@ pub(super) fn acceptor(config: &BrokerConfig, listener: &str) -> io::Result<TlsA
         Some("requested") => ClientAuth::Requested(trusted?),
         _ => ClientAuth::None,
     };
-    let config = server_config(identity, &client_auth).map_err(|e| invalid_listener(listener, e))?;
+    let config =
+        server_config_choosing(identity, &alternatives, &client_auth).map_err(|e| invalid_listener(listener, e))?;
     Ok(TlsAcceptor::from(config))
 }
 

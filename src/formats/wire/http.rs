@@ -14,26 +14,36 @@ use ureq::unversioned::transport::{
 };
 use ureq::{Agent, Error};
 
+use super::system_properties::SystemProperties;
 use super::tls::{SettingsError, TlsError, TlsMaterial};
 
 /// Reads the `ssl.*` settings for requests to `url`. Like Kafka, ignores them unless it is an `https:` URL.
+/// `-Djavax.net.ssl.*` in `KAFKA_OPTS` names the stores that they lack.
 ///
 /// # Errors
 /// Those of [`TlsMaterial::read`].
 pub fn tls_for<'v>(url: &str, get: &dyn Fn(&str) -> Option<&'v str>) -> Result<TlsMaterial, SettingsError> {
     match url.split_once(':') {
-        Some((scheme, _)) if scheme.eq_ignore_ascii_case("https") => TlsMaterial::read(get),
+        Some((scheme, _)) if scheme.eq_ignore_ascii_case("https") => {
+            TlsMaterial::read(get)?.or_system_stores(&SystemProperties::from_env())
+        }
         _ => Ok(TlsMaterial::default()),
     }
 }
 
 /// Creates a client. As Java's does, it always verifies host names.
 pub fn agent(config: Config, tls: TlsMaterial) -> Agent {
+    let tls = TlsMaterial {
+        verify_hostname: true,
+        ..tls
+    };
+    agent_as_configured(config, tls)
+}
+
+/// Creates a client that verifies host names only if `tls` says so.
+pub fn agent_as_configured(config: Config, tls: TlsMaterial) -> Agent {
     let tls = TlsConnector {
-        material: TlsMaterial {
-            verify_hostname: true,
-            ..tls
-        },
+        material: tls,
         config: OnceLock::new(),
     };
     let connector = ().chain(ConnectProxyConnector::default()).chain(TcpConnector::default()).chain(tls);

@@ -1,6 +1,8 @@
 //! Parses `sasl.jaas.config`: one login module with its control flag and options (Kafka: `JaasConfig`, which uses
 //! Java's `StreamTokenizer`).
 
+pub mod file;
+
 use std::ops::Range;
 
 /// A syntax error, with Kafka's text.

@@ -8,13 +8,15 @@
 //! - [`throttle`]: the throttle time in a response
 //! - [`sasl`]: PLAIN, SCRAM and OAUTHBEARER messages, client and server side
 //! - [`login`]: sends a client's SASL messages over any connection
-//! - [`jaas`]: the syntax of `sasl.jaas.config`
+//! - [`jaas`]: the syntax of `sasl.jaas.config` and of JAAS files
+//! - [`system_properties`]: the `-D` options in `KAFKA_OPTS`; [`file_url`]: `file:` URLs in settings
 //! - [`oauth`]: tokens for OAUTHBEARER
 //! - [`tls`]: the `ssl.*` settings, and rustls configurations for clients and brokers
 //! - `http` (feature `http`): HTTP clients with that TLS, for schema registries and issuers of tokens
 
 pub mod api;
 pub mod error;
+pub mod file_url;
 pub mod frame;
 #[cfg(feature = "http")]
 pub mod http;
@@ -27,6 +29,7 @@ pub mod release;
 pub mod sasl;
 mod security_protocol;
 pub mod throttle;
+pub mod system_properties;
 pub mod tls;
 
 pub use error::ErrorCode;

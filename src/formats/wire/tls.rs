@@ -1,24 +1,31 @@
 //! rustls configurations for clients and brokers.
 //!
-//! Java's clients accept some certificates that WebPKI rejects: a host name in the common name only, X.509 version 1,
-//! and a server certificate that is itself in the trust store. A client accepts these as well, and relaxes
-//! nothing else. [`server_config`] accepts version 1 and trusted certificates from clients, as Java's brokers do.
+//! Java accepts some certificates that WebPKI rejects: a host name in the common name only (`host_name`), X.509 version
+//! 1 or `CA:TRUE` (`relaxed`), the curve P-521 (`curves`), and a certificate that is itself in the trust store (`trust`).
+//! Clients and brokers accept these as well, and relax nothing else.
 
 mod client_verifier;
+#[cfg(feature = "p521")]
+mod curves;
 mod der;
 mod ec_key;
 #[cfg(feature = "keystores")]
 mod hash;
+mod host_name;
 #[cfg(feature = "keystores")]
 mod jks;
+mod key_choice;
 mod material;
 #[cfg(feature = "keystores")]
 mod pbe;
 mod pem;
 #[cfg(feature = "keystores")]
 pub mod pkcs12;
+mod relaxed;
 mod settings;
 pub mod store;
+#[cfg(test)]
+mod tests;
 mod trust;
 mod verifier;
 mod version1;
@@ -26,13 +33,15 @@ mod version1;
 use std::sync::Arc;
 
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::WebPkiClientVerifier;
-use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::sign::CertifiedKey;
 use rustls::{ClientConfig, DistinguishedName, RootCertStore, ServerConfig};
 
 use client_verifier::JavaCompatibleClientVerifier;
 pub use der::{Der, common_name, dotted, has_dns_names, subject};
+pub use key_choice::Alternatives;
+use key_choice::KeyChoice;
 pub use material::{SettingsError, TlsMaterial};
+pub use pem::private_key;
 use verifier::JavaCompatibleVerifier;
 
 /// An invalid TLS configuration.
@@ -73,7 +82,11 @@ pub enum ClientAuth {
 }
 
 fn provider() -> Arc<rustls::crypto::CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
+    #[cfg(feature = "p521")]
+    let provider = curves::provider();
+    #[cfg(not(feature = "p521"))]
+    let provider = rustls::crypto::ring::default_provider();
+    Arc::new(provider)
 }
 
 /// Returns the trusted certificates that may issue others, which may be none.
@@ -96,6 +109,11 @@ fn issuers(trusted: &[CertificateDer<'static>]) -> Result<RootCertStore, TlsErro
     Ok(issuers)
 }
 
+const KINDS_OF_KEYS: &str = match cfg!(feature = "p521") {
+    true => "RSA with 2048 to 4096 bits, EC on P-256, P-384 or P-521, Ed25519",
+    false => "RSA with 2048 to 4096 bits, EC on P-256 or P-384, Ed25519. P-521 needs the feature `p521`",
+};
+
 fn certified_key(identity: Identity) -> Result<CertifiedKey, TlsError> {
     let completed = match (&identity.key, identity.chain.first()) {
         (PrivateKeyDer::Pkcs8(key), Some(certificate)) => {
@@ -105,30 +123,25 @@ fn certified_key(identity: Identity) -> Result<CertifiedKey, TlsError> {
     };
     let key = provider()
         .key_provider
-        .load_private_key(completed.unwrap_or(identity.key))?;
+        .load_private_key(completed.unwrap_or(identity.key));
+    let key = key.map_err(|_| TlsError(format!("the private key is damaged, or none of: {KINDS_OF_KEYS}")))?;
+    // rustls's own check of key against certificate would reject X.509 version 1, which the peer may accept.
     Ok(CertifiedKey::new(identity.chain, key))
 }
 
-/// Wraps an identity for rustls, whose simpler API rejects X.509 version 1 certificates that the peer may accept.
-fn certified(identity: Identity) -> Result<Arc<SingleCertAndKey>, TlsError> {
-    Ok(Arc::new(certified_key(identity)?.into()))
-}
-
-fn client_config(
-    trusted: Option<&[CertificateDer<'static>]>,
-    identity: Option<Identity>,
-    verify_hostname: bool,
-) -> Result<Arc<ClientConfig>, TlsError> {
-    let verifier = match trusted {
-        Some(trusted) => server_verifier(trusted, verify_hostname)?,
-        None => default_server_verifier(verify_hostname)?,
+fn client_config(material: &TlsMaterial) -> Result<Arc<ClientConfig>, TlsError> {
+    let verifier = match &material.trusted {
+        Some(trusted) => server_verifier(trusted, material.verify_hostname)?,
+        None => default_server_verifier(material.verify_hostname)?,
     };
     let builder = ClientConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()?
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier));
-    let config = match identity {
-        Some(identity) => builder.with_client_cert_resolver(certified(identity)?),
+    let config = match material.identity.clone() {
+        Some(identity) => {
+            builder.with_client_cert_resolver(KeyChoice::new(identity, &material.alternatives, trust::CLIENT_AUTH)?)
+        }
         None => builder.with_no_client_auth(),
     };
     Ok(Arc::new(config))
@@ -139,13 +152,26 @@ fn client_config(
 /// # Errors
 /// No trusted certificate is usable, or the key is invalid.
 pub fn server_config(identity: Identity, client_auth: &ClientAuth) -> Result<Arc<ServerConfig>, TlsError> {
+    server_config_choosing(identity, &Alternatives::default(), client_auth)
+}
+
+/// Like [`server_config`], for a store with several keys.
+///
+/// # Errors
+/// No trusted certificate is usable, or no key is valid.
+pub fn server_config_choosing(
+    identity: Identity,
+    alternatives: &Alternatives,
+    client_auth: &ClientAuth,
+) -> Result<Arc<ServerConfig>, TlsError> {
     let builder = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?;
     let builder = match client_auth {
         ClientAuth::None => builder.with_no_client_auth(),
         ClientAuth::Requested(trusted) => builder.with_client_cert_verifier(client_verifier(trusted, false)?),
         ClientAuth::Required(trusted) => builder.with_client_cert_verifier(client_verifier(trusted, true)?),
     };
-    Ok(Arc::new(builder.with_cert_resolver(certified(identity)?)))
+    let keys = KeyChoice::new(identity, alternatives, trust::SERVER_AUTH)?;
+    Ok(Arc::new(builder.with_cert_resolver(keys)))
 }
 
 fn server_verifier(
@@ -155,6 +181,7 @@ fn server_verifier(
     Ok(JavaCompatibleVerifier {
         issuers: issuers(trusted)?,
         trusted: trusted.to_vec(),
+        is_private: true,
         verify_hostname,
         algorithms: provider().signature_verification_algorithms,
     })
@@ -164,11 +191,15 @@ fn server_verifier(
 fn default_server_verifier(verify_hostname: bool) -> Result<JavaCompatibleVerifier, TlsError> {
     let system = rustls_native_certs::load_native_certs();
     if !system.certs.is_empty() || !system.errors.is_empty() {
-        return server_verifier(&system.certs, verify_hostname);
+        return Ok(JavaCompatibleVerifier {
+            is_private: false,
+            ..server_verifier(&system.certs, verify_hostname)?
+        });
     }
     Ok(JavaCompatibleVerifier {
         issuers: webpki_roots::TLS_SERVER_ROOTS.iter().cloned().collect(),
         trusted: Vec::new(),
+        is_private: false,
         verify_hostname,
         algorithms: provider().signature_verification_algorithms,
     })
@@ -178,17 +209,9 @@ fn client_verifier(
     trusted: &[CertificateDer<'static>],
     is_required: bool,
 ) -> Result<Arc<JavaCompatibleClientVerifier>, TlsError> {
-    let issuers = issuers(trusted)?;
-    let webpki = match issuers.is_empty() {
-        true => None,
-        false => {
-            let builder = WebPkiClientVerifier::builder_with_provider(Arc::new(issuers), provider());
-            Some(builder.build().map_err(|e| TlsError(e.to_string()))?)
-        }
-    };
     let subjects = trusted.iter().filter_map(|t| subject(t));
     Ok(Arc::new(JavaCompatibleClientVerifier {
-        webpki,
+        issuers: issuers(trusted)?,
         trusted: trusted.to_vec(),
         subjects: subjects.map(|name| DistinguishedName::in_sequence(name.0)).collect(),
         is_required,

@@ -1,8 +1,7 @@
 //! The file of login modules that `KAFKA_OPTS=-Djava.security.auth.login.config=FILE` names (Kafka: `JaasContext`).
 
-use std::path::Path;
-
 use kt_formats::wire::jaas;
+use kt_formats::wire::system_properties::SystemProperties;
 
 use crate::{CliError, CliResult};
 
@@ -21,13 +20,12 @@ const SECTION: &str = "KafkaServer";
 /// # Errors
 /// The file cannot be read.
 pub fn settings(kafka_opts: &str) -> CliResult<Vec<(String, String)>> {
-    let mut words = kafka_opts.split_whitespace();
-    let Some(file) = words.find_map(|word| word.strip_prefix("-Djava.security.auth.login.config=")) else {
+    let file = jaas::file::path(&SystemProperties::parse(kafka_opts));
+    let Some(file) = file.map_err(|e| CliError::failed(e.0))? else {
         return Ok(Vec::new());
     };
-    let file = Path::new(file.trim_matches(['"', '\'']));
-    let text = std::fs::read_to_string(file).map_err(|e| CliError::failed(format!("{}: {e}", file.display())))?;
-    Ok(broker_settings(&text))
+    let text = std::fs::read_to_string(&file).map_err(|e| CliError::failed(format!("{}: {e}", file.display())))?;
+    Ok(broker_settings(text.trim_start_matches('\u{feff}')))
 }
 
 /// Turns each login module for brokers into `MECHANISM.sasl.jaas.config`.

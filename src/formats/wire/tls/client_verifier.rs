@@ -3,17 +3,21 @@
 use std::sync::Arc;
 
 use rustls::client::danger::HandshakeSignatureValid;
-use rustls::crypto::WebPkiSupportedAlgorithms;
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
+use rustls::{
+    CertificateError, DigitallySignedStruct, DistinguishedName, Error, OtherError, RootCertStore, SignatureScheme,
+};
+use webpki::{EndEntityCert, KeyUsage};
 
-use super::{trust, version1};
+use super::relaxed::Chain;
+use super::trust;
 
 #[derive(Debug)]
 pub(super) struct JavaCompatibleClientVerifier {
-    /// `None` if no trusted certificate may issue others.
-    pub webpki: Option<Arc<dyn ClientCertVerifier>>,
+    /// The trusted certificates that may issue others.
+    pub issuers: RootCertStore,
     pub trusted: Vec<CertificateDer<'static>>,
     /// The subjects of all trusted certificates. Java's clients present only a certificate that one of them issued.
     pub subjects: Vec<DistinguishedName>,
@@ -39,14 +43,15 @@ impl ClientCertVerifier for JavaCompatibleClientVerifier {
         if trust::contains(&self.trusted, end_entity, now)? {
             return Ok(ClientCertVerified::assertion());
         }
-        if version1::is_version_1(end_entity) {
-            version1::verify(end_entity, &self.trusted, now, &self.algorithms)?;
-            return Ok(ClientCertVerified::assertion());
-        }
-        match &self.webpki {
-            Some(webpki) => webpki.verify_client_cert(end_entity, intermediates, now),
-            None => Err(CertificateError::UnknownIssuer.into()),
-        }
+        let chain = Chain::new(end_entity, intermediates);
+        let parsed = EndEntityCert::try_from(&chain.end_entity).map_err(certificate_error)?;
+        let verified = chain.with_algorithms(self.algorithms.all, |algorithms| {
+            let (issuers, usage) = (&self.issuers.roots, KeyUsage::client_auth());
+            let path = parsed.verify_for_usage(algorithms, issuers, &chain.intermediates, now, usage, None, None);
+            path.map(drop)
+        });
+        verified.map_err(certificate_error)?;
+        Ok(ClientCertVerified::assertion())
     }
 
     fn verify_tls12_signature(
@@ -55,7 +60,7 @@ impl ClientCertVerifier for JavaCompatibleClientVerifier {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        version1::verify_tls12(message, cert, dss, &self.algorithms)
+        verify_tls12_signature(message, &Chain::new(cert, &[]).end_entity, dss, &self.algorithms)
     }
 
     fn verify_tls13_signature(
@@ -64,11 +69,25 @@ impl ClientCertVerifier for JavaCompatibleClientVerifier {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        version1::verify_tls13(message, cert, dss, &self.algorithms)
+        verify_tls13_signature(message, &Chain::new(cert, &[]).end_entity, dss, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.algorithms.supported_schemes()
+    }
+}
+
+/// The kind of error decides which alert the client gets.
+fn certificate_error(e: webpki::Error) -> CertificateError {
+    use webpki::Error as E;
+    match e {
+        E::BadDer | E::BadDerTime | E::TrailingData(_) => CertificateError::BadEncoding,
+        E::CertExpired { .. } | E::InvalidCertValidity => CertificateError::Expired,
+        E::CertNotValidYet { .. } => CertificateError::NotValidYet,
+        E::UnknownIssuer => CertificateError::UnknownIssuer,
+        E::InvalidSignatureForPublicKey => CertificateError::BadSignature,
+        E::RequiredEkuNotFoundContext(_) => CertificateError::InvalidPurpose,
+        e => CertificateError::Other(OtherError(Arc::new(e))),
     }
 }
 

@@ -110,7 +110,6 @@ fn to_be_signed(certificate: &[u8]) -> Option<Vec<(u8, Der<'_>)>> {
 }
 
 /// Returns the content of a certificate's issuer: its relative distinguished names.
-#[cfg(feature = "keystores")]
 pub fn issuer(certificate: &[u8]) -> Option<Der<'_>> {
     // serial, signature, issuer, validity, subject, public key
     to_be_signed(certificate)?.get(2).map(|(_, issuer)| *issuer)
@@ -155,8 +154,24 @@ pub fn extension<'a>(certificate: &'a [u8], id: &[u8]) -> Option<Der<'a>> {
 
 /// Whether a certificate has DNS names among its subject alternative names.
 pub fn has_dns_names(certificate: &[u8]) -> bool {
+    dns_names(certificate).next().is_some()
+}
+
+/// Returns the DNS names among a certificate's subject alternative names.
+pub fn dns_names(certificate: &[u8]) -> impl Iterator<Item = &[u8]> {
     let names = extension(certificate, SUBJECT_ALT_NAME).and_then(|value| value.expect(SEQUENCE));
-    names.is_some_and(|(names, _)| names.values().any(|(tag, _)| tag == 0x82))
+    let names = names.into_iter().flat_map(|(names, _)| names.values());
+    names.filter(|(tag, _)| *tag == 0x82).map(|(_, name)| name.0)
+}
+
+/// Returns the attributes of a name without the types of their strings, which Java ignores as well.
+pub fn comparable(name: Der<'_>) -> Vec<(Vec<u8>, Vec<u8>)> {
+    let pairs = name.values().flat_map(|(_, set)| set.values());
+    let pairs = pairs.filter_map(|(_, pair)| {
+        let (oid, value) = pair.expect(OID)?;
+        Some((oid.0.to_vec(), value.next()?.1.0.to_ascii_lowercase()))
+    });
+    pairs.collect()
 }
 
 #[cfg(test)]

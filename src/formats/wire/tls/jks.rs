@@ -60,6 +60,15 @@ fn sha1(parts: &[&[u8]]) -> Digest {
 
 /// Reads a store. Without `password` it is not verified, as in Java. Without any password its keys are skipped.
 pub(super) fn read(bytes: &[u8], password: Option<&str>, key_password: Option<&str>) -> Result<Contents, String> {
+    read_store(bytes, password, key_password.or(password))
+}
+
+/// Reads the trusted certificates of a store, which needs no password for keys.
+pub(super) fn trusted(bytes: &[u8], password: Option<&str>) -> Result<Vec<CertificateDer<'static>>, String> {
+    Ok(read_store(bytes, password, None)?.trusted)
+}
+
+fn read_store(bytes: &[u8], password: Option<&str>, key_password: Option<&str>) -> Result<Contents, String> {
     let body_len = bytes.len().checked_sub(SHA1_LEN).ok_or("the file is truncated")?;
     let (body, digest) = bytes.split_at(body_len);
     if let Some(password) = password
@@ -73,10 +82,10 @@ pub(super) fn read(bytes: &[u8], password: Option<&str>, key_password: Option<&s
     if !matches!(version, 1 | 2) {
         return Err(format!("Invalid keystore format: version {version}"));
     }
-    let mut contents = Contents::default();
+    let (mut trusted, mut keys, mut locked) = (Vec::new(), Vec::new(), None);
     for _ in 0..reader.u32()? {
         let kind = reader.u32()?;
-        reader.text()?;
+        let alias = String::from_utf8_lossy(reader.text()?).into_owned();
         reader.take(8)?;
         match kind {
             1 => {
@@ -85,17 +94,24 @@ pub(super) fn read(bytes: &[u8], password: Option<&str>, key_password: Option<&s
                 for _ in 0..reader.u32()? {
                     chain.push(reader.certificate(version)?);
                 }
-                contents.trusted.extend(chain.first().cloned());
-                if let (None, Some(password)) = (&contents.identity, key_password.or(password)) {
-                    let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(unprotect(protected, password)?));
-                    contents.identity = Some(Identity { chain, key });
+                trusted.extend(chain.first().cloned());
+                match key_password.map(|password| unprotect(protected, password)) {
+                    Some(Ok(key)) => {
+                        let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key));
+                        keys.push((alias, Identity { chain, key }));
+                    }
+                    Some(Err(why)) => locked = Some(why),
+                    None => {}
                 }
             }
-            2 => contents.trusted.push(reader.certificate(version)?),
+            2 => trusted.push(reader.certificate(version)?),
             other => return Err(format!("Unrecognized keystore entry: {other}")),
         }
     }
-    Ok(contents)
+    match locked {
+        Some(why) if keys.is_empty() => Err(why),
+        _ => Ok(Contents::new(trusted, keys)),
+    }
 }
 
 fn utf16(password: &str) -> Vec<u8> {

@@ -31,8 +31,11 @@ pub(super) fn certificates(text: &str) -> Result<Vec<CertificateDer<'static>>, S
     Ok(all.map(|(_, der)| CertificateDer::from(der)).collect())
 }
 
-/// Returns the first private key.
-pub(super) fn private_key(text: &str, password: Option<&str>) -> Result<PrivateKeyDer<'static>, SettingsError> {
+/// Returns the first private key of PEM text.
+///
+/// # Errors
+/// There is none, or `password` does not decrypt it.
+pub fn private_key(text: &str, password: Option<&str>) -> Result<PrivateKeyDer<'static>, SettingsError> {
     for (label, der) in sections(text)? {
         match label.as_str() {
             "PRIVATE KEY" => return Ok(PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(der))),

@@ -12,7 +12,7 @@ mod write;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 
 use super::Identity;
-use super::der::{self, Der, INTEGER, OCTET_STRING, OID, SEQUENCE, SET};
+use super::der::{self, Der, INTEGER, OCTET_STRING, OID, SEQUENCE, SET, comparable};
 use super::hash::{Hash, Purpose};
 use super::pbe::{self, Password, PbeError};
 use super::store::Contents;
@@ -39,12 +39,27 @@ const MALFORMED: PbeError = PbeError::Malformed("PKCS12 store");
 
 /// Reads a store. Without `password`, its MAC is not verified, as in Java, and encrypted keys are skipped.
 pub(super) fn read(bytes: &[u8], password: Option<&str>, key_password: Option<&str>) -> Result<Contents, String> {
+    read_store(bytes, password, key_password, true)
+}
+
+/// Reads the trusted certificates of a store, which needs no password for keys.
+pub(super) fn trusted(bytes: &[u8], password: Option<&str>) -> Result<Vec<CertificateDer<'static>>, String> {
+    Ok(read_store(bytes, password, None, false)?.trusted)
+}
+
+fn read_store(
+    bytes: &[u8],
+    password: Option<&str>,
+    key_password: Option<&str>,
+    needs_keys: bool,
+) -> Result<Contents, String> {
     let store = ber::to_der(bytes).ok_or("Invalid keystore format")?;
     for form in Password::forms(password.unwrap_or_default()) {
         let mut reader = Reader {
             password: form,
             has_password: password.is_some(),
             is_verified: false,
+            needs_keys,
             key_password: key_password.map(Password::new),
             certificates: Vec::new(),
             keys: Vec::new(),
@@ -75,6 +90,7 @@ struct Reader {
     password: Password,
     has_password: bool,
     is_verified: bool,
+    needs_keys: bool,
     key_password: Option<Password>,
     certificates: Vec<Bag>,
     keys: Vec<Bag>,
@@ -173,6 +189,7 @@ impl Reader {
                     }
                 }
                 KEY_BAG => self.keys.push(Bag::new(value.0.to_vec(), attributes)),
+                ENCRYPTED_KEY_BAG if !self.needs_keys => self.keys.push(Bag::new(Vec::new(), attributes)),
                 ENCRYPTED_KEY_BAG => match self.decrypted_key(value.0) {
                     Err(PbeError::WrongPassword) if !self.has_password => {}
                     key => self.keys.push(Bag::new(key?, attributes)),
@@ -196,27 +213,35 @@ impl Reader {
         }
     }
 
-    /// The identity is the key with the first alias. Java also trusts the certificates of keys.
+    /// Java also trusts the certificates of keys.
     fn contents(mut self) -> Contents {
         let trusted = self.certificates.iter().filter(|bag| bag.is_trusted);
-        let mut contents = Contents {
-            trusted: trusted.map(|bag| CertificateDer::from(bag.content.clone())).collect(),
-            identity: None,
-        };
-        self.keys.sort_by(|a, b| a.name.cmp(&b.name));
+        let mut trusted: Vec<_> = trusted.map(|bag| CertificateDer::from(bag.content.clone())).collect();
+        let mut keys = Vec::new();
+        let mut unnamed = 0;
         for key in std::mem::take(&mut self.keys) {
             let is_owner = |bag: &&Bag| bag.key_id == key.key_id && !bag.is_trusted;
             let Some(owner) = self.certificates.iter().find(is_owner) else {
                 continue;
             };
             let chain = self.chain(&owner.content);
-            contents.trusted.push(chain[0].clone());
-            contents.identity.get_or_insert_with(|| Identity {
-                chain,
-                key: PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.content)),
-            });
+            trusted.push(chain[0].clone());
+            let units: Vec<u16> = key
+                .name
+                .as_chunks()
+                .0
+                .iter()
+                .map(|unit| u16::from_be_bytes(*unit))
+                .collect();
+            let mut alias = String::from_utf16_lossy(&units);
+            if alias.is_empty() {
+                unnamed += 1;
+                alias = unnamed.to_string();
+            }
+            let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.content));
+            keys.push((alias, Identity { chain, key }));
         }
-        contents
+        Contents::new(trusted, keys)
     }
 
     /// Returns a certificate, its issuer, the issuer's issuer and so on.
@@ -233,16 +258,6 @@ impl Reader {
             }
         }
     }
-}
-
-/// Returns the attributes of a name without the types of their strings, which Java ignores as well.
-fn comparable(name: Der<'_>) -> Vec<(Vec<u8>, Vec<u8>)> {
-    let pairs = name.values().flat_map(|(_, set)| set.values());
-    let pairs = pairs.filter_map(|(_, pair)| {
-        let (oid, value) = pair.expect(OID)?;
-        Some((oid.0.to_vec(), value.next()?.1.0.to_ascii_lowercase()))
-    });
-    pairs.collect()
 }
 
 impl Bag {

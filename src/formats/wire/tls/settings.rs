@@ -6,7 +6,7 @@ use std::io;
 
 use rustls_pki_types::CertificateDer;
 
-use super::store::{self, Contents};
+use super::store;
 use super::{Identity, SettingsError, pem};
 
 /// Looks up a setting by its name.
@@ -49,12 +49,11 @@ pub(super) fn trusted(get: Lookup<'_, '_>) -> Result<Option<Vec<CertificateDer<'
         let text = String::from_utf8_lossy(&read(location, store_type)?).into_owned();
         return certificates(&text).map(Some);
     }
-    let contents = open(location, store_type, password, None)?;
-    Ok(Some(contents.trusted))
+    open(location, store_type, |bytes| store::trusted(bytes, password)).map(Some)
 }
 
-/// Returns the identity in `ssl.keystore.*`, or `None` if no key store is configured.
-pub(super) fn identity(get: Lookup<'_, '_>) -> Result<Option<Identity>, SettingsError> {
+/// Returns the identities in `ssl.keystore.*`, in the order in which Java looks at them.
+pub(super) fn identities(get: Lookup<'_, '_>) -> Result<Vec<Identity>, SettingsError> {
     let store_type = get("ssl.keystore.type").unwrap_or("JKS").trim();
     let location = get("ssl.keystore.location").filter(|l| !l.is_empty());
     let password = get("ssl.keystore.password");
@@ -80,10 +79,10 @@ pub(super) fn identity(get: Lookup<'_, '_>) -> Result<Option<Identity>, Settings
                 "SSL key store password cannot be specified with PEM format, only key password may be specified.",
             ));
         }
-        return Ok(Some(Identity {
+        return Ok(vec![Identity {
             chain: certificates(chain)?,
             key: pem::private_key(key, key_password)?,
-        }));
+        }]);
     }
     if chain.is_some() {
         return Err(SettingsError::invalid(
@@ -95,7 +94,7 @@ pub(super) fn identity(get: Lookup<'_, '_>) -> Result<Option<Identity>, Settings
             Some(_) => Err(SettingsError::invalid(
                 "SSL key store is not specified, but key store password is specified.",
             )),
-            None => Ok(None),
+            None => Ok(Vec::new()),
         };
     };
     if is_pem {
@@ -105,15 +104,18 @@ pub(super) fn identity(get: Lookup<'_, '_>) -> Result<Option<Identity>, Settings
             ));
         }
         let text = String::from_utf8_lossy(&read(location, store_type)?).into_owned();
-        return Ok(Some(Identity {
+        return Ok(vec![Identity {
             chain: certificates(&text)?,
             key: pem::private_key(&text, key_password)?,
-        }));
+        }]);
     }
     let password = password.ok_or_else(|| {
         SettingsError::invalid("SSL key store is specified, but key store password is not specified.")
     })?;
-    Ok(open(location, store_type, Some(password), key_password)?.identity)
+    let contents = open(location, store_type, |bytes| {
+        store::read(bytes, Some(password), key_password)
+    })?;
+    Ok(contents.identity.into_iter().chain(contents.other_identities).collect())
 }
 
 fn certificates(text: &str) -> Result<Vec<CertificateDer<'static>>, SettingsError> {
@@ -138,16 +140,13 @@ fn unreadable(location: &str, store_type: &str, source: io::Error) -> SettingsEr
     }
 }
 
-/// Reads a JKS or PKCS12 file. Without a `key_password`, the store's password also decrypts the key.
-fn open(
+/// Reads a JKS or PKCS12 file.
+fn open<T>(
     location: &str,
     store_type: &str,
-    password: Option<&str>,
-    key_password: Option<&str>,
-) -> Result<Contents, SettingsError> {
-    let bytes = read(location, store_type)?;
-    let contents = store::read(&bytes, password, key_password);
-    contents.map_err(|why| unreadable(location, store_type, io::Error::other(why)))
+    parse: impl FnOnce(&[u8]) -> Result<T, String>,
+) -> Result<T, SettingsError> {
+    parse(&read(location, store_type)?).map_err(|why| unreadable(location, store_type, io::Error::other(why)))
 }
 
 #[cfg(all(test, feature = "keystores"))]

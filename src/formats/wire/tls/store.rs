@@ -10,7 +10,33 @@ use super::{jks, pkcs12};
 #[derive(Debug, Default)]
 pub struct Contents {
     pub trusted: Vec<CertificateDer<'static>>,
+    /// The key that Java looks at first.
     pub identity: Option<Identity>,
+    pub other_identities: Vec<Identity>,
+}
+
+#[cfg(feature = "keystores")]
+impl Contents {
+    /// `keys` come with their aliases.
+    pub(super) fn new(trusted: Vec<CertificateDer<'static>>, keys: Vec<(String, Identity)>) -> Self {
+        let mut keys = super::key_choice::in_java_order(keys).into_iter();
+        Self {
+            trusted,
+            identity: keys.next(),
+            other_identities: keys.collect(),
+        }
+    }
+}
+
+/// Reads a store as a trust store: its keys may have any password.
+pub(super) fn trusted(bytes: &[u8], password: Option<&str>) -> Result<Vec<CertificateDer<'static>>, String> {
+    #[cfg(feature = "keystores")]
+    return match bytes.starts_with(&jks::MAGIC) {
+        true => jks::trusted(bytes, password),
+        false => pkcs12::trusted(bytes, password),
+    };
+    #[cfg(not(feature = "keystores"))]
+    Ok(read(bytes, password, None)?.trusted)
 }
 
 /// Reads a JKS or PKCS12 store, told apart by the first bytes, as in Java. `key_password` defaults to `password`.

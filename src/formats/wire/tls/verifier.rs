@@ -2,52 +2,23 @@
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::WebPkiSupportedAlgorithms;
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
-use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
+use rustls::{DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
-use super::der::{common_name, has_dns_names};
-use super::{trust, version1};
+use super::relaxed::Chain;
+use super::{host_name, trust};
 
 #[derive(Debug)]
 pub(super) struct JavaCompatibleVerifier {
     /// The trusted certificates that may issue others.
     pub issuers: RootCertStore,
     pub trusted: Vec<CertificateDer<'static>>,
+    /// Whether they come from a trust store of the user, not from the system.
+    pub is_private: bool,
     pub verify_hostname: bool,
     pub algorithms: WebPkiSupportedAlgorithms,
-}
-
-impl JavaCompatibleVerifier {
-    fn verify_issuer(
-        &self,
-        end_entity: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        now: UnixTime,
-    ) -> Result<(), Error> {
-        if version1::is_version_1(end_entity) {
-            return Ok(version1::verify(end_entity, &self.trusted, now, &self.algorithms)?);
-        }
-        let parsed = ParsedCertificate::try_from(end_entity)?;
-        verify_server_cert_signed_by_trust_anchor(&parsed, &self.issuers, intermediates, now, self.algorithms.all)
-    }
-
-    /// Whether Java would match the host against the certificate's common name. It does so only if the certificate has
-    /// no DNS names, and never for an IP address.
-    fn common_name_matches(end_entity: &CertificateDer<'_>, host: &ServerName<'_>) -> bool {
-        let ServerName::DnsName(host) = host else { return false };
-        let host = host.as_ref();
-        let Some(name) = common_name(end_entity).filter(|_| !has_dns_names(end_entity)) else {
-            return false;
-        };
-        match name.strip_prefix("*.") {
-            Some(domain) => host
-                .split_once('.')
-                .is_some_and(|(_, rest)| rest.eq_ignore_ascii_case(domain)),
-            None => name.eq_ignore_ascii_case(host),
-        }
-    }
 }
 
 impl ServerCertVerifier for JavaCompatibleVerifier {
@@ -59,16 +30,18 @@ impl ServerCertVerifier for JavaCompatibleVerifier {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
+        let chain = Chain::new(end_entity, intermediates);
+        let parsed = ParsedCertificate::try_from(&chain.end_entity)?;
         if !trust::contains(&self.trusted, end_entity, now)? {
-            self.verify_issuer(end_entity, intermediates, now)?;
+            chain.with_algorithms(self.algorithms.all, |algorithms| {
+                verify_server_cert_signed_by_trust_anchor(&parsed, &self.issuers, &chain.intermediates, now, algorithms)
+            })?;
         }
-        if !self.verify_hostname || Self::common_name_matches(end_entity, server_name) {
-            return Ok(ServerCertVerified::assertion());
+        let is_named = host_name::is_common_name(end_entity, server_name)
+            || (self.is_private && host_name::is_private_name(end_entity, server_name));
+        if self.verify_hostname && !is_named {
+            verify_server_name(&parsed, server_name)?;
         }
-        if version1::is_version_1(end_entity) {
-            return Err(CertificateError::NotValidForName.into());
-        }
-        verify_server_name(&ParsedCertificate::try_from(end_entity)?, server_name)?;
         Ok(ServerCertVerified::assertion())
     }
 
@@ -78,7 +51,7 @@ impl ServerCertVerifier for JavaCompatibleVerifier {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        version1::verify_tls12(message, cert, dss, &self.algorithms)
+        verify_tls12_signature(message, &Chain::new(cert, &[]).end_entity, dss, &self.algorithms)
     }
 
     fn verify_tls13_signature(
@@ -87,7 +60,7 @@ impl ServerCertVerifier for JavaCompatibleVerifier {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        version1::verify_tls13(message, cert, dss, &self.algorithms)
+        verify_tls13_signature(message, &Chain::new(cert, &[]).end_entity, dss, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

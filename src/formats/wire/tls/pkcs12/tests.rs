@@ -101,12 +101,12 @@ fn a_key_may_have_its_own_password() {
 
 /// `zulu` is the first entry of the file.
 #[test]
-fn the_first_alias_is_the_identity() {
+fn the_alias_that_java_takes_first_is_the_identity() {
     let contents = read(&fixture("java-17-two.p12"), Some("secret"), None).unwrap();
     let identity = contents.identity.unwrap();
     let name = crate::wire::tls::common_name(&identity.chain[0]);
     assert_eq!((name.as_deref(), identity.chain.len()), (Some("alpha"), 1));
-    assert_eq!(contents.trusted, [identity.chain[0].clone(), chain()[0].clone()]);
+    assert_eq!(contents.trusted, [chain()[0].clone(), identity.chain[0].clone()]);
     certified_key(identity).unwrap().keys_match().unwrap();
 }
 
