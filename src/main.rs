@@ -10,5 +10,9 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    if let Some((name, value)) = kt::client::security::kerberos_variable() {
+        // SAFETY: there is no other thread yet.
+        unsafe { std::env::set_var(name, value) };
+    }
     ExitCode::from(kt::cli::main(std::env::args_os().collect()))
 }

@@ -24,9 +24,9 @@ use tokio::time::Instant;
 use super::config::{Address, ClientConfig};
 use super::error::ApiError;
 use super::props::Properties;
-use super::security::{Credentials, Security};
+use super::security::{self, Credentials, Security};
 use kt_formats::wire::frame::{self, FrameError, MAX_RESPONSE_BYTES};
-use kt_formats::wire::login::SendRequest;
+use kt_formats::wire::login::{SendRequest, Server};
 use kt_formats::wire::{ErrorCode, api, throttle};
 
 /// A connected byte stream, plain or TLS.
@@ -46,9 +46,18 @@ pub struct ConnSettings {
 
 impl ConnSettings {
     /// # Errors
-    /// Invalid security settings, as the cause of `Failed to create new KafkaAdminClient`.
+    /// That of [`ConnSecurity::from_props`], as the cause of `Failed to create new KafkaAdminClient`.
     pub fn new(config: &ClientConfig) -> Result<Self, ApiError> {
-        let security = ConnSecurity::from_props(&config.props).map_err(|e| {
+        Self::with(config, ConnSecurity::from_props(&config.props))
+    }
+
+    /// Like [`Self::new`], but leaves getting a token or a ticket to the first connection, so that it never blocks.
+    pub(crate) fn deferred(config: &ClientConfig) -> Result<Self, ApiError> {
+        Self::with(config, ConnSecurity::read(&config.props))
+    }
+
+    fn with(config: &ClientConfig, security: Result<ConnSecurity, ApiError>) -> Result<Self, ApiError> {
+        let security = security.map_err(|e| {
             let network = ApiError::kafka("Failed to create new NetworkClient").caused_by(e);
             ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(network)
         })?;
@@ -69,11 +78,17 @@ pub struct ConnSecurity {
 }
 
 impl ConnSecurity {
-    /// Reads `security.protocol`, `ssl.*` and `sasl.*`.
+    /// Reads `security.protocol`, `ssl.*` and `sasl.*`. Like Java's clients, waits for the first token or ticket.
     ///
     /// # Errors
-    /// See [`Security::from_props`].
+    /// That of [`Security::from_props`], or a `LoginException`.
     pub fn from_props(props: &Properties) -> Result<Self, ApiError> {
+        let read = Self::read(props)?;
+        read.credentials.iter().try_for_each(security::prepare)?;
+        Ok(read)
+    }
+
+    fn read(props: &Properties) -> Result<Self, ApiError> {
         let security = Security::from_props(props)?;
         let tls = security.tls.map(|material| material.client_config()).transpose()?;
         Ok(Self {
@@ -173,7 +188,7 @@ impl Handshake {
         Ok(frame)
     }
 
-    async fn api_versions(&mut self) -> Result<NodeVersions, ApiError> {
+    pub(crate) async fn api_versions(&mut self) -> Result<NodeVersions, ApiError> {
         let mut version = ApiVersionsRequest::VERSIONS.max;
         loop {
             let frame = self.send_raw_request(&api_versions_request(), version).await?;
@@ -191,6 +206,11 @@ impl Handshake {
             }
         }
     }
+}
+
+/// Describes a node to a login.
+pub(crate) fn login_server(address: &Address, versions: &NodeVersions) -> Result<Server, ApiError> {
+    Ok(Server::new(&address.host, |key| versions.get(&key).copied())?)
 }
 
 fn api_versions_request() -> ApiVersionsRequest {
@@ -257,7 +277,11 @@ impl Conn {
             let mut handshake = Handshake::start(tcp, address, &settings.security, settings.client_id.clone()).await?;
             let versions = handshake.api_versions().await?;
             let renew_at = match &settings.security.credentials {
-                Some(credentials) => credentials.log_in(&mut handshake).await?,
+                Some(credentials) => {
+                    credentials
+                        .log_in_to(&login_server(address, &versions)?, &mut handshake)
+                        .await?
+                }
                 None => None,
             };
             Ok((handshake, versions, renew_at))

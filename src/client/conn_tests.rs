@@ -195,6 +195,38 @@ async fn tls_verification_matches_java() {
     assert!(!e.is_retriable());
 }
 
+#[tokio::test]
+async fn a_login_has_the_newest_version_that_both_sides_know() {
+    let props = [
+        ("security.protocol", "SASL_PLAINTEXT"),
+        ("sasl.mechanism", "PLAIN"),
+        ("sasl.jaas.config", "a.PlainLoginModule required username=u password=p;"),
+    ];
+    let ours = ApiKey::SaslAuthenticate.versions().max;
+    for (theirs, expected) in [(0, Some(0)), (1, Some(1)), (99, Some(ours)), (-1, None)] {
+        let seen: Arc<Mutex<Option<i16>>> = Arc::default();
+        let log = seen.clone();
+        let script: Script = Arc::new(move |asked: &ScriptedRequest| match asked.key {
+            ApiKey::ApiVersions => {
+                let mut all = versions();
+                let authenticate = all
+                    .api_keys
+                    .iter_mut()
+                    .find(|api| api.api_key == ApiKey::SaslAuthenticate as i16);
+                authenticate.unwrap().max_version = theirs;
+                asked.answer(&all)
+            }
+            ApiKey::SaslHandshake => asked.answer(&SaslHandshakeResponse::default()),
+            _ => {
+                *log.lock() = Some(asked.version);
+                asked.answer(&SaslAuthenticateResponse::default())
+            }
+        });
+        let opened = open("127.0.0.1", serve(None, script).await, &props).await;
+        assert_eq!((*seen.lock(), opened.is_ok()), (expected, expected.is_some()));
+    }
+}
+
 /// A broker that authenticates one user with SCRAM-SHA-512, for a session of `session_ms`.
 fn scram_script(session_ms: i64) -> Script {
     let state: Mutex<Option<ScramServer>> = Mutex::default();

@@ -63,6 +63,8 @@ pub mod security;
 pub mod share;
 #[cfg(test)]
 mod testing;
+#[cfg(test)]
+mod testing_http;
 pub mod too_old;
 pub mod topic_name;
 pub mod view;

@@ -147,7 +147,7 @@ impl Servers {
     /// As [`super::admin::Admin::connect`] for invalid properties.
     pub fn from_connect(connect: &ConnectConfig) -> Result<Self, ApiError> {
         let config = ClientConfig::for_admin(connect)?;
-        Ok(Self::new(&config, ConnSettings::new(&config)?))
+        Ok(Self::new(&config, ConnSettings::deferred(&config)?))
     }
 
     /// Asks all servers at once, until one answers or the time is up.

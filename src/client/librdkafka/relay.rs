@@ -4,7 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use kt_formats::wire::frame::{self, MAX_RESPONSE_BYTES};
-use kt_formats::wire::login::SendRequest;
+use kt_formats::wire::login::{SendRequest, Server};
 use kt_formats::wire::protocol::Request;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::time::Instant;
@@ -24,6 +24,7 @@ const RENEWAL_TIMEOUT: Duration = Duration::from_secs(30);
 /// A session that ends unless the client authenticates again.
 pub(super) struct Renewal {
     pub at: Instant,
+    pub server: Server,
     pub credentials: Credentials,
 }
 
@@ -38,7 +39,13 @@ pub(super) async fn run(local: local::Stream, handshake: Handshake, mut renewal:
             end = requests.run(&mut from_client, &mut to_broker, renew_at) => end,
             end = responses.run(&mut from_broker, &mut to_client, None) => end,
         };
-        let (Ok(End::Renew), Some(Renewal { credentials, .. })) = (end, renewal.take()) else {
+        let (
+            Ok(End::Renew),
+            Some(Renewal {
+                server, credentials, ..
+            }),
+        ) = (end, renewal.take())
+        else {
             break;
         };
         let mut exchange = Reauthentication {
@@ -49,9 +56,13 @@ pub(super) async fn run(local: local::Stream, handshake: Handshake, mut renewal:
             next_id: FIRST_CORRELATION_ID,
         };
         // If the broker refuses, it also closes the connection. The next one reports why.
-        let renewed = tokio::time::timeout(RENEWAL_TIMEOUT, credentials.log_in(&mut exchange)).await;
+        let renewed = tokio::time::timeout(RENEWAL_TIMEOUT, credentials.log_in_to(&server, &mut exchange)).await;
         let Ok(Ok(renew_at)) = renewed else { break };
-        renewal = renew_at.map(|at| Renewal { at, credentials });
+        renewal = renew_at.map(|at| Renewal {
+            at,
+            server,
+            credentials,
+        });
     }
     // Sends TLS's close_notify. Fails if the broker has disconnected.
     let _ = to_broker.shutdown().await;

@@ -19,7 +19,7 @@ use tokio::task::JoinSet;
 use super::relay::{self, Renewal};
 use super::{CallbackErrors, DataContext, local};
 use crate::config::{Address, parse_address};
-use crate::conn::{ConnSecurity, Handshake, connect_socket, unreachable};
+use crate::conn::{ConnSecurity, Handshake, connect_socket, login_server, unreachable};
 use crate::error::ApiError;
 
 /// How long the last bytes of a closed client may take to reach the brokers.
@@ -126,9 +126,11 @@ async fn open(
     let Some(credentials) = &settings.security.credentials else {
         return Ok((handshake, None));
     };
-    let renew_at = credentials.log_in(&mut handshake).await?;
+    let server = login_server(address, &handshake.api_versions().await?)?;
+    let renew_at = credentials.log_in_to(&server, &mut handshake).await?;
     let renewal = renew_at.map(|at| Renewal {
         at,
+        server,
         credentials: credentials.clone(),
     });
     Ok((handshake, renewal))

@@ -28,8 +28,8 @@ pub mod protocol;
 pub mod release;
 pub mod sasl;
 mod security_protocol;
-pub mod throttle;
 pub mod system_properties;
+pub mod throttle;
 pub mod tls;
 
 pub use error::ErrorCode;

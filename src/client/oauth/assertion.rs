@@ -1,0 +1,153 @@
+//! The JWT that a client shows a token endpoint instead of a secret: read from a file, or signed with a private key
+//! (`sasl.oauthbearer.assertion.*`; Kafka: `AssertionSupplierFactory`, KIP-1139).
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use kt_formats::wire::tls;
+use p256::ecdsa::signature::Signer as _;
+use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
+use rustls::pki_types::PrivateKeyDer;
+use serde_json::{Map, Value, json};
+
+use super::kafka::{required, setting};
+use super::{now_ms, read_text};
+use crate::error::ApiError;
+use crate::props::Properties;
+
+/// The value of `client_assertion_type`.
+pub(super) const TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
+
+const PREFIX: &str = "sasl.oauthbearer.assertion.";
+
+pub(super) enum Assertion {
+    File(String),
+    Signed(Box<Signed>),
+}
+
+pub(super) struct Signed {
+    is_elliptic: bool,
+    key_file: String,
+    passphrase: Option<String>,
+    template_file: Option<String>,
+    claims: Map<String, Value>,
+    valid_after_seconds: i64,
+    valid_before_seconds: i64,
+    has_id: bool,
+}
+
+fn get<'a>(props: &'a Properties, key: &str) -> Option<&'a str> {
+    setting(props, &format!("{PREFIX}{key}"))
+}
+
+impl Assertion {
+    /// Whether client credentials use an assertion instead of a secret.
+    pub fn is_configured(props: &Properties) -> bool {
+        get(props, "file").or(get(props, "claim.iss")).is_some()
+    }
+
+    pub fn new(props: &Properties) -> Result<Self, ApiError> {
+        let text = |key: &str| get(props, key).map(str::to_owned);
+        if let Some(file) = text("file") {
+            return Ok(Self::File(file));
+        }
+        let is = |key: &str, value: &str| get(props, key).is_some_and(|v| v.eq_ignore_ascii_case(value));
+        let seconds =
+            |key: &str, default: i32| i64::from(get(props, key).and_then(|n| n.parse().ok()).unwrap_or(default));
+        let claim = |name: &str| Some((name.to_owned(), json!(get(props, &format!("claim.{name}"))?)));
+        Ok(Self::Signed(Box::new(Signed {
+            is_elliptic: is("algorithm", "ES256"),
+            key_file: required(text("private.key.file"), &format!("{PREFIX}private.key.file"))?,
+            passphrase: text("private.key.passphrase"),
+            template_file: text("template.file"),
+            claims: ["aud", "iss", "sub"].into_iter().filter_map(claim).collect(),
+            valid_after_seconds: seconds("claim.exp.seconds", 300),
+            valid_before_seconds: seconds("claim.nbf.seconds", 60),
+            has_id: is("claim.jti.include", "true"),
+        })))
+    }
+
+    pub fn create(&self) -> Result<String, String> {
+        match self {
+            Self::File(path) => match read_text(path)? {
+                text if text.split('.').count() == 3 => Ok(text),
+                _ => Err(format!("{path}: the assertion is not a valid JWT")),
+            },
+            Self::Signed(signed) => signed.create(),
+        }
+    }
+}
+
+impl Signed {
+    /// The template overrides the settings, and the algorithm, the times and the id override the template.
+    fn create(&self) -> Result<String, String> {
+        let [mut header, template] = match &self.template_file {
+            Some(path) => template(&read_text(path)?).map_err(|why| format!("{path}: {why}"))?,
+            None => Default::default(),
+        };
+        header.insert("alg".into(), json!(if self.is_elliptic { "ES256" } else { "RS256" }));
+        header.insert("typ".into(), json!("JWT"));
+        let mut payload = self.claims.clone();
+        payload.extend(template);
+        let now = now_ms() / 1000;
+        payload.insert("iat".into(), json!(now));
+        payload.insert("exp".into(), json!(now + self.valid_after_seconds));
+        payload.insert("nbf".into(), json!(now - self.valid_before_seconds));
+        if self.has_id {
+            payload.insert("jti".into(), json!(uuid::Uuid::new_v4().to_string()));
+        }
+        let signed = [header, payload]
+            .map(|part| URL_SAFE_NO_PAD.encode(Value::Object(part).to_string()))
+            .join(".");
+        let signature = self.sign(&read_text(&self.key_file)?, signed.as_bytes());
+        let signature = signature.map_err(|why| format!("{}: {why}", self.key_file))?;
+        Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
+    }
+
+    fn sign(&self, key: &str, message: &[u8]) -> Result<Vec<u8>, String> {
+        // Kafka also reads a key without the lines around it.
+        let label = if self.passphrase.is_some() {
+            "ENCRYPTED PRIVATE KEY"
+        } else {
+            "PRIVATE KEY"
+        };
+        let pem = match key.contains("-----BEGIN ") {
+            true => key.to_owned(),
+            false => format!("-----BEGIN {label}-----{key}-----END {label}-----"),
+        };
+        let key = tls::private_key(&pem, self.passphrase.as_deref());
+        let key = key.map_err(|e| {
+            e.with_cause()
+                .replace("ssl.key.password", &format!("{PREFIX}private.key.passphrase"))
+        })?;
+        if self.is_elliptic {
+            let key = p256::SecretKey::from_der(key.secret_der());
+            let key = key.map_err(|_| format!("{PREFIX}algorithm=ES256 needs a key on the curve P-256"))?;
+            let signature: p256::ecdsa::Signature = p256::ecdsa::SigningKey::from(key).sign(message);
+            return Ok(signature.to_bytes().to_vec());
+        }
+        let key = match &key {
+            PrivateKeyDer::Pkcs1(key) => RsaKeyPair::from_der(key.secret_pkcs1_der()),
+            key => RsaKeyPair::from_pkcs8(key.secret_der()),
+        };
+        let key = key.map_err(|_| format!("{PREFIX}algorithm=RS256 needs an RSA key with 2048 to 4096 bits"))?;
+        let mut signature = vec![0; key.public().modulus_len()];
+        let signed = key.sign(
+            &RSA_PKCS1_SHA256,
+            &ring::rand::SystemRandom::new(),
+            message,
+            &mut signature,
+        );
+        signed.map(|()| signature).map_err(|_| "the key cannot sign".to_owned())
+    }
+}
+
+/// Returns the header and the payload of a template.
+fn template(text: &str) -> Result<[Map<String, Value>; 2], String> {
+    let mut template: Map<String, Value> = serde_json::from_str(text).map_err(|e| e.to_string())?;
+    let mut part = |name: &str| match template.remove(name) {
+        Some(Value::Object(part)) => Ok(part),
+        None | Some(Value::Null) => Ok(Map::new()),
+        Some(_) => Err(format!("\"{name}\" must be an object")),
+    };
+    Ok([part("header")?, part("payload")?])
+}

@@ -1,0 +1,205 @@
+//! Asks a token endpoint (RFC 6749), and asks again if it is busy or down (Kafka: `HttpJwtRetriever`, KIP-768).
+
+use std::time::{Duration, Instant};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use kt_formats::wire::http;
+use kt_formats::wire::tls::TlsMaterial;
+use serde_json::Value;
+
+const MAX_RESPONSE_BYTES: u64 = 1 << 20;
+
+/// When to repeat a request that failed.
+pub(super) enum Retries {
+    /// Waits twice as long each time, until `limit` has passed in all.
+    Doubling {
+        first: Duration,
+        limit: Duration,
+    },
+    Counted {
+        retries: u32,
+        pause: Duration,
+    },
+}
+
+impl Retries {
+    /// Returns how long to wait after a number of failures, or `None` to give up.
+    fn pause(&self, failures: u32, elapsed: Duration) -> Option<Duration> {
+        match *self {
+            Self::Doubling { first, limit } => {
+                let pause = first.saturating_mul(2_u32.saturating_pow(failures - 1));
+                Some(pause.min(limit.saturating_sub(elapsed))).filter(|pause| !pause.is_zero())
+            }
+            Self::Counted { retries, pause } => (failures <= retries).then_some(pause),
+        }
+    }
+}
+
+/// A request for a token.
+#[derive(Default)]
+pub(super) struct Form {
+    /// Id and secret, if the client logs in with them.
+    pub client: Option<(String, String)>,
+    /// Encoded, as `name=value`.
+    fields: Vec<String>,
+}
+
+impl Form {
+    pub fn with(self, name: &str, value: &str) -> Self {
+        self.with_encoded(name, &url_encode(value))
+    }
+
+    pub fn with_optional(self, name: &str, value: Option<&str>) -> Self {
+        value.into_iter().fold(self, |form, value| form.with(name, value))
+    }
+
+    pub fn with_encoded(mut self, name: &str, value: &str) -> Self {
+        self.fields.push(format!("{name}={value}"));
+        self
+    }
+}
+
+pub(super) fn url_encode(text: &str) -> String {
+    form_urlencoded::byte_serialize(text.as_bytes()).collect()
+}
+
+pub(super) struct Endpoint {
+    url: String,
+    agent: ureq::Agent,
+    retries: Retries,
+    /// Some issuers refuse `Accept: application/json`.
+    pub asks_for_json: bool,
+}
+
+struct Failure {
+    why: String,
+    may_pass: bool,
+}
+
+impl Endpoint {
+    /// `timeouts` are those for connecting and for reading.
+    pub fn new(url: &str, tls: TlsMaterial, timeouts: [Option<Duration>; 2], retries: Retries) -> Self {
+        let [connect, read] = timeouts;
+        let config = ureq::Agent::config_builder()
+            .timeout_resolve(connect)
+            .timeout_connect(connect)
+            .timeout_recv_response(read)
+            .timeout_recv_body(read)
+            .max_idle_connections(0)
+            .http_status_as_error(false);
+        Self {
+            url: url.to_owned(),
+            agent: http::agent_as_configured(config.build(), tls),
+            retries,
+            asks_for_json: true,
+        }
+    }
+
+    /// Returns the response. Each attempt has a new form, because an issuer may accept an assertion only once.
+    pub fn ask(&self, form: impl Fn() -> Result<Form, String>) -> Result<Value, String> {
+        let (start, mut failures) = (Instant::now(), 0);
+        loop {
+            let Failure { why, may_pass } = match self.post(form()?) {
+                Ok(response) => return Ok(response),
+                Err(failure) => failure,
+            };
+            failures += 1;
+            match self.retries.pause(failures, start.elapsed()).filter(|_| may_pass) {
+                Some(pause) => std::thread::sleep(pause),
+                None if failures == 1 => return Err(format!("{}: {why}", self.shown_url())),
+                None => return Err(format!("{}: {why} ({failures} attempts)", self.shown_url())),
+            }
+        }
+    }
+
+    /// The URL without a password or a query.
+    fn shown_url(&self) -> String {
+        let url = self.url.split('?').next().unwrap_or_default();
+        match (url.split_once("://"), url.rsplit_once('@')) {
+            (Some((scheme, _)), Some((_, place))) => format!("{scheme}://{place}"),
+            _ => url.to_owned(),
+        }
+    }
+
+    fn post(&self, form: Form) -> Result<Value, Failure> {
+        let mut request = self.agent.post(&self.url).header("Cache-Control", "no-cache");
+        if self.asks_for_json {
+            request = request.header("Accept", "application/json");
+        }
+        if let Some((id, secret)) = form.client {
+            request = request.header(
+                "Authorization",
+                format!("Basic {}", STANDARD.encode(format!("{id}:{secret}"))),
+            );
+        }
+        let request = request.content_type("application/x-www-form-urlencoded");
+        let mut response = request.send(form.fields.join("&"))?;
+        let status = response.status().as_u16();
+        let body = response
+            .body_mut()
+            .with_config()
+            .limit(MAX_RESPONSE_BYTES)
+            .read_to_vec()?;
+        let json = serde_json::from_slice(&body);
+        if !matches!(status, 200 | 201) {
+            let error = error_of(&json.unwrap_or_default());
+            return Err(Failure {
+                why: format!(
+                    "The response code {status} and error response {error} was encountered reading the token endpoint response"
+                ),
+                may_pass: !matches!(status, 400..=407 | 409..=415 | 501 | 505),
+            });
+        }
+        json.map_err(|e| Failure {
+            why: format!("the response is not JSON: {e}"),
+            may_pass: body.is_empty(),
+        })
+    }
+}
+
+impl From<ureq::Error> for Failure {
+    fn from(e: ureq::Error) -> Self {
+        let may_pass = match &e {
+            // A certificate that is refused stays so.
+            ureq::Error::Io(e) => !e.get_ref().is_some_and(|cause| cause.is::<rustls::Error>()),
+            ureq::Error::BadUri(_) | ureq::Error::Http(_) | ureq::Error::BodyExceedsLimit(_) => false,
+            _ => true,
+        };
+        let why = e.to_string();
+        Self { why, may_pass }
+    }
+}
+
+/// Formats the error fields of RFC 6749, section 5.2, or Okta's. Anything else in the body is omitted.
+fn error_of(body: &Value) -> String {
+    let names = [("error", "error_description"), ("errorCode", "errorSummary")];
+    match names.into_iter().find(|(code, _)| !body[code].is_null()) {
+        Some((code, text)) => {
+            let text = body.get(text).map(Value::to_string).unwrap_or_default();
+            format!("{{{} - {text}}}", body[code])
+        }
+        None => "{}".to_owned(),
+    }
+}
+
+/// Returns the token in a response.
+pub(super) fn access_token(response: &Value) -> Result<&str, String> {
+    let token = |name: &str| response[name].as_str().map(str::trim).filter(|token| !token.is_empty());
+    let token = token("access_token").or_else(|| token("id_token"));
+    token.ok_or_else(|| "The token endpoint response did not contain an access_token value".into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pauses_double_until_the_limit() {
+        let ms = Duration::from_millis;
+        let (first, limit) = (ms(100), ms(1000));
+        let pause = |failures, elapsed| Retries::Doubling { first, limit }.pause(failures, ms(elapsed));
+        let pauses = [pause(1, 0), pause(3, 300), pause(4, 700), pause(99, 0), pause(5, 1000)];
+        assert_eq!(pauses, [Some(ms(100)), Some(ms(400)), Some(ms(300)), Some(limit), None]);
+    }
+}

@@ -1,0 +1,144 @@
+//! The tokens of Kafka's `OAuthBearerLoginCallbackHandler`: from a file, or from an endpoint in return for a secret or an
+//! assertion (Kafka: the `JwtRetriever`s; KIP-768, KIP-1139).
+
+use std::time::Duration;
+
+use kt_formats::wire::jaas::JaasEntry;
+use kt_formats::wire::sasl::OAUTHBEARER;
+use kt_formats::wire::tls::TlsMaterial;
+use kt_formats::wire::{file_url, http};
+
+use super::assertion::{self, Assertion};
+use super::endpoint::{Endpoint, Form, Retries, access_token, url_encode};
+use super::{Retriever, parse_jwt, read_text};
+use crate::error::ApiError;
+use crate::props::Properties;
+use crate::security::classes::{advice, known_class};
+
+pub(super) const ENDPOINT_URL: &str = "sasl.oauthbearer.token.endpoint.url";
+
+const JWT_BEARER: &str = "JwtBearerJwtRetriever";
+const RETRIEVERS: [&str; 4] = [
+    "DefaultJwtRetriever",
+    "ClientCredentialsJwtRetriever",
+    "FileJwtRetriever",
+    JWT_BEARER,
+];
+
+type FormSource = Box<dyn Fn() -> Result<Form, String> + Send + Sync>;
+
+pub(super) fn retriever(entry: &JaasEntry, props: &Properties) -> Result<Retriever, ApiError> {
+    let class = known_class(
+        props,
+        "sasl.oauthbearer.jwt.retriever.class",
+        &RETRIEVERS,
+        advice(OAUTHBEARER),
+    )?;
+    let validators = ["DefaultJwtValidator", "ClientJwtValidator", "BrokerJwtValidator"];
+    known_class(
+        props,
+        "sasl.oauthbearer.jwt.validator.class",
+        &validators,
+        "Remove it: brokers check tokens",
+    )?;
+    let url = required(setting(props, ENDPOINT_URL), ENDPOINT_URL)?;
+    if let Some(path) = file_url::path(url) {
+        return Ok(Box::new(move || {
+            parse_jwt(&read_text(&path)?).map_err(|why| format!("{path}: {why}"))
+        }));
+    }
+    let form = match class {
+        Some(JWT_BEARER) => jwt_bearer(props)?,
+        _ => client_credentials(entry, props)?,
+    };
+    let endpoint = endpoint(url, entry, props)?;
+    Ok(Box::new(move || parse_jwt(access_token(&endpoint.ask(&form)?)?)))
+}
+
+pub(super) fn setting<'a>(props: &'a Properties, key: &str) -> Option<&'a str> {
+    props.get(key).map(str::trim).filter(|value| !value.is_empty())
+}
+
+pub(super) fn required<T>(value: Option<T>, name: &str) -> Result<T, ApiError> {
+    value.ok_or_else(|| ApiError::config(format!("The OAuth configuration option {name} value must be non-null")))
+}
+
+/// The assertion is the grant (RFC 7523, section 2.1).
+fn jwt_bearer(props: &Properties) -> Result<FormSource, ApiError> {
+    let assertion = Assertion::new(props)?;
+    let scope = setting(props, "sasl.oauthbearer.scope").map(str::to_owned);
+    Ok(Box::new(move || {
+        let form = Form::default().with("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer");
+        Ok(form
+            .with("assertion", &assertion.create()?)
+            .with_optional("scope", scope.as_deref()))
+    }))
+}
+
+/// The client proves who it is with an assertion (RFC 7523, section 2.2), or else with its secret.
+fn client_credentials(entry: &JaasEntry, props: &Properties) -> Result<FormSource, ApiError> {
+    let either = |key: &str, option: &str| {
+        let value = setting(props, &format!("sasl.oauthbearer.{key}")).or_else(|| entry.option(option));
+        value
+            .map(str::trim)
+            .filter(|value| !value.is_empty())
+            .map(str::to_owned)
+    };
+    let (id, scope) = (
+        either("client.credentials.client.id", "clientId"),
+        either("scope", "scope"),
+    );
+    let grant = || Form::default().with("grant_type", "client_credentials");
+    if Assertion::is_configured(props) {
+        let assertion = Assertion::new(props)?;
+        return Ok(Box::new(move || {
+            let form = grant().with("client_assertion_type", assertion::TYPE);
+            let form = form.with("client_assertion", &assertion.create()?);
+            Ok(form
+                .with_optional("client_id", id.as_deref())
+                .with_optional("scope", scope.as_deref()))
+        }));
+    }
+    let id = required(id, "clientId")?;
+    let secret = required(
+        either("client.credentials.client.secret", "clientSecret"),
+        "clientSecret",
+    )?;
+    let encodes = setting(props, "sasl.oauthbearer.header.urlencode").is_some_and(|v| v.eq_ignore_ascii_case("true"));
+    let (client, scope) = match encodes {
+        true => ((url_encode(&id), url_encode(&secret)), scope.as_deref().map(url_encode)),
+        // Kafka then sends the scope as it is, so users have encoded it themselves if need be.
+        false => ((id, secret), scope.map(|scope| scope.replace(' ', "+"))),
+    };
+    Ok(Box::new(move || {
+        let mut form = scope
+            .iter()
+            .fold(grant(), |form, scope| form.with_encoded("scope", scope));
+        form.client = Some(client.clone());
+        Ok(form)
+    }))
+}
+
+fn endpoint(url: &str, entry: &JaasEntry, props: &Properties) -> Result<Endpoint, ApiError> {
+    let scheme = url.split_once("://").map(|(scheme, _)| scheme.to_ascii_lowercase());
+    if !matches!(scheme.as_deref(), Some("http" | "https")) {
+        return Err(ApiError::config(format!(
+            "{ENDPOINT_URL} must start with https://, http:// or file:"
+        )));
+    }
+    let duration = |key: &str, default_ms| {
+        let ms = setting(props, &format!("sasl.login.{key}.ms")).and_then(|ms| ms.parse().ok());
+        Duration::from_millis(ms.unwrap_or(default_ms))
+    };
+    let timeouts = ["connect.timeout", "read.timeout"].map(|key| Some(duration(key, 10_000)).filter(|t| !t.is_zero()));
+    let retries = Retries::Doubling {
+        first: duration("retry.backoff", 100),
+        limit: duration("retry.backoff.max", 10_000),
+    };
+    // As in Kafka, the endpoint has its own `ssl.*` settings, among the options of the login module.
+    let tls = TlsMaterial {
+        verify_hostname: true,
+        ..http::tls_for(url, &|name| entry.option(name))?
+    };
+    Ok(Endpoint::new(url, tls, timeouts, retries))
+}

@@ -1,0 +1,239 @@
+//! The tokens of Strimzi's `JaasClientOauthLoginCallbackHandler`, from its `oauth.*` options.
+
+use std::time::Duration;
+
+use kt_formats::wire::http;
+use kt_formats::wire::jaas::JaasEntry;
+
+use super::endpoint::{Endpoint, Form, Retries, access_token};
+use super::{Retriever, Token, assertion, now_ms, parse_jwt, read_text};
+use crate::error::ApiError;
+use crate::security::Environment;
+
+/// How long a token is used if nothing tells when it expires. Then its file is read again.
+const UNKNOWN_LIFETIME_MS: i64 = 60_000;
+
+struct Options<'a> {
+    entry: &'a JaasEntry,
+    environment: &'a Environment,
+}
+
+impl<'a> Options<'a> {
+    /// Looks up `oauth.NAME` among the system properties, then the variables, then the options of the login module.
+    fn get(&self, name: &str) -> Option<&'a str> {
+        let key = format!("oauth.{name}");
+        let variable = key.to_ascii_uppercase().replace(['.', '-'], "_");
+        let outside = self
+            .environment
+            .system
+            .get(&key)
+            .or_else(|| self.environment.variable(&variable));
+        outside
+            .or_else(|| self.environment.variable(&key))
+            .or_else(|| self.entry.option(&key))
+    }
+
+    fn text(&self, name: &str) -> Option<String> {
+        self.get(name).map(str::to_owned)
+    }
+
+    fn number(&self, name: &str, default: i64) -> Result<i64, ApiError> {
+        let invalid = |text| ApiError::config(format!("oauth.{name} must be a whole number, not '{text}'"));
+        self.get(name)
+            .map_or(Ok(default), |text| text.trim().parse().map_err(|_| invalid(text)))
+    }
+
+    fn is_off(&self, name: &str) -> bool {
+        self.get(name)
+            .is_some_and(|v| ["false", "no", "n", "0"].iter().any(|off| off.eq_ignore_ascii_case(v)))
+    }
+
+    fn secret(&self, name: &str) -> Option<Secret> {
+        let file = self.text(&format!("{name}.location")).map(Secret::File);
+        file.or_else(|| self.text(name).map(Secret::Text))
+    }
+}
+
+enum Secret {
+    Text(String),
+    File(String),
+}
+
+impl Secret {
+    fn read(&self) -> Result<String, String> {
+        match self {
+            Self::Text(text) => Ok(text.clone()),
+            Self::File(path) => read_text(path),
+        }
+    }
+}
+
+/// What the client gives in return for a token, in the order of precedence.
+enum Grant {
+    Refresh(Secret),
+    Password {
+        username: String,
+        password: String,
+    },
+    Secret {
+        grant_type: String,
+    },
+    Assertion {
+        grant_type: String,
+        assertion: Secret,
+        kind: String,
+    },
+}
+
+pub(super) fn retriever(entry: &JaasEntry, environment: &Environment) -> Result<Retriever, ApiError> {
+    let options = Options { entry, environment };
+    let is_jwt = !options.is_off("access.token.is.jwt");
+    let longest_ms = options.number("max.token.expiry.seconds", -1)?.saturating_mul(1000);
+    let token = move |value: &str, lifetime_ms: i64| {
+        let opaque = || Token {
+            value: value.to_owned(),
+            principal: String::new(),
+            expires_ms: now_ms().saturating_add(lifetime_ms),
+        };
+        let mut token = parse_jwt(value).ok().filter(|_| is_jwt).unwrap_or_else(opaque);
+        if longest_ms > 0 {
+            token.expires_ms = token.expires_ms.min(now_ms().saturating_add(longest_ms));
+        }
+        token
+    };
+    if let Some(given) = options.secret("access.token") {
+        return Ok(Box::new(move || Ok(token(&given.read()?, UNKNOWN_LIFETIME_MS))));
+    }
+    let endpoint = endpoint(&options)?;
+    let request = Request::new(&options)?;
+    Ok(Box::new(move || {
+        let response = endpoint.ask(|| request.form())?;
+        let seconds = &response["expires_in"];
+        let seconds = seconds.as_i64().or_else(|| seconds.as_str()?.parse().ok());
+        Ok(token(
+            access_token(&response)?,
+            seconds.map_or(UNKNOWN_LIFETIME_MS, |s| s.saturating_mul(1000)),
+        ))
+    }))
+}
+
+struct Request {
+    grant: Grant,
+    id: String,
+    secret: Option<String>,
+    scope: Option<String>,
+    audience: Option<String>,
+}
+
+impl Request {
+    fn new(options: &Options<'_>) -> Result<Self, ApiError> {
+        let id = options.text("client.id").ok_or_else(|| missing("oauth.client.id"))?;
+        let secret = options.text("client.secret");
+        let grant_type = options
+            .get("client.credentials.grant.type")
+            .unwrap_or("client_credentials")
+            .to_owned();
+        let grant = if let Some(token) = options.secret("refresh.token") {
+            Grant::Refresh(token)
+        } else if let Some(username) = options.text("password.grant.username") {
+            let password = options.text("password.grant.password");
+            let password = password.ok_or_else(|| missing("oauth.password.grant.password"))?;
+            Grant::Password { username, password }
+        } else if secret.is_some() {
+            Grant::Secret { grant_type }
+        } else if let Some(assertion) = options.secret("client.assertion") {
+            let kind = options
+                .get("client.assertion.type")
+                .unwrap_or(assertion::TYPE)
+                .to_owned();
+            Grant::Assertion {
+                grant_type,
+                assertion,
+                kind,
+            }
+        } else {
+            return Err(missing(
+                "oauth.client.secret, oauth.client.assertion, oauth.refresh.token or oauth.password.grant.username",
+            ));
+        };
+        Ok(Self {
+            grant,
+            id,
+            secret,
+            scope: options.text("scope"),
+            audience: options.text("audience"),
+        })
+    }
+
+    fn form(&self) -> Result<Form, String> {
+        let grant = |kind: &str| Form::default().with("grant_type", kind);
+        let mut secret = self.secret.clone();
+        let mut form = match &self.grant {
+            Grant::Refresh(token) => grant("refresh_token")
+                .with("refresh_token", &token.read()?)
+                .with("client_id", &self.id),
+            Grant::Password { username, password } => {
+                // A public client has no secret, but its id is in the header all the same.
+                secret.get_or_insert_default();
+                grant("password").with("username", username).with("password", password)
+            }
+            Grant::Secret { grant_type } => grant(grant_type),
+            Grant::Assertion {
+                grant_type,
+                assertion,
+                kind,
+            } => {
+                let form = grant(grant_type).with("client_id", &self.id);
+                form.with("client_assertion", &assertion.read()?)
+                    .with("client_assertion_type", kind)
+            }
+        };
+        form.client = secret.map(|secret| (self.id.clone(), secret));
+        Ok(form
+            .with_optional("scope", self.scope.as_deref())
+            .with_optional("audience", self.audience.as_deref()))
+    }
+}
+
+fn missing(options: &str) -> ApiError {
+    ApiError::config(format!(
+        "Strimzi's login needs {options} among the options in sasl.jaas.config"
+    ))
+}
+
+fn endpoint(options: &Options<'_>) -> Result<Endpoint, ApiError> {
+    let url = options.get("token.endpoint.uri");
+    let url = url.ok_or_else(|| missing("oauth.token.endpoint.uri or oauth.access.token"))?;
+    let timeout = |name: &str| {
+        let seconds = u64::try_from(options.number(name, 0)?)
+            .ok()
+            .filter(|seconds| *seconds > 0);
+        Ok::<_, ApiError>(Some(Duration::from_secs(seconds.unwrap_or(60).min(u32::MAX.into()))))
+    };
+    let timeouts = [timeout("connect.timeout.seconds")?, timeout("read.timeout.seconds")?];
+    let retries = Retries::Counted {
+        retries: options.number("http.retries", 0)?.try_into().unwrap_or_default(),
+        pause: Duration::from_millis(
+            options
+                .number("http.retry.pause.millis", 0)?
+                .try_into()
+                .unwrap_or_default(),
+        ),
+    };
+    // Strimzi ignores settings that do not fit the type of the store, where Kafka refuses them.
+    let is_pem = options
+        .get("ssl.truststore.type")
+        .is_some_and(|kind| kind.eq_ignore_ascii_case("PEM"));
+    let is_inline = is_pem && options.get("ssl.truststore.certificates").is_some();
+    let is_file = !is_inline && options.get("ssl.truststore.location").is_some();
+    let applies = |name: &str| match name {
+        "ssl.truststore.certificates" => is_inline,
+        "ssl.truststore.location" => is_file,
+        "ssl.truststore.password" => is_file && !is_pem,
+        name => matches!(name, "ssl.truststore.type" | "ssl.endpoint.identification.algorithm"),
+    };
+    let tls = http::tls_for(url, &|name| options.get(name).filter(|_| applies(name)))?;
+    let mut endpoint = Endpoint::new(url, tls, timeouts, retries);
+    endpoint.asks_for_json = !options.is_off("include.accept.header");
+    Ok(endpoint)
+}

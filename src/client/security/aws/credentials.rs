@@ -1,0 +1,299 @@
+//! Finds AWS's credentials with reqsign's providers, in the order of AWS's library for MSK (Java:
+//! `MSKCredentialProvider`). reqsign's own chain has another order, and drops the reasons why a provider failed.
+
+use std::time::{Duration, Instant};
+
+use kt_formats::wire::jaas::JaasEntry;
+use parking_lot::Mutex;
+use pollster::block_on;
+use reqsign_aws_v4::{
+    AssumeRoleCredentialProvider, AssumeRoleWithWebIdentityCredentialProvider as WebIdentity, Credential,
+    ECSCredentialProvider, EnvCredentialProvider, IMDSv2CredentialProvider, ProcessCredentialProvider, Profile,
+    ProfileCredentialProvider, RequestSigner, SSOCredentialProvider, SharedConfig, StaticCredentialProvider,
+};
+use reqsign_core::{Context, Error, ProvideCredential, Signer, SigningCredential as _};
+
+use super::system::Shell;
+use crate::error::ApiError;
+
+/// Keys without an expiry are read again after this time, because another program may have replaced them.
+const REREAD_AFTER: Duration = Duration::from_secs(60);
+const FIRST_BACKOFF: Duration = Duration::from_millis(500);
+/// Ends a cycle of `source_profile`s.
+const MAX_PROFILES: usize = 10;
+const SESSION_NAME: &str = "aws-msk-iam-auth";
+
+/// `Ok(None)`: the source is not set up.
+type Found = reqsign_core::Result<Option<Credential>>;
+
+pub(super) struct Chain {
+    context: Context,
+    profile: Option<String>,
+    role: Option<Role>,
+    /// The keys to assume `role` with, instead of those of the default sources.
+    role_keys: Option<Credential>,
+    uses_defaults: bool,
+    max_retries: u32,
+    max_backoff: Duration,
+    current: Mutex<Option<(Credential, Instant)>>,
+    /// Why the current credentials are not those of an earlier source.
+    passed_over: Mutex<String>,
+}
+
+struct Role {
+    arn: String,
+    session_name: String,
+    external_id: Option<String>,
+    /// `None` for STS's global endpoint.
+    region: Option<String>,
+    uses_fips: bool,
+}
+
+/// Why sources gave nothing.
+#[derive(Default)]
+struct Failures {
+    reasons: Vec<String>,
+    may_pass: bool,
+}
+
+impl Failures {
+    fn note(&mut self, source: &str, found: Found) -> Option<Credential> {
+        found.unwrap_or_else(|e| {
+            let causes = std::iter::successors(Some(&e as &dyn std::error::Error), |e| e.source());
+            let details: Vec<_> = causes
+                .map(ToString::to_string)
+                .chain(e.context().iter().cloned())
+                .collect();
+            self.reasons.push(format!("{source}: {}", details.join(", ")));
+            self.may_pass |= e.is_retryable() && source != INSTANCE;
+            None
+        })
+    }
+}
+
+const INSTANCE: &str = "EC2 instance";
+
+impl Chain {
+    /// Reads the `aws*` options of the login module.
+    pub fn new(entry: &JaasEntry, context: Context) -> Result<Self, ApiError> {
+        let text = |key: &str| entry.option(key).map(str::to_owned);
+        let number = |key: &str, default: u32| match entry.option(key).map(str::parse::<i32>) {
+            None => Ok(default),
+            Some(Ok(number)) => Ok(number.try_into().unwrap_or_default()),
+            Some(Err(_)) => Err(ApiError::config(format!(
+                "{key} in sasl.jaas.config must be a whole number"
+            ))),
+        };
+        let role = |arn| Role {
+            arn,
+            session_name: entry.option("awsRoleSessionName").unwrap_or(SESSION_NAME).to_owned(),
+            external_id: text("awsRoleExternalId"),
+            region: text("awsStsRegion").filter(|region| region != "aws-global"),
+            uses_fips: entry.option("awsShouldUseFips") == Some("true"),
+        };
+        let keys = |(access_key_id, secret_access_key)| Credential {
+            access_key_id,
+            secret_access_key,
+            session_token: text("awsRoleSessionToken"),
+            expires_in: None,
+        };
+        Ok(Self {
+            context,
+            profile: text("awsProfileName"),
+            role: text("awsRoleArn").map(role),
+            role_keys: text("awsRoleAccessKeyId").zip(text("awsRoleSecretAccessKey")).map(keys),
+            uses_defaults: entry
+                .option("awsAddDefaultProviders")
+                .is_none_or(|value| value == "true"),
+            max_retries: number("awsMaxRetries", 3)?,
+            max_backoff: Duration::from_millis(number("awsMaxBackOffTimeMs", 5000)?.into()),
+            current: Mutex::default(),
+            passed_over: Mutex::default(),
+        })
+    }
+
+    pub fn context(&self) -> &Context {
+        &self.context
+    }
+
+    pub fn profile(&self) -> Option<&str> {
+        self.profile.as_deref()
+    }
+
+    /// Returns credentials that are valid now. May block.
+    pub fn current(&self) -> Result<Credential, String> {
+        let mut current = self.current.lock();
+        let is_fresh = |(credential, read): &&(Credential, Instant)| {
+            credential.is_valid() && (credential.expires_in.is_some() || read.elapsed() < REREAD_AFTER)
+        };
+        if let Some((credential, _)) = current.as_ref().filter(is_fresh) {
+            return Ok(credential.clone());
+        }
+        let mut failures = Failures::default();
+        let found = self.retrying(&mut failures, Self::of_options);
+        let found = found.or_else(|| {
+            self.uses_defaults
+                .then(|| self.retrying(&mut failures, Self::of_defaults))?
+        });
+        let reasons: String = failures.reasons.iter().map(|reason| format!(" ({reason})")).collect();
+        let credential = found.ok_or_else(|| {
+            format!(
+                "Failed to find AWS IAM Credentials{reasons}. Set AWS_PROFILE, or AWS_ACCESS_KEY_ID and \
+                 AWS_SECRET_ACCESS_KEY, or awsProfileName in sasl.jaas.config"
+            )
+        })?;
+        *self.passed_over.lock() = reasons;
+        *current = Some((credential.clone(), Instant::now()));
+        Ok(credential)
+    }
+
+    /// Tells which sources failed before one had credentials, which may be those of another identity than was meant.
+    pub fn remark(&self) -> Option<String> {
+        let reasons = self.passed_over.lock();
+        (!reasons.is_empty()).then(|| format!("The credentials are a fallback, because others failed{reasons}"))
+    }
+
+    /// Adds the failures of the last attempt to `all`.
+    fn retrying(&self, all: &mut Failures, find: fn(&Self, &mut Failures) -> Option<Credential>) -> Option<Credential> {
+        let mut retries = 0;
+        loop {
+            let mut failures = Failures::default();
+            let found = find(self, &mut failures);
+            if found.is_some() || !failures.may_pass || retries == self.max_retries {
+                failures.reasons.retain(|reason| !all.reasons.contains(reason));
+                all.reasons.extend(failures.reasons);
+                return found;
+            }
+            let backoff = FIRST_BACKOFF
+                .saturating_mul(2_u32.saturating_pow(retries))
+                .min(self.max_backoff);
+            std::thread::sleep(backoff.mul_f64(rand::random()));
+            retries += 1;
+        }
+    }
+
+    fn of_options(&self, failures: &mut Failures) -> Option<Credential> {
+        let of_profile = self
+            .profile
+            .as_deref()
+            .and_then(|name| self.of_named_profile(name, failures));
+        of_profile.or_else(|| {
+            let role = self.role.as_ref()?;
+            let keys = self.role_keys.clone().or_else(|| self.of_defaults(failures))?;
+            failures.note(&format!("role {}", role.arn), self.assume(role, &keys))
+        })
+    }
+
+    fn of_defaults(&self, failures: &mut Failures) -> Option<Credential> {
+        let of_profile = |failures: &mut Failures| match self.context.env_var("AWS_PROFILE") {
+            Some(name) => self.of_named_profile(&name, failures),
+            None => failures.note("profile default", self.of_profile("default", MAX_PROFILES)),
+        };
+        (failures.note("variables", self.ask(EnvCredentialProvider::new())))
+            .or_else(|| failures.note("web identity", self.ask(self.web_identity())))
+            .or_else(|| of_profile(failures))
+            .or_else(|| failures.note("container", self.ask(ECSCredentialProvider::new())))
+            .or_else(|| failures.note(INSTANCE, self.ask(IMDSv2CredentialProvider::new())))
+    }
+
+    fn ask(&self, provider: impl ProvideCredential<Credential = Credential>) -> Found {
+        block_on(provider.provide_credential(&self.context))
+    }
+
+    /// Uses the region's own STS, as AWS's SDKs do. Private networks often reach no other.
+    fn web_identity(&self) -> WebIdentity {
+        let name = self
+            .context
+            .env_var("AWS_ROLE_SESSION_NAME")
+            .unwrap_or(SESSION_NAME.into());
+        let provider = WebIdentity::new().with_role_session_name(name);
+        match super::region::configured(&self.context, self.profile()) {
+            Some(region) => provider.with_region(region).with_regional_sts_endpoint(),
+            None => provider,
+        }
+    }
+
+    fn of_named_profile(&self, name: &str, failures: &mut Failures) -> Option<Credential> {
+        let missing = || Error::config_invalid("it is not in AWS's files, or has no credentials");
+        let found = self
+            .of_profile(name, MAX_PROFILES)
+            .and_then(|found| found.map(Some).ok_or_else(missing));
+        failures.note(&format!("profile {name}"), found)
+    }
+
+    fn of_profile(&self, name: &str, profiles_left: usize) -> Found {
+        let profile = block_on(SharedConfig::new().with_profile(name).load(&self.context))?;
+        if let Some(arn) = profile.get("role_arn") {
+            return self.of_role_in(&profile, arn, profiles_left);
+        }
+        if profile.get("sso_account_id").is_some() {
+            return self.ask(SSOCredentialProvider::new().with_profile(name));
+        }
+        if let Some(command) = profile.get("credential_process") {
+            let context = self.context.clone().with_command_execute(Shell(command.to_owned()));
+            return block_on(
+                ProcessCredentialProvider::new()
+                    .with_command("shell")
+                    .provide_credential(&context),
+            );
+        }
+        self.ask(ProfileCredentialProvider::new().with_profile(name))
+    }
+
+    fn of_role_in(&self, profile: &Profile, arn: &str, profiles_left: usize) -> Found {
+        let session_name = profile.get("role_session_name").unwrap_or(SESSION_NAME).to_owned();
+        if let Some(file) = profile.get("web_identity_token_file") {
+            let provider = self
+                .web_identity()
+                .with_role_arn(arn)
+                .with_web_identity_token_file(file);
+            return self.ask(provider.with_role_session_name(session_name));
+        }
+        let keys = match (profile.get("source_profile"), profile.get("credential_source")) {
+            (Some(own), _) if own == profile.name() => self.ask(ProfileCredentialProvider::new().with_profile(own)),
+            (Some(_), _) if profiles_left == 0 => Err(Error::config_invalid("its source_profile leads back to it")),
+            (Some(other), _) => self.of_profile(other, profiles_left - 1),
+            (_, Some("Environment")) => self.ask(EnvCredentialProvider::new()),
+            (_, Some("EcsContainer")) => self.ask(ECSCredentialProvider::new()),
+            (_, Some("Ec2InstanceMetadata")) => self.ask(IMDSv2CredentialProvider::new()),
+            _ => Ok(None),
+        };
+        let keys =
+            keys?.ok_or_else(|| Error::config_invalid("no source_profile or credential_source has credentials"))?;
+        let role = Role {
+            arn: arn.to_owned(),
+            session_name,
+            external_id: profile.get("external_id").map(str::to_owned),
+            region: profile.region().map(str::to_owned),
+            uses_fips: false,
+        };
+        self.assume(&role, &keys)
+    }
+
+    fn assume(&self, role: &Role, keys: &Credential) -> Found {
+        let region = role.region.as_deref().unwrap_or("us-east-1");
+        let source = StaticCredentialProvider::new(&keys.access_key_id, &keys.secret_access_key);
+        let source = keys
+            .session_token
+            .iter()
+            .fold(source, |source, token| source.with_session_token(token));
+        let signer = Signer::new(self.context.clone(), source, RequestSigner::new("sts", region));
+        let mut provider = AssumeRoleCredentialProvider::new(role.arn.clone(), signer)
+            .with_role_session_name(role.session_name.clone())
+            .with_region(region.to_owned());
+        if role.region.is_some() {
+            provider = provider.with_regional_sts_endpoint();
+        }
+        if let Some(id) = &role.external_id {
+            provider = provider.with_external_id(id.clone());
+        }
+        let is_redirected = ["AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"]
+            .iter()
+            .any(|v| self.context.env_var(v).is_some());
+        // GovCloud's ordinary endpoints are those for FIPS.
+        if role.uses_fips && !is_redirected && !region.starts_with("us-gov-") {
+            provider = provider.with_sts_endpoint(format!("https://sts-fips.{region}.amazonaws.com"));
+        }
+        self.ask(provider)
+    }
+}

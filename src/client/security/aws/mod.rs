@@ -1,0 +1,132 @@
+//! Logins to Amazon MSK with IAM, as the mechanism `AWS_MSK_IAM` or as OAUTHBEARER tokens. Both are a request for
+//! `kafka-cluster:Connect` that is signed but never sent (Java: aws-msk-iam-auth).
+
+mod credentials;
+mod presign;
+mod region;
+mod system;
+#[cfg(test)]
+mod tests;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use kt_formats::wire::jaas::JaasEntry;
+use kt_formats::wire::login::{Conversation, Mechanism};
+use kt_formats::wire::oauth::Token;
+use kt_formats::wire::sasl::SaslError;
+use reqsign_core::time::Timestamp;
+use serde_json::{Map, Value, json};
+
+use super::{Environment, classes};
+use crate::error::ApiError;
+use crate::props::Properties;
+use credentials::Chain;
+use presign::Presigned;
+
+pub(super) const AWS_MSK_IAM: &str = "AWS_MSK_IAM";
+
+const PROTOCOL_VERSION: &str = "2020_10_22";
+const USER_AGENT: &str = concat!("kt/", env!("CARGO_PKG_VERSION"));
+
+pub(crate) struct Iam {
+    chain: Chain,
+    /// The region in the names of the bootstrap servers.
+    bootstrap_region: Option<String>,
+    /// The class in `awsMskRegionProvider`.
+    region_provider: Option<String>,
+}
+
+impl Iam {
+    pub fn new(entry: &JaasEntry, props: &Properties, environment: &Environment) -> Result<Self, ApiError> {
+        let servers = props.get("bootstrap.servers").unwrap_or_default().split(',');
+        let mut hosts = servers.filter_map(|server| Some(server.rsplit_once(':')?.0));
+        Ok(Self {
+            chain: Chain::new(entry, system::context(environment))?,
+            bootstrap_region: hosts.find_map(region::in_host),
+            region_provider: entry.option("awsMskRegionProvider").map(str::to_owned),
+        })
+    }
+
+    /// Returns a token for OAUTHBEARER: the URL of the request.
+    pub fn token(&self) -> Result<Token, String> {
+        let region = self.region()?;
+        let host = format!("kafka.{region}.amazonaws.com");
+        let (credential, now) = (self.chain.current()?, Timestamp::now());
+        let mut request = Presigned::new(&host, &region, &credential, now);
+        request.parameters.push(("User-Agent", USER_AGENT.to_owned()));
+        Ok(Token {
+            value: URL_SAFE_NO_PAD.encode(format!("https://{host}?{}", request.query())),
+            principal: presign::SERVICE.to_owned(),
+            expires_ms: request.expires_seconds * 1000,
+        })
+    }
+
+    /// Returns the region where the broker's name does not tell it.
+    fn region(&self) -> Result<String, String> {
+        let context = self.chain.context();
+        let known = region::configured(context, self.chain.profile()).or_else(|| self.bootstrap_region.clone());
+        match (known, &self.region_provider) {
+            (Some(region), _) => Ok(region),
+            (None, Some(class)) => {
+                let advice = "Set AWS_REGION to the region of the cluster";
+                Err(classes::cannot_run(&format!("awsMskRegionProvider={class}"), advice)
+                    .text()
+                    .to_owned())
+            }
+            (None, None) => region::of_instance(context)
+                .ok_or_else(|| "AWS region could not be resolved. Set AWS_REGION to the region of the cluster".into()),
+        }
+    }
+}
+
+impl Mechanism for Iam {
+    fn name(&self) -> &'static str {
+        AWS_MSK_IAM
+    }
+
+    fn prepare(&self) -> Result<(), SaslError> {
+        self.chain.current().map(drop).map_err(SaslError)
+    }
+
+    fn remark(&self) -> Option<String> {
+        self.chain.remark()
+    }
+
+    fn begin(&self, host: &str) -> Result<(Vec<u8>, Box<dyn Conversation>), SaslError> {
+        let region = region::in_host(host)
+            .map_or_else(|| self.region(), Ok)
+            .map_err(SaslError)?;
+        let request = Presigned::new(
+            host,
+            &region,
+            &self.chain.current().map_err(SaslError)?,
+            Timestamp::now(),
+        );
+        let own = [
+            ("version", PROTOCOL_VERSION),
+            ("host", host),
+            ("user-agent", USER_AGENT),
+        ];
+        let signed = request.parameters.iter().map(|(name, value)| (*name, value.as_str()));
+        let fields = own
+            .into_iter()
+            .chain(signed)
+            .map(|(name, value)| (name.to_ascii_lowercase(), json!(value)));
+        let message = Value::Object(fields.collect::<Map<_, _>>());
+        Ok((message.to_string().into_bytes(), Box::new(Confirmation)))
+    }
+}
+
+/// The broker confirms a login with the version and an id for AWS's support.
+struct Confirmation;
+
+impl Conversation for Confirmation {
+    fn respond(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, SaslError> {
+        match serde_json::from_slice::<Value>(message) {
+            Ok(response) if response["version"] == PROTOCOL_VERSION => Ok(None),
+            _ => Err(SaslError(format!(
+                "The broker did not confirm the login in version {PROTOCOL_VERSION} of {AWS_MSK_IAM}"
+            ))),
+        }
+    }
+}

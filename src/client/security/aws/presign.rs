@@ -1,0 +1,74 @@
+//! Signs the request for `kafka-cluster:Connect` in its query (Signature Version 4). reqsign does so only as S3 wants
+//! it, with `UNSIGNED-PAYLOAD` where MSK expects the hash of the empty body.
+
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use reqsign_aws_v4::{Credential, EMPTY_STRING_SHA256};
+use reqsign_core::time::Timestamp;
+use ring::{digest, hmac};
+
+pub(super) const SERVICE: &str = "kafka-cluster";
+
+const ALGORITHM: &str = "AWS4-HMAC-SHA256";
+const LIFETIME_SECONDS: i64 = 900;
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+
+pub(super) struct Presigned {
+    pub parameters: Vec<(&'static str, String)>,
+    /// When the signature or its credential expires, in seconds since 1970.
+    pub expires_seconds: i64,
+}
+
+impl Presigned {
+    pub fn new(host: &str, region: &str, credential: &Credential, now: Timestamp) -> Self {
+        let (day, time) = (now.format_date(), now.format_iso8601());
+        let scope = [day.as_str(), region, SERVICE, "aws4_request"];
+        let mut parameters = vec![
+            ("Action", format!("{SERVICE}:Connect")),
+            ("X-Amz-Algorithm", ALGORITHM.to_owned()),
+            (
+                "X-Amz-Credential",
+                format!("{}/{}", credential.access_key_id, scope.join("/")),
+            ),
+            ("X-Amz-Date", time.clone()),
+            ("X-Amz-Expires", LIFETIME_SECONDS.to_string()),
+            ("X-Amz-SignedHeaders", "host".to_owned()),
+        ];
+        parameters.extend(
+            credential
+                .session_token
+                .clone()
+                .map(|token| ("X-Amz-Security-Token", token)),
+        );
+        parameters.sort();
+        let credential_ends = credential.expires_in.map_or(i64::MAX, Timestamp::as_second);
+        let mut request = Self {
+            parameters,
+            expires_seconds: credential_ends.min(now.as_second() + LIFETIME_SECONDS),
+        };
+        let canonical = format!(
+            "GET\n/\n{}\nhost:{host}\n\nhost\n{EMPTY_STRING_SHA256}",
+            request.query()
+        );
+        let hash = hex(digest::digest(&digest::SHA256, canonical.as_bytes()).as_ref());
+        let to_sign = format!("{ALGORITHM}\n{time}\n{}\n{hash}", scope.join("/"));
+        let sign = |key: Vec<u8>, text: &str| {
+            hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), text.as_bytes())
+                .as_ref()
+                .to_vec()
+        };
+        let key = scope
+            .into_iter()
+            .fold(format!("AWS4{}", credential.secret_access_key).into_bytes(), sign);
+        request.parameters.push(("X-Amz-Signature", hex(&sign(key, &to_sign))));
+        request
+    }
+
+    pub fn query(&self) -> String {
+        let pair = |(name, value): &(&str, String)| format!("{name}={}", utf8_percent_encode(value, RESERVED));
+        self.parameters.iter().map(pair).collect::<Vec<_>>().join("&")
+    }
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}

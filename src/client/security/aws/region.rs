@@ -1,0 +1,39 @@
+//! Finds the region that a signature is for.
+
+use std::sync::LazyLock;
+
+use fancy_regex::Regex;
+use reqsign_aws_v4::{IMDSv2RegionProvider, SharedConfig};
+use reqsign_core::Context;
+
+/// A region before AWS's own domains, or else one of the known form anywhere in a name.
+static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
+    [
+        r"\.([a-z]{2,4}(?:-[a-z]+){1,2}-\d+)\.(?:amazonaws\.(?:com|com\.cn|eu)|api\.aws)\.?$",
+        r"((?:af|ap|ca|cn|eu|eusc-de|il|me|mx|sa|us)(?:-gov|-iso[a-z]?)?-(?:central|(?:north|south)?(?:east|west)|north|south)-\d)",
+    ]
+    .map(|pattern| Regex::new(pattern).expect("a valid pattern"))
+});
+
+/// Returns the region in a name such as `b-1.orders.abc123.c2.kafka.eu-west-1.amazonaws.com`.
+pub(super) fn in_host(host: &str) -> Option<String> {
+    let host = host.trim().to_ascii_lowercase();
+    PATTERNS
+        .iter()
+        .find_map(|pattern| Some(pattern.captures(&host).ok()??.get(1)?.as_str().to_owned()))
+}
+
+/// Returns the region of the variables, or of the current profile, or of `profile`.
+pub(super) fn configured(context: &Context, profile: Option<&str>) -> Option<String> {
+    let configs = [
+        Some(SharedConfig::new()),
+        profile.map(|name| SharedConfig::new().with_profile(name)),
+    ];
+    let region = |config: SharedConfig| pollster::block_on(config.resolve_region(context)).ok()?;
+    configs.into_iter().flatten().find_map(region)
+}
+
+/// Asks the EC2 instance, unless `AWS_EC2_METADATA_DISABLED` is `true`.
+pub(super) fn of_instance(context: &Context) -> Option<String> {
+    pollster::block_on(IMDSv2RegionProvider::new().resolve_region(context)).ok()?
+}

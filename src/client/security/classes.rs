@@ -1,0 +1,71 @@
+//! Settings that name Java classes. `kt` does the work of those that come with Kafka, AWS's library and Strimzi's.
+
+use crate::error::ApiError;
+use crate::props::Properties;
+
+/// The packages of those classes. Some programs move them into a package of their own.
+const PACKAGES: [&str; 3] = ["org.apache.kafka.", "software.amazon.msk.", "io.strimzi.kafka."];
+
+/// Returns the name of a class without its package.
+pub(crate) fn simple_name(class: &str) -> &str {
+    class.rsplit(['.', '$']).next().unwrap_or_default()
+}
+
+/// Returns which of the `known` classes the setting `key` names, or `None` if it is not set.
+///
+/// # Errors
+/// It names another class. The text ends with `advice`.
+pub(crate) fn known_class(
+    props: &Properties,
+    key: &str,
+    known: &[&'static str],
+    advice: &str,
+) -> Result<Option<&'static str>, ApiError> {
+    let Some(class) = props.get(key).map(str::trim).filter(|class| !class.is_empty()) else {
+        return Ok(None);
+    };
+    let is_ours = !class.contains('.') || PACKAGES.iter().any(|package| class.contains(package));
+    match known.iter().find(|name| is_ours && **name == simple_name(class)) {
+        Some(name) => Ok(Some(name)),
+        None => Err(cannot_run(&format!("{key}={class}"), advice)),
+    }
+}
+
+pub(crate) fn cannot_run(what: &str, advice: &str) -> ApiError {
+    ApiError::kafka(format!(
+        "{what} is a Java class, which kt cannot run without a JVM. {advice}"
+    ))
+}
+
+/// What to do instead of using a class that provides the credentials of `mechanism`.
+pub(crate) fn advice(mechanism: &str) -> &'static str {
+    match mechanism {
+        "OAUTHBEARER" => {
+            "Remove it, and set sasl.oauthbearer.token.endpoint.url to the issuer of tokens, or to file:PATH of a token \
+             that another program writes"
+        }
+        "GSSAPI" => "Remove it, and use Krb5LoginModule with a ticket from kinit or with a keytab",
+        "AWS_MSK_IAM" => "Remove it, and use IAMLoginModule with AWS's variables, awsProfileName or awsRoleArn",
+        _ => "Remove it, and give username and password to PlainLoginModule or ScramLoginModule in sasl.jaas.config",
+    }
+}
+
+/// Checks the classes that all mechanisms have.
+pub(super) fn check(props: &Properties, mechanism: &str) -> Result<(), ApiError> {
+    let handlers = [
+        "SaslClientCallbackHandler",
+        "KerberosClientCallbackHandler",
+        "OAuthBearerSaslClientCallbackHandler",
+        "IAMClientCallbackHandler",
+        "IAMOAuthBearerLoginCallbackHandler",
+    ];
+    known_class(
+        props,
+        "sasl.client.callback.handler.class",
+        &handlers,
+        advice(mechanism),
+    )?;
+    let logins = ["DefaultLogin", "KerberosLogin", "OAuthBearerRefreshingLogin"];
+    known_class(props, "sasl.login.class", &logins, advice(mechanism))?;
+    Ok(())
+}

@@ -1,0 +1,296 @@
+//! The SASL mechanism GSSAPI (RFC 4752), with the options of Java's `Krb5LoginModule`.
+
+mod gssapi;
+
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::net::IpAddr;
+use std::path::Path;
+
+use kt_formats::wire::file_url;
+use kt_formats::wire::jaas::JaasEntry;
+use kt_formats::wire::login::{Conversation, Mechanism};
+use kt_formats::wire::sasl::SaslError;
+use kt_formats::wire::system_properties::SystemProperties;
+use parking_lot::Mutex;
+
+use super::{Environment, classes};
+use crate::error::ApiError;
+use crate::props::Properties;
+use gssapi::{Api, Context, Credential};
+
+pub(super) const GSSAPI: &str = "GSSAPI";
+
+const CONFIG_PROPERTY: &str = "java.security.krb5.conf";
+
+/// The bit of the security layer "none". Kafka protects its data with TLS or not at all.
+const NO_SECURITY_LAYER: u8 = 1;
+
+/// Lets one thread at a time ask the KDC, so that the others find its tickets in the cache.
+static ASKING: Mutex<()> = Mutex::new(());
+
+/// Returns the variable that stands for `-Djava.security.krb5.conf` in `KAFKA_OPTS`, if that is set. Kerberos's library
+/// reads only the variable, and a program can safely set it only before it starts threads.
+pub fn kerberos_variable() -> Option<(&'static str, String)> {
+    Some((
+        "KRB5_CONFIG",
+        SystemProperties::from_env().get(CONFIG_PROPERTY)?.to_owned(),
+    ))
+}
+
+pub(super) struct Kerberos {
+    service: String,
+    principal: Option<String>,
+    /// `Some(None)` is the user's own cache.
+    cache: Option<Option<String>>,
+    keytab: Option<String>,
+}
+
+impl Kerberos {
+    pub fn new(entry: &JaasEntry, props: &Properties, environment: &Environment) -> Result<Self, ApiError> {
+        let handlers = ["DefaultLoginCallbackHandler"];
+        classes::known_class(
+            props,
+            "sasl.login.callback.handler.class",
+            &handlers,
+            classes::advice(GSSAPI),
+        )?;
+        let is_on = |key: &str| {
+            entry
+                .option(key)
+                .is_some_and(|value| value.eq_ignore_ascii_case("true"))
+        };
+        let file = |key: &str| {
+            entry
+                .option(key)
+                .map(|name| file_url::path(name).unwrap_or(name.to_owned()))
+        };
+        let principal = environment
+            .system
+            .get("sun.security.krb5.principal")
+            .or(entry.option("principal"));
+        let login = Self {
+            service: service_name(entry, props)?,
+            principal: principal.map(str::to_owned),
+            cache: is_on("useTicketCache").then(|| file("ticketCache")),
+            keytab: is_on("useKeyTab").then(|| file("keyTab").unwrap_or_else(|| default_keytab(environment))),
+        };
+        let invalid = |text: String| Err(ApiError::with_class("javax.security.auth.login.LoginException", text));
+        if login.cache.is_none() && (login.keytab.is_none() || login.principal.is_none()) {
+            return invalid(
+                "Krb5LoginModule needs useTicketCache=true and a ticket from kinit, or useKeyTab=true, keyTab and principal".into(),
+            );
+        }
+        match environment.system.get(CONFIG_PROPERTY) {
+            Some(path) if !Path::new(path).exists() => invalid(format!("-D{CONFIG_PROPERTY}={path}: no such file")),
+            _ => Ok(login),
+        }
+    }
+
+    /// Takes the ticket in the cache, or else gets one with the keytab. The library renews that one when it is time.
+    fn credential(&self, api: &'static Api) -> Result<Credential, SaslError> {
+        let principal = self.principal.as_deref().map(|name| api.principal(name)).transpose()?;
+        let mut reasons = Vec::new();
+        if let Some(cache) = &self.cache {
+            let store: Vec<_> = cache.iter().map(|name| ("ccache", name.as_str())).collect();
+            match api.credential(principal.as_ref(), &store) {
+                Ok(credential) => return Ok(credential),
+                Err(e) => reasons.push(format!("no valid ticket in the cache: {}. Get one with kinit", e.text)),
+            }
+        }
+        if let (Some(keytab), Some(principal)) = (&self.keytab, &principal) {
+            // Like Java, leaves the user's cache alone.
+            let mut hash = DefaultHasher::new();
+            (keytab, &self.principal).hash(&mut hash);
+            let cache = format!("MEMORY:kt-{:x}", hash.finish());
+            let store = [("client_keytab", &format!("FILE:{keytab}")[..]), ("ccache", &cache)];
+            let readable = std::fs::File::open(keytab).map_err(|e| e.to_string());
+            match readable.and_then(|_| api.credential(Some(principal), &store).map_err(with_advice)) {
+                Ok(credential) => return Ok(credential),
+                Err(why) => reasons.push(format!("no ticket with keytab {keytab}: {why}")),
+            }
+        }
+        let who = self
+            .principal
+            .as_ref()
+            .map(|name| format!(" as {name}"))
+            .unwrap_or_default();
+        Err(SaslError(format!("Kerberos login{who} failed: {}", reasons.join("; "))))
+    }
+}
+
+fn with_advice(e: gssapi::Error) -> String {
+    let advice = match e.is_kdc_unreachable {
+        true => "Check that the KDC is up, and its address in krb5.conf",
+        false => "Check principal in sasl.jaas.config against `klist -k`",
+    };
+    format!("{}. {advice}", e.text)
+}
+
+fn service_name(entry: &JaasEntry, props: &Properties) -> Result<String, ApiError> {
+    let invalid = |text: String| Err(ApiError::with_class("java.lang.IllegalArgumentException", text));
+    match (
+        entry.option("serviceName"),
+        props.get("sasl.kerberos.service.name").map(str::trim),
+    ) {
+        (Some(option), Some(setting)) if option != setting => invalid(format!(
+            "Conflicting serviceName values found in JAAS and Kafka configs value in JAAS file {option}, value in Kafka config {setting}"
+        )),
+        (Some(name), _) | (_, Some(name)) => Ok(name.to_owned()),
+        (None, None) => invalid(
+            "No serviceName defined in either JAAS or Kafka config. Set sasl.kerberos.service.name, usually to kafka"
+                .into(),
+        ),
+    }
+}
+
+fn default_keytab(environment: &Environment) -> String {
+    let named = environment
+        .variable("KRB5_KTNAME")
+        .map(|name| name.trim_start_matches("FILE:").to_owned());
+    let in_home =
+        || Some(format!("{}/krb5.keytab", environment.system.get("user.home")?)).filter(|f| Path::new(f).exists());
+    named.or_else(in_home).unwrap_or("/etc/krb5.keytab".into())
+}
+
+impl From<gssapi::Error> for SaslError {
+    fn from(e: gssapi::Error) -> Self {
+        Self(format!("Kerberos login failed: {}", e.text))
+    }
+}
+
+impl Mechanism for Kerberos {
+    fn name(&self) -> &'static str {
+        GSSAPI
+    }
+
+    fn prepare(&self) -> Result<(), SaslError> {
+        let _asking = ASKING.lock();
+        self.credential(gssapi::api().map_err(SaslError)?).map(drop)
+    }
+
+    /// Java takes the host's name as it is, or that of its IP address. MIT's library would follow aliases in the DNS to
+    /// a name that may be another principal's, so its rules come second: they know the realms of other domains.
+    fn begin(&self, host: &str) -> Result<(Vec<u8>, Box<dyn Conversation>), SaslError> {
+        let api = gssapi::api().map_err(SaslError)?;
+        let name = host
+            .parse::<IpAddr>()
+            .ok()
+            .and_then(|ip| dns_lookup::lookup_addr(&ip).ok());
+        let name = name
+            .as_deref()
+            .unwrap_or(host)
+            .trim_end_matches('.')
+            .to_ascii_lowercase();
+        let principal = format!("{}/{name}", self.service);
+        let mut candidates = vec![api.principal(&principal), api.service(&self.service, &name)];
+        candidates.extend((name != host).then(|| api.service(&self.service, host)));
+        let _asking = ASKING.lock();
+        let mut first_error = None;
+        for service in candidates {
+            let credential = self.credential(api)?;
+            let started = service.and_then(|service| {
+                let mut context = Context::new(credential, service);
+                Ok((context.step(&[])?, context))
+            });
+            match started {
+                Ok((token, context)) => {
+                    return Ok((
+                        token,
+                        Box::new(Exchange {
+                            context,
+                            is_done: false,
+                        }),
+                    ));
+                }
+                Err(e) if e.is_kdc_unreachable => {
+                    return Err(SaslError(format!(
+                        "No Kerberos ticket for {principal}: {}",
+                        with_advice(e)
+                    )));
+                }
+                Err(e) => first_error = first_error.or(Some(e.text)),
+            }
+        }
+        Err(SaslError(format!(
+            "No Kerberos ticket for {principal}: {}. Check sasl.kerberos.service.name, and that the broker is called by \
+             the name in its principal",
+            first_error.unwrap_or_default()
+        )))
+    }
+}
+
+struct Exchange {
+    context: Context,
+    is_done: bool,
+}
+
+impl Conversation for Exchange {
+    fn respond(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, SaslError> {
+        if self.is_done {
+            return Ok(None);
+        }
+        if !self.context.is_established {
+            return Ok(Some(self.context.step(message)?));
+        }
+        // The broker offers security layers in one byte, and a size of messages in three.
+        if !matches!(self.context.unwrap(message)?[..], [layers, _, _, _] if layers & NO_SECURITY_LAYER != 0) {
+            return Err(SaslError("No common protection layer between client and server".into()));
+        }
+        self.is_done = true;
+        Ok(Some(self.context.wrap(&[NO_SECURITY_LAYER, 0, 0, 0])?))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(options: &str, service: Option<&str>) -> Result<Kerberos, String> {
+        let entry = JaasEntry::parse(&format!("a.Krb5LoginModule required {options};")).unwrap();
+        let props = service
+            .map(|name| ("sasl.kerberos.service.name", name))
+            .into_iter()
+            .collect();
+        let environment = Environment::of(&[("KRB5_KTNAME", "FILE:/own.keytab")]);
+        Kerberos::new(&entry, &props, &environment).map_err(|e| e.text().to_owned())
+    }
+
+    #[test]
+    fn options_name_the_service_and_where_tickets_come_from() {
+        let login = read(
+            "useKeyTab=true keyTab=\"file:/a.keytab\" principal=a serviceName=b",
+            None,
+        )
+        .unwrap();
+        assert_eq!(
+            (login.service.as_str(), login.keytab.as_deref(), login.cache),
+            ("b", Some("/a.keytab"), None)
+        );
+        let login = read("useTicketCache=TRUE useKeyTab=true", Some("kafka")).unwrap();
+        assert_eq!(
+            (login.keytab.as_deref(), login.cache),
+            (Some("/own.keytab"), Some(None))
+        );
+        for (options, service, start) in [
+            ("useTicketCache=true", None, "No serviceName defined"),
+            (
+                "useTicketCache=true serviceName=a",
+                Some("b"),
+                "Conflicting serviceName values",
+            ),
+            (
+                "keyTab=k principal=a",
+                Some("b"),
+                "Krb5LoginModule needs useTicketCache=true",
+            ),
+            (
+                "useKeyTab=true keyTab=k",
+                Some("b"),
+                "Krb5LoginModule needs useTicketCache=true",
+            ),
+        ] {
+            let e = read(options, service).err().unwrap();
+            assert!(e.starts_with(start), "{e}");
+        }
+    }
+}

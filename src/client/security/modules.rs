@@ -1,0 +1,82 @@
+//! Finds a client's login module, in `sasl.jaas.config` or else in the JAAS file (Kafka: `JaasContext`).
+
+use std::path::Path;
+
+use kt_formats::wire::jaas::{JaasEntry, JaasError, file};
+use kt_formats::wire::system_properties::SystemProperties;
+
+use super::classes::{self, simple_name};
+use crate::error::ApiError;
+use crate::props::Properties;
+
+const SECTION: &str = "KafkaClient";
+
+/// The login modules, without their packages, and the mechanisms that they give credentials to.
+const MODULES: [(&str, &[&str]); 5] = [
+    ("PlainLoginModule", &["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]),
+    ("ScramLoginModule", &["SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"]),
+    ("OAuthBearerLoginModule", &["OAUTHBEARER"]),
+    ("Krb5LoginModule", &["GSSAPI"]),
+    ("IAMLoginModule", &["AWS_MSK_IAM"]),
+];
+
+/// Returns the first login module that serves `mechanism`.
+pub(super) fn find(props: &Properties, mechanism: &str, system: &SystemProperties) -> Result<JaasEntry, ApiError> {
+    let entries = match props.get("sasl.jaas.config") {
+        Some(config) => vec![JaasEntry::parse(config)?],
+        None => of_file(system)?,
+    };
+    let mechanisms = |entry: &JaasEntry| {
+        let known = MODULES
+            .iter()
+            .find(|(name, _)| *name == simple_name(&entry.login_module));
+        known.map(|(_, mechanisms)| *mechanisms)
+    };
+    if let Some(entry) = entries
+        .iter()
+        .find(|e| mechanisms(e).is_some_and(|all| all.contains(&mechanism)))
+    {
+        return Ok(entry.clone());
+    }
+    if !MODULES.iter().any(|(_, mechanisms)| mechanisms.contains(&mechanism)) {
+        return Err(ApiError::kafka(format!(
+            "SASL mechanism {mechanism} is not supported. Set sasl.mechanism to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, \
+             OAUTHBEARER, GSSAPI or AWS_MSK_IAM"
+        )));
+    }
+    let module = &entries[0].login_module;
+    Err(match mechanisms(&entries[0]) {
+        Some(served) => {
+            let default = if props.contains_key("sasl.mechanism") {
+                ""
+            } else {
+                " by default"
+            };
+            ApiError::kafka(format!(
+                "sasl.mechanism is {mechanism}{default}, but the login module is {module}. Set sasl.mechanism={}",
+                served[0]
+            ))
+        }
+        None => classes::cannot_run(&format!("Login module {module}"), classes::advice(mechanism)),
+    })
+}
+
+/// Returns at least one module.
+fn of_file(system: &SystemProperties) -> Result<Vec<JaasEntry>, ApiError> {
+    let unusable = |e: JaasError| ApiError::with_class("java.lang.SecurityException", format!("JAAS file {e}"));
+    let in_home = || Some(Path::new(system.get("user.home")?).join(".java.login.config")).filter(|f| f.exists());
+    let entries = match file::path(system).map_err(unusable)?.or_else(in_home) {
+        Some(path) => file::section(&path, SECTION, system).map_err(unusable)?,
+        None => Vec::new(),
+    };
+    if entries.is_empty() {
+        let (property, value) = (file::PROPERTY, system.get(file::PROPERTY).unwrap_or("not set"));
+        return Err(ApiError::with_class(
+            "java.lang.IllegalArgumentException",
+            format!(
+                "Could not find a '{SECTION}' entry in the JAAS configuration. System property '{property}' is {value}"
+            ),
+        ));
+    }
+    Ok(entries)
+}
