@@ -65,7 +65,9 @@ impl CliError {
     /// The message without the names of Java exceptions at its start.
     pub fn plain_text(&self) -> String {
         let text = self.to_string();
-        without_exceptions(&text).to_owned()
+        // Only the cause tells what is wrong with a login or a store.
+        let cause = text.split_once("Failed to create new NetworkClient\nCaused by: ");
+        without_exceptions(cause.map_or(&text, |(_, cause)| cause)).to_owned()
     }
 
     /// A failure after which Kafka's script exits 1.

@@ -76,6 +76,7 @@ impl Client {
         for words in ["topics --list", "console-producer --topic refused"] {
             let done = self.run(words, "a\n");
             let error = done.err().split_whitespace().collect::<Vec<_>>().join(" ");
+            assert!(!error.contains("Failed to create new"), "{words}: {error}");
             assert!(
                 done.exit == 1 && parts.iter().all(|part| error.contains(part)),
                 "{words}: {} {error}",
