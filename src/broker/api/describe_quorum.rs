@@ -33,7 +33,12 @@ pub async fn handle(cx: &RequestContext, req: DescribeQuorumRequest) -> Describe
     });
     DescribeQuorumResponse::default()
         .with_topics(topics.collect())
-        .with_nodes(nodes(cx))
+        .with_nodes(if has_directories(cx) { nodes(cx) } else { Vec::new() })
+}
+
+/// Whether the response has directory ids and endpoints (KIP-853).
+fn has_directories(cx: &RequestContext) -> bool {
+    cx.api_version >= 2
 }
 
 fn quorum(cx: &RequestContext, answer: PartitionData) -> PartitionData {
@@ -42,7 +47,11 @@ fn quorum(cx: &RequestContext, answer: PartitionData) -> PartitionData {
     let state = |key: ReplicaKey, end_offset, fetched_ms, caught_up_ms| {
         ReplicaState::default()
             .with_replica_id(BrokerId(key.id))
-            .with_replica_directory_id(key.directory_id)
+            .with_replica_directory_id(if has_directories(cx) {
+                key.directory_id
+            } else {
+                Uuid::nil()
+            })
             .with_log_end_offset(end_offset)
             .with_last_fetch_timestamp(fetched_ms)
             .with_last_caught_up_timestamp(caught_up_ms)
