@@ -109,11 +109,16 @@ pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     service.wait_until_inactive(ui, &groups).await?;
     let groups = describe_groups(&service.admin, groups).await?;
     if p.has(opt::MEMBERS) {
-        members(ui, &groups, p.has(opt::VERBOSE))
+        members(ui, &groups, p.has(opt::VERBOSE))?;
     } else if p.has(opt::STATE) {
-        states(ui, &groups, p.has(opt::VERBOSE))
+        states(ui, &groups, p.has(opt::VERBOSE))?;
     } else {
-        offsets(ui, service, &groups).await
+        offsets(ui, service, &groups).await?;
+    }
+    // Brokers before 4.0 call a group that does not exist dead, instead of failing.
+    match groups.iter().any(|g| g.state == GroupState::Dead) {
+        true => Err(CliError::reported_with_exit_zero()),
+        false => Ok(()),
     }
 }
 
