@@ -153,15 +153,43 @@ async fn all_entities(admin: &Admin, entity_type: EntityType) -> CliResult<Vec<S
             found.into_iter().map(|r| r.name).collect()
         }
         _ => {
-            let mut ids = group_ids(admin).await?;
+            let mut ids = hash_map_order(group_ids(admin).await?, |id: &String| id);
             for id in configured_groups(admin).await?.unwrap_or_default() {
                 if !ids.contains(&id) {
                     ids.push(id);
                 }
             }
-            ids
+            scala_set_order(ids)
         }
     })
+}
+
+/// The order of Scala's immutable `Set`. Up to four items stay in order. More are in a trie with five bits of the hash
+/// per level, whose nodes list their own items before those of their children.
+fn scala_set_order(mut names: Vec<String>) -> Vec<String> {
+    fn scrambled(name: &str) -> u32 {
+        let code = kt_formats::java_hash(name).cast_unsigned();
+        let h = code.wrapping_add(!(code << 9));
+        let h = h ^ (h >> 14);
+        let h = h.wrapping_add(h << 4);
+        h ^ (h >> 10)
+    }
+    fn node(names: &mut [String], shift: u32) {
+        if names.len() < 2 || shift >= u32::BITS {
+            return;
+        }
+        let slot = |name: &String| (scrambled(name) >> shift) as usize & 31;
+        let mut sizes = [0_usize; 32];
+        names.iter().for_each(|name| sizes[slot(name)] += 1);
+        names.sort_by_cached_key(|name| (sizes[slot(name)] > 1, slot(name)));
+        for child in names.chunk_by_mut(|a, b| slot(a) == slot(b)) {
+            node(child, shift + 5);
+        }
+    }
+    if names.len() > 4 {
+        node(&mut names, 0);
+    }
+    names
 }
 
 async fn group_ids(admin: &Admin) -> CliResult<Vec<String>> {

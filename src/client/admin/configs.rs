@@ -265,7 +265,16 @@ impl Admin {
                 entries,
             ))
         };
-        answer.results.iter().filter_map(item).collect()
+        let mut items: Items<_, _> = answer.results.iter().filter_map(item).collect();
+        // Old brokers answer for another type if they do not know this one.
+        for resource in resources {
+            if !items.iter().any(|(answered, _)| *answered == resource) {
+                let text = format!("The node response did not contain a result for config resource {resource}");
+                let error = ApiError::with_class("org.apache.kafka.common.errors.ApiException", text);
+                items.push((resource, Err(error)));
+            }
+        }
+        items
     }
 
     /// Kafka: `incrementalAlterConfigs`.
