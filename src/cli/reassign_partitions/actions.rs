@@ -8,6 +8,7 @@ use super::generate::{Broker, place_replicas};
 use super::options::{Action, opt};
 use super::plan::{self, Plan, ReplicaKey, joined};
 use super::{cancel, execute, operation_failed, verify};
+use crate::cli::compat::java_hash::hash_map_order;
 use crate::cli::table::{self, Shape, Sheet};
 use crate::cli::ui::Format;
 use crate::cli::{CliError, CliResult, Opt, Parsed, Ui};
@@ -173,15 +174,18 @@ async fn generate(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult {
              without rack information.",
         ));
     }
-    let mut by_topic: BTreeMap<&str, Vec<(&TopicPartition, usize)>> = BTreeMap::new();
-    for (tp, replicas) in &current {
-        by_topic.entry(&tp.topic).or_default().push((tp, replicas.len()));
+    let mut by_topic: BTreeMap<&str, Vec<&TopicPartition>> = BTreeMap::new();
+    for tp in current.keys() {
+        by_topic.entry(&tp.topic).or_default().push(tp);
     }
     let mut proposed = BTreeMap::new();
-    for partitions in by_topic.values() {
-        let factor = partitions.first().map_or(0, |(_, n)| *n);
+    // If the partitions of a topic differ in their number of replicas, the first in Kafka's map decides.
+    let in_map_order = hash_map_order(current.iter().collect(), |(tp, _)| *tp);
+    let factors: BTreeMap<&str, usize> = in_map_order.iter().rev().map(|(tp, r)| (&*tp.topic, r.len())).collect();
+    for (topic, partitions) in &by_topic {
+        let factor = factors[topic];
         let placed = place_replicas(&targets, partitions.len(), factor, &mut rand::rng())?;
-        proposed.extend(partitions.iter().zip(placed).map(|((tp, _), r)| ((*tp).clone(), r)));
+        proposed.extend(partitions.iter().zip(placed).map(|(tp, r)| ((*tp).clone(), r)));
     }
     let dirs = current_log_dirs(admin, &live, &current).await?;
     if ui.wants_data() {
