@@ -4,12 +4,11 @@
 //! also noted here, and the command line asks for [`advice`] when a command has failed. Code that gets along without
 //! the request says so with [`tolerate`].
 
-use std::cell::RefCell;
-
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::messages::{ConsumerGroupHeartbeatRequest, JoinGroupRequest};
 use kt_formats::wire::release::Release;
+use parking_lot::Mutex;
 
 use crate::admin::Admin;
 use crate::conn::{ApiRange, Conn};
@@ -37,11 +36,10 @@ enum Need {
 
 impl Need {
     fn note(self) {
-        MISSED.with_borrow_mut(|all| {
-            if !all.contains(&self) {
-                all.push(self);
-            }
-        });
+        let mut all = MISSED.lock();
+        if !all.contains(&self) {
+            all.push(self);
+        }
     }
 
     fn release(&self) -> Option<Release> {
@@ -52,10 +50,8 @@ impl Need {
     }
 }
 
-thread_local! {
-    /// A command runs on one thread. Each entry occurs once, so the list stays short.
-    static MISSED: RefCell<Vec<Need>> = const { RefCell::new(Vec::new()) };
-}
+/// For the whole process, as one command may have many clients on many threads. Each need occurs once.
+static MISSED: Mutex<Vec<Need>> = Mutex::new(Vec::new());
 
 /// Adds to an error what the node lacks for a request. `fits` tells whether a version can carry the request. Other
 /// errors are returned unchanged.
@@ -143,14 +139,14 @@ pub(crate) fn reword(mut error: ApiError, text: impl FnOnce(i16) -> String) -> A
 /// the [`advice`].
 pub fn tolerate(error: &ApiError) -> bool {
     if let Some(missing) = error.missing {
-        MISSED.with_borrow_mut(|all| all.retain(|need| *need != Need::Api(missing)));
+        MISSED.lock().retain(|need| *need != Need::Api(missing));
     }
     error.code == ErrorCode::UNSUPPORTED_VERSION
 }
 
-/// Names the release that the requests of this thread need. Returns `None` if no node was too old for them.
+/// Names the release that the requests so far need. Returns `None` if no node was too old for them.
 pub fn advice() -> Option<String> {
-    let need = MISSED.take().into_iter().max_by_key(Need::release)?;
+    let need = MISSED.lock().drain(..).max_by_key(Need::release)?;
     let release = need.release()?;
     let (mode, lack) = match need {
         Need::Api(MissingApi { key, needed, available }) => match available {

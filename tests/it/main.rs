@@ -1,9 +1,9 @@
 //! The integration tests: the real binary, real sockets, real files.
 //!
 //! `support` starts and stops brokers, tools and clusters. `golden` runs the recorded scenarios of tests/golden. The
-//! other tests are grouped by subject: `cli` (the tools),
-//! `every_tool` (what all of them must do, on sick clusters too), `api` (the protocol), `cluster` (the broker's guarantees),
-//! `registry` (schemas) and `interop` (other clients).
+//! other tests are grouped by subject: `cli` (the tools), `every_tool` (what all of them must do, on sick clusters too),
+//! `older` (the tools on older releases), `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas)
+//! and `interop` (other clients).
 
 mod api;
 mod cli;
@@ -11,6 +11,7 @@ mod cluster;
 mod every_tool;
 mod golden;
 mod interop;
+mod older;
 #[cfg(feature = "schemas")]
 mod registry;
 mod support;

@@ -129,7 +129,7 @@ pub async fn status(admin: &Admin, wait: Option<Duration>) -> CliResult<Status> 
     match moving {
         Ok(moving) => status.moving = moving.into_iter().map(|(tp, _)| tp).collect(),
         // Brokers before Kafka 2.4 cannot say.
-        Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION => {}
+        Err(e) if kt_client::too_old::tolerate(&e) => {}
         Err(e) => status.unknown.push(("reassignments", e)),
     }
     match groups {
