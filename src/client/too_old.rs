@@ -117,7 +117,13 @@ async fn check_member(props: &Properties) -> Option<ApiError> {
         rejected(&conn, "2.3", "group.instance.id");
         format!("The broker join group protocol version {version} does not support usage of config group.instance.id.")
     } else {
-        conn.version_of::<ConsumerGroupHeartbeatRequest>().err()?;
+        // librdkafka cannot send version 0, the preview that brokers from 3.7 to 3.9 list even if it is turned off.
+        if conn
+            .version_of::<ConsumerGroupHeartbeatRequest>()
+            .is_ok_and(|version| version >= 1)
+        {
+            return None;
+        }
         rejected(&conn, "4.0", "group.protocol=consumer");
         "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the consumer \
          configs to revert to the CLASSIC protocol until the cluster is upgraded."

@@ -56,10 +56,8 @@ fn table(registry_port: u16) -> String {
 impl Line<'_> {
     /// The release that the command asks for on `release`, if that is too old.
     fn asks_for(&self, release: Release) -> Option<&str> {
-        let steps = self.needs.split(',').filter(|step| *step != "-");
-        let mut steps = steps.map(|step| step.split_once('>').unwrap_or((step, step)));
-        let (_, asked) = steps.find(|(first, _)| release < first.parse().expect("a release"))?;
-        Some(asked)
+        let mut steps = self.needs.split(',').filter(|step| *step != "-");
+        steps.find(|step| release < step.parse().expect("a release"))
     }
 
     fn is_met_by(&self, done: &Outcome, release: Release) -> bool {
@@ -125,8 +123,8 @@ fn on_2_8() {
 }
 
 #[test]
-fn on_3_6() {
-    sweep("3.6");
+fn on_3_7() {
+    sweep("3.7");
 }
 
 #[test]
@@ -143,7 +141,7 @@ fn on_4_3() {
 #[test]
 fn on_all_other_releases_in_nightly_runs() {
     if is_nightly() {
-        let others = "2.2 2.3 2.4 2.5 2.6 2.7 3.0 3.1 3.2 3.3 3.4 3.5 3.7 3.8 3.9 4.1 4.2";
+        let others = "2.2 2.3 2.4 2.5 2.6 2.7 3.0 3.1 3.2 3.3 3.4 3.5 3.6 3.8 3.9 4.1 4.2";
         others.split(' ').for_each(sweep);
     }
 }
