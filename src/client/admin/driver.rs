@@ -238,6 +238,43 @@ impl Admin {
             .collect()
     }
 
+    /// Asks each broker of `view` for what it coordinates. If one leaves the cluster meanwhile, others take over from it,
+    /// so all that are left are asked again. Kafka's client waits for it until the deadline.
+    pub(super) async fn ask_coordinators<V: Send, F>(
+        &self,
+        spec: &CallSpec,
+        mut view: Arc<View>,
+        ask: impl Fn(i32) -> F,
+    ) -> Items<NodeInfo, V>
+    where
+        F: Future<Output = Result<V, ApiError>> + Send,
+    {
+        loop {
+            view = tokio::select! {
+                biased;
+                answers = join_all(view.nodes.keys().map(|&id| ask(id))) => {
+                    return view.nodes.values().cloned().zip(answers).collect();
+                }
+                smaller = self.wait_for_departure(spec, &view) => smaller,
+            };
+        }
+    }
+
+    /// Returns the metadata once it lacks a broker of `before`.
+    async fn wait_for_departure(&self, spec: &CallSpec, before: &View) -> Arc<View> {
+        /// Also gives the other brokers the time to learn what they have taken over.
+        const INTERVAL: Duration = Duration::from_secs(1);
+        loop {
+            tokio::time::sleep(INTERVAL).await;
+            if let Ok(now) = self.fresh_view(spec).await
+                && before.nodes.keys().any(|id| !now.nodes.contains_key(id))
+            {
+                tokio::time::sleep(INTERVAL).await;
+                return now;
+            }
+        }
+    }
+
     /// Kafka: `PartitionLeaderStrategy`.
     pub(super) async fn find_leaders(
         &self,

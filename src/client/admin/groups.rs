@@ -167,12 +167,9 @@ impl Admin {
         let spec = self.spec("findAllBrokers", Target::Any);
         let find = |e| ApiError::kafka("Failed to find brokers to send ListGroups").caused_by(e);
         let view = self.fresh_view(&spec).await.map_err(find)?;
-        let asks = view
-            .nodes
-            .keys()
-            .map(|&node| self.list_groups_at(node, spec.deadline, options));
+        let ask = |node| self.list_groups_at(node, spec.deadline, options);
         let mut all = GroupListings::default();
-        for (node, answer) in view.nodes.values().zip(join_all(asks).await) {
+        for (node, answer) in self.ask_coordinators(&spec, view, ask).await {
             match answer {
                 Ok(groups) => all.groups.extend(groups),
                 Err(mut e) => {

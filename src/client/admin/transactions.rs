@@ -93,15 +93,12 @@ impl Admin {
         self.brokers_only()?;
         let spec = self.spec("listTransactions(api=METADATA)", Target::Any);
         let view = self.fresh_view(&spec).await?;
-        let asks = view
-            .nodes
-            .keys()
-            .map(|&node| async move { (node, self.list_transactions_at(node, options).await) });
-        let listed = join_all(asks).await;
+        let ask = |node| self.list_transactions_at(node, options);
+        let listed = self.ask_coordinators(&spec, view, ask).await;
         if listed.iter().all(|(_, found)| found.is_ok()) {
             crate::gaps::look_for(self, "__transaction_state", "transactions").await;
         }
-        Ok(listed)
+        Ok(listed.into_iter().map(|(node, found)| (node.id, found)).collect())
     }
 
     async fn list_transactions_at(

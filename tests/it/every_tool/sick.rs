@@ -57,16 +57,10 @@ fn run_all(home: &Home, fault: impl FnOnce(), must_work: impl Fn(&Line) -> bool 
 fn can_do_without_a_broker(line: &Line) -> bool {
     let asks_all = [
         "status",
-        "groups --list",
-        "consumer-groups list",
-        "share-groups list",
-        "transactions list",
         "configs describe --entity-type brokers",
         "log-dirs",
         "broker-api-versions",
         "replica-verification",
-        "share-groups delete",
-        "streams-groups delete",
         "reassign-partitions cancel",
     ];
     !asks_all.iter().any(|start| line.command.starts_with(start))
