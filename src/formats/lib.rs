@@ -5,8 +5,10 @@ pub mod features;
 pub mod files;
 mod fuzz_rounds;
 pub mod internal_topic;
+mod java_duration;
 mod java_hash;
 pub mod log;
+pub mod properties;
 pub mod record;
 mod tasks;
 mod topic_partition;
@@ -14,6 +16,7 @@ pub mod wire;
 
 #[doc(hidden)]
 pub use fuzz_rounds::fuzz_rounds;
+pub use java_duration::java_duration_ms;
 pub use java_hash::java_hash;
 pub use tasks::{join_all, spawn};
 pub use topic_partition::TopicPartition;

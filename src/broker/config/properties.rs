@@ -1,78 +1,10 @@
-//! Parser for Java's `.properties` format, as far as server.properties needs it: comments, the three separators,
-//! escapes and continued lines.
+//! The text of a server.properties as [`Props`]. The reader is [`kt_formats::properties`].
 
 use super::Props;
 
-/// Parses a properties file. As in Java, the last value of a repeated key wins.
+/// Parses a properties file. As in Java, the last value of a repeated key wins. A malformed escape becomes U+FFFD.
 pub fn parse(text: &str) -> Props {
-    let mut props = Props::new();
-    let mut lines = text.lines();
-    while let Some(line) = lines.next() {
-        let mut line = line.trim_start().to_owned();
-        if line.is_empty() || line.starts_with(['#', '!']) {
-            continue;
-        }
-        while continues(&line) {
-            line.pop();
-            match lines.next() {
-                Some(next) => line.push_str(next.trim_start()),
-                None => break,
-            }
-        }
-        let (name, value) = split(&line);
-        props.insert(unescape(name), unescape(value));
-    }
-    props
-}
-
-/// A line that ends with an odd number of backslashes continues on the next one.
-fn continues(line: &str) -> bool {
-    line.bytes().rev().take_while(|b| *b == b'\\').count() % 2 == 1
-}
-
-fn split(line: &str) -> (&str, &str) {
-    let mut escaped = false;
-    for (at, c) in line.char_indices() {
-        if escaped {
-            escaped = false;
-        } else if c == '\\' {
-            escaped = true;
-        } else if c == '=' || c == ':' || c.is_whitespace() {
-            let rest = line[at..].trim_start();
-            let rest = rest.strip_prefix(['=', ':']).unwrap_or(rest);
-            return (&line[..at], rest.trim_start());
-        }
-    }
-    (line, "")
-}
-
-fn unescape(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    let mut chars = text.chars();
-    while let Some(c) = chars.next() {
-        if c != '\\' {
-            out.push(c);
-            continue;
-        }
-        match chars.next() {
-            Some('t') => out.push('\t'),
-            Some('n') => out.push('\n'),
-            Some('r') => out.push('\r'),
-            Some('f') => out.push('\u{c}'),
-            Some('u') => {
-                let hex: String = chars.by_ref().take(4).collect();
-                out.push(
-                    u32::from_str_radix(&hex, 16)
-                        .ok()
-                        .and_then(char::from_u32)
-                        .unwrap_or('\u{fffd}'),
-                );
-            }
-            Some(other) => out.push(other),
-            None => {}
-        }
-    }
-    out
+    kt_formats::properties::parse_lossy(text).into_iter().collect()
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use uuid::Uuid;
 
 use super::LogError;
 use super::checkpoint::{read_text, replace_file};
-use crate::{TopicPartition, files};
+use crate::{TopicPartition, files, properties};
 
 /// Identifies the cluster and the node that own the directory.
 pub const META_PROPERTIES_FILE: &str = "meta.properties";
@@ -57,14 +57,8 @@ impl MetaProperties {
         let Some(text) = read_text(&path)? else {
             return Ok(None);
         };
-        let value = |key: &str| {
-            let mut lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
-            lines.find_map(|line| {
-                line.split_once('=')
-                    .filter(|(k, _)| k.trim() == key)
-                    .map(|(_, v)| v.trim())
-            })
-        };
+        let entries = properties::parse(&text).map_err(|e| LogError::corrupt(&path, e.to_string()))?;
+        let value = |key: &str| entries.iter().rfind(|(k, _)| k == key).map(|(_, v)| v.trim());
         let missing = |key: &str| LogError::corrupt(&path, format!("{key} is missing or invalid"));
         if value("version") != Some("1") {
             return Err(missing("version"));
