@@ -169,6 +169,7 @@ fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
     props.set("acks", acks.to_string());
     props.set("retries", "0");
     props.override_with(&config);
+    let props = super::properties_file::effective(props);
     Ok(Plan {
         topic: ns.value(opt::TOPIC).unwrap_or_default().to_owned(),
         records,
@@ -193,7 +194,7 @@ pub(super) fn config_file(ui: &mut Ui, spec: &Spec, ns: &Namespace, old: &Opt) -
         )?;
     }
     match ns.value(opt::COMMAND_CONFIG).or(ns.value(old)) {
-        Some(file) => Properties::load(file).map_err(|e| spec.error(e.text())),
+        Some(file) => super::properties_file::load(ui.invocation, file).map_err(|e| spec.error(e.text())),
         None => Ok(Properties::new()),
     }
 }
@@ -310,10 +311,7 @@ impl Sender<'_> {
             }
             self.known = true;
         }
-        record_size::size_error(
-            record_size::upper_bound(record),
-            record_size::max_request_size(&self.plan.props),
-        )
+        record_size::Limits::new(&self.plan.props).error(record_size::upper_bound(record))
     }
 
     fn print_report(&self, ui: &mut Ui, report: &Report, counts: &mut Counts) -> CliResult {

@@ -10,8 +10,8 @@ use tokio::sync::mpsc;
 
 use super::backlog::Backlog;
 use super::error::ApiError;
-use super::librdkafka::{self, Callbacks};
-use super::produce::{OutgoingRecord, enqueue, flush, to_api_error};
+use super::librdkafka::{self, partitioner::Partitioner};
+use super::produce::{OutgoingRecord, ProducerCallbacks, Sending, enqueue, flush, to_api_error};
 use super::props::Properties;
 
 /// The outcome of a record.
@@ -26,10 +26,14 @@ pub struct Report {
 /// The reports of an [`AckedProducer`], in order of completion.
 pub type Reports = mpsc::UnboundedReceiver<Report>;
 
-type Context = Callbacks<mpsc::UnboundedSender<Report>>;
+type Context = ProducerCallbacks<mpsc::UnboundedSender<Report>>;
 
-impl ProducerContext for Context {
+impl ProducerContext<Partitioner> for Context {
     type DeliveryOpaque = usize;
+
+    fn get_custom_partitioner(&self) -> Option<&Partitioner> {
+        Some(&self.own.0.partitioner)
+    }
 
     fn delivery(&self, result: &DeliveryResult<'_>, tag: usize) {
         let result = match result {
@@ -37,13 +41,13 @@ impl ProducerContext for Context {
             Err((e, _)) => Err(to_api_error(e)),
         };
         // Fails only if the receiver of the reports has been dropped.
-        let _ = self.own.send(Report { tag, result });
+        let _ = self.own.1.send(Report { tag, result });
     }
 }
 
 /// A producer that preserves the order of its records.
 pub struct AckedProducer {
-    inner: Arc<ThreadedProducer<Context>>,
+    inner: Arc<ThreadedProducer<Context, Partitioner>>,
     out: mpsc::UnboundedSender<Report>,
 }
 
@@ -59,13 +63,13 @@ impl AckedProducer {
     /// # Errors
     /// Kafka's `ConfigException`, or librdkafka's error for a setting.
     pub fn new(props: &Properties) -> Result<(Self, Reports), ApiError> {
-        let config = librdkafka::producer(props)?;
+        let mut config = librdkafka::producer(props)?;
         let (out, reports) = mpsc::unbounded_channel();
         let context = Context {
             data: config.context()?,
-            own: out.clone(),
+            own: (Sending::new(&mut config), out.clone()),
         };
-        let inner = config.create(context, |p: &ThreadedProducer<Context>| p.client())?;
+        let inner = config.create(context, |p: &ThreadedProducer<Context, Partitioner>| p.client())?;
         Ok((
             Self {
                 inner: Arc::new(inner),
@@ -78,7 +82,7 @@ impl AckedProducer {
     /// Queues a record, blocking while the buffer is full. Its report carries `tag`.
     pub fn send(&self, record: OutgoingRecord<'_>, tag: usize) {
         if let Err(e) = enqueue(&self.inner, &record, tag) {
-            let result = Err(to_api_error(&e));
+            let result = Err(e);
             // As above.
             let _ = self.out.send(Report { tag, result });
         }

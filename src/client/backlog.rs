@@ -4,6 +4,8 @@ use std::sync::{Arc, Weak};
 
 use rdkafka::producer::{Producer, ProducerContext, PurgeConfig};
 
+use super::librdkafka::partitioner::Partitioner;
+
 /// A handle to a producer's queue. It does not keep the producer alive.
 pub struct Backlog {
     records: Box<dyn Fn() -> usize + Send + Sync>,
@@ -17,7 +19,9 @@ impl std::fmt::Debug for Backlog {
 }
 
 impl Backlog {
-    pub(crate) fn of<C: ProducerContext, P: Producer<C> + Send + Sync + 'static>(producer: &Arc<P>) -> Self {
+    pub(crate) fn of<C: ProducerContext<Partitioner>, P: Producer<C, Partitioner> + Send + Sync + 'static>(
+        producer: &Arc<P>,
+    ) -> Self {
         let (counted, purged): (Weak<P>, Weak<P>) = (Arc::downgrade(producer), Arc::downgrade(producer));
         let count = |producer: Arc<P>| usize::try_from(producer.in_flight_count()).unwrap_or(0);
         Self {

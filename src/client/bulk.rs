@@ -10,15 +10,16 @@ use std::time::Duration;
 use parking_lot::{Condvar, Mutex};
 use rdkafka::ClientContext as _;
 use rdkafka::error::KafkaError;
-use rdkafka::producer::{BaseProducer, Producer as _};
+use rdkafka::producer::{BaseProducer, DeliveryResult, Producer as _, ProducerContext};
 use rdkafka::types::RDKafkaRespErr;
 
 use super::backlog::Backlog;
 use super::error::ApiError;
 use super::librdkafka::statistics::{self, Statistics};
-use super::librdkafka::{self, DataContext};
-use super::produce::{TXN_CALL_TIMEOUT, to_api_error};
+use super::librdkafka::{self, partitioner::Partitioner};
+use super::produce::{ProducerCallbacks, Sending, to_api_error};
 use super::props::Properties;
+use super::record_size;
 use kt_formats::wire::ErrorCode;
 
 /// Receives delivery reports, on the producer's event thread.
@@ -27,12 +28,27 @@ pub trait Completions: Send + Sync + 'static {
     fn completed(&self, reports: &mut dyn Iterator<Item = (usize, Result<usize, ApiError>)>);
 }
 
+type Context = ProducerCallbacks<()>;
+type NativeProducer = BaseProducer<Context, Partitioner>;
+
+impl ProducerContext<Partitioner> for Context {
+    type DeliveryOpaque = ();
+
+    fn get_custom_partitioner(&self) -> Option<&Partitioner> {
+        Some(&self.own.0.partitioner)
+    }
+
+    /// Only called for records that are purged on close. [`Events`] polls all other reports.
+    fn delivery(&self, _: &DeliveryResult<'_>, (): ()) {}
+}
+
 /// A producer for a single topic, of records without keys.
 pub struct BulkProducer {
     // These two must be dropped before `inner`, the producer they belong to.
     _events: Events,
     topic: NativeTopic,
-    inner: Arc<BaseProducer<DataContext>>,
+    inner: Arc<NativeProducer>,
+    topic_name: String,
     budget: Arc<Budget>,
     latest: Option<Arc<Latest>>,
 }
@@ -115,7 +131,7 @@ const POLL_TIMEOUT_MS: i32 = 100;
 
 impl Events {
     fn start<C: Completions>(
-        producer: Arc<BaseProducer<DataContext>>,
+        producer: Arc<NativeProducer>,
         completions: Arc<C>,
         (budget, latest): (Arc<Budget>, Arc<Latest>),
     ) -> std::io::Result<Self> {
@@ -149,7 +165,7 @@ impl Drop for Events {
 struct NativeQueue(NonNull<rdkafka_sys::rd_kafka_queue_t>);
 
 impl NativeQueue {
-    fn main(producer: &BaseProducer<DataContext>) -> Self {
+    fn main(producer: &NativeProducer) -> Self {
         // SAFETY: the client is alive and has had a main queue since its creation. `drop` releases the reference.
         let queue = unsafe { rdkafka_sys::rd_kafka_queue_get_main(producer.client().native_ptr()) };
         NativeQueue(NonNull::new(queue).expect("a client has a main queue"))
@@ -178,12 +194,7 @@ impl Drop for NativeEvent {
 }
 
 impl NativeEvent {
-    fn handle<C: Completions>(
-        &self,
-        producer: &BaseProducer<DataContext>,
-        completions: &C,
-        (budget, latest): (&Budget, &Latest),
-    ) {
+    fn handle<C: Completions>(&self, producer: &NativeProducer, completions: &C, (budget, latest): (&Budget, &Latest)) {
         // SAFETY: the event lives as long as `self`.
         match unsafe { rdkafka_sys::rd_kafka_event_type(self.0.as_ptr()) } {
             rdkafka_sys::RD_KAFKA_EVENT_DR => self.deliveries(completions, budget),
@@ -221,7 +232,7 @@ impl NativeEvent {
         }
     }
 
-    fn error(&self, producer: &BaseProducer<DataContext>) {
+    fn error(&self, producer: &NativeProducer) {
         // SAFETY: the event lives as long as `self`, and its text as long as the event.
         let (code, reason) = unsafe {
             let code = rdkafka_sys::rd_kafka_event_error(self.0.as_ptr());
@@ -264,7 +275,7 @@ impl Drop for NativeTopic {
 }
 
 impl NativeTopic {
-    fn new(producer: &BaseProducer<DataContext>, name: &str) -> Result<Self, ApiError> {
+    fn new(producer: &NativeProducer, name: &str) -> Result<Self, ApiError> {
         let invalid = || ApiError::with_text(ErrorCode::INVALID_TOPIC_EXCEPTION, format!("Invalid topics: [{name}]"));
         let c_name = CString::new(name).map_err(|_| invalid())?;
         // SAFETY: the client is alive, the name is null-terminated, and a null configuration means the defaults.
@@ -301,8 +312,13 @@ impl BulkProducer {
             let interval = statistics::INTERVAL_MS.to_string();
             config.rdkafka.set("statistics.interval.ms", interval);
         }
-        let inner = config.create(config.context()?, |p: &BaseProducer<DataContext>| p.client())?;
+        let context = Context {
+            data: config.context()?,
+            own: (Sending::new(&mut config), ()),
+        };
+        let inner = config.create(context, |p: &NativeProducer| p.client())?;
         let inner = Arc::new(inner);
+        let topic_name = topic.to_owned();
         let topic = NativeTopic::new(&inner, topic)?;
         let (budget, latest) = (
             Arc::new(Budget::new(options.max_unacked_bytes)),
@@ -314,19 +330,19 @@ impl BulkProducer {
             _events: events,
             topic,
             inner,
+            topic_name,
             budget,
             latest: options.statistics.then_some(latest),
         })
     }
 
-    /// Queues records in one call, blocking while the buffer is full. Without a `partition`, the partitioner chooses
-    /// one per record. Calls `rejected` for each record that librdkafka refuses. Those never complete.
+    /// Queues records, blocking while the buffer is full. Without a `partition`, the partitioner chooses. Calls
+    /// `rejected` for each record that is too large or that librdkafka refuses. Those never complete.
     pub fn send(&self, partition: Option<i32>, payloads: Payloads<'_>, tag: usize, mut rejected: impl FnMut(ApiError)) {
-        let partition = partition.unwrap_or(ANY_PARTITION);
         let message = |payload: &[u8]| rdkafka_sys::rd_kafka_message_t {
             err: RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR,
             rkt: std::ptr::null_mut(),
-            partition,
+            partition: ANY_PARTITION,
             payload: payload.as_ptr().cast_mut().cast(),
             len: payload.len(),
             key: std::ptr::null_mut(),
@@ -341,13 +357,51 @@ impl BulkProducer {
             ),
             Payloads::Static(payloads) => (payloads.iter().map(|p| message(p)).collect(), 0),
         };
-        self.budget
-            .acquire(messages.len(), messages.iter().map(|m| m.len).sum());
+        let sending = self.sending();
+        messages.retain(|m| {
+            let error = sending.limits.error(record_size::of_value(m.len));
+            error.map(&mut rejected).is_none()
+        });
+        let bytes = |messages: &[rdkafka_sys::rd_kafka_message_t]| messages.iter().map(|m| m.len).sum();
+        self.budget.acquire(messages.len(), bytes(&messages));
+        if let Some(partition) = partition {
+            return self.produce(partition, &mut messages, copy_flag, &mut rejected);
+        }
+        // librdkafka tells which partitions have a leader only while it asks the partitioner, and that is too slow
+        // for every record. So the others follow the first one.
+        let (partitioner, client, topic) = (&sending.partitioner, self.inner.client(), &self.topic_name);
+        let Some((first, rest)) = messages.split_at_mut_checked(1) else {
+            return;
+        };
+        partitioner.announce(client, topic, 1, bytes(first));
+        self.produce(ANY_PARTITION, first, copy_flag, &mut rejected);
+        if !rest.is_empty() {
+            let partition = partitioner.follow(topic, rest.len(), bytes(rest)).unwrap_or_else(|| {
+                partitioner.announce(client, topic, rest.len(), bytes(rest));
+                ANY_PARTITION
+            });
+            self.produce(partition, rest, copy_flag, &mut rejected);
+        }
+    }
+
+    fn sending(&self) -> &Sending {
+        &self.inner.context().own.0
+    }
+
+    /// Queues the messages of [`BulkProducer::send`] in one call.
+    fn produce(
+        &self,
+        partition: i32,
+        messages: &mut [rdkafka_sys::rd_kafka_message_t],
+        copy_flag: i32,
+        rejected: &mut dyn FnMut(ApiError),
+    ) {
         let mut flags = rdkafka_sys::RD_KAFKA_MSG_F_BLOCK | copy_flag;
         if partition != ANY_PARTITION {
             // Set the partition in each message. If only the call had it, librdkafka would hold the topic lock while it
             // waits for buffer space, and deadlock with its threads, which need that lock to free the space.
             flags |= rdkafka_sys::RD_KAFKA_MSG_F_PARTITION;
+            messages.iter_mut().for_each(|message| message.partition = partition);
         }
         let count = i32::try_from(messages.len()).unwrap_or(i32::MAX);
         // SAFETY: the topic lives as long as `self`, and `messages` holds at least `count` messages. Their payloads
@@ -357,7 +411,7 @@ impl BulkProducer {
             rdkafka_sys::rd_kafka_produce_batch(self.topic.0.as_ptr(), partition, flags, messages.as_mut_ptr(), count)
         };
         if queued != count {
-            for message in &messages {
+            for message in messages {
                 if message.err != RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR {
                     self.budget.release(1, message.len);
                     rejected(to_api_error(&KafkaError::MessageProduction(message.err.into())));
@@ -400,7 +454,7 @@ impl BulkProducer {
     /// The coordinator refuses the transactional id, or has fenced this producer.
     pub fn init_transactions(&self) -> Result<(), ApiError> {
         self.inner
-            .init_transactions(TXN_CALL_TIMEOUT)
+            .init_transactions(self.sending().transaction_timeout())
             .map_err(|e| to_api_error(&e))
     }
 
@@ -416,7 +470,7 @@ impl BulkProducer {
         // Flush first: rdkafka's commit would swallow the delivery reports of records still in flight.
         self.flush();
         self.inner
-            .commit_transaction(TXN_CALL_TIMEOUT)
+            .commit_transaction(self.sending().transaction_timeout())
             .map_err(|e| to_api_error(&e))
     }
 }

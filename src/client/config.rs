@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use super::config_def::{self, Client};
-use super::config_providers;
 use super::error::ApiError;
 use super::props::Properties;
+use super::{config_providers, java_class};
 
 /// The cluster to connect to, and the client properties: a properties file, overridden by the command line.
 #[derive(Clone, Debug, Default)]
@@ -14,6 +14,42 @@ pub struct ConnectConfig {
     pub bootstrap: Bootstrap,
     pub props: Properties,
 }
+
+impl ConnectConfig {
+    /// The cluster of a producer or consumer with these properties. See [`ConnectConfig::inside_client`].
+    pub fn of_client(props: &Properties) -> Self {
+        let connect = Self {
+            bootstrap: Bootstrap::FromProps,
+            props: props.clone(),
+        };
+        connect.inside_client()
+    }
+
+    /// Adapts the properties of a producer or consumer to the Admin client with which it looks up topics, offsets and
+    /// coordinators. Java's clients do that themselves, so the rules of an Admin client must not stop them.
+    #[must_use]
+    pub fn inside_client(&self) -> Self {
+        // If they cannot be resolved, the Admin client says why.
+        let mut props = config_def::effective(&self.props).unwrap_or_else(|_| self.props.clone());
+        // A producer's `retries` is about its records. Neither client knows controllers.
+        props.remove("retries");
+        props.remove("bootstrap.controllers");
+        let least = int(&props, "request.timeout.ms").unwrap_or(REQUEST_TIMEOUT_MS.into());
+        let valid = least..=i32::MAX.into();
+        if int(&props, "default.api.timeout.ms").is_none_or(|ms| !valid.contains(&ms))
+            && props.contains_key("default.api.timeout.ms")
+        {
+            props.set("default.api.timeout.ms", least.to_string());
+        }
+        Self {
+            bootstrap: self.bootstrap.clone(),
+            props,
+        }
+    }
+}
+
+/// The default of `request.timeout.ms`.
+const REQUEST_TIMEOUT_MS: u32 = 30_000;
 
 /// `--bootstrap-server` or `--bootstrap-controller`, comma-separated `host:port`s.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -73,7 +109,7 @@ impl ClientConfig {
     /// Kafka's `ConfigException` for invalid values. Errors that Kafka detects later are the cause of a
     /// `KafkaException: Failed to create new KafkaAdminClient`.
     pub fn for_admin(connect: &ConnectConfig) -> Result<Self, ApiError> {
-        let mut props = config_providers::resolve(&connect.props)?;
+        let mut props = connect.props.clone();
         match &connect.bootstrap {
             Bootstrap::Servers(list) => props.set("bootstrap.servers", list),
             Bootstrap::Controllers(list) => {
@@ -82,15 +118,17 @@ impl ClientConfig {
             }
             Bootstrap::FromProps => {}
         }
+        let props = config_def::effective(&props).map_err(|e| config_providers::in_kafkas_words(&props, e))?;
         config_def::validate(&props, Client::ADMIN)?;
         Self::from_valid(props)
             .map_err(|cause| ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(cause))
     }
 
     fn from_valid(props: Properties) -> Result<Self, ApiError> {
+        java_class::check("metric.reporters", props.get("metric.reporters").unwrap_or_default())?;
         let mut warnings = Vec::new();
         let (list, to_controllers) = bootstrap_list(&props, &mut warnings)?;
-        let request_timeout = millis(&props, "request.timeout.ms", 30_000);
+        let request_timeout = millis(&props, "request.timeout.ms", REQUEST_TIMEOUT_MS.into());
         let mut api_timeout = millis(&props, "default.api.timeout.ms", 60_000);
         if api_timeout < request_timeout {
             if props.contains_key("default.api.timeout.ms") {
@@ -100,6 +138,7 @@ impl ClientConfig {
             }
             api_timeout = request_timeout;
         }
+        let waits = Waits::new(&props);
         Ok(Self {
             bootstrap: parse_addresses(&list)?,
             to_controllers,
@@ -113,15 +152,48 @@ impl ClientConfig {
             retries: int(&props, "retries")
                 .and_then(|n| i32::try_from(n).ok())
                 .unwrap_or(i32::MAX),
-            retry_backoff: millis(&props, "retry.backoff.ms", 100),
-            retry_backoff_max: millis(&props, "retry.backoff.max.ms", 1000),
-            reconnect_backoff: millis(&props, "reconnect.backoff.ms", 50),
-            reconnect_backoff_max: millis(&props, "reconnect.backoff.max.ms", 1000),
-            connection_setup_timeout: millis(&props, "socket.connection.setup.timeout.ms", 10_000),
+            retry_backoff: waits.retry_backoff,
+            retry_backoff_max: waits.retry_backoff_max,
+            reconnect_backoff: waits.reconnect_backoff,
+            reconnect_backoff_max: waits.reconnect_backoff_max,
+            connection_setup_timeout: waits.connection_setup_timeout,
             unknown_keys: config_def::unknown_keys(&props),
             warnings,
             props,
         })
+    }
+}
+
+/// The pauses and limits that all of Java's clients derive from pairs of keys (Kafka: `CommonClientConfigs`). A first
+/// value never exceeds its maximum.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Waits {
+    pub retry_backoff: Duration,
+    pub retry_backoff_max: Duration,
+    pub reconnect_backoff: Duration,
+    pub reconnect_backoff_max: Duration,
+    pub connection_setup_timeout: Duration,
+}
+
+impl Waits {
+    pub fn new(props: &Properties) -> Self {
+        let retry_backoff_max = millis(props, "retry.backoff.max.ms", 1000);
+        let reconnect_backoff = millis(props, "reconnect.backoff.ms", 50);
+        // Set alone, `reconnect.backoff.ms` is a constant pause.
+        let reconnect_backoff_max = match props.get("reconnect.backoff.max.ms") {
+            None if props.contains_key("reconnect.backoff.ms") => reconnect_backoff,
+            _ => millis(props, "reconnect.backoff.max.ms", 1000),
+        };
+        let setup = millis(props, "socket.connection.setup.timeout.ms", 10_000);
+        let setup_max = millis(props, "socket.connection.setup.timeout.max.ms", 30_000);
+        Self {
+            retry_backoff: millis(props, "retry.backoff.ms", 100).min(retry_backoff_max),
+            retry_backoff_max,
+            reconnect_backoff: reconnect_backoff.min(reconnect_backoff_max),
+            reconnect_backoff_max,
+            // Java doubles a short timeout until it suffices, and does not count TLS and the login.
+            connection_setup_timeout: setup.min(setup_max).max(Duration::from_secs(1)),
+        }
     }
 }
 
@@ -199,7 +271,8 @@ fn int(props: &Properties, key: &str) -> Option<i64> {
 
 fn millis(props: &Properties, key: &str, default: u64) -> Duration {
     let value = int(props, key).and_then(|n| u64::try_from(n).ok());
-    Duration::from_millis(value.unwrap_or(default))
+    // 35 years. Some systems cannot add much more to the time.
+    Duration::from_millis(value.unwrap_or(default).min(1 << 40))
 }
 
 #[cfg(test)]
@@ -274,6 +347,32 @@ mod tests {
             text.starts_with("The specified value of default.api.timeout.ms must be no smaller"),
             "{text}"
         );
+    }
+
+    #[test]
+    fn pairs_of_keys_follow_javas_rules() {
+        let config = admin("a:1", &[("reconnect.backoff.ms", "5000"), ("retry.backoff.ms", "5000")]).unwrap();
+        let seconds = [
+            config.reconnect_backoff,
+            config.reconnect_backoff_max,
+            config.retry_backoff,
+        ];
+        assert_eq!(seconds.map(|d| d.as_secs()), [5, 5, 1]);
+        let config = admin("a:1", &[("socket.connection.setup.timeout.ms", "60000")]).unwrap();
+        assert_eq!(config.connection_setup_timeout.as_secs(), 30);
+    }
+
+    #[test]
+    fn the_admin_inside_a_client_ignores_the_rules_of_an_admin() {
+        let props = [
+            ("bootstrap.servers", ":9092 "),
+            ("bootstrap.controllers", "c:1"),
+            ("default.api.timeout.ms", "10000"),
+            ("retries", "0"),
+        ];
+        let config = ClientConfig::for_admin(&ConnectConfig::of_client(&props.into_iter().collect())).unwrap();
+        assert_eq!(config.bootstrap[0].to_string(), "localhost:9092");
+        assert_eq!((config.api_timeout.as_secs(), config.retries), (30, i32::MAX));
     }
 
     #[test]

@@ -2,7 +2,9 @@
 //! and the `ConfigException` texts for invalid values (Kafka: `ConfigDef`).
 
 use super::error::ApiError;
+use super::offset_reset::OffsetReset as Strategy;
 use super::props::Properties;
+use super::{config_providers, java_class};
 
 /// The value types of Kafka's `ConfigDef.Type`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,7 +91,7 @@ static KEYS: &[Key] = &[
     key("compression.lz4.level", Int, PRODUCER, Between(1.0, 17.0)),
     key("compression.type", Str, PRODUCER, OneOf(&["none", "gzip", "snappy", "lz4", "zstd"])),
     key("compression.zstd.level", Int, PRODUCER, Between(-131072.0, 22.0)),
-    key("config.providers", List, ALL, Any),
+    key("config.providers", List, ALL, NoEmptyItem),
     key("connections.max.idle.ms", Long, ALL, Any),
     key("default.api.timeout.ms", Int, ADMIN | CONSUMER, Min(0.0)),
     key("delivery.timeout.ms", Int, PRODUCER, Min(0.0)),
@@ -105,7 +107,7 @@ static KEYS: &[Key] = &[
     key("group.protocol", Str, CONSUMER, OneOfIgnoreCase(&["CONSUMER", "CLASSIC"])),
     key("group.remote.assignor", Str, CONSUMER, Any),
     key("heartbeat.interval.ms", Int, CONSUMER, Any),
-    key("interceptor.classes", List, PRODUCER | CONSUMER, Any),
+    key("interceptor.classes", List, PRODUCER | CONSUMER, NoEmptyItem),
     key("internal.throw.on.fetch.stable.offset.unsupported", Bool, CONSUMER, Any),
     key("isolation.level", Str, CONSUMER, OneOf(&["read_committed", "read_uncommitted"])),
     key("key.deserializer", Class, CONSUMER, Any),
@@ -121,11 +123,11 @@ static KEYS: &[Key] = &[
     key("metadata.max.idle.ms", Long, PRODUCER, Min(5000.0)),
     key("metadata.recovery.rebootstrap.trigger.ms", Long, ALL, Min(0.0)),
     key("metadata.recovery.strategy", Str, ALL, OneOfIgnoreCase(&["REBOOTSTRAP", "NONE"])),
-    key("metric.reporters", List, ALL, Any),
+    key("metric.reporters", List, ALL, NoEmptyItem),
     key("metrics.num.samples", Int, ALL, Min(1.0)),
     key("metrics.recording.level", Str, ALL, OneOf(&["INFO", "DEBUG", "TRACE"])),
     key("metrics.sample.window.ms", Long, ALL, Min(0.0)),
-    key("partition.assignment.strategy", List, CONSUMER, Any),
+    key("partition.assignment.strategy", List, CONSUMER, NoEmptyItem),
     key("partitioner.adaptive.partitioning.enable", Bool, PRODUCER, Any),
     key("partitioner.availability.timeout.ms", Long, PRODUCER, Min(0.0)),
     key("partitioner.class", Class, PRODUCER, Any),
@@ -242,6 +244,17 @@ pub fn unknown_keys(props: &Properties) -> Vec<String> {
         .collect()
 }
 
+/// Returns the properties as a client uses them: with the variables of config providers resolved, and trimmed. Doing so
+/// again changes nothing.
+///
+/// # Errors
+/// See [`config_providers::resolve`].
+pub fn effective(props: &Properties) -> Result<Properties, ApiError> {
+    let mut props = config_providers::resolve(props)?;
+    props.trim_values();
+    Ok(props)
+}
+
 /// Validates every key of `client`, as Kafka does when it creates the client's config.
 ///
 /// # Errors
@@ -251,6 +264,10 @@ pub fn validate(props: &Properties, client: Client) -> Result<(), ApiError> {
         if let Some(value) = props.get(key.name) {
             check_type(key, value.trim())?;
             check_value(key, value.trim())?;
+            // Java's Admin client finds out later. See `ClientConfig::for_admin`.
+            if client != Client::ADMIN {
+                java_class::check(key.name, value)?;
+            }
         }
     }
     Ok(())
@@ -269,9 +286,6 @@ fn check_type(key: &Key, value: &str) -> Result<(), ApiError> {
         Double => (value.parse::<f64>().is_ok(), "DOUBLE"),
         Bool if value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false") => return Ok(()),
         Bool => return Err(invalid(key.name, value, "Expected value to be either true or false")),
-        Class if is_plugin(key.name, value) => {
-            return Err(invalid(key.name, value, &format!("Class {value} could not be found.")));
-        }
         _ => return Ok(()),
     };
     if fits {
@@ -279,12 +293,6 @@ fn check_type(key: &Key, value: &str) -> Result<(), ApiError> {
     } else {
         Err(invalid(key.name, value, &format!("Not a number of type {ty}")))
     }
-}
-
-/// Whether a class is not Kafka's own, so that only a JVM could load it. Serializers are left to the tools, which check
-/// them more precisely.
-fn is_plugin(name: &str, class: &str) -> bool {
-    !name.ends_with("serializer") && !class.starts_with("org.apache.kafka.")
 }
 
 fn check_value(key: &Key, value: &str) -> Result<(), ApiError> {
@@ -306,7 +314,7 @@ fn check_value(key: &Key, value: &str) -> Result<(), ApiError> {
         GzipLevel if number() != -1.0 && !(1.0..=9.0).contains(&number()) => {
             "Value must be between 1 and 9 or equal to -1".to_string()
         }
-        OffsetReset if !is_offset_reset(value) => format!(
+        OffsetReset if Strategy::parse(value).is_none() => format!(
             "Invalid value `{value}` for configuration auto.offset.reset. The value must be either 'earliest', \
              'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'."
         ),
@@ -325,14 +333,6 @@ fn plain(ty: Type, bound: f64) -> String {
         format!("{bound:?}")
     } else {
         format!("{}", bound as i64)
-    }
-}
-
-fn is_offset_reset(value: &str) -> bool {
-    let value = value.to_ascii_lowercase();
-    match value.strip_prefix("by_duration:") {
-        Some(duration) => duration.len() > 1 && duration.starts_with('p') && !duration.contains('-'),
-        None => matches!(value.as_str(), "earliest" | "latest" | "none"),
     }
 }
 
@@ -382,11 +382,6 @@ mod tests {
                 "FOO",
                 "Invalid value FOO for configuration security.protocol: String must be one of (case insensitive): \
                  SASL_SSL, PLAINTEXT, SSL, SASL_PLAINTEXT",
-            ),
-            (
-                "sasl.login.class",
-                "a.B",
-                "Invalid value a.B for configuration sasl.login.class: Class a.B could not be found.",
             ),
             (
                 "sasl.login.refresh.window.factor",

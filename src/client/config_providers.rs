@@ -3,11 +3,16 @@
 //!
 //! As in Kafka, a variable that cannot be resolved is left unchanged.
 
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use super::config_def;
 use super::error::ApiError;
-use super::props::Properties;
+use super::java_class;
+use super::props::{Encoding, Properties};
+
+const ENVIRONMENT: &str = "org.apache.kafka.common.config.provider.EnvVarConfigProvider";
+const FILE: &str = "org.apache.kafka.common.config.provider.FileConfigProvider";
+const DIRECTORY: &str = "org.apache.kafka.common.config.provider.DirectoryConfigProvider";
 
 /// Kafka's own providers, with their settings from `config.providers.NAME.param.*`.
 enum Provider {
@@ -20,87 +25,127 @@ enum Provider {
 }
 
 impl Provider {
-    fn new(name: &str, props: &Properties) -> Result<Self, ApiError> {
-        let class_key = format!("config.providers.{name}.class");
-        let class = props.get(&class_key).unwrap_or_default().trim();
+    fn new(name: &str, class: &str, props: &Properties) -> Result<Self, ApiError> {
         let param = |key: &str| props.get(&format!("config.providers.{name}.param.{key}"));
         let allowed = || {
-            config_def::list(param("allowed.paths").unwrap_or_default())
-                .iter()
-                .map(PathBuf::from)
-                .collect()
+            let paths = config_def::list(param("allowed.paths").unwrap_or_default());
+            paths.iter().map(|path| normalize(Path::new(path))).collect()
         };
         match class {
-            "org.apache.kafka.common.config.provider.EnvVarConfigProvider" => {
+            ENVIRONMENT => {
                 let pattern = |p: &str| fancy_regex::Regex::new(&format!("^(?:{p})$"));
                 let pattern = param("allowlist.pattern").map(pattern).transpose();
                 Ok(Self::Environment(pattern.map_err(|e| ApiError::config(e.to_string()))?))
             }
-            "org.apache.kafka.common.config.provider.FileConfigProvider" => Ok(Self::File(allowed())),
-            "org.apache.kafka.common.config.provider.DirectoryConfigProvider" => Ok(Self::Directory(allowed())),
-            _ => Err(config_def::invalid(
-                &class_key,
+            FILE => Ok(Self::File(allowed())),
+            DIRECTORY => Ok(Self::Directory(allowed())),
+            _ => Err(java_class::in_setting(
+                &format!("config.providers.{name}.class"),
                 class,
-                &format!("Class {class} could not be found."),
+                "Put the values into variables or files, and use EnvVarConfigProvider, FileConfigProvider or \
+                 DirectoryConfigProvider of org.apache.kafka.common.config.provider.",
             )),
         }
     }
 
     fn get(&self, path: &str, key: &str) -> Result<Option<String>, ApiError> {
         match self {
+            Self::Environment(_) if !path.is_empty() => Err(ApiError::config(format!(
+                "Path is not supported for EnvVarConfigProvider, invalid value '{path}'"
+            ))),
             Self::Environment(allowed) => {
                 let is_allowed = allowed.as_ref().is_none_or(|p| p.is_match(key).unwrap_or(false));
-                Ok(std::env::var(key).ok().filter(|_| path.is_empty() && is_allowed))
+                Ok(std::env::var(key).ok().filter(|_| is_allowed))
             }
-            Self::File(allowed) if is_within(Path::new(path), allowed) => {
+            Self::File(allowed) => {
+                let Some(file) = within(path, allowed) else {
+                    return Ok(None);
+                };
                 let unreadable =
                     |e: ApiError| ApiError::config(format!("Could not read properties from file {path}")).caused_by(e);
-                Ok(Properties::load(path).map_err(unreadable)?.get(key).map(str::to_string))
+                // Unlike all other properties, Java reads these as UTF-8.
+                let props = Properties::load_as(file, Encoding::Detected).map_err(unreadable)?;
+                Ok(props.get(key).map(str::to_string))
             }
-            Self::Directory(allowed) if is_within(Path::new(path), allowed) && is_file_name(key) => {
-                let file = Path::new(path).join(key);
-                match std::fs::read_to_string(&file) {
-                    Ok(text) => Ok(Some(text)),
-                    Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(None),
-                    Err(e) => Err(ApiError::config(format!("Could not read file {}: {e}", file.display()))),
-                }
+            Self::Directory(allowed) => {
+                let file = within(path, allowed).map(|dir| dir.join(key));
+                let Some(file) = file.filter(|file| is_file_name(key) && file.is_file()) else {
+                    return Ok(None);
+                };
+                let unreadable = |e| ApiError::config(format!("Could not read file {}: {e}", file.display()));
+                std::fs::read_to_string(&file).map(Some).map_err(unreadable)
             }
-            _ => Ok(None),
         }
     }
 }
 
-/// Whether a path may be read. An empty `allowed` permits any path. Otherwise `..` is refused, as it could lead out of
-/// the allowed paths.
-fn is_within(path: &Path, allowed: &[PathBuf]) -> bool {
-    let climbs = path.components().any(|c| c == std::path::Component::ParentDir);
-    !path.as_os_str().is_empty() && (allowed.is_empty() || (!climbs && allowed.iter().any(|a| path.starts_with(a))))
+/// Returns the path to read, if it may be read. An empty `allowed` permits any path.
+fn within(path: &str, allowed: &[PathBuf]) -> Option<PathBuf> {
+    match (path, allowed) {
+        ("", _) => None,
+        (_, []) => Some(path.into()),
+        _ => Some(normalize(Path::new(path))).filter(|path| allowed.iter().any(|a| path.starts_with(a))),
+    }
+}
+
+/// Takes out each `..` with the name before it, so that it cannot lead out of the allowed paths.
+fn normalize(path: &Path) -> PathBuf {
+    let mut out = PathBuf::new();
+    for part in path.components() {
+        match (part, out.components().next_back()) {
+            (Component::ParentDir, Some(Component::Normal(_))) => drop(out.pop()),
+            _ => out.push(part),
+        }
+    }
+    out
 }
 
 fn is_file_name(key: &str) -> bool {
     Path::new(key).file_name().is_some_and(|name| name == key)
 }
 
-/// Returns the properties with their variables resolved. Without `config.providers`, nothing changes.
+/// Returns the properties with their variables resolved. Without `config.providers`, nothing changes, and neither
+/// does it if they are resolved already.
 ///
 /// # Errors
 /// A provider class that only a JVM could load, or a file that cannot be read.
 pub fn resolve(props: &Properties) -> Result<Properties, ApiError> {
-    let names = config_def::list(props.get("config.providers").unwrap_or_default());
-    if names.is_empty() {
-        return Ok(props.clone());
+    let mut providers = Vec::new();
+    for (name, class) in classes(props) {
+        let provider = Provider::new(&name, class, props)?;
+        providers.push((name, provider));
     }
-    let providers: Vec<(String, Provider)> = names
-        .into_iter()
-        .map(|name| Provider::new(&name, props).map(|p| (name, p)))
-        .collect::<Result<_, _>>()?;
-    props
-        .iter()
-        .map(|(key, value)| match key.starts_with("config.providers") {
-            true => Ok((key.to_string(), value.to_string())),
-            false => Ok((key.to_string(), replace(value, &providers)?)),
-        })
-        .collect()
+    let mut resolved = props.clone();
+    for (key, value) in props.iter() {
+        if key.starts_with("config.providers") || props.is_provided(key) {
+            continue;
+        }
+        let replaced = replace(value, &providers)?;
+        if replaced != value {
+            resolved.set_provided(key, replaced);
+        }
+    }
+    Ok(resolved)
+}
+
+/// The names and classes of the providers. Kafka skips a name without a class.
+fn classes(props: &Properties) -> impl Iterator<Item = (String, &str)> {
+    let names = config_def::list(props.get("config.providers").unwrap_or_default());
+    names.into_iter().filter_map(|name| {
+        let class = props.get(&format!("config.providers.{name}.class"))?;
+        Some((name, class.trim()))
+    })
+}
+
+/// If [`resolve`] failed for a Java class, makes its error the cause of Kafka's, which some scripts print to stdout.
+pub(crate) fn in_kafkas_words(props: &Properties, e: ApiError) -> ApiError {
+    match classes(props).find(|(_, class)| ![ENVIRONMENT, FILE, DIRECTORY].contains(class)) {
+        Some((name, class)) => {
+            let why = "Could not load config provider class or one of its dependencies";
+            config_def::invalid(&format!("config.providers.{name}.class"), class, why).caused_by(e)
+        }
+        None => e,
+    }
 }
 
 fn replace(value: &str, providers: &[(String, Provider)]) -> Result<String, ApiError> {
@@ -190,6 +235,27 @@ mod tests {
             .into_iter()
             .collect();
         let e = resolve(&props).unwrap_err();
-        assert!(e.text().ends_with("Class a.Vault could not be found."), "{e}");
+        assert!(e.text().contains("a.Vault is a Java class"), "{e}");
+        let props: Properties = [("config.providers", "v"), ("a", "${v:x}")].into_iter().collect();
+        assert_eq!(resolve(&props).unwrap(), props, "a provider without a class");
+    }
+
+    #[test]
+    fn a_secret_is_utf8_and_never_another_variable() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().display();
+        let variable = format!("${{file:{path}/other/../secrets:password}}");
+        std::fs::write(dir.path().join("secrets"), format!("password=ä{variable}")).unwrap();
+        let props: Properties = [
+            ("config.providers", "file".to_owned()),
+            ("config.providers.file.class", format!("{PACKAGE}.FileConfigProvider")),
+            ("config.providers.file.param.allowed.paths", path.to_string()),
+            ("a", variable.clone()),
+        ]
+        .into_iter()
+        .collect();
+        let mut copy = Properties::new();
+        copy.override_with(&resolve(&props).unwrap());
+        assert_eq!(resolve(&copy).unwrap().get("a"), Some(format!("ä{variable}").as_str()));
     }
 }

@@ -8,7 +8,7 @@ use rdkafka::{Offset, TopicPartitionList};
 
 use super::error::ApiError;
 use super::librdkafka::unread::{self, Unread};
-use super::librdkafka::{self, DataContext};
+use super::librdkafka::{self, DataConfig, DataContext};
 use super::needs::{self, Need};
 use super::produce::to_api_error;
 use super::props::Properties;
@@ -96,15 +96,29 @@ impl Consumer {
     /// # Errors
     /// Kafka's `ConfigException`, or librdkafka's error for a setting.
     pub fn new(props: &Properties, report_ends: bool) -> Result<Self, ApiError> {
+        Self::create(librdkafka::consumer(props)?, report_ends)
+    }
+
+    /// Like [`Consumer::new`], for subscribing to a regular expression. It does not see Kafka's internal topics, unless
+    /// `exclude.internal.topics` is false.
+    ///
+    /// # Errors
+    /// See [`Consumer::new`].
+    pub fn for_pattern(props: &Properties, report_ends: bool) -> Result<Self, ApiError> {
         let mut config = librdkafka::consumer(props)?;
+        librdkafka::exclude_internal_topics(&mut config);
+        Self::create(config, report_ends)
+    }
+
+    fn create(mut config: DataConfig, report_ends: bool) -> Result<Self, ApiError> {
         config.rdkafka.set("enable.partition.eof", report_ends.to_string());
         let context = config.context()?;
         let inner = config.create(context.clone(), |c: &StreamConsumer<DataContext>| c.client())?;
         Ok(Self {
             inner,
             context,
-            group: props.get("group.id").unwrap_or_default().to_string(),
-            unread: Unread::new(props),
+            group: config.props.get("group.id").unwrap_or_default().to_string(),
+            unread: Unread::new(&config.props),
         })
     }
 
@@ -151,6 +165,7 @@ impl Consumer {
             list.add_partition_offset(&tp.topic, tp.partition, offset)
                 .map_err(|e| to_api_error(&e))?;
         }
+        self.context.reset_by_duration(&self.inner, &mut list)?;
         self.inner.assign(&list).map_err(|e| to_api_error(&e))
     }
 
@@ -163,6 +178,7 @@ impl Consumer {
             let received = tokio::select! {
                 biased;
                 received = self.inner.recv() => received,
+                error = self.context.unassigned() => return Err(error),
                 () = tokio::time::sleep(unread::IDLE_TIMEOUT), if self.unread.is_some() => {
                     if let Some(unread) = &self.unread {
                         // Tried again after the next pause.

@@ -46,10 +46,12 @@ pub mod consume;
 pub mod error;
 pub mod fetch;
 pub mod gaps;
+pub mod java_class;
 #[cfg(feature = "librdkafka")]
 pub mod librdkafka;
 pub mod needs;
 pub mod oauth;
+pub mod offset_reset;
 pub mod probe;
 #[cfg(feature = "librdkafka")]
 pub mod produce;

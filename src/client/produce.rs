@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::backlog::Backlog;
 use super::needs;
@@ -12,19 +12,20 @@ use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::{MetadataRequest, TopicName};
 use kt_formats::wire::protocol::StrBytes;
 use parking_lot::Mutex;
+use rdkafka::IntoOpaque;
 use rdkafka::error::KafkaError;
 use rdkafka::message::{DeliveryResult, Header, Message, OwnedHeaders};
 use rdkafka::producer::{BaseRecord, Producer as _, ProducerContext, ThreadedProducer};
 use rdkafka::types::RDKafkaErrorCode;
-use rdkafka::util::Timeout;
 use tokio::sync::Notify;
 
 use super::admin::Admin;
 use super::error::ApiError;
-use super::librdkafka::{self, Callbacks};
+use super::librdkafka::partitioner::Partitioner;
+use super::librdkafka::{self, Callbacks, DataConfig};
 use super::props::Properties;
 use super::router::{Target, Verdict};
-use super::{Bootstrap, ConnectConfig, record_size};
+use super::{ConnectConfig, config_def, record_size};
 use kt_formats::wire::ErrorCode;
 
 /// A record that could not be delivered.
@@ -65,23 +66,56 @@ impl Reports {
     }
 }
 
-type Context = Callbacks<Arc<Reports>>;
+/// What every producer does with a record before librdkafka gets it, as Java's settings say.
+#[derive(Debug)]
+pub(super) struct Sending {
+    pub partitioner: Partitioner,
+    pub limits: record_size::Limits,
+    /// `max.block.ms`
+    max_block: Duration,
+}
 
-impl ProducerContext for Context {
+impl Sending {
+    /// Also makes `config` leave all records to the partitioner.
+    pub fn new(config: &mut DataConfig) -> Self {
+        Self {
+            partitioner: Partitioner::new(config),
+            limits: record_size::Limits::new(&config.props),
+            max_block: max_block(&config.props),
+        }
+    }
+
+    /// The timeout of each transaction call. librdkafka pauses between their steps, so it needs longer than Java.
+    pub fn transaction_timeout(&self) -> Duration {
+        let longest = Duration::from_millis(i32::MAX.unsigned_abs().into());
+        self.max_block.clamp(Duration::from_secs(10), longest)
+    }
+}
+
+/// The callbacks of a producer that reports to `T`.
+pub(super) type ProducerCallbacks<T> = Callbacks<(Sending, T)>;
+
+type Context = ProducerCallbacks<Arc<Reports>>;
+
+impl ProducerContext<Partitioner> for Context {
     type DeliveryOpaque = ();
+
+    fn get_custom_partitioner(&self) -> Option<&Partitioner> {
+        Some(&self.own.0.partitioner)
+    }
 
     fn delivery(&self, result: &DeliveryResult<'_>, (): ()) {
         if let Err((e, m)) = result {
             let partition = (m.partition() >= 0).then(|| TopicPartition::new(m.topic(), m.partition()));
-            self.own.failed_partitions.lock().extend(partition);
-            self.own.push(FailedRecord {
+            self.own.1.failed_partitions.lock().extend(partition);
+            self.own.1.push(FailedRecord {
                 topic: m.topic().to_string(),
                 key_len: m.key().map(<[u8]>::len),
                 value_len: m.payload().map(<[u8]>::len),
                 error: to_api_error(e),
             });
         } else {
-            self.own.acknowledged.fetch_add(1, Ordering::Relaxed);
+            self.own.1.acknowledged.fetch_add(1, Ordering::Relaxed);
         }
     }
 }
@@ -100,14 +134,10 @@ pub fn to_api_error(e: &KafkaError) -> ApiError {
     }
 }
 
-/// Timeout of each transaction call.
-pub(super) const TXN_CALL_TIMEOUT: Duration = Duration::from_secs(60);
-
 /// A producer that preserves the order of its records.
 pub struct Producer {
-    inner: Arc<ThreadedProducer<Context>>,
+    inner: Arc<ThreadedProducer<Context, Partitioner>>,
     reports: Arc<Reports>,
-    max_request_size: usize,
 }
 
 impl std::fmt::Debug for Producer {
@@ -122,21 +152,21 @@ impl Producer {
     /// # Errors
     /// Kafka's `ConfigException`, or librdkafka's error for a setting.
     pub fn new(props: &Properties) -> Result<Self, ApiError> {
-        let config = librdkafka::producer(props)?;
+        let mut config = librdkafka::producer(props)?;
         let reports = Arc::new(Reports::default());
         let context = Context {
             data: config.context()?,
-            own: reports.clone(),
+            own: (Sending::new(&mut config), reports.clone()),
         };
-        let inner = config.create(context, |p: &ThreadedProducer<Context>| p.client())?;
+        let inner = config.create(context, |p: &ThreadedProducer<Context, Partitioner>| p.client())?;
         Ok(Self {
             inner: Arc::new(inner),
             reports,
-            max_request_size: record_size::max_request_size(props),
         })
     }
 
-    /// Queues a record, blocking while the buffer is full. [`Producer::take_failed`] returns failures.
+    /// Queues a record, blocking while the buffer is full, at most `max.block.ms`. [`Producer::take_failed`] returns
+    /// failures.
     pub fn send(&self, record: OutgoingRecord<'_>) {
         let failed = |error| FailedRecord {
             topic: record.topic.to_string(),
@@ -145,12 +175,7 @@ impl Producer {
             error,
         };
         if let Err(e) = enqueue(&self.inner, &record, ()) {
-            self.reports.push(failed(match e.rdkafka_error_code() {
-                Some(RDKafkaErrorCode::MessageSizeTooLarge) => {
-                    record_size::too_large(record_size::upper_bound(&record), self.max_request_size)
-                }
-                _ => to_api_error(&e),
-            }));
+            self.reports.push(failed(e));
         }
     }
 
@@ -170,7 +195,7 @@ impl Producer {
     /// # Errors
     /// The coordinator refuses the transactional id.
     pub fn begin_transaction(&self) -> Result<(), ApiError> {
-        let begun = self.inner.init_transactions(TXN_CALL_TIMEOUT);
+        let begun = self.inner.init_transactions(self.transaction_timeout());
         begun
             .and_then(|()| self.inner.begin_transaction())
             .map_err(|e| to_api_error(&e))
@@ -183,9 +208,9 @@ impl Producer {
     pub fn end_transaction(&self, commit: bool) -> Result<(), ApiError> {
         if commit {
             self.flush();
-            self.inner.commit_transaction(TXN_CALL_TIMEOUT)
+            self.inner.commit_transaction(self.transaction_timeout())
         } else {
-            self.inner.abort_transaction(TXN_CALL_TIMEOUT)
+            self.inner.abort_transaction(self.transaction_timeout())
         }
         .map_err(|e| to_api_error(&e))
     }
@@ -199,6 +224,10 @@ impl Producer {
     pub fn acknowledged(&self) -> impl Fn() -> u64 + Send + Sync + use<> {
         let reports = self.reports.clone();
         move || reports.acknowledged.load(Ordering::Relaxed)
+    }
+
+    fn transaction_timeout(&self) -> Duration {
+        self.inner.context().own.0.transaction_timeout()
     }
 
     /// The number of records not yet acknowledged.
@@ -225,13 +254,25 @@ impl Producer {
 /// Queues a record, blocking while the buffer is full.
 ///
 /// # Errors
-/// librdkafka rejects the record.
-pub(super) fn enqueue<C: ProducerContext + 'static>(
-    producer: &ThreadedProducer<C>,
+/// The record is too large, the buffer stays full for `max.block.ms`, or librdkafka rejects the record.
+pub(super) fn enqueue<T, O: IntoOpaque>(
+    producer: &ThreadedProducer<ProducerCallbacks<T>, Partitioner>,
     record: &OutgoingRecord<'_>,
-    opaque: C::DeliveryOpaque,
-) -> Result<(), KafkaError> {
-    let mut base: BaseRecord<'_, [u8], [u8], C::DeliveryOpaque> = BaseRecord::with_opaque_to(record.topic, opaque);
+    opaque: O,
+) -> Result<(), ApiError>
+where
+    ProducerCallbacks<T>: ProducerContext<Partitioner, DeliveryOpaque = O> + 'static,
+{
+    let sending = &producer.context().own.0;
+    let size = record_size::upper_bound(record);
+    if let Some(e) = sending.limits.error(size) {
+        return Err(e);
+    }
+    if record.partition.is_none() && sending.partitioner.chooses(record.key) {
+        let bytes = [record.key, record.value].iter().flatten().map(|b| b.len()).sum();
+        sending.partitioner.announce(producer.client(), record.topic, 1, bytes);
+    }
+    let mut base: BaseRecord<'_, [u8], [u8], O> = BaseRecord::with_opaque_to(record.topic, opaque);
     base.partition = record.partition;
     base.key = record.key;
     base.payload = record.value;
@@ -244,18 +285,28 @@ pub(super) fn enqueue<C: ProducerContext + 'static>(
         });
         base.headers = Some(all.fold(headers, OwnedHeaders::insert));
     }
+    let mut full_since = None;
     while let Err((e, back)) = producer.send(base) {
         if e.rdkafka_error_code() != Some(RDKafkaErrorCode::QueueFull) {
-            return Err(e);
+            return Err(to_api_error(&e));
         }
-        producer.poll(Timeout::After(Duration::from_millis(1)));
+        if full_since.get_or_insert_with(Instant::now).elapsed() > sending.max_block {
+            let ms = sending.max_block.as_millis();
+            return Err(ApiError::with_class(
+                "org.apache.kafka.clients.producer.BufferExhaustedException",
+                format!("Failed to allocate {size} bytes within the configured max blocking time {ms} ms."),
+            ));
+        }
+        // As in Java, batches stop lingering while the buffer is full.
+        // SAFETY: the client lives as long as `producer`.
+        unsafe { rdkafka_sys::rd_kafka_flush(producer.client().native_ptr(), 1) };
         base = back;
     }
     Ok(())
 }
 
 /// Waits until every queued record is acknowledged or has failed.
-pub(super) fn flush<C: ProducerContext + 'static>(producer: &ThreadedProducer<C>) {
+pub(super) fn flush<C: ProducerContext<Partitioner> + 'static>(producer: &ThreadedProducer<C, Partitioner>) {
     while producer.in_flight_count() > 0 {
         // librdkafka ignores `linger.ms` only during this call, which rust-rdkafka's own flush makes with a timeout
         // of 0.
@@ -266,7 +317,8 @@ pub(super) fn flush<C: ProducerContext + 'static>(producer: &ThreadedProducer<C>
 
 /// Returns `max.block.ms`: how long a send may wait for the topic's metadata. One minute by default.
 pub fn max_block(props: &Properties) -> Duration {
-    let given = props.get("max.block.ms").and_then(|v| v.trim().parse().ok());
+    let props = config_def::effective(props).unwrap_or_default();
+    let given = props.get("max.block.ms").and_then(|v| v.parse().ok());
     Duration::from_millis(given.unwrap_or(60_000))
 }
 
@@ -278,11 +330,7 @@ pub fn max_block(props: &Properties) -> Duration {
 /// an invalid name.
 pub async fn wait_on_metadata(props: &Properties, topic: &str, max_block: Duration) -> Result<Vec<i32>, ApiError> {
     needs::add_writes(props, topic);
-    let bootstrap = Bootstrap::Servers(props.get("bootstrap.servers").unwrap_or_default().to_string());
-    let mut props = props.clone();
-    // A producer's `retries` applies to its records, not to this request.
-    props.remove("retries");
-    let admin = Admin::connect(&ConnectConfig { bootstrap, props })
+    let admin = Admin::connect(&ConnectConfig::of_client(props))
         .await?
         .with_timeout(max_block);
     let make = |_| {

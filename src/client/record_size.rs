@@ -1,4 +1,4 @@
-//! The size that Java's producer compares with `max.request.size` before it queues a record
+//! The size that Java's producer compares with `max.request.size` and `buffer.memory` before it queues a record
 //! (`KafkaProducer.ensureValidRecordSize`).
 
 use super::error::ApiError;
@@ -8,6 +8,8 @@ use kt_formats::record::varint;
 
 /// Overhead of a batch plus that of a record, in bytes.
 const OVERHEAD: usize = 61 + 21;
+
+const TOO_LARGE: &str = "org.apache.kafka.common.errors.RecordTooLargeException";
 
 /// Returns `max.request.size` in bytes, 1 MiB by default.
 pub fn max_request_size(props: &Properties) -> usize {
@@ -42,7 +44,7 @@ fn length(n: usize) -> usize {
 /// Returns Java's error for a record that is too large.
 pub fn too_large(size: usize, limit: usize) -> ApiError {
     ApiError::with_class(
-        "org.apache.kafka.common.errors.RecordTooLargeException",
+        TOO_LARGE,
         format!(
             "The message is {size} bytes when serialized which is larger than {limit}, which is the value of the \
              max.request.size configuration."
@@ -53,6 +55,35 @@ pub fn too_large(size: usize, limit: usize) -> ApiError {
 /// Returns the error for a record of `size` bytes if that exceeds `limit`.
 pub fn size_error(size: usize, limit: usize) -> Option<ApiError> {
     (size > limit).then(|| too_large(size, limit))
+}
+
+/// The limits of a producer on a single record.
+#[derive(Clone, Copy, Debug)]
+pub struct Limits {
+    max_request_size: usize,
+    buffer_memory: usize,
+}
+
+impl Limits {
+    pub fn new(props: &Properties) -> Self {
+        let buffer_memory = props.get("buffer.memory").and_then(|v| v.trim().parse().ok());
+        Self {
+            max_request_size: max_request_size(props),
+            buffer_memory: buffer_memory.unwrap_or(32 << 20),
+        }
+    }
+
+    /// Returns Java's error for a record of `size` bytes if that exceeds `max.request.size` or `buffer.memory`.
+    pub fn error(&self, size: usize) -> Option<ApiError> {
+        let exceeds_buffer = || {
+            let text = format!(
+                "The message is {size} bytes when serialized which is larger than the total memory buffer you have \
+                 configured with the buffer.memory configuration."
+            );
+            ApiError::with_class(TOO_LARGE, text)
+        };
+        size_error(size, self.max_request_size).or_else(|| (size > self.buffer_memory).then(exceeds_buffer))
+    }
 }
 
 #[cfg(test)]

@@ -2,8 +2,8 @@
 //!
 //! `support` starts and stops brokers, tools and clusters. `golden` runs the recorded scenarios of tests/golden. The
 //! other tests are grouped by subject: `cli` (the tools), `every_tool` (what all of them must do, on sick clusters too),
-//! `older` (the tools on older releases), `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas)
-//! and `interop` (other clients).
+//! `older` (the tools on older releases), `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas),
+//! `settings` (client properties) and `interop` (other clients).
 
 mod api;
 mod cli;
@@ -14,4 +14,5 @@ mod interop;
 mod older;
 #[cfg(feature = "schemas")]
 mod registry;
+mod settings;
 mod support;

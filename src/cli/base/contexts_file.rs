@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use toml_edit::{DocumentMut, Item, Table, Value};
 
 use super::files::write_atomically;
-use super::{CliError, CliResult};
+use super::{CliError, CliResult, Invocation, properties_file};
 use kt_client::config::{Address, parse_addresses};
 use kt_client::config_def;
 use kt_client::props::Properties;
@@ -100,7 +100,7 @@ impl Context {
         let mut props = Properties::new();
         if let Some(file) = &self.command_config {
             let base = Contexts::path().and_then(|p| p.parent().map(|d| d.join(file)));
-            props.override_with(&Properties::load(base.as_ref().unwrap_or(file))?);
+            props.override_with(&properties_file::load(Invocation::Kt, base.as_ref().unwrap_or(file))?);
         }
         for (key, value) in &self.properties {
             props.set(key, value);
@@ -110,7 +110,7 @@ impl Context {
 
     /// The addresses of its servers, without invalid ones.
     pub fn addresses(&self) -> Vec<Address> {
-        let props = self.client_properties().unwrap_or_default();
+        let props = properties_file::effective(self.client_properties().unwrap_or_default());
         let lists = [self.bootstrap_server.as_deref(), props.get("bootstrap.servers")];
         let addresses = |list| parse_addresses(&config_def::list(list)).unwrap_or_default();
         lists.into_iter().flatten().flat_map(addresses).collect()

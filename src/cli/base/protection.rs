@@ -59,7 +59,8 @@ fn share_an_address(ours: &[Address], theirs: &[Address]) -> bool {
 /// Asks the cluster for its id and brokers. Runs on its own thread, because runtimes cannot be nested.
 fn identify(connect: &ConnectConfig) -> CliResult<Arc<View>> {
     let ask = || -> CliResult<Arc<View>> {
-        let asked: Result<_, AdminError> = runtime::block_on(async { Admin::connect(connect).await?.cluster().await })?;
+        let asked: Result<_, AdminError> =
+            runtime::block_on(async { Admin::connect(&connect.inside_client()).await?.cluster().await })?;
         Ok(asked?)
     };
     let ended = std::thread::scope(|scope| scope.spawn(ask).join());

@@ -14,6 +14,6 @@ pub mod schema;
 pub mod schema_console;
 
 use kt_cli_base::{
-    CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui, compat, connect, error, extensions, options, runs,
-    shutdown, spelling, system, table, tool, ui,
+    CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui, compat, connect, error, extensions, options,
+    properties_file, runs, shutdown, spelling, system, table, tool, ui,
 };

@@ -129,6 +129,10 @@ impl Member {
     /// Kafka's `ConfigException`, or librdkafka's error for a setting or a topic name.
     pub fn join(props: &Properties, topics: &[&str], fallback: Option<Start>) -> Result<Self, ApiError> {
         let mut config = librdkafka::consumer(props)?;
+        let props = &config.props.clone();
+        if topics.iter().any(|topic| topic.starts_with('^')) {
+            librdkafka::exclude_internal_topics(&mut config);
+        }
         let commits = props
             .get("enable.auto.commit")
             .is_none_or(|v| v.trim().eq_ignore_ascii_case("true"));
@@ -374,12 +378,13 @@ impl Watch {
         if assigned.count() == 0 {
             return Ok(Vec::new());
         }
-        let committed = match self.consumer.committed_offsets(assigned, COMMITTED_TIMEOUT) {
+        let mut committed = match self.consumer.committed_offsets(assigned, COMMITTED_TIMEOUT) {
             Ok(committed) => committed,
             // Another rebalance is in progress. Its assignment will replace this one.
             Err(e) if e.rdkafka_error_code() == Some(RDKafkaErrorCode::RebalanceInProgress) => return Ok(Vec::new()),
             Err(e) => return Err(to_api_error(&e)),
         };
+        self.context.data.reset_by_duration(&*self.consumer, &mut committed)?;
         self.look_up_positions(&committed);
         // Partitions retained in a cooperative rebalance keep their positions.
         let positions = self.context.own.positions.lock().clone();

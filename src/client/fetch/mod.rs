@@ -42,6 +42,7 @@ use tokio::sync::mpsc;
 use super::admin::IsolationLevel;
 use super::config::ConnectConfig;
 use super::error::ApiError;
+use super::offset_reset::OffsetReset;
 use super::props::Properties;
 use super::samples::Samples;
 use kt_formats::TopicPartition;
@@ -90,6 +91,7 @@ impl FetchSettings {
     /// Reads consumer properties. Ignores values that are not numbers, as librdkafka's configuration has already
     /// refused them.
     pub fn from_props(props: &Properties) -> Self {
+        let props = &super::config_def::effective(props).unwrap_or_else(|_| props.clone());
         let default = FetchSettings::default();
         let number = |key, default| props.get(key).and_then(|v| v.trim().parse().ok()).unwrap_or(default);
         let is = |key, word: &str| props.get(key).is_some_and(|v| v.trim().eq_ignore_ascii_case(word));
@@ -104,10 +106,10 @@ impl FetchSettings {
                 IsolationLevel::ReadUncommitted
             },
             check_crcs: !is("check.crcs", "false"),
-            reset: match props.get("auto.offset.reset").map(str::trim) {
-                Some(word) if word.eq_ignore_ascii_case("earliest") => Some(Start::Earliest),
-                Some(word) if word.eq_ignore_ascii_case("none") => None,
-                _ => Some(Start::Latest),
+            reset: match OffsetReset::of(props) {
+                OffsetReset::Earliest | OffsetReset::ByDuration { .. } => Some(Start::Earliest),
+                OffsetReset::Latest => Some(Start::Latest),
+                OffsetReset::None => None,
             },
             buffer_bytes: default.buffer_bytes,
         }
@@ -153,7 +155,7 @@ impl Fetcher {
         let (out, incoming) = mpsc::unbounded_channel();
         let statistics = Arc::<Mutex<FetchStatistics>>::default();
         let counted = statistics.clone();
-        let connect = connect.clone();
+        let connect = connect.inside_client();
         let no_thread = |e: std::io::Error| ApiError::kafka(format!("Cannot start the fetch thread: {e}"));
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()

@@ -2,18 +2,26 @@
 
 use super::{DataConfig, Mapper, common};
 use crate::config_def::{self, Client};
-use crate::config_providers;
 use crate::error::ApiError;
+use crate::java_class::{self, Assignor};
+use crate::offset_reset::OffsetReset;
 use crate::props::Properties;
+use kt_formats::wire::ErrorCode;
 
 /// Returns the configuration of a consumer. As in Java but not in librdkafka, it reads uncommitted records and lets the
 /// broker create missing topics. Callers that join no group must still set a group id, which librdkafka requires.
 ///
 /// # Errors
-/// Kafka's `ConfigException`. librdkafka does not support `auto.offset.reset=by_duration:...` and some assignors.
+/// Kafka's `ConfigException`, also for a Java class.
 pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
-    let props = &config_providers::resolve(props)?;
-    let mut config = common(props, Client::CONSUMER)?;
+    let props = &config_def::effective(props)?;
+    let group = props.get("group.id").unwrap_or("null");
+    let instance = props.get("group.instance.id").unwrap_or("1");
+    let mut config = common(props, Client::CONSUMER, &format!("consumer-{group}-{instance}"))?;
+    if group.is_empty() {
+        let why = "The configured group.id should not be an empty string or whitespace.";
+        return Err(ApiError::with_text(ErrorCode::INVALID_GROUP_ID, why));
+    }
     let mut map = Mapper {
         props,
         out: config.rdkafka,
@@ -22,93 +30,119 @@ pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
         map.copy(key);
     }
     map.set("isolation.level", map.value("isolation.level", "read_uncommitted"));
-    map.set(
-        "auto.offset.reset",
-        offset_reset(&map.value("auto.offset.reset", "latest"))?,
-    );
+    let reset = match OffsetReset::of(props) {
+        // `by_duration` looks up where to start. This applies if retention overtakes the consumer.
+        OffsetReset::Earliest | OffsetReset::ByDuration { .. } => "earliest",
+        OffsetReset::Latest => "latest",
+        // The consumer then reports an error, as in Java.
+        OffsetReset::None => "error",
+    };
+    map.set("auto.offset.reset", reset);
     map.set("enable.auto.commit", map.is_true("enable.auto.commit", true));
+    // With 0, Java commits at every poll, and librdkafka never.
     map.clamp(
         "auto.commit.interval.ms",
         5000,
         "auto.commit.interval.ms",
-        0..=86_400_000,
+        10..=86_400_000,
     );
     map.set(
         "allow.auto.create.topics",
         map.is_true("allow.auto.create.topics", true),
     );
     map.set("check.crcs", map.is_true("check.crcs", true));
-    map.clamp("max.poll.interval.ms", 300_000, "max.poll.interval.ms", 1..=86_400_000);
     set_group_protocol(&mut map)?;
     set_fetch_sizes(&mut map);
     config.rdkafka = map.out;
     Ok(config)
 }
 
-fn offset_reset(value: &str) -> Result<&'static str, ApiError> {
-    match value.to_ascii_lowercase().as_str() {
-        "earliest" => Ok("earliest"),
-        "latest" => Ok("latest"),
-        // The consumer then reports an error, as in Java.
-        "none" => Ok("error"),
-        _ => Err(config_def::invalid(
-            "auto.offset.reset",
-            value,
-            "by_duration is not supported: use --from-time",
-        )),
+/// Applies `exclude.internal.topics`, for a consumer that subscribes to a regular expression. Others may name them.
+pub fn exclude_internal_topics(config: &mut DataConfig) {
+    let excludes = config.props.get("exclude.internal.topics");
+    if excludes.is_none_or(|v| v.eq_ignore_ascii_case("true")) {
+        let internal = "^__consumer_offsets$,^__transaction_state$,^__share_group_state$";
+        config.rdkafka.set("topic.blacklist", internal);
     }
 }
 
 fn set_group_protocol(map: &mut Mapper<'_>) -> Result<(), ApiError> {
     let protocol = map.value("group.protocol", "classic").to_ascii_lowercase();
     map.set("group.protocol", &protocol);
-    if protocol == "consumer" {
-        // With this protocol, the broker decides these. Java rejects them as well.
-        for key in [
+    let is_classic = protocol == "classic";
+    let unsupported: &[&str] = match is_classic {
+        true => &[
+            "group.remote.assignor",
+            "share.acknowledgement.mode",
+            "share.acquire.mode",
+        ],
+        // With this protocol, the broker decides the first three.
+        false => &[
             "partition.assignment.strategy",
             "heartbeat.interval.ms",
             "session.timeout.ms",
-        ] {
-            if map.props.contains_key(key) {
-                return Err(ApiError::config(format!(
-                    "{key} cannot be set when group.protocol=CONSUMER"
-                )));
-            }
+            "share.acknowledgement.mode",
+            "share.acquire.mode",
+        ],
+    };
+    let is_set = |key: &&str| map.props.get(key).is_some_and(|value| !value.is_empty());
+    let given: Vec<&str> = unsupported.iter().copied().filter(is_set).collect();
+    if !given.is_empty() {
+        let (keys, protocol) = (given.join(", "), protocol.to_ascii_uppercase());
+        return Err(ApiError::config(format!(
+            "{keys} cannot be set when group.protocol={protocol}"
+        )));
+    }
+    let mut least_poll_ms = 1;
+    if is_classic {
+        let session_ms = map.number("session.timeout.ms", 45_000);
+        if map.props.contains_key("group.id") {
+            check_heartbeat(map.number("heartbeat.interval.ms", 3000), session_ms)?;
         }
+        // librdkafka insists on this. A shorter session instead could be below the broker's minimum.
+        least_poll_ms = session_ms.clamp(1, 3_600_000);
+        map.set("session.timeout.ms", least_poll_ms);
+        map.clamp("heartbeat.interval.ms", 3000, "heartbeat.interval.ms", 1..=3_600_000);
+        map.set("partition.assignment.strategy", assignors(map.props)?);
+    } else {
         map.copy("group.remote.assignor");
-        return Ok(());
     }
-    if map.props.contains_key("group.remote.assignor") {
-        return Err(ApiError::config(
-            "group.remote.assignor cannot be set when group.protocol=CLASSIC",
-        ));
-    }
-    map.clamp("session.timeout.ms", 45_000, "session.timeout.ms", 1..=3_600_000);
-    map.clamp("heartbeat.interval.ms", 3000, "heartbeat.interval.ms", 1..=3_600_000);
-    let assignors = config_def::list(map.props.get("partition.assignment.strategy").unwrap_or_default());
-    let mut names = Vec::new();
-    for class in &assignors {
-        names.push(match class.rsplit('.').next().unwrap_or_default() {
-            "RangeAssignor" | "range" => "range",
-            "RoundRobinAssignor" | "roundrobin" => "roundrobin",
-            "CooperativeStickyAssignor" | "cooperative-sticky" => "cooperative-sticky",
-            _ => {
-                let why = format!("Class {class} could not be found.");
-                return Err(config_def::invalid("partition.assignment.strategy", class, &why));
+    let poll = "max.poll.interval.ms";
+    map.clamp(poll, 300_000, poll, least_poll_ms..=86_400_000);
+    Ok(())
+}
+
+fn check_heartbeat(interval_ms: i64, session_ms: i64) -> Result<(), ApiError> {
+    let why = match interval_ms {
+        ms if ms >= session_ms => "Heartbeat must be set lower than the session timeout".to_owned(),
+        ms if ms < 0 => format!("Invalid negative timeout {ms}"),
+        _ => return Ok(()),
+    };
+    Err(ApiError::with_class("java.lang.IllegalArgumentException", why))
+}
+
+/// Returns librdkafka's `partition.assignment.strategy`.
+fn assignors(props: &Properties) -> Result<String, ApiError> {
+    let (mut eager, mut is_sticky) = (Vec::new(), false);
+    for class in config_def::list(props.get("partition.assignment.strategy").unwrap_or_default()) {
+        let name = match java_class::assignor(&class)? {
+            Assignor::Range => "range",
+            Assignor::RoundRobin => "roundrobin",
+            Assignor::Sticky => {
+                is_sticky = true;
+                continue;
             }
-        });
+        };
+        if !eager.contains(&name) {
+            eager.push(name);
+        }
     }
     // librdkafka cannot mix eager and cooperative assignors. Java's default begins with range, which is eager.
-    if names.len() > 1 {
-        names.retain(|n| *n != "cooperative-sticky");
-    }
-    let strategy = if names.is_empty() {
-        "range".to_string()
-    } else {
-        names.join(",")
-    };
-    map.set("partition.assignment.strategy", strategy);
-    Ok(())
+    Ok(match (eager.is_empty(), is_sticky) {
+        (false, _) => eager.join(","),
+        (true, true) => "cooperative-sticky".to_owned(),
+        (true, false) => "range".to_owned(),
+    })
 }
 
 /// librdkafka requires `fetch.max.bytes` to be at least `message.max.bytes`, and `receive.message.max.bytes` to leave room
@@ -162,32 +196,29 @@ mod tests {
     }
 
     #[test]
-    fn every_accepted_configuration_makes_a_client() {
-        let cases: [&[(&str, &str)]; 4] = [
-            &[("group.protocol", "CONSUMER"), ("group.id", "g")],
-            &[
-                ("fetch.max.bytes", "1"),
-                ("max.partition.fetch.bytes", "10"),
-                ("group.id", "g"),
-            ],
-            &[
-                ("fetch.max.bytes", "2147483647"),
-                ("fetch.min.bytes", "0"),
-                ("group.id", "g"),
-            ],
-            &[
-                ("group.id", "g"),
-                (
-                    "partition.assignment.strategy",
-                    "org.apache.kafka.clients.consumer.RangeAssignor,org.apache.kafka.clients.consumer.CooperativeStickyAssignor",
-                ),
-            ],
-        ];
-        for case in cases {
-            let config = read(case).unwrap();
-            let made: Result<rdkafka::consumer::BaseConsumer<_>, _> =
-                config.rdkafka.create_with_context(config.context().unwrap());
-            assert!(made.is_ok(), "{case:?}: {:?}", made.err());
+    fn settings_keep_their_meaning() {
+        let sticky = "org.apache.kafka.clients.consumer.StickyAssignor";
+        let both = format!("{sticky},org.apache.kafka.clients.consumer.RoundRobinAssignor");
+        let strategy = "partition.assignment.strategy";
+        for (java, given, key, value) in [
+            ("max.poll.interval.ms", "30000", "max.poll.interval.ms", "45000"),
+            ("max.poll.interval.ms", "30000", "session.timeout.ms", "45000"),
+            ("reconnect.backoff.ms", "5000", "reconnect.backoff.max.ms", "5000"),
+            ("reconnect.backoff.max.ms", "10", "reconnect.backoff.ms", "10"),
+            ("auto.commit.interval.ms", "0", "auto.commit.interval.ms", "10"),
+            ("connections.max.idle.ms", "-1", "connections.max.idle.ms", "0"),
+            (
+                "metadata.max.age.ms",
+                "500",
+                "topic.metadata.refresh.interval.ms",
+                "500",
+            ),
+            ("group.id", " g ", "client.id", "consumer-g-1"),
+            (strategy, sticky, strategy, "cooperative-sticky"),
+            (strategy, &both, strategy, "roundrobin"),
+        ] {
+            let config = read(&[(java, given)]).unwrap();
+            assert_eq!(config.rdkafka.get(key), Some(value), "{java}={given}");
         }
     }
 

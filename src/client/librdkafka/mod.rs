@@ -1,10 +1,13 @@
 //! Maps Java's client properties to librdkafka's settings: [`producer`] and [`consumer`].
 //!
-//! Missing keys get Java's defaults. Keys that matter only in a JVM (metrics reporters, interceptors, serializers) are
-//! ignored. `tunnel` encrypts and authenticates the connections.
+//! Missing keys get Java's defaults. librdkafka has narrower ranges than Java, and rules between keys that Java lacks, so
+//! values are moved to the nearest that it accepts (docs/client-settings.md). `tunnel` encrypts and authenticates the
+//! connections.
 
+mod by_duration;
 mod consumer;
 mod local;
+pub(super) mod partitioner;
 mod producer;
 mod relay;
 pub mod statistics;
@@ -21,18 +24,21 @@ use rdkafka::consumer::{BaseConsumer, Consumer as _, ConsumerContext, RebalanceP
 use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use rdkafka::types::RDKafkaRespErr;
 use rdkafka::{Offset, TopicPartitionList};
+use tokio::sync::Notify;
 
-use super::config::parse_addresses;
+use super::config::{Waits, parse_addresses};
 use super::config_def::{self, Client};
 use super::conn::{ConnSecurity, ConnSettings};
 use super::error::ApiError;
 use super::needs::{self, Need};
+use super::offset_reset::OffsetReset;
 use super::probe::Servers;
 use super::props::Properties;
 use super::reach;
 use kt_formats::TopicPartition;
 
 pub use consumer::consumer;
+pub(super) use consumer::exclude_internal_topics;
 pub use producer::producer;
 pub use tunnel::Tunnelled;
 use tunnel::{Tunnel, TunnelSettings};
@@ -44,7 +50,7 @@ pub struct DataConfig {
     pub rdkafka: rdkafka::ClientConfig,
     /// Keys that no Kafka client knows, to be reported once.
     pub unknown_keys: Vec<String>,
-    /// The original properties, for keys that the tool itself applies (`max.block.ms`, `max.poll.records`).
+    /// Java's properties, resolved and trimmed, for keys that the tool itself applies (`max.block.ms`, `max.poll.records`).
     pub props: Properties,
     servers: String,
     /// For [`reach`].
@@ -73,6 +79,11 @@ impl DataConfig {
             tunnel,
             callback_errors,
             start: Arc::default(),
+            reset_ms: match OffsetReset::of(&self.props) {
+                OffsetReset::ByDuration { ms } => Some(ms),
+                _ => None,
+            },
+            unassigned: Arc::default(),
         })
     }
 
@@ -107,6 +118,10 @@ pub struct DataContext {
     callback_errors: Arc<Mutex<CallbackErrors>>,
     /// Where a group member starts in the first partitions it gets, if not at the group's offsets.
     start: Arc<Mutex<Option<Offset>>>,
+    /// The duration of `auto.offset.reset=by_duration`.
+    reset_ms: Option<i64>,
+    /// Tells that a member did not take its partitions, because of a fatal error.
+    unassigned: Arc<Notify>,
 }
 
 #[derive(Debug, Default)]
@@ -124,6 +139,26 @@ impl DataContext {
     /// Makes a group member start at `offset` in the first partitions it gets, instead of at the group's offsets.
     pub fn start_at(&self, offset: Offset) {
         *self.start.lock() = Some(offset);
+    }
+
+    /// With `auto.offset.reset=by_duration`, replaces the offsets in `partitions` that are missing or out of range.
+    pub(crate) fn reset_by_duration<C: ConsumerContext>(
+        &self,
+        consumer: &impl rdkafka::consumer::Consumer<C>,
+        partitions: &mut TopicPartitionList,
+    ) -> Result<(), ApiError> {
+        self.reset_ms
+            .map_or(Ok(()), |ms| by_duration::reset(consumer, partitions, ms))
+    }
+
+    /// Waits until a member fails to find out where to start.
+    pub(crate) async fn unassigned(&self) -> ApiError {
+        loop {
+            self.unassigned.notified().await;
+            if let Some(error) = self.fatal() {
+                return error;
+            }
+        }
     }
 
     /// Returns other errors since the last call.
@@ -172,7 +207,7 @@ impl ClientContext for DataContext {
 }
 
 impl ConsumerContext for DataContext {
-    /// Like the default implementation, but applies [`DataContext::start_at`].
+    /// Like the default implementation, but applies [`DataContext::start_at`] and `auto.offset.reset=by_duration`.
     fn rebalance(&self, consumer: &BaseConsumer<Self>, event: RDKafkaRespErr, partitions: &mut TopicPartitionList) {
         let is_assigned = event == RDKafkaRespErr::RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
         let cooperative = matches!(consumer.rebalance_protocol(), RebalanceProtocol::Cooperative);
@@ -184,10 +219,20 @@ impl ConsumerContext for DataContext {
             let assigned = partitions.elements().into_iter();
             needs::add(assigned.map(|p| Need::Partition(TopicPartition::new(p.topic(), p.partition()))));
         }
+        let mut starts = partitions.clone();
+        if is_assigned
+            && let Some(ms) = self.reset_ms
+            && let Err(e) = by_duration::resume(consumer, &mut starts, ms)
+        {
+            // Reading from any other offset would repeat or skip records.
+            starts = TopicPartitionList::new();
+            self.callback_errors.lock().fatal.get_or_insert(e);
+            self.unassigned.notify_one();
+        }
         // librdkafka reports errors through the consumer.
         let _ = match (is_assigned, cooperative) {
-            (true, true) => consumer.incremental_assign(partitions),
-            (true, false) => consumer.assign(partitions),
+            (true, true) => consumer.incremental_assign(&starts),
+            (true, false) => consumer.assign(&starts),
             (false, true) => consumer.incremental_unassign(partitions),
             (false, false) => consumer.unassign(),
         };
@@ -263,6 +308,11 @@ impl Mapper<'_> {
         self.set(rdkafka, value);
     }
 
+    /// Sets a time in milliseconds, limited to the range that librdkafka accepts.
+    fn set_ms(&mut self, key: &str, time: Duration, range: std::ops::RangeInclusive<u128>) {
+        self.set(key, time.as_millis().clamp(*range.start(), *range.end()));
+    }
+
     /// Copies a key that has the same meaning in both, if it is set.
     fn copy(&mut self, key: &str) {
         if let Some(value) = self.props.get(key).map(str::trim).filter(|v| !v.is_empty()) {
@@ -272,7 +322,7 @@ impl Mapper<'_> {
 }
 
 /// Validates the properties as Java's clients do, and maps those that producers and consumers share.
-fn common(props: &Properties, client: Client) -> Result<DataConfig, ApiError> {
+fn common(props: &Properties, client: Client, default_id: &str) -> Result<DataConfig, ApiError> {
     config_def::validate(props, client)?;
     let servers = config_def::list(props.get("bootstrap.servers").unwrap_or_default());
     if servers.is_empty() {
@@ -287,32 +337,39 @@ fn common(props: &Properties, client: Client) -> Result<DataConfig, ApiError> {
     };
     let list: Vec<String> = addresses.iter().map(ToString::to_string).collect();
     let servers = list.join(",");
-    for key in ["client.id", "client.dns.lookup", "metadata.recovery.strategy"] {
+    let client_id = props.get("client.id").filter(|id| !id.is_empty());
+    let client_id = client_id.unwrap_or(default_id).to_owned();
+    map.set("client.id", &client_id);
+    for key in ["client.dns.lookup", "metadata.recovery.strategy"] {
         map.copy(key);
     }
-    map.clamp("reconnect.backoff.ms", 50, "reconnect.backoff.ms", 0..=3_600_000);
-    map.clamp(
-        "reconnect.backoff.max.ms",
-        1000,
-        "reconnect.backoff.max.ms",
-        0..=3_600_000,
-    );
-    map.clamp("retry.backoff.ms", 100, "retry.backoff.ms", 1..=300_000);
-    map.clamp("retry.backoff.max.ms", 1000, "retry.backoff.max.ms", 1..=300_000);
-    map.clamp("request.timeout.ms", 30_000, "socket.timeout.ms", 10..=300_000);
-    map.clamp(
+    let trigger = "metadata.recovery.rebootstrap.trigger.ms";
+    map.clamp(trigger, 300_000, trigger, 1000..=2_147_483_647);
+    let waits = Waits::new(props);
+    map.set_ms("reconnect.backoff.ms", waits.reconnect_backoff, 0..=3_600_000);
+    map.set_ms("reconnect.backoff.max.ms", waits.reconnect_backoff_max, 0..=3_600_000);
+    map.set_ms("retry.backoff.ms", waits.retry_backoff, 1..=300_000);
+    map.set_ms("retry.backoff.max.ms", waits.retry_backoff_max, 1..=300_000);
+    let setup_timeout = waits.connection_setup_timeout;
+    map.set_ms(
         "socket.connection.setup.timeout.ms",
-        10_000,
-        "socket.connection.setup.timeout.ms",
+        setup_timeout,
         1000..=2_147_483_647,
     );
+    map.clamp("request.timeout.ms", 30_000, "socket.timeout.ms", 10..=300_000);
+    // Java never closes idle connections if this is negative, librdkafka if it is 0.
+    let idle_ms = match map.number("connections.max.idle.ms", 540_000) {
+        ..0 => 0,
+        ms => ms.clamp(1000, 2_147_483_647),
+    };
+    map.set("connections.max.idle.ms", idle_ms);
+    // librdkafka's own `metadata.max.age.ms` only limits its cache, and follows from this.
     map.clamp(
-        "connections.max.idle.ms",
-        540_000,
-        "connections.max.idle.ms",
-        0..=2_147_483_647,
+        "metadata.max.age.ms",
+        300_000,
+        "topic.metadata.refresh.interval.ms",
+        100..=3_600_000,
     );
-    map.clamp("metadata.max.age.ms", 300_000, "metadata.max.age.ms", 1..=86_400_000);
     for (java, rdkafka) in [
         ("send.buffer.bytes", "socket.send.buffer.bytes"),
         ("receive.buffer.bytes", "socket.receive.buffer.bytes"),
@@ -328,7 +385,7 @@ fn common(props: &Properties, client: Client) -> Result<DataConfig, ApiError> {
         addresses,
         are_controllers: false,
         settings: ConnSettings {
-            client_id: map.value("client.id", "rdkafka"),
+            client_id: client_id.clone(),
             setup_timeout: Duration::from_secs(10),
             request_timeout: Duration::from_secs(30),
             security: security.clone(),
@@ -339,17 +396,13 @@ fn common(props: &Properties, client: Client) -> Result<DataConfig, ApiError> {
         None
     } else {
         // librdkafka's first request waits for the handshakes.
-        let setup_timeout_ms = map.number("socket.connection.setup.timeout.ms", 10_000).max(1000);
-        map.set(
-            "api.version.request.timeout.ms",
-            setup_timeout_ms.clamp(10_000, 300_000),
-        );
+        map.set_ms("api.version.request.timeout.ms", setup_timeout, 10_000..=300_000);
         // The tunnel sets TCP_NODELAY. Its local end has no such option.
         map.set("socket.nagle.disable", false);
         Some(TunnelSettings {
             security,
-            client_id: map.value("client.id", "rdkafka"),
-            setup_timeout: Duration::from_millis(setup_timeout_ms.unsigned_abs()),
+            client_id,
+            setup_timeout,
         })
     };
     let unknown_keys = config_def::unknown_keys(props);

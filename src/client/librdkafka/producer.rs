@@ -1,8 +1,8 @@
 //! Maps Java's `ProducerConfig` to librdkafka's settings, with the defaults of Kafka 4.3.1.
 
+use super::partitioner::Strategy;
 use super::{DataConfig, Mapper, common};
 use crate::config_def::{self, Client};
-use crate::config_providers;
 use crate::error::ApiError;
 use crate::props::Properties;
 
@@ -13,21 +13,17 @@ use crate::props::Properties;
 /// # Errors
 /// Kafka's `ConfigException`, for example if settings contradict `enable.idempotence`.
 pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
-    let props = &config_providers::resolve(props)?;
-    let mut config = common(props, Client::PRODUCER)?;
+    let props = &config_def::effective(props)?;
+    let id = format!("producer-{}", props.get("transactional.id").unwrap_or("1"));
+    let mut config = common(props, Client::PRODUCER, &id)?;
     let idempotent = is_idempotent(props)?;
     let mut map = Mapper {
         props,
         out: config.rdkafka,
     };
-    let linger_ms = map.number("linger.ms", 5);
-    let request_timeout_ms = map.number("request.timeout.ms", 30_000);
-    let delivery_timeout_ms = delivery_timeout_ms(&map, linger_ms.saturating_add(request_timeout_ms))?;
+    set_timeouts(&mut map)?;
     map.set("acks", map.value("acks", "all"));
-    map.set("linger.ms", linger_ms.clamp(0, 900_000));
     map.clamp("batch.size", 16_384, "batch.size", 1..=2_147_483_647);
-    map.set("delivery.timeout.ms", delivery_timeout_ms);
-    map.clamp("request.timeout.ms", 30_000, "request.timeout.ms", 1..=900_000);
     map.clamp("max.request.size", 1_048_576, "message.max.bytes", 1000..=1_000_000_000);
     map.clamp("retries", i64::from(i32::MAX), "retries", 0..=2_147_483_647);
     map.clamp(
@@ -36,25 +32,19 @@ pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
         "max.in.flight.requests.per.connection",
         1..=1_000_000,
     );
-    let buffer_kb = map.number("buffer.memory", 33_554_432) / 1024;
+    let buffer_kb = map.number("buffer.memory", 33_554_432).unsigned_abs().div_ceil(1024);
     map.set("queue.buffering.max.kbytes", buffer_kb.clamp(1, 2_147_483_647));
     // Java limits the buffer only in bytes.
     map.set("queue.buffering.max.messages", 0);
     map.set("enable.idempotence", idempotent);
-    map.set("partitioner", partitioner(&map)?);
+    // For those who create their own producer. Ours replace it with `Partitioner`.
+    let partitioner = match Strategy::of(props) {
+        Strategy::ByKey => "murmur2_random",
+        Strategy::Sticky | Strategy::RoundRobin => "random",
+    };
+    map.set("partitioner", partitioner);
     set_compression(&mut map);
-    if props.contains_key("transactional.id") {
-        map.copy("transactional.id");
-        map.clamp(
-            "transaction.timeout.ms",
-            60_000,
-            "transaction.timeout.ms",
-            1000..=2_147_483_647,
-        );
-        // librdkafka rejects a request timeout longer than the transaction timeout.
-        let transaction_ms = map.number("transaction.timeout.ms", 60_000).clamp(1000, 2_147_483_647);
-        map.set("delivery.timeout.ms", delivery_timeout_ms.min(transaction_ms));
-    }
+    map.copy("transactional.id");
     // Java's metadata requests create missing topics if the broker allows it.
     map.set("allow.auto.create.topics", true);
     config.rdkafka = map.out;
@@ -67,17 +57,25 @@ fn is_idempotent(props: &Properties) -> Result<bool, ApiError> {
         .get("enable.idempotence")
         .map(|v| v.trim().eq_ignore_ascii_case("true"));
     let all_acks = props.get("acks").is_none_or(|a| matches!(a.trim(), "all" | "-1"));
-    let retries = props.get("retries").is_none_or(|r| r.trim() != "0");
+    let number = |key| props.get(key).and_then(|v| v.parse::<i64>().ok());
+    let retries = number("retries") != Some(0);
     let wanted = explicit.unwrap_or(true);
-    if wanted && !all_acks && explicit.is_some() {
+    if explicit == Some(true) && !retries {
+        return Err(ApiError::config(
+            "Must set retries to non-zero when using the idempotent producer.",
+        ));
+    }
+    if explicit == Some(true) && !all_acks {
         return Err(ApiError::config(
             "Must set acks to all in order to use the idempotent producer. Otherwise we cannot guarantee idempotence.",
         ));
     }
-    if wanted && !retries && explicit.is_some() {
-        return Err(ApiError::config(
-            "Must set retries to non-zero when using the idempotent producer.",
-        ));
+    // Java checks this even if the other two turn idempotence off.
+    if let Some(n) = number("max.in.flight.requests.per.connection").filter(|&n| wanted && n > 5) {
+        return Err(ApiError::config(format!(
+            "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. \
+             Current value is {n}."
+        )));
     }
     let idempotent = wanted && all_acks && retries;
     if !idempotent && props.contains_key("transactional.id") {
@@ -85,42 +83,44 @@ fn is_idempotent(props: &Properties) -> Result<bool, ApiError> {
             "Cannot set a transactional.id without also enabling idempotence.",
         ));
     }
-    let in_flight = props
-        .get("max.in.flight.requests.per.connection")
-        .and_then(|v| v.trim().parse::<i64>().ok());
-    match in_flight.filter(|&n| idempotent && n > 5) {
-        Some(n) => Err(ApiError::config(format!(
-            "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. \
-             Current value is {n}."
-        ))),
-        None => Ok(idempotent),
-    }
+    Ok(idempotent)
 }
 
-fn delivery_timeout_ms(map: &Mapper<'_>, least: i64) -> Result<i64, ApiError> {
-    let given = map.number("delivery.timeout.ms", 120_000);
-    if given < least && map.props.contains_key("delivery.timeout.ms") {
+/// librdkafka requires `linger.ms` < `delivery.timeout.ms`, and that neither this nor a request outlasts a transaction.
+fn set_timeouts(map: &mut Mapper<'_>) -> Result<(), ApiError> {
+    const MAX_MS: i64 = i32::MAX as i64;
+    if map.is_true("transaction.two.phase.commit.enable", false) && map.props.contains_key("transaction.timeout.ms") {
+        return Err(ApiError::config(
+            "Cannot set transaction.timeout.ms when transaction.two.phase.commit.enable is set to true. Transactions \
+             will not expire with two-phase commit enabled.",
+        ));
+    }
+    let linger_ms = map.number("linger.ms", 5);
+    let request_ms = map.number("request.timeout.ms", 30_000);
+    let least_ms = linger_ms.saturating_add(request_ms).min(MAX_MS);
+    let delivery_ms = map.number("delivery.timeout.ms", 120_000);
+    if delivery_ms < least_ms && map.props.contains_key("delivery.timeout.ms") {
         return Err(ApiError::config(
             "delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms",
         ));
     }
-    Ok(given.max(least).clamp(0, 2_147_483_647))
-}
-
-fn partitioner(map: &Mapper<'_>) -> Result<&'static str, ApiError> {
-    if map.is_true("partitioner.ignore.keys", false) {
-        return Ok("random");
+    let mut linger_ms = linger_ms.min(900_000);
+    let mut delivery_ms = delivery_ms.max(least_ms).max(linger_ms + 1);
+    if map.props.contains_key("transactional.id") {
+        // librdkafka adds 100 to it, in 32 bits.
+        let transaction_ms = map.number("transaction.timeout.ms", 60_000).clamp(1000, MAX_MS - 100);
+        map.set("transaction.timeout.ms", transaction_ms);
+        map.set("socket.timeout.ms", request_ms.min(transaction_ms).clamp(10, 300_000));
+        if delivery_ms > transaction_ms {
+            delivery_ms = transaction_ms;
+            // The other half is for sending.
+            linger_ms = linger_ms.min(transaction_ms / 2);
+        }
     }
-    match map.props.get("partitioner.class").map(str::trim) {
-        None | Some("") => Ok("murmur2_random"),
-        // librdkafka has no round robin. A random partition per record spreads them just as evenly.
-        Some("org.apache.kafka.clients.producer.RoundRobinPartitioner") => Ok("random"),
-        Some(class) => Err(config_def::invalid(
-            "partitioner.class",
-            class,
-            &format!("Class {class} could not be found."),
-        )),
-    }
+    map.set("linger.ms", linger_ms);
+    map.set("delivery.timeout.ms", delivery_ms);
+    map.set("request.timeout.ms", request_ms.clamp(1, 900_000));
+    Ok(())
 }
 
 fn set_compression(map: &mut Mapper<'_>) {
@@ -132,9 +132,13 @@ fn set_compression(map: &mut Mapper<'_>) {
         "zstd" => ("compression.zstd.level", 12),
         _ => return,
     };
-    if map.props.contains_key(key) {
-        map.clamp(key, -1, "compression.level", -1..=max);
-    }
+    let level = match (codec.as_str(), map.number(key, 0)) {
+        // The codec's default.
+        (_, 0) | ("gzip", -1) => -1,
+        // librdkafka lacks zstd's negative levels, which are the fastest.
+        (_, level) => level.clamp(1, max),
+    };
+    map.set("compression.level", level);
 }
 
 #[cfg(test)]
@@ -193,6 +197,23 @@ mod tests {
             e.text(),
             "Invalid value banana for configuration acks: String must be one of: all, -1, 0, 1"
         );
+    }
+
+    #[test]
+    fn nothing_outlasts_a_transaction() {
+        let given = [
+            ("transactional.id", "t"),
+            ("transaction.timeout.ms", "10000"),
+            ("linger.ms", "20000"),
+        ];
+        let config = read(&given).unwrap();
+        let keys = [
+            "transaction.timeout.ms",
+            "delivery.timeout.ms",
+            "socket.timeout.ms",
+            "linger.ms",
+        ];
+        assert_eq!(keys.map(|key| get(&config, key)), ["10000", "10000", "10000", "5000"]);
     }
 
     #[test]

@@ -10,6 +10,7 @@ use rdkafka::error::KafkaError;
 use rdkafka::{Offset, TopicPartitionList};
 
 use super::DataContext;
+use crate::offset_reset::OffsetReset;
 use crate::props::Properties;
 
 /// How long a consumer waits for records before it looks for unread partitions.
@@ -42,16 +43,16 @@ pub struct Unread {
 }
 
 impl Unread {
-    /// Returns `None` if the consumer has no group, does not commit automatically, or has `auto.offset.reset=none`.
+    /// Returns `None` if the consumer has no group, does not commit automatically, or starts at neither end.
     pub fn new(props: &Properties) -> Option<Self> {
         let commits = props
             .get("enable.auto.commit")
             .is_none_or(|v| v.eq_ignore_ascii_case("true"));
         let is_member = props.get("group.id").is_some_and(|id| !id.is_empty());
-        let reset = match props.get("auto.offset.reset") {
-            Some("earliest") => Reset::Earliest,
-            None | Some("latest") => Reset::Latest,
-            Some(_) => return None,
+        let reset = match OffsetReset::of(props) {
+            OffsetReset::Earliest => Reset::Earliest,
+            OffsetReset::Latest => Reset::Latest,
+            OffsetReset::None | OffsetReset::ByDuration { .. } => return None,
         };
         (commits && is_member).then(|| Self {
             reset,

@@ -126,7 +126,7 @@ impl ShareConsumer {
             let text = "Topic collection to subscribe to cannot contain null or empty topic";
             return Err(ApiError::with_class("java.lang.IllegalArgumentException", text));
         }
-        let admin = Admin::connect(connect).await?;
+        let admin = Admin::connect(&connect.inside_client()).await?;
         needs::add(topics.iter().cloned().map(Need::Topic));
         needs::add([Need::Group(settings.group.clone())]);
         let membership = Membership::new(admin.clone(), &settings, topics);

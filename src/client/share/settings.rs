@@ -6,7 +6,6 @@ use tokio::sync::mpsc;
 use super::Acknowledged;
 use crate::config::{ClientConfig, ConnectConfig};
 use crate::config_def::{self, Client};
-use crate::config_providers;
 use crate::error::ApiError;
 use kt_formats::wire::ErrorCode;
 
@@ -63,7 +62,7 @@ impl ShareSettings {
             let text = format!("{} cannot be set when using a share group.", given.join(", "));
             return Err(ApiError::config(text));
         }
-        let props = &config_providers::resolve(&connect.props)?;
+        let props = &config_def::effective(&connect.props)?;
         config_def::validate(props, Client::CONSUMER)?;
         let failed = |cause| Err(ApiError::kafka("Failed to construct Kafka share consumer").caused_by(cause));
         let group = props.get("group.id").unwrap_or_default().trim();
@@ -71,7 +70,7 @@ impl ShareSettings {
             let why = "You must provide a valid group.id in the consumer configuration.";
             return failed(ApiError::with_text(ErrorCode::INVALID_GROUP_ID, why));
         }
-        if let Err(e) = ClientConfig::for_admin(connect) {
+        if let Err(e) = ClientConfig::for_admin(&connect.inside_client()) {
             return failed(e.cause().cloned().unwrap_or(e));
         }
         let number = |key, default| props.get(key).and_then(|v| v.trim().parse().ok()).unwrap_or(default);

@@ -5,7 +5,7 @@ use std::fmt;
 use super::{Access, ConnectionOptions, Target, servers_of};
 use crate::compat::opts::{self, Parsed};
 use crate::contexts_file::Contexts;
-use crate::{CliError, CliResult, Invocation, Ui, patience, protection, shutdown};
+use crate::{CliError, CliResult, Invocation, Ui, patience, properties_file, protection, shutdown};
 use kt_client::probe::Servers;
 use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, ConnectConfig};
@@ -68,7 +68,8 @@ impl Choice {
     /// # Errors
     /// See [`Choice::new`].
     pub fn with_context(invocation: Invocation, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        let mut own = given.config_file.map(Properties::load).transpose()?.unwrap_or_default();
+        let load = |file: &str| properties_file::load(invocation, file);
+        let mut own = given.config_file.map(load).transpose()?.unwrap_or_default();
         own.override_with(&given.overrides);
         let by_option = match (given.servers, given.controllers) {
             (Some(list), _) => Some(Bootstrap::Servers(list.to_owned())),
@@ -101,7 +102,7 @@ impl Choice {
         if let Some(file) = default_file {
             let unreadable =
                 |e: ApiError| CliError::failed(format!("{CONFIG_VARIABLE}: cannot read {file}: {}", e.text()));
-            let defaults = Properties::load(&file).map_err(unreadable)?;
+            let defaults = properties_file::effective(load(&file).map_err(unreadable)?);
             if found.as_ref().is_none_or(|(chosen, _)| is_meant_for(&defaults, chosen)) {
                 let source = Source::Variable(CONFIG_VARIABLE);
                 found = found.or_else(|| Some((bootstrap_in(&defaults)?, source)));
@@ -112,7 +113,7 @@ impl Choice {
         let default = || (Bootstrap::Servers(DEFAULT_BOOTSTRAP_SERVER.to_owned()), Source::Default);
         let (bootstrap, source) = found.unwrap_or_else(default);
         Ok(Self {
-            connect: ConnectConfig { bootstrap, props },
+            connect: effective(bootstrap, props),
             source,
             unidentified_context,
             waits_by_itself: false,
@@ -195,6 +196,19 @@ impl Choice {
     pub fn connect_config(&self) -> &ConnectConfig {
         &self.connect
     }
+}
+
+/// Resolves and trims the properties, and the servers as one of them.
+fn effective(mut bootstrap: Bootstrap, props: Properties) -> ConnectConfig {
+    if let Bootstrap::Servers(list) | Bootstrap::Controllers(list) = &mut bootstrap {
+        let mut with_list = props.clone();
+        with_list.set(SERVERS, list.as_str());
+        *list = properties_file::effective(with_list)
+            .remove(SERVERS)
+            .unwrap_or_default();
+    }
+    let props = properties_file::effective(props);
+    ConnectConfig { bootstrap, props }
 }
 
 /// An environment variable. An empty one counts as not set.

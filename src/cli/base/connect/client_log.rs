@@ -4,7 +4,7 @@ use super::Target;
 use crate::{CliError, CliResult, Ui};
 use kt_client::config::Address;
 use kt_client::props::Properties;
-use kt_client::{AdminError, Bootstrap, ClientConfig, ConnectConfig, topic_name};
+use kt_client::{AdminError, ClientConfig, ConnectConfig, topic_name};
 use kt_formats::wire::ErrorCode;
 
 /// Warns about properties that the client does not use, like Kafka's clients (`AbstractConfig.logUnused`).
@@ -54,10 +54,7 @@ pub fn log_client_error(ui: &mut Ui, connect: &ConnectConfig, e: &AdminError) ->
 
 /// Logs what Java's producer logs if it cannot write to a topic.
 pub fn log_producer_error(ui: &mut Ui, props: &Properties, topic: &str, e: &AdminError) -> CliResult {
-    let connect = ConnectConfig {
-        bootstrap: Bootstrap::FromProps,
-        props: props.clone(),
-    };
+    let connect = ConnectConfig::of_client(props);
     let Ok(config) = ClientConfig::for_admin(&connect) else {
         return Ok(());
     };

@@ -5,7 +5,7 @@ use crate::compat::key_values::{self, merge};
 use crate::compat::opts::OUTPUT;
 use crate::connect::{Access, Choice, ConnectionOptions, Target};
 use crate::record_format::options as format;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, properties_file};
 use kt_client::props::Properties;
 
 pub const DEFAULT_FORMATTER: &str = "org.apache.kafka.tools.consumer.DefaultMessageFormatter";
@@ -148,6 +148,7 @@ pub fn consumer_props(ui: &mut Ui, options: &Parsed) -> CliResult<(Properties, b
         // Do not commit offsets for a group in the properties file.
         props.set("enable.auto.commit", "false");
     }
+    let props = properties_file::effective(props);
     choice.open(ui, Access::of_consumer(&props))?;
     Ok((props, is_new_group))
 }
@@ -199,9 +200,10 @@ fn choose(ui: &mut Ui, options: &Parsed, old_config: &Opt) -> CliResult<(Choice,
     };
     let choice = Choice::new(ui, given)?;
     let from_file = match config_file {
-        Some(f) => Properties::load(f)
+        Some(f) => properties_file::load(ui.invocation, f)
             .ok()
             .and_then(|p| p.get("group.id").map(str::to_string)),
+        None if overrides.contains_key("group.id") => None,
         None => choice.props().get("group.id").map(str::to_string),
     };
     let all = [
@@ -256,7 +258,7 @@ pub fn formatter_props(ui: &mut Ui, options: &Parsed) -> CliResult<Properties> {
         ui.print_notice("Option --property is deprecated and will be removed in a future version. Use --formatter-property instead.")?;
     }
     let mut props = match options.value(opt::FORMATTER_CONFIG)? {
-        Some(file) => Properties::load(file).map_err(|e| CliError::usage_with_help(e.text()))?,
+        Some(file) => properties_file::load(ui.invocation, file).map_err(|e| CliError::usage_with_help(e.text()))?,
         None => Properties::new(),
     };
     for (option, key) in [

@@ -12,6 +12,7 @@ use crate::json_record;
 use crate::record_format;
 use crate::ui::Format;
 use crate::{CliError, CliResult, Invocation, Parsed, Ui};
+use kt_client::java_class;
 use kt_client::props::Properties;
 
 enum Layout {
@@ -108,7 +109,10 @@ impl Layout {
             Some("NoOpMessageFormatter") => Ok(Self::NoOp),
             _ => match Coordinator::by_class(class) {
                 Some(c) => Ok(Self::Coordinator(c)),
-                None => Err(CliError::usage_with_help(class)),
+                None => {
+                    let advice = "Print records with --formatter-property, --format or -o jsonl.";
+                    Err(CliError::usage_with_help(class).with_plain_message(java_class::cannot_run(class, advice)))
+                }
             },
         }
     }
@@ -147,9 +151,9 @@ fn default_formatter(ui: &mut Ui, props: &Properties) -> CliResult<DefaultFormat
     for unknown in &formatter.unknown_classes {
         let text = format!("Unable to instantiate a deserializer from {unknown}");
         if ui.invocation == Invocation::Kt {
-            return Err(CliError::failed(format!(
-                "{text}: kt supports only the classes in org.apache.kafka.common.serialization"
-            )));
+            let advice =
+                "Use a deserializer of org.apache.kafka.common.serialization, or --key-format and --value-format.";
+            return Err(CliError::failed(java_class::cannot_run(unknown, advice)));
         }
         ui.log("ERROR", &text, options::DEFAULT_FORMATTER)?;
         ui.print_err(&format!("java.lang.ClassNotFoundException: {unknown}"))?;

@@ -15,7 +15,7 @@ use kt_cli_base::patience;
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_client::consume::Position;
 use kt_client::props::Properties;
-use kt_client::{ApiError, Bootstrap, ConnectConfig, waits};
+use kt_client::{ApiError, ConnectConfig, waits};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
@@ -55,11 +55,7 @@ impl Bounds {
 }
 
 async fn connect(props: &Properties) -> CliResult<Admin> {
-    let connect = ConnectConfig {
-        bootstrap: Bootstrap::Servers(props.get("bootstrap.servers").unwrap_or_default().to_string()),
-        props: props.clone(),
-    };
-    Ok(Admin::connect(&connect).await?)
+    Ok(Admin::connect(&ConnectConfig::of_client(props)).await?)
 }
 
 /// Fails if there is no such topic or partition. Does not create the topic.
@@ -118,7 +114,9 @@ impl Partitions {
             (Some(t), _) => vec![t.to_string()],
             (None, pattern) => {
                 let regex = JavaRegex::new(pattern.unwrap_or_default()).map_err(CliError::usage)?;
-                let all = admin.list_topics(false).await.map_err(failed)?;
+                let excludes = props.get("exclude.internal.topics");
+                let with_internal = excludes.is_some_and(|v| v.eq_ignore_ascii_case("false"));
+                let all = admin.list_topics(with_internal).await.map_err(failed)?;
                 all.into_iter().map(|t| t.name).filter(|n| regex.matches(n)).collect()
             }
         };

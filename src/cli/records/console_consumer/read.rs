@@ -114,7 +114,12 @@ fn fatal(e: CliResult<CliError>) -> End {
 /// Creates a consumer, which must get its partitions at once: if it is idle first, librdkafka may look for their
 /// leaders only a second later.
 fn consumer(r: &ReadOptions<'_>) -> Result<Consumer, ApiError> {
-    Consumer::new(r.props, r.bounds.stop_at_end || r.last.is_some())
+    let create = if r.opts.has(opt::INCLUDE) {
+        Consumer::for_pattern
+    } else {
+        Consumer::new
+    };
+    create(r.props, r.bounds.stop_at_end || r.last.is_some())
 }
 
 /// Starts reading. Also returns the range to read, if it has an end.

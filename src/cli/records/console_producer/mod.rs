@@ -26,7 +26,7 @@ use super::{CliError, CliResult, Invocation, Parsed, Ui, ui};
 use crate::runs;
 use kt_client::produce::{FailedRecord, OutgoingRecord, Producer, max_block, wait_on_metadata};
 use kt_client::props::Properties;
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, java_class, waits};
 use options::opt;
 
 pub static TOOL: Tool = Tool {
@@ -61,11 +61,15 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     options::check(ui, opts)?;
     let class = opts.value(opt::LINE_READER)?.unwrap_or_default();
     if class != options::LINE_READER && record_format::options::format_of_line_reader(class).is_none() {
-        return Err(CliError::failed(format!("java.lang.ClassNotFoundException: {class}")));
+        let advice = "Split lines with --reader-property, or convert them for --input-format jsonl.";
+        return Err(CliError::failed(match ui.invocation {
+            Invocation::Script => format!("java.lang.ClassNotFoundException: {class}"),
+            Invocation::Kt => java_class::cannot_run(class, advice),
+        }));
     }
     let topic = opts.value(opt::TOPIC)?.unwrap_or_default().to_string();
     let json = input_is_json(opts)?;
-    let reader_props = options::reader_props(opts)?;
+    let reader_props = options::reader_props_as(ui.invocation, opts)?;
     let mut reader = LineReader::new(&reader_props)
         .map_err(|e| CliError::failed(format!("org.apache.kafka.common.KafkaException: {e}")))?;
     let (mut props, _) = options::producer_props(ui, opts)?;

@@ -3,7 +3,7 @@
 use crate::compat::key_values::{self, merge};
 use crate::connect::{Access, Choice, ConnectionOptions, Target};
 use crate::record_format::options as format;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, properties_file};
 use kt_client::props::Properties;
 
 crate::options! {
@@ -99,10 +99,10 @@ pub fn validate_bootstrap(servers: Option<&str>) -> Result<(), String> {
     let Some(servers) = servers.filter(|s| !s.trim().is_empty()) else {
         return Err("Error while validating the bootstrap address\n".to_string());
     };
+    // The host may be empty, which means localhost.
     let has_port = |s: &str| {
-        s.rsplit_once(':').is_some_and(|(host, port)| {
-            !host.is_empty() && !port.is_empty() && port.bytes().all(|b| b.is_ascii_digit())
-        })
+        let port = s.rsplit_once(':').map_or("", |(_, port)| port);
+        !port.is_empty() && port.bytes().all(|b| b.is_ascii_digit())
     };
     // Java's `split` drops trailing empty parts.
     let parts: Vec<&str> = servers.split(',').collect();
@@ -159,9 +159,14 @@ pub fn producer_props(ui: &Ui, options: &Parsed) -> CliResult<(Properties, Targe
 
 /// Returns the line reader's properties (Kafka: `ConsoleProducerOptions.readerProps`).
 pub fn reader_props(options: &Parsed) -> CliResult<Properties> {
+    reader_props_as(Invocation::Script, options)
+}
+
+/// Like [`reader_props`], and reads the file as this invocation does.
+pub(super) fn reader_props_as(invocation: Invocation, options: &Parsed) -> CliResult<Properties> {
     let mut props = Properties::new();
     if let Some(file) = options.value(opt::READER_CONFIG)? {
-        props.override_with(&Properties::load(file).map_err(|e| CliError::failed(e.text()))?);
+        props.override_with(&properties_file::load(invocation, file).map_err(|e| CliError::failed(e.text()))?);
     }
     props.override_with(&key_values::parse(
         options
@@ -177,10 +182,10 @@ mod tests {
 
     #[test]
     fn servers_need_ports() {
-        for good in ["a:1", "a:1,b:2", "[::1]:9", "PLAINTEXT://a:1", "a:1,"] {
+        for good in ["a:1", "a:1,b:2", "[::1]:9", "PLAINTEXT://a:1", "a:1,", ":1"] {
             assert_eq!(validate_bootstrap(Some(good)), Ok(()), "{good}");
         }
-        for bad in ["a", "a:1,b", "a:x", ":1", ","] {
+        for bad in ["a", "a:1,b", "a:x", ":", ","] {
             assert!(
                 validate_bootstrap(Some(bad))
                     .unwrap_err()

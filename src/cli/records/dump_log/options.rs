@@ -156,8 +156,11 @@ impl Options {
         let class = |option: &Opt| -> CliResult<_> {
             let class = self.parsed.value(option)?.unwrap_or(STRING_DECODER);
             super::decoder::Plain::of_class(class).ok_or_else(|| {
+                let advice =
+                    "Use StringDecoder, DefaultDecoder, IntegerDecoder or LongDecoder of org.apache.kafka.tools.api.";
                 CliError::failed(format!(
-                    "Failed to load decoder class\nCaused by: ClassNotFoundException: {class}"
+                    "Failed to load decoder class\nCaused by: ClassNotFoundException: {class}\n{}",
+                    kt_client::java_class::cannot_run(class, advice)
                 ))
             })
         };

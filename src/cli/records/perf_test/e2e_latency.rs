@@ -134,7 +134,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         bootstrap: Bootstrap::Servers(target.bootstrap_servers().to_owned()),
         props: consumer_props,
     };
-    let admin = Admin::connect(&connect).await?;
+    let admin = Admin::connect(&connect.inside_client()).await?;
     let topics = admin.list_topics(true).await.map_err(|e| {
         CliError::failed(match e.code {
             ErrorCode::REQUEST_TIMED_OUT => "Timeout expired while fetching topic metadata".to_owned(),

@@ -88,7 +88,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             outcome.failed.fetch_add(plan.records, Ordering::Relaxed);
             ui.print_err(&e.to_string())?;
         }
-        Ok(available) => send_all(ui, &plan, (&producer, StickyPartition::new(&plan, available)), &outcome).await?,
+        Ok(_) => send_all(ui, &plan, &producer, &outcome).await?,
     }
     producer.flush();
     let statistics = plan.print_metrics.then(|| (producer.statistics(), created.elapsed()));
@@ -191,16 +191,10 @@ impl Completions for Outcome {
     }
 }
 
-async fn send_all(
-    ui: &mut Ui,
-    plan: &Plan,
-    (producer, mut sticky): (&BulkProducer, StickyPartition),
-    outcome: &Outcome,
-) -> CliResult {
+async fn send_all(ui: &mut Ui, plan: &Plan, producer: &BulkProducer, outcome: &Outcome) -> CliResult {
     let java = |e: ApiError| CliError::failed(e.to_string());
     let mut payloads = Payloads::new(&plan.payload);
     let start = now_ms();
-    let max_request = record_size::max_request_size(&plan.props);
     let mut transaction: Option<i64> = None;
     let mut sent = 0;
     let mut call_size = CallSize::new(plan);
@@ -217,21 +211,10 @@ async fn send_all(
             transaction = Some(now);
         }
         let tag = usize::try_from(now).unwrap_or(0);
+        let failed = |e| outcome.count_failure(e);
         match payloads.next(sent, count) {
-            PayloadBatch::Static(mut records) => {
-                records.retain(|payload| fits(payload, max_request, outcome));
-                let partition = sticky.next(records.iter().map(|payload| payload.len()).sum());
-                producer.send(partition, bulk::Payloads::Static(&records), tag, |e| {
-                    outcome.count_failure(e)
-                });
-            }
-            PayloadBatch::Borrowed(mut records) => {
-                records.retain(|payload| fits(payload, max_request, outcome));
-                let partition = sticky.next(records.iter().map(|payload| payload.len()).sum());
-                producer.send(partition, bulk::Payloads::Copied(&records), tag, |e| {
-                    outcome.count_failure(e)
-                });
-            }
+            PayloadBatch::Static(records) => producer.send(None, bulk::Payloads::Static(&records), tag, failed),
+            PayloadBatch::Borrowed(records) => producer.send(None, bulk::Payloads::Copied(&records), tag, failed),
         }
         sent += count;
         if let (Some(limit), Some(since)) = (plan.transaction_ms, transaction)
@@ -256,51 +239,6 @@ async fn send_all(
         producer.commit_transaction().map_err(java)?;
     }
     Ok(())
-}
-
-/// Whether the record is small enough to send. If not, counts it as failed.
-fn fits(payload: &[u8], max_request: usize, outcome: &Outcome) -> bool {
-    let refusal = record_size::size_error(record_size::of_value(payload.len()), max_request);
-    refusal.map(|e| outcome.count_failure(e)).is_none()
-}
-
-/// The choice of a partition for records without keys. Like Java's producer (`BuiltInPartitioner`), it stays with a
-/// partition until a batch is full.
-pub(super) struct StickyPartition {
-    /// If empty, librdkafka's partitioner chooses.
-    partitions: Vec<i32>,
-    current: i32,
-    left_bytes: usize,
-    batch_bytes: usize,
-    random: SmallRng,
-}
-
-impl StickyPartition {
-    pub(super) fn new(plan: &Plan, available: Vec<i32>) -> Self {
-        let sticky = plan
-            .props
-            .get("partitioner.class")
-            .is_none_or(|class| class.trim().is_empty());
-        StickyPartition {
-            partitions: if sticky { available } else { Vec::new() },
-            current: 0,
-            left_bytes: 0,
-            batch_bytes: batch_size(&plan.props),
-            random: rand::make_rng::<SmallRng>(),
-        }
-    }
-
-    pub(super) fn next(&mut self, bytes: usize) -> Option<i32> {
-        if self.partitions.is_empty() {
-            return None;
-        }
-        if self.left_bytes == 0 {
-            self.current = self.partitions[self.random.random_range(0..self.partitions.len())];
-            self.left_bytes = self.batch_bytes;
-        }
-        self.left_bytes = self.left_bytes.saturating_sub(bytes);
-        Some(self.current)
-    }
 }
 
 /// How many records to pass to the producer in one call. They share one timestamp, so the call must be short.

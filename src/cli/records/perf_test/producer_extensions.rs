@@ -14,7 +14,7 @@ use rand::rngs::SmallRng;
 
 use super::construction_error;
 use super::keys::Keys;
-use super::producer::{CallSize, PayloadBatch, Payloads, StickyPartition, bulk_options};
+use super::producer::{CallSize, PayloadBatch, Payloads, bulk_options};
 use super::producer_options::Plan;
 use super::recorder::{Recorder, kafka_text};
 use super::stats::java_fixed;
@@ -165,7 +165,7 @@ impl Completions for Shared {
 /// # Errors
 /// A producer cannot be created, the coordinator rejects its transactions, or records failed.
 pub async fn run(ui: &mut Ui, plan: Plan, extensions: ExtensionOptions) -> CliResult {
-    let available = wait_on_metadata(&plan.props, &plan.topic, max_block(&plan.props))
+    wait_on_metadata(&plan.props, &plan.topic, max_block(&plan.props))
         .await
         .map_err(|e| CliError::failed(e.to_string()))?;
     let shared = Arc::new(Shared {
@@ -184,7 +184,6 @@ pub async fn run(ui: &mut Ui, plan: Plan, extensions: ExtensionOptions) -> CliRe
                 extensions: extensions.clone(),
                 shared: shared.clone(),
                 index,
-                available: available.clone(),
             };
             tokio::task::spawn_blocking(move || one.run())
         })
@@ -259,7 +258,6 @@ struct Client {
     extensions: Arc<ExtensionOptions>,
     shared: Arc<Shared>,
     index: u64,
-    available: Vec<i32>,
 }
 
 /// How long after its due time a record may be sent, so that several can go in one call.
@@ -344,13 +342,7 @@ impl Client {
         if plan.transaction_ms.is_some() {
             producer.init_transactions().map_err(java)?;
         }
-        let max_request = record_size::max_request_size(props);
-        let fits = |payload: &[u8]| {
-            let refusal = record_size::size_error(record_size::of_value(payload.len()), max_request);
-            refusal.map(|e| self.shared.count_failure(e)).is_none()
-        };
         let mut payloads = Payloads::new(&plan.payload);
-        let mut sticky = StickyPartition::new(plan, self.available.clone());
         let mut call_size = CallSize::unlimited();
         let begun_at = self.shared.micros();
         let mut transaction: Option<Instant> = None;
@@ -372,16 +364,8 @@ impl Client {
             let tag = usize::try_from(due).unwrap_or(usize::MAX);
             let failed = |e| self.shared.count_failure(e);
             match payloads.next(sent, count) {
-                PayloadBatch::Static(mut records) => {
-                    records.retain(|payload| fits(payload));
-                    let partition = sticky.next(records.iter().map(|payload| payload.len()).sum());
-                    producer.send(partition, bulk::Payloads::Static(&records), tag, failed);
-                }
-                PayloadBatch::Borrowed(mut records) => {
-                    records.retain(|payload| fits(payload));
-                    let partition = sticky.next(records.iter().map(|payload| payload.len()).sum());
-                    producer.send(partition, bulk::Payloads::Copied(&records), tag, failed);
-                }
+                PayloadBatch::Static(records) => producer.send(None, bulk::Payloads::Static(&records), tag, failed),
+                PayloadBatch::Borrowed(records) => producer.send(None, bulk::Payloads::Copied(&records), tag, failed),
             }
             sent += count;
             let is_over = |since: Instant| {

@@ -19,8 +19,9 @@ use super::files::write_atomically;
 #[cfg(feature = "schemas")]
 use super::schema_registry;
 use super::{CliError, CliResult, Ui, argv, runtime, server_start, system};
-use kt_broker::config::{BROKER_CONFIGS, ConfigKey, properties};
+use kt_broker::config::{BROKER_CONFIGS, ConfigKey, Props};
 use kt_broker::{Cluster, ClusterBuilder, NewTopic, Release};
+use kt_formats::properties::{self, Encoding};
 
 /// The `kt broker` command line. The doc comments are help text for users, so they name no Rust types.
 #[derive(Debug, clap::Args)]
@@ -241,14 +242,12 @@ impl std::fmt::Debug for ClientConfigFile<'_> {
 impl ClientConfigFile<'_> {
     /// The contents of the file, for this cluster.
     pub fn text(&self, cluster: &Cluster) -> String {
-        let registry =
-            schema_registry_url(cluster).map_or_else(String::new, |url| format!("schema.registry.url={url}\n"));
-        let text = format!(
-            "bootstrap.servers={}\n{registry}{}",
-            cluster.bootstrap_servers(),
-            self.security.client_lines.join("\n")
-        );
-        format!("{}\n", text.trim_end())
+        let servers = properties::line("bootstrap.servers", cluster.bootstrap_servers());
+        let registry = schema_registry_url(cluster).map(|url| properties::line("schema.registry.url", url));
+        let lines = std::iter::once(&servers)
+            .chain(&registry)
+            .chain(&self.security.client_lines);
+        lines.map(|line| format!("{line}\n")).collect()
     }
 
     /// Writes the file to the requested path, or else next to the certificates, if any. Returns its path.
@@ -421,10 +420,17 @@ impl StopCondition {
     }
 }
 
-/// Reads a server.properties file.
+/// Reads a server.properties file, in the encoding that it was saved in.
 pub fn read_properties(path: &Path) -> Result<std::collections::BTreeMap<String, String>, CliError> {
-    let text = std::fs::read(path).map_err(|e| CliError::failed(format!("{}: {e}", path.display())))?;
-    Ok(properties::parse(&String::from_utf8_lossy(&text)))
+    read_properties_as(path, Encoding::Detected)
+}
+
+/// Reads a server.properties file.
+pub(crate) fn read_properties_as(path: &Path, encoding: Encoding) -> CliResult<Props> {
+    let failed = |e: &dyn std::fmt::Display| CliError::failed(format!("{}: {e}", path.display()));
+    let bytes = std::fs::read(path).map_err(|e| failed(&e))?;
+    let entries = properties::read(&bytes, encoding).map_err(|e| failed(&e))?;
+    Ok(entries.into_iter().collect())
 }
 
 /// Parses `KEY=VALUE` words.

@@ -6,6 +6,7 @@ use super::certificates::{Certificates, STORE_PASSWORD};
 use crate::CliError;
 #[cfg(feature = "schemas")]
 use kt_client::{ConnectConfig, props::Properties};
+use kt_formats::properties;
 use kt_formats::wire::SecurityProtocol;
 use kt_formats::wire::jaas;
 use kt_formats::wire::sasl::ScramMechanism;
@@ -96,7 +97,7 @@ impl Security {
     }
 
     fn set_client(&mut self, key: &str, value: &str) {
-        self.client_lines.push(format!("{key}={}", escaped(value)));
+        self.client_lines.push(properties::line(key, value));
     }
 
     /// Returns the certificates' directory, if there are certificates.
@@ -170,7 +171,7 @@ impl Security {
         self.client_lines
             .push("# To authenticate as User:CN=client:".to_owned());
         self.client_lines.push("# ssl.keystore.type=PKCS12".to_owned());
-        let commented = |key: &str, value: &str| format!("# {key}={}", escaped(value));
+        let commented = |key: &str, value: &str| format!("# {}", properties::line(key, value));
         self.client_lines
             .push(commented("ssl.keystore.location", &path("tls-client.p12")));
         self.client_lines
@@ -242,11 +243,6 @@ fn parse_user(word: &str) -> Result<User, CliError> {
         name: name.to_owned(),
         password: password.to_owned(),
     })
-}
-
-/// Escapes a value in a properties file.
-fn escaped(text: &str) -> String {
-    text.replace('\\', "\\\\")
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use settings::Container;
 
 use super::{CliError, CliResult};
+use kt_formats::properties::{self, Encoding};
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -25,9 +26,11 @@ pub struct Args {
 }
 
 pub fn run(args: &Args) -> CliResult {
-    let failed = |path: &Path, e: &std::io::Error| CliError::failed(format!("{}: {e}", path.display()));
-    let mounted = match std::fs::read_to_string(&args.mounted) {
-        Ok(text) => text,
+    let failed = |path: &Path, e: &dyn std::fmt::Display| CliError::failed(format!("{}: {e}", path.display()));
+    let mounted = match std::fs::read(&args.mounted) {
+        Ok(bytes) => Encoding::Detected
+            .decode(&bytes)
+            .map_err(|e| failed(&args.mounted, &e))?,
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => String::new(),
         Err(e) => return Err(failed(&args.mounted, &e)),
     };
@@ -40,5 +43,6 @@ pub fn run(args: &Args) -> CliResult {
         data_dir: &args.data_dir,
     };
     let text = container.server_properties()?;
-    std::fs::write(&args.file, text).map_err(|e| failed(&args.file, &e))
+    // The scripts read it as Latin-1.
+    std::fs::write(&args.file, properties::to_ascii(&text)).map_err(|e| failed(&args.file, &e))
 }

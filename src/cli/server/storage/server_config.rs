@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use kt_broker::config::{BROKER_CONFIGS, BrokerConfig, Key, Props};
-use kt_client::props::Properties;
+use kt_client::props::{Encoding, Properties};
 
 use super::listeners::{ADVERTISED_LISTENERS, CONTROLLER_LISTENERS, LISTENERS, config_exception};
 use super::node::{NodeConfig, ROLES, VOTERS, voters};
@@ -44,8 +44,8 @@ impl ServerConfig {
     ///
     /// # Errors
     /// The file cannot be read, or Kafka would refuse it.
-    pub fn load(path: &str) -> CliResult<Self> {
-        let props = Properties::load(path)?;
+    pub fn load(path: &str, encoding: Encoding) -> CliResult<Self> {
+        let props = Properties::load_as(path, encoding)?;
         Self::new(props.iter().map(|(k, v)| (k.to_owned(), v.to_owned())).collect())
     }
 

@@ -1,0 +1,76 @@
+//! Settings that name Java classes: which of Kafka's own are built in, and what to say about all others.
+//!
+//! The classes of `sasl.*` and `ssl.*` belong to [`super::security`]. Serializers have no effect, because the tools
+//! replace them, as Kafka's do.
+
+use super::config_def;
+use super::error::ApiError;
+
+pub(crate) const ROUND_ROBIN_PARTITIONER: &str = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
+
+/// Says that `class` cannot be run. `advice` is a sentence that says what to do.
+pub fn cannot_run(class: &str, advice: &str) -> String {
+    format!("{class} is a Java class, which kt cannot run, because it has no JVM. {advice}")
+}
+
+/// The `ConfigException` for a setting that names such a class.
+pub fn in_setting(key: &str, class: &str, advice: &str) -> ApiError {
+    config_def::invalid(key, class, &cannot_run(class, advice))
+}
+
+/// Checks the classes of a setting, if it is one that has any.
+pub(crate) fn check(key: &str, value: &str) -> Result<(), ApiError> {
+    for class in config_def::list(value) {
+        let advice = match (key, class.as_str()) {
+            ("interceptor.classes", _) => {
+                "Remove the setting, or use Kafka's own script if the records need the class."
+            }
+            // It only offers metrics to those who connect to the JVM.
+            ("metric.reporters", "org.apache.kafka.common.metrics.JmxReporter") => continue,
+            ("metric.reporters", _) => "Remove the setting; it does not affect the records.",
+            ("partitioner.class", ROUND_ROBIN_PARTITIONER) => continue,
+            ("partitioner.class", "org.apache.kafka.clients.producer.internals.DefaultPartitioner") => {
+                "Kafka 4.0 dropped it, too. Remove the setting: the default partitioner replaces it."
+            }
+            ("partitioner.class", "org.apache.kafka.clients.producer.UniformStickyPartitioner") => {
+                "Kafka 4.0 dropped it, too. Set partitioner.ignore.keys=true instead."
+            }
+            ("partitioner.class", _) => {
+                "Remove the setting to partition by key, or give each record its partition with \
+                 'kt console-producer --input-format jsonl'."
+            }
+            _ => return Ok(()),
+        };
+        return Err(in_setting(key, &class, advice));
+    }
+    Ok(())
+}
+
+/// The assignors of classic groups that are built in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Assignor {
+    Range,
+    RoundRobin,
+    /// Always with cooperative rebalances: librdkafka has no eager one.
+    Sticky,
+}
+
+/// Finds an assignor by its class, or by librdkafka's name for it.
+///
+/// # Errors
+/// It is not one of Kafka's.
+pub fn assignor(class: &str) -> Result<Assignor, ApiError> {
+    match class
+        .strip_prefix("org.apache.kafka.clients.consumer.")
+        .unwrap_or(class)
+    {
+        "RangeAssignor" | "range" => Ok(Assignor::Range),
+        "RoundRobinAssignor" | "roundrobin" => Ok(Assignor::RoundRobin),
+        "StickyAssignor" | "CooperativeStickyAssignor" | "cooperative-sticky" => Ok(Assignor::Sticky),
+        _ => Err(in_setting(
+            "partition.assignment.strategy",
+            class,
+            "Use RangeAssignor, RoundRobinAssignor or CooperativeStickyAssignor of org.apache.kafka.clients.consumer.",
+        )),
+    }
+}

@@ -1,0 +1,210 @@
+//! Chooses partitions as Java's producer does (Kafka: `BuiltInPartitioner`, `RoundRobinPartitioner`).
+//!
+//! librdkafka's own partitioners draw twice for a record without a key, and then take a partition even if it has no
+//! leader. They also change partitions by time, not when a batch is full.
+
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+use rdkafka::client::{Client, ClientContext};
+
+use super::DataConfig;
+use crate::java_class::ROUND_ROBIN_PARTITIONER;
+use crate::props::Properties;
+
+/// What the settings ask for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Strategy {
+    /// By the key's hash. Records without a key are `Sticky`.
+    ByKey,
+    /// A random partition until its batch is full.
+    Sticky,
+    RoundRobin,
+}
+
+impl Strategy {
+    pub fn of(props: &Properties) -> Self {
+        match (props.get("partitioner.class"), props.get("partitioner.ignore.keys")) {
+            (Some(ROUND_ROBIN_PARTITIONER), _) => Self::RoundRobin,
+            (_, Some(ignores)) if ignores.eq_ignore_ascii_case("true") => Self::Sticky,
+            _ => Self::ByKey,
+        }
+    }
+}
+
+/// What a batch needs for a small record besides its key and value, in bytes.
+const RECORD_OVERHEAD: usize = 7;
+
+/// How long the first record of a topic waits for its metadata.
+const METADATA_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long librdkafka may take from learning of a leader until it calls the partition available: the thread of that
+/// broker has to take it over first.
+const HANDOVER: Duration = Duration::from_secs(2);
+
+/// The partitioner of one producer.
+#[derive(Debug)]
+pub struct Partitioner {
+    strategy: Strategy,
+    batch_bytes: usize,
+    topics: Mutex<HashMap<String, Topic>>,
+}
+
+#[derive(Debug, Default)]
+struct Topic {
+    /// The partitions that had a leader before the first record, and until when to rely on that.
+    first_leaders: Option<(Vec<i32>, Instant)>,
+    /// Records that librdkafka has not asked about yet. It does not tell their sizes.
+    announced_records: usize,
+    announced_bytes: usize,
+    /// The partition that was chosen last.
+    current: Option<i32>,
+    /// What still fits into its batch.
+    left_bytes: usize,
+}
+
+impl Partitioner {
+    /// Also makes `config` leave all records to this partitioner.
+    pub fn new(config: &mut DataConfig) -> Self {
+        config.rdkafka.set("sticky.partitioning.linger.ms", "0");
+        let batch_bytes = config.props.get("batch.size").and_then(|v| v.parse().ok());
+        Self {
+            strategy: Strategy::of(&config.props),
+            batch_bytes: batch_bytes.unwrap_or(16_384),
+            topics: Mutex::default(),
+        }
+    }
+
+    /// Whether a record with this key may go to any partition.
+    pub fn chooses(&self, key: Option<&[u8]>) -> bool {
+        key.is_none() || self.strategy != Strategy::ByKey
+    }
+
+    /// To be called before librdkafka gets records that may go to any partition. The first call for a topic waits for
+    /// its metadata.
+    pub fn announce<C: ClientContext>(&self, client: &Client<C>, topic: &str, records: usize, bytes: usize) {
+        let add = |state: &mut Topic| {
+            state.announced_records += records;
+            state.announced_bytes += bytes + records * RECORD_OVERHEAD;
+        };
+        if let Some(state) = self.topics.lock().get_mut(topic) {
+            return add(state);
+        }
+        // Without an answer, only what librdkafka says later counts.
+        let first_leaders = client.fetch_metadata(Some(topic), METADATA_TIMEOUT).ok().map(|answer| {
+            let partitions = answer.topics().iter().flat_map(|topic| topic.partitions());
+            let led = partitions.filter(|p| p.leader() >= 0).map(|p| p.id());
+            (led.collect(), Instant::now() + HANDOVER)
+        });
+        let mut topics = self.topics.lock();
+        let state = topics.entry(topic.to_owned()).or_default();
+        state.first_leaders = first_leaders;
+        add(state);
+    }
+
+    /// Returns the partition of the last announced record, for more records to join its batch. Returns `None` if each
+    /// record gets its own, or if librdkafka has not asked about that one yet.
+    pub fn follow(&self, topic: &str, records: usize, bytes: usize) -> Option<i32> {
+        let mut topics = self.topics.lock();
+        let state = topics.get_mut(topic)?;
+        if self.strategy == Strategy::RoundRobin || state.announced_records > 0 {
+            return None;
+        }
+        state.left_bytes = state.left_bytes.saturating_sub(bytes + records * RECORD_OVERHEAD);
+        state.current
+    }
+
+    fn choose(&self, state: &mut Topic, count: i32, is_available: impl Fn(i32) -> bool) -> i32 {
+        let bytes = state.announced_bytes / state.announced_records.max(1);
+        state.announced_bytes -= bytes;
+        state.announced_records = state.announced_records.saturating_sub(1);
+        state.first_leaders.take_if(|(_, until)| *until < Instant::now());
+        let first_leaders = state.first_leaders.as_ref().map_or(&[][..], |(led, _)| led);
+        let has_leader = |p: &i32| *p < count && (is_available(*p) || first_leaders.contains(p));
+        let partition = if self.strategy == Strategy::RoundRobin {
+            let next = state.current.map_or(0, |p| (p + 1) % count);
+            (next..count).chain(0..next).find(has_leader).unwrap_or(next)
+        } else if let Some(current) = state.current.filter(|p| state.left_bytes > 0 && has_leader(p)) {
+            current
+        } else {
+            state.left_bytes = self.batch_bytes;
+            match (0..count).filter(has_leader).collect::<Vec<_>>().as_slice() {
+                // As in Java, the record then waits for a leader.
+                [] => rand::random_range(0..count),
+                led => led[rand::random_range(0..led.len())],
+            }
+        };
+        state.current = Some(partition);
+        state.left_bytes = state.left_bytes.saturating_sub(bytes);
+        partition
+    }
+}
+
+impl rdkafka::producer::Partitioner for Partitioner {
+    /// librdkafka asks only if the topic has partitions.
+    fn partition(&self, topic: &str, key: Option<&[u8]>, count: i32, is_available: impl Fn(i32) -> bool) -> i32 {
+        if let Some(key) = key.filter(|_| self.strategy == Strategy::ByKey) {
+            let (no_topic, no_opaque) = (std::ptr::null(), std::ptr::null_mut());
+            let (start, len) = (key.as_ptr().cast(), key.len());
+            // SAFETY: the function reads only the key.
+            return unsafe {
+                rdkafka_sys::rd_kafka_msg_partitioner_murmur2(no_topic, start, len, count, no_opaque, no_opaque)
+            };
+        }
+        match self.topics.lock().get_mut(topic) {
+            Some(state) => self.choose(state, count, is_available),
+            None => self.choose(&mut Topic::default(), count, is_available),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The partitions, of eight, for records of 10 bytes in batches of 30.
+    fn chosen(strategy: Strategy, state: &mut Topic, records: usize, available: &[i32]) -> Vec<i32> {
+        let partitioner = Partitioner {
+            strategy,
+            batch_bytes: 30,
+            topics: Mutex::default(),
+        };
+        (state.announced_records, state.announced_bytes) = (records, records * 10);
+        let choose = |_| partitioner.choose(state, 8, |p| available.contains(&p));
+        (0..records).map(choose).collect()
+    }
+
+    #[test]
+    fn a_partition_with_a_leader_is_kept_until_its_batch_is_full() {
+        let mut all = chosen(Strategy::Sticky, &mut Topic::default(), 300, &[2, 5]);
+        assert!(all.chunks(3).all(|batch| batch == [batch[0]; 3]), "{all:?}");
+        all.sort_unstable();
+        all.dedup();
+        assert_eq!(all, [2, 5]);
+    }
+
+    #[test]
+    fn a_partition_that_loses_its_leader_is_left_at_once() {
+        let mut state = Topic::default();
+        assert_eq!(chosen(Strategy::Sticky, &mut state, 1, &[2]), [2]);
+        assert_eq!(chosen(Strategy::Sticky, &mut state, 1, &[5]), [5]);
+    }
+
+    #[test]
+    fn round_robin_skips_partitions_without_a_leader() {
+        let all = chosen(Strategy::RoundRobin, &mut Topic::default(), 5, &[1, 2, 7]);
+        assert_eq!(all, [1, 2, 7, 1, 2]);
+    }
+
+    #[test]
+    fn the_first_metadata_counts_only_during_the_handover() {
+        let mut state = Topic {
+            first_leaders: Some((vec![3], Instant::now() + Duration::from_secs(3600))),
+            ..Topic::default()
+        };
+        assert_eq!(chosen(Strategy::RoundRobin, &mut state, 2, &[]), [3, 3]);
+        state.first_leaders = Some((vec![3], Instant::now() - HANDOVER));
+        assert_eq!(chosen(Strategy::RoundRobin, &mut state, 2, &[4]), [4, 4]);
+    }
+}
