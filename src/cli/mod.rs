@@ -30,6 +30,7 @@ pub mod log_dirs;
 pub mod metadata_quorum;
 pub mod multicall;
 pub mod native;
+pub mod old_options;
 pub mod overview;
 pub mod ready;
 pub mod reassign_partitions;

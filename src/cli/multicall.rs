@@ -10,8 +10,8 @@ use super::compat::{common, help};
 use super::spelling::closest;
 use super::tool::{Grammar, KAFKA_VERSION, Line, Tool};
 use super::{
-    CliError, CliResult, Invocation, Ui, argv, completions, jvm_scripts, overview, reference, run_class, runtime,
-    shutdown, table,
+    CliError, CliResult, Invocation, Ui, argv, completions, jvm_scripts, old_options, overview, reference, run_class,
+    runtime, shutdown, table,
 };
 
 /// All scripts that `kt` can run, sorted by name.
@@ -165,6 +165,7 @@ pub fn find_script(name: &str) -> Option<&'static Tool> {
 }
 
 fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
+    let words = old_options::update(ui, tool, words)?;
     let mut words = match tool.grammar {
         Grammar::JoptSimpleRewritten(rewrite) => rewrite(ui, words)?,
         _ => words,

@@ -3,6 +3,7 @@
 mod every_key;
 mod files;
 mod meaning;
+mod old_names;
 mod partitioner;
 
 use std::process::Command;
