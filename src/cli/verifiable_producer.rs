@@ -234,6 +234,8 @@ impl Sender<'_> {
                 signal = stop.requested(), if end.is_ok() => end = Err(signal),
                 Some(report) = self.reports.recv() => self.print_report(ui, &report, counts)?,
                 () = tokio::time::sleep_until(due), if more => self.send(ui, stop, counts).await?,
+                // Java's producer does not linger while it closes.
+                () = tokio::time::sleep(Duration::from_millis(10)), if !more => self.producer.hurry(),
             }
         }
         end

@@ -93,6 +93,12 @@ impl AckedProducer {
         Backlog::of(&self.inner)
     }
 
+    /// Sends what waits for `linger.ms`. Unlike [`AckedProducer::flush`], it blocks for 50 ms at most.
+    pub fn hurry(&self) {
+        // SAFETY: the client lives as long as `self`.
+        unsafe { rdkafka_sys::rd_kafka_flush(self.inner.client().native_ptr(), 50) };
+    }
+
     /// Waits until every record has been reported, at most `delivery.timeout.ms`.
     pub fn flush(&self) {
         flush(&self.inner);

@@ -96,6 +96,9 @@ fn records_without_keys_reach_every_partition() {
         "--sync",
         "--command-property",
         "linger.ms=0",
+        // As in Java, the partition changes after this many bytes.
+        "--batch-size",
+        "20",
     ];
     run(&broker, &words, input.as_bytes());
     let ends = run(&broker, &["get-offsets", "--topic", "nulls"], b"").out();
