@@ -134,7 +134,17 @@ impl Claim {
 async fn next_epoch(producer: &mut Producer) -> Result<(i64, i16), ApiError> {
     let described = producer.admin.describe_producers(&[partition()], None).await;
     let missing = || ApiError::kafka("The broker did not report the topic's producers");
-    let known = described.into_iter().next().ok_or_else(missing)?.1?;
+    // The error goes to a client of the registry, not to the command line.
+    let with_release = |e: ApiError| match kt_client::too_old::advice() {
+        Some(advice) if e.code == ErrorCode::UNSUPPORTED_VERSION => ApiError::with_text(e.code, advice),
+        _ => e,
+    };
+    let known = described
+        .into_iter()
+        .next()
+        .ok_or_else(missing)?
+        .1
+        .map_err(with_release)?;
     let registries = known.iter().filter(|known| PRODUCER_IDS.contains(&known.producer_id));
     let latest = registries.map(|known| (known.producer_id, known.producer_epoch)).max();
     let Some((id, epoch)) = latest else {
