@@ -19,15 +19,6 @@ pub fn load(invocation: Invocation, path: impl AsRef<Path>) -> Result<Properties
     Properties::load_as(path, encoding)
 }
 
-/// The encoding of a server.properties. Even scripts heed a byte order mark: a broker that lost `log.dirs` to it would
-/// keep its data in a temporary directory.
-pub fn server_encoding(invocation: Invocation) -> Encoding {
-    match invocation {
-        Invocation::Script => Encoding::Latin1UnlessMarked,
-        Invocation::Kt => Encoding::Detected,
-    }
-}
-
 /// Returns client properties as the client will use them, for what a tool decides by them. If a config provider fails,
 /// they stay as they are, and the client reports that where Kafka's does.
 pub fn effective(props: Properties) -> Properties {

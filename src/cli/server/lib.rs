@@ -12,5 +12,5 @@ pub mod tour;
 
 use kt_cli_base::{
     CliError, CliResult, Invocation, Opt, Tool, Ui, argv, compat, connect, extensions, feature_levels, files, options,
-    properties_file, runs, runtime, system, table, tool, ui,
+    runs, runtime, system, table, tool, ui,
 };

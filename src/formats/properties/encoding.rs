@@ -7,8 +7,6 @@ use super::PropertiesError;
 pub enum Encoding {
     /// As Java does. A byte order mark becomes part of the first key, and UTF-8 turns into other characters.
     Latin1,
-    /// Like `Latin1`, but files with a byte order mark or in UTF-16, of which Java loses settings, are `Detected`.
-    Latin1UnlessMarked,
     /// As the file was saved: UTF-16 or UTF-8, with or without a byte order mark, or else Windows-1252.
     Detected,
 }
@@ -34,7 +32,6 @@ impl Encoding {
             (_, [0xff, 0xfe, ..] | [1..=0x7f, 0, ..]) => utf16(bytes, u16::from_le_bytes)?,
             (_, [0xfe, 0xff, ..] | [0, 1..=0x7f, ..]) => utf16(bytes, u16::from_be_bytes)?,
             (_, [0xef, 0xbb, 0xbf, rest @ ..]) => utf8_or_windows(rest),
-            (Self::Latin1UnlessMarked, _) => return Ok(latin1(bytes)),
             (Self::Detected, _) => utf8_or_windows(bytes),
         };
         if text.contains('\0') {
@@ -89,9 +86,7 @@ mod tests {
             in_utf16(TEXT, u16::to_le_bytes),
             in_utf16(TEXT, u16::to_be_bytes),
         ] {
-            for encoding in [Encoding::Detected, Encoding::Latin1UnlessMarked] {
-                assert_eq!(encoding.decode(&bytes).as_deref(), Ok(TEXT), "{bytes:x?}");
-            }
+            assert_eq!(Encoding::Detected.decode(&bytes).as_deref(), Ok(TEXT), "{bytes:x?}");
         }
         for bytes in [TEXT.as_bytes(), b"a=\xe4\x80\r\nb=2\r\n"] {
             assert_eq!(Encoding::Detected.decode(bytes).as_deref(), Ok(TEXT));
@@ -104,8 +99,6 @@ mod tests {
     fn java_reads_everything_as_latin1() {
         let decoded = Encoding::Latin1.decode("\u{feff}a=ä".as_bytes());
         assert_eq!(decoded.as_deref(), Ok("ï»¿a=Ã¤"));
-        let unmarked = Encoding::Latin1UnlessMarked.decode("a=ä".as_bytes());
-        assert_eq!(unmarked.as_deref(), Ok("a=Ã¤"));
     }
 
     #[test]

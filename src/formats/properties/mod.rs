@@ -242,7 +242,7 @@ mod tests {
     #[test]
     fn what_is_written_is_read_in_every_encoding() {
         for text in hard_texts() {
-            for encoding in [Encoding::Latin1, Encoding::Latin1UnlessMarked, Encoding::Detected] {
+            for encoding in [Encoding::Latin1, Encoding::Detected] {
                 let entry = (text.clone(), text.clone());
                 assert_eq!(read(line(&text, &text).as_bytes(), encoding), Ok(vec![entry]));
                 if let Ok(entries) = parse(&text) {

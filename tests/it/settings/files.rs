@@ -39,12 +39,13 @@ fn kt_reads_files_as_they_were_saved_and_scripts_as_java_does() {
 }
 
 #[test]
-fn a_broker_keeps_its_data_where_a_file_with_a_mark_says() {
-    for form in 0..3 {
+fn a_broker_keeps_its_data_where_its_file_says_in_any_encoding() {
+    for form in 0..4 {
         let dir = tempfile::tempdir().expect("a temp dir");
         let (data, file) = (dir.path().join("données"), dir.path().join("server.properties"));
         let text = format!("log.dirs={}\nlisteners=PLAINTEXT://127.0.0.1:0\n", data.display());
-        std::fs::write(&file, &saved_by_windows(&text)[form]).expect("a file in a fresh directory");
+        let forms = [&saved_by_windows(&text)[..], &[text.into_bytes()]].concat();
+        std::fs::write(&file, &forms[form]).expect("a file in a fresh directory");
         let _broker = Broker::from_properties(&file).expect("a broker");
         assert!(data.join("meta.properties").exists());
     }

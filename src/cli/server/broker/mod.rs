@@ -19,7 +19,7 @@ use super::files::write_atomically;
 #[cfg(feature = "schemas")]
 use super::schema_registry;
 use super::{CliError, CliResult, Ui, argv, runtime, server_start, system};
-use kt_broker::config::{BROKER_CONFIGS, ConfigKey, Props};
+use kt_broker::config::{BROKER_CONFIGS, ConfigKey};
 use kt_broker::{Cluster, ClusterBuilder, NewTopic, Release};
 use kt_formats::properties::{self, Encoding};
 
@@ -420,16 +420,12 @@ impl StopCondition {
     }
 }
 
-/// Reads a server.properties file, in the encoding that it was saved in.
+/// Reads a server.properties file in the encoding that it was saved in, by a script's name too: a broker that misread
+/// `log.dirs` would not find its data.
 pub fn read_properties(path: &Path) -> Result<std::collections::BTreeMap<String, String>, CliError> {
-    read_properties_as(path, Encoding::Detected)
-}
-
-/// Reads a server.properties file.
-pub(crate) fn read_properties_as(path: &Path, encoding: Encoding) -> CliResult<Props> {
     let failed = |e: &dyn std::fmt::Display| CliError::failed(format!("{}: {e}", path.display()));
     let bytes = std::fs::read(path).map_err(|e| failed(&e))?;
-    let entries = properties::read(&bytes, encoding).map_err(|e| failed(&e))?;
+    let entries = properties::read(&bytes, Encoding::Detected).map_err(|e| failed(&e))?;
     Ok(entries.into_iter().collect())
 }
 

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use super::tool::{Grammar, Line, Purpose, Tool};
-use super::{CliError, CliResult, Invocation, Ui, broker, properties_file, system};
+use super::{CliError, CliResult, Invocation, Ui, broker, system};
 use kt_broker::Cluster;
 pub use started::log as log_start;
 
@@ -27,10 +27,6 @@ pub static TOOL: Tool = Tool {
 };
 
 const USAGE: &str = "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*";
-
-/// Set for the broker of `kt server-start -daemon`. It runs under the script's name, but must read its file as it does
-/// in the foreground.
-const STARTED_BY_KT: &str = "KT_SERVER_START";
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut words = line.words.as_slice();
@@ -68,8 +64,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     if in_background {
         return start_in_background(ui, words);
     }
-    let invocation = std::env::var_os(STARTED_BY_KT).map_or(ui.invocation, |_| Invocation::Kt);
-    let props = broker::read_properties_as(file.as_ref(), properties_file::server_encoding(invocation))?;
+    let props = broker::read_properties(std::path::Path::new(file))?;
     let builder = Cluster::builder()
         .log_to_stderr()
         .configs(jaas_file::settings(&std::env::var("KAFKA_OPTS").unwrap_or_default())?)
@@ -96,9 +91,6 @@ fn start_in_background(ui: &mut Ui, words: &[String]) -> CliResult {
     let mut command = Command::new(std::env::current_exe()?);
     // The name by which `kafka-server-stop.sh` finds brokers.
     system::run_as(&mut command, TOOL.script);
-    if ui.invocation == Invocation::Kt {
-        command.env(STARTED_BY_KT, "1");
-    }
     command.args(words);
     command.stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
     // Otherwise, closing the terminal would end the broker.

@@ -201,7 +201,7 @@ fn random_uuid(ui: &mut Ui) -> CliResult {
 /// Reads the file that `--config` names.
 fn load_config(ui: &Ui, options: &Namespace) -> CliResult<ServerConfig> {
     let path = options.value(opt::CONFIG).unwrap_or_default();
-    ServerConfig::load(path, crate::properties_file::server_encoding(ui.invocation)).map_err(|e| match e {
+    ServerConfig::load(path).map_err(|e| match e {
         // Kafka prints only the path.
         CliError::Request(e) if ui.invocation == Invocation::Kt && e.exception() == "NoSuchFileException" => {
             CliError::failed(format!(

@@ -44,8 +44,8 @@ impl ServerConfig {
     ///
     /// # Errors
     /// The file cannot be read, or Kafka would refuse it.
-    pub fn load(path: &str, encoding: Encoding) -> CliResult<Self> {
-        let props = Properties::load_as(path, encoding)?;
+    pub fn load(path: &str) -> CliResult<Self> {
+        let props = Properties::load_as(path, Encoding::Detected)?;
         Self::new(props.iter().map(|(k, v)| (k.to_owned(), v.to_owned())).collect())
     }
 
