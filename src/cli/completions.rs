@@ -250,10 +250,9 @@ fn target() -> Option<Target> {
         ..ConnectionOptions::default()
     };
     let choice = Choice::with_context(Invocation::Kt, value("context"), given).ok()?;
-    choice
-        .waiting_by_itself()
-        .open(&Ui::stdio(Invocation::Kt), Access::Read)
-        .ok()
+    // A warning would garble the line that is being typed.
+    let silent = Ui::with_streams(Invocation::Kt, Box::new(std::io::sink()), Box::new(std::io::sink()));
+    choice.waiting_by_itself().open(&silent, Access::Read).ok()
 }
 
 fn cache_file(values: Values, servers: &str) -> Option<PathBuf> {

@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use super::config_def::{self, Client};
+use super::config_providers;
 use super::error::ApiError;
 use super::props::Properties;
-use super::{config_providers, java_class};
 
 /// The cluster to connect to, and the client properties: a properties file, overridden by the command line.
 #[derive(Clone, Debug, Default)]
@@ -125,7 +125,6 @@ impl ClientConfig {
     }
 
     fn from_valid(props: Properties) -> Result<Self, ApiError> {
-        java_class::check("metric.reporters", props.get("metric.reporters").unwrap_or_default())?;
         let mut warnings = Vec::new();
         let (list, to_controllers) = bootstrap_list(&props, &mut warnings)?;
         let request_timeout = millis(&props, "request.timeout.ms", REQUEST_TIMEOUT_MS.into());

@@ -264,10 +264,7 @@ pub fn validate(props: &Properties, client: Client) -> Result<(), ApiError> {
         if let Some(value) = props.get(key.name) {
             check_type(key, value.trim())?;
             check_value(key, value.trim())?;
-            // Java's Admin client finds out later. See `ClientConfig::for_admin`.
-            if client != Client::ADMIN {
-                java_class::check(key.name, value)?;
-            }
+            java_class::check(key.name, value)?;
         }
     }
     Ok(())

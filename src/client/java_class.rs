@@ -5,6 +5,7 @@
 
 use super::config_def;
 use super::error::ApiError;
+use super::props::Properties;
 
 pub(crate) const ROUND_ROBIN_PARTITIONER: &str = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
 
@@ -18,16 +19,32 @@ pub fn in_setting(key: &str, class: &str, advice: &str) -> ApiError {
     config_def::invalid(key, class, &cannot_run(class, advice))
 }
 
+/// Returns a warning for each interceptor and metrics reporter. Clients work without them.
+pub fn left_out(props: &Properties) -> Vec<String> {
+    /// It only offers metrics to those who connect to the JVM.
+    const JMX_REPORTER: &str = "org.apache.kafka.common.metrics.JmxReporter";
+    let mut warnings = Vec::new();
+    for (key, advice) in [
+        (
+            "interceptor.classes",
+            "It is left out. Remove the setting, or use Kafka's own script if the records need the class.",
+        ),
+        (
+            "metric.reporters",
+            "It is left out. Remove the setting; it does not affect the records.",
+        ),
+    ] {
+        let classes = config_def::list(props.get(key).unwrap_or_default());
+        let own = classes.iter().filter(|class| *class != JMX_REPORTER);
+        warnings.extend(own.map(|class| format!("{key}: {}", cannot_run(class, advice))));
+    }
+    warnings
+}
+
 /// Checks the classes of a setting, if it is one that has any.
 pub(crate) fn check(key: &str, value: &str) -> Result<(), ApiError> {
     for class in config_def::list(value) {
         let advice = match (key, class.as_str()) {
-            ("interceptor.classes", _) => {
-                "Remove the setting, or use Kafka's own script if the records need the class."
-            }
-            // It only offers metrics to those who connect to the JVM.
-            ("metric.reporters", "org.apache.kafka.common.metrics.JmxReporter") => continue,
-            ("metric.reporters", _) => "Remove the setting; it does not affect the records.",
             ("partitioner.class", ROUND_ROBIN_PARTITIONER) => continue,
             ("partitioner.class", "org.apache.kafka.clients.producer.internals.DefaultPartitioner") => {
                 "Kafka 4.0 dropped it, too. Remove the setting: the default partitioner replaces it."

@@ -10,11 +10,11 @@ use kt_formats::wire::messages::{ConsumerGroupHeartbeatRequest, JoinGroupRequest
 use kt_formats::wire::release::Release;
 use parking_lot::Mutex;
 
+use crate::ConnectConfig;
 use crate::admin::Admin;
 use crate::conn::{ApiRange, Conn};
 use crate::error::ApiError;
 use crate::props::Properties;
-use crate::{Bootstrap, ConnectConfig};
 
 /// A version of an API that a node lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,10 +103,7 @@ async fn check_member(props: &Properties) -> Option<ApiError> {
     if is_classic && !props.contains_key("group.instance.id") {
         return None;
     }
-    let connect = ConnectConfig {
-        bootstrap: Bootstrap::FromProps,
-        props: props.clone(),
-    };
+    let connect = ConnectConfig::of_client(props);
     // The consumer reports invalid properties and unreachable brokers itself.
     let conn = Admin::connect(&connect).await.ok()?.any_connection().await.ok()?;
     let text = if is_classic {

@@ -226,6 +226,14 @@ impl Ui {
         Ok(())
     }
 
+    /// Prints a line to stderr without flushing stdout. Does nothing with streams other than the process's.
+    pub fn warn(&self, line: &str) -> CliResult {
+        if self.out_is_stdout {
+            writeln!(io::stderr(), "{line}")?;
+        }
+        Ok(())
+    }
+
     /// Prints a line that Kafka's tools print to stdout although it is not data, such as a warning or progress. Uses
     /// stderr if stdout is not in Kafka's format.
     pub fn print_notice(&mut self, line: &str) -> CliResult {

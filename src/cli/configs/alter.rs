@@ -16,7 +16,7 @@ pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed, request: &Request) -> C
             "An entity name must be specified for every entity type",
         ));
     }
-    let changes = Changes::read(p)?;
+    let changes = Changes::read(ui.invocation, p)?;
     let end = alter(admin, request, &changes).await;
     if ui.format() != Format::Kafka {
         return altered::print(ui, request, &changes, end);

@@ -2,7 +2,7 @@
 
 use super::options::opt;
 use crate::cli::compat::java_hash::hash_map_order;
-use crate::cli::{CliError, CliResult, Parsed};
+use crate::cli::{CliError, CliResult, Invocation, Parsed, properties_file};
 use kt_client::admin::ScramMechanism;
 use kt_client::props::Properties;
 
@@ -23,10 +23,10 @@ impl Changes {
     ///
     /// # Errors
     /// A pair without exactly one `=`, a name with illegal characters, or an unreadable file.
-    pub fn read(p: &Parsed) -> CliResult<Self> {
+    pub fn read(invocation: Invocation, p: &Parsed) -> CliResult<Self> {
         let mut props = Properties::new();
         if let Some(file) = p.value(opt::ADD_CONFIG_FILE)? {
-            props = Properties::load(file)?;
+            props = properties_file::load(invocation, file)?;
         }
         if let Some(list) = p.value(opt::ADD_CONFIG)? {
             for (name, value) in split_pairs(list)? {

@@ -85,14 +85,6 @@ fn a_java_class_is_called_that_with_what_to_do() {
     );
     for (line, advice) in [
         (
-            "console-producer t --command-property interceptor.classes=a.B",
-            "Remove the setting",
-        ),
-        (
-            "console-consumer t --command-property interceptor.classes=a.B",
-            "Remove the setting",
-        ),
-        (
             "console-producer t --command-property partitioner.class=a.B",
             "partition by key",
         ),
@@ -100,7 +92,6 @@ fn a_java_class_is_called_that_with_what_to_do() {
             "console-consumer t --command-property partition.assignment.strategy=a.B",
             "Use RangeAssignor",
         ),
-        ("topics list --command-config reporters", "Remove the setting"),
         ("topics list --command-config providers", "EnvVarConfigProvider"),
         ("console-consumer t --formatter a.B", "--format"),
         ("console-consumer t --value-deserializer a.B", "--value-format"),
@@ -114,19 +105,30 @@ fn a_java_class_is_called_that_with_what_to_do() {
     }
     assert_eq!(desk.ends("t"), [0]);
 
+    for line in [
+        "kt console-producer t --command-property interceptor.classes=a.B",
+        "kt console-consumer t --last 1 --command-property interceptor.classes=a.B",
+        "kafka-topics.sh --bootstrap-server $B --list --command-config reporters",
+    ] {
+        let done = desk.run(line, "a\n");
+        let warnings = done.err().matches("a.B is a Java class, which kt cannot run").count();
+        assert_eq!((done.exit, warnings), (0, 1), "{line}: {}", done.err());
+        assert!(
+            done.err().contains("It is left out. Remove the setting"),
+            "{line}: {}",
+            done.err()
+        );
+    }
+    assert_eq!(desk.ends("t"), [1]);
+
     // Where a script prints the error to stdout, it begins as Kafka's does.
     let provider = "Invalid value a.B for configuration config.providers.v.class: Could not load config provider class \
                     or one of its dependencies";
-    for (file, kafkas) in [
-        ("reporters", "Failed to create new KafkaAdminClient"),
-        ("providers", provider),
-    ] {
-        let script = desk.run(
-            &format!("kafka-acls.sh --bootstrap-server $B --list --command-config {file}"),
-            "",
-        );
-        let (out, first) = (script.out(), format!("Error while executing ACL command: {kafkas}\n"));
-        assert!(out.starts_with(&first) && out.contains("a.B is a Java class"), "{out}");
-        assert_eq!(script.exit, 1);
-    }
+    let script = desk.run(
+        "kafka-acls.sh --bootstrap-server $B --list --command-config providers",
+        "",
+    );
+    let (out, first) = (script.out(), format!("Error while executing ACL command: {provider}\n"));
+    assert!(out.starts_with(&first) && out.contains("a.B is a Java class"), "{out}");
+    assert_eq!(script.exit, 1);
 }

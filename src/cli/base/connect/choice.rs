@@ -6,6 +6,7 @@ use super::{Access, ConnectionOptions, Target, servers_of};
 use crate::compat::opts::{self, Parsed};
 use crate::contexts_file::Contexts;
 use crate::{CliError, CliResult, Invocation, Ui, patience, properties_file, protection, shutdown};
+use kt_client::java_class;
 use kt_client::probe::Servers;
 use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, ConnectConfig};
@@ -144,6 +145,9 @@ impl Choice {
     /// # Errors
     /// The command would change a protected cluster, and `--yes` is missing.
     pub fn open(self, ui: &Ui, access: Access) -> CliResult<Target> {
+        java_class::left_out(self.props())
+            .iter()
+            .try_for_each(|line| ui.warn(line))?;
         if ui.invocation == Invocation::Kt {
             let limit = patience::limit(&ui.common, self.props())?;
             if !self.waits_by_itself {
