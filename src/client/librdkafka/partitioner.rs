@@ -91,8 +91,11 @@ impl Partitioner {
         if let Some(state) = self.topics.lock().get_mut(topic) {
             return add(state);
         }
+        // Twice: librdkafka asks for its producer id after each metadata response if a broker is connected, and otherwise
+        // half a second later. The first response ends the connection to the bootstrap server.
+        let ask = || client.fetch_metadata(Some(topic), METADATA_TIMEOUT);
         // Without an answer, only what librdkafka says later counts.
-        let first_leaders = client.fetch_metadata(Some(topic), METADATA_TIMEOUT).ok().map(|answer| {
+        let first_leaders = ask().and_then(|_| ask()).ok().map(|answer| {
             let partitions = answer.topics().iter().flat_map(|topic| topic.partitions());
             let led = partitions.filter(|p| p.leader() >= 0).map(|p| p.id());
             (led.collect(), Instant::now() + HANDOVER)
