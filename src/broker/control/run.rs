@@ -46,6 +46,7 @@ impl Nodes {
             Command::Stop(ids) => {
                 self.check_all(ids)?;
                 kt_formats::join_all(ids.iter().map(|id| self.stop(*id))).await;
+                self.wait_until_gone(ids).await;
             }
             Command::Kill(ids) => {
                 self.check_all(ids)?;

@@ -23,6 +23,21 @@ impl Nodes {
         self.wait_until(timeout, || condition.check(&Survey::new(self))).await
     }
 
+    /// Waits until no node that clients may ask names these stopped brokers any more.
+    pub(super) async fn wait_until_gone(&self, ids: &[i32]) {
+        const LIMIT: Duration = Duration::from_secs(2);
+        let check = || {
+            let images = Survey::new(self).images();
+            let mut brokers = images.iter().flat_map(|image| image.brokers.values());
+            match brokers.find(|b| ids.contains(&b.id) && !b.fenced) {
+                Some(b) => Err(format!("broker {} counts as running", b.id)),
+                None => Ok(()),
+            }
+        };
+        // A broker that could not reach the controller has stopped all the same.
+        let _ = self.wait_until(LIMIT, check).await;
+    }
+
     pub(super) async fn wait_until(
         &self,
         timeout: Duration,

@@ -88,6 +88,19 @@ fn ranges_leave_out_an_offline_partition_and_fail() {
 }
 
 #[test]
+fn no_node_names_a_stopped_broker() {
+    let cluster = Cluster::start(&[]);
+    cluster.control("stop 3");
+    for node in [1, 2] {
+        let brokers = cluster.home.succeed(&format!(
+            "cluster list-endpoints --bootstrap-server {} -o jsonl",
+            cluster.address_of(node)
+        ));
+        assert_eq!(brokers.lines().count(), 2, "{brokers}");
+    }
+}
+
+#[test]
 fn a_list_of_groups_says_if_some_are_offline() {
     let cluster = Cluster::start(&["--topic", "t", "--override", "offsets.topic.replication.factor=1"]);
     cluster
