@@ -72,6 +72,14 @@ fn a_schema_registry_changes_its_cluster() {
     registry.wait_for("schema.registry.url=");
 }
 
+#[cfg(feature = "schemas")]
+#[test]
+fn tools_reach_the_broker_of_kt_dev_without_a_warning() {
+    let broker = "--tls --sasl plain:alice:secret --schema-registry=0 --topic t";
+    let line = format!("dev {broker} -- {} topics list t", crate::support::kt().display());
+    assert_eq!(Home::new().succeed(&line), "t");
+}
+
 #[tokio::test]
 async fn a_client_that_only_reads_refuses_changes() {
     let broker = Broker::with_args(&["--topic", "t"]);

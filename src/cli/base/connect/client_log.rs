@@ -1,7 +1,7 @@
 //! What Java's clients log about their properties and errors.
 
 use super::Target;
-use crate::{CliError, CliResult, Ui};
+use crate::{CliError, CliResult, Invocation, Ui};
 use kt_client::config::Address;
 use kt_client::props::Properties;
 use kt_client::{AdminError, ClientConfig, ConnectConfig, topic_name};
@@ -9,6 +9,14 @@ use kt_formats::wire::ErrorCode;
 
 /// Warns about properties that the client does not use, like Kafka's clients (`AbstractConfig.logUnused`).
 pub fn warn_unused(ui: &mut Ui, unused: &[String], class: &str) -> CliResult {
+    // Contexts and `KT_CLIENT_CONFIG` keep these in the same file, for other commands.
+    let is_for_registry = |key: &str| {
+        ["schema.registry.", "basic.auth.", "bearer.auth."]
+            .iter()
+            .any(|p| key.starts_with(p))
+    };
+    let mut unused = unused.to_vec();
+    unused.retain(|key| ui.invocation == Invocation::Script || !is_for_registry(key));
     if unused.is_empty() {
         return Ok(());
     }
