@@ -88,12 +88,16 @@ pub fn broker(node: &NodeInfo) -> String {
 
 /// `partition t-1`, `partitions t-1, t-2, t-3, t-4, t-5 and 7 more`
 pub fn list<T: Display>(noun: &str, all: &[T]) -> String {
+    format!("{noun}{} {}", if all.len() == 1 { "" } else { "s" }, brief(all))
+}
+
+/// `t-1, t-2, t-3, t-4, t-5 and 7 more`
+pub fn brief<T: Display>(all: &[T]) -> String {
     const MAX_NAMED: usize = 5;
     let named: Vec<String> = all.iter().take(MAX_NAMED).map(ToString::to_string).collect();
-    let (named, plural) = (named.join(", "), if all.len() == 1 { "" } else { "s" });
     match all.len().saturating_sub(MAX_NAMED) {
-        0 => format!("{noun}{plural} {named}"),
-        more => format!("{noun}{plural} {named} and {more} more"),
+        0 => named.join(", "),
+        more => format!("{} and {more} more", named.join(", ")),
     }
 }
 

@@ -1,7 +1,5 @@
 //! What `kt status` says about a cluster.
 
-use std::fmt::Display;
-
 use serde_json::json;
 
 use super::disks::Disk;
@@ -11,9 +9,9 @@ use crate::cli::health::Quorum;
 use crate::cli::table::{self, Shape};
 use crate::cli::ui::{Format, count};
 use crate::cli::{CliError, CliResult, Ui};
-use kt_client::waits;
+use kt_client::waits::{self, brief};
 
-/// How many items a list shows before it says how many more there are.
+/// How many groups, disks and topics the text shows.
 const MAX_ITEMS: usize = 5;
 
 /// Something to look at, and the command that shows more or fixes it.
@@ -133,15 +131,6 @@ fn disk_text(disk: &Disk) -> String {
         _ => "only Kafka 3.3 and later tell how full it is".to_owned(),
     };
     format!("broker {}, {}: {state}", disk.broker, disk.log_dir)
-}
-
-fn brief<T: Display>(all: &[T]) -> String {
-    let shown: Vec<String> = all.iter().take(MAX_ITEMS).map(ToString::to_string).collect();
-    let more = match all.len().saturating_sub(MAX_ITEMS) {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
-    format!("{}{more}", shown.join(", "))
 }
 
 pub fn print(ui: &mut Ui, status: &Status, problems: &[Problem]) -> CliResult {
