@@ -58,6 +58,8 @@ fn share_an_address(ours: &[Address], theirs: &[Address]) -> bool {
 
 /// Asks the cluster for its id and brokers. Runs on its own thread, because runtimes cannot be nested.
 fn identify(connect: &ConnectConfig) -> CliResult<Arc<View>> {
+    // The properties may be those of a producer or consumer.
+    let connect = &connect.inside_client();
     let ask = || -> CliResult<Arc<View>> {
         let asked: Result<_, AdminError> =
             runtime::block_on(async { Admin::connect(&connect.inside_client()).await?.cluster().await })?;

@@ -80,6 +80,21 @@ fn tools_reach_the_broker_of_kt_dev_without_a_warning() {
     assert_eq!(Home::new().succeed(&line), "t");
 }
 
+#[test]
+fn a_consumers_settings_do_not_stop_the_search_for_protected_clusters() {
+    let (prod, test, home) = (Broker::start(), Broker::with_args(&["--topic", "t:1"]), Home::new());
+    add_context(&home, "prod", prod.bootstrap(), "--protected");
+    add_context(
+        &home,
+        "test",
+        test.bootstrap(),
+        "--property default.api.timeout.ms=10000",
+    );
+    home.succeed("console-producer t --context test < one");
+    let printed = home.succeed("console-consumer t --context test --group g --from-beginning --max-messages 1");
+    assert!(printed.lines().any(|line| line == "one"), "{printed}");
+}
+
 #[tokio::test]
 async fn a_client_that_only_reads_refuses_changes() {
     let broker = Broker::with_args(&["--topic", "t"]);
