@@ -138,8 +138,12 @@ impl ClientConfig {
             api_timeout = request_timeout;
         }
         let waits = Waits::new(&props);
+        let mut bootstrap = parse_addresses(&list)?;
+        if props.get("client.dns.lookup") == Some("resolve_canonical_bootstrap_servers_only") {
+            bootstrap = bootstrap.into_iter().flat_map(canonical).collect();
+        }
         Ok(Self {
-            bootstrap: parse_addresses(&list)?,
+            bootstrap,
             to_controllers,
             client_id: props
                 .get("client.id")
@@ -194,6 +198,19 @@ impl Waits {
             connection_setup_timeout: setup.min(setup_max).max(Duration::from_secs(1)),
         }
     }
+}
+
+/// Replaces an alias by the names of the hosts behind it, which are those in the brokers' Kerberos principals (KIP-235).
+/// Keeps a name that does not resolve.
+fn canonical(alias: Address) -> Vec<Address> {
+    use std::net::ToSocketAddrs;
+    let Ok(sockets) = (alias.host.as_str(), alias.port).to_socket_addrs() else {
+        return vec![alias];
+    };
+    let name = |ip| dns_lookup::lookup_addr(&ip).unwrap_or_else(|_| ip.to_string());
+    let hosts: indexmap::IndexSet<String> = sockets.map(|socket| name(socket.ip())).collect();
+    let port = alias.port;
+    hosts.into_iter().map(|host| Address { host, port }).collect()
 }
 
 /// Returns the bootstrap list that is set, without duplicates, and whether it names controllers.
@@ -346,6 +363,14 @@ mod tests {
             text.starts_with("The specified value of default.api.timeout.ms must be no smaller"),
             "{text}"
         );
+    }
+
+    #[test]
+    fn bootstrap_servers_get_their_canonical_names_on_request() {
+        let lookup = [("client.dns.lookup", "resolve_canonical_bootstrap_servers_only")];
+        let host = |pairs| admin("127.0.0.1:1", pairs).unwrap().bootstrap.remove(0).host;
+        assert_eq!(host(&[]), "127.0.0.1");
+        assert!(host(&lookup).starts_with("localhost"), "{}", host(&lookup));
     }
 
     #[test]
