@@ -11,6 +11,7 @@ pub mod log;
 pub mod properties;
 pub mod record;
 mod tasks;
+pub mod text;
 mod topic_partition;
 pub mod wire;
 

@@ -1,0 +1,286 @@
+//! Reads input of any length line by line.
+
+use std::fmt;
+use std::io::{self, ErrorKind, Read};
+
+use encoding_rs::Decoder;
+
+use super::encoding::{self, MARK};
+use super::{MAX_LINE_BYTES, Problem};
+
+const CHUNK_BYTES: usize = 64 * 1024;
+
+/// The lines of a file or a pipe, without their ends (`\n`, `\r\n` or `\r`). The last line may lack its end. A line
+/// is returned as soon as it has arrived. Lines are data here, so they may contain zero bytes. An error is the last
+/// item.
+pub struct Lines<R> {
+    input: R,
+    reading: Reading,
+    limit: usize,
+    chunk: Vec<u8>,
+    /// Input in UTF-8, of which `at` bytes are used.
+    ready: Vec<u8>,
+    at: usize,
+    /// Whether the last line ended with `\r`, so that a `\n` right after it belongs to the same line end.
+    skip_line_feed: bool,
+    has_ended: bool,
+    number: u64,
+    bytes_read: u64,
+}
+
+enum Reading {
+    Undecided,
+    Utf8,
+    Utf16(Decoder),
+    /// What follows the ready input is not UTF-16.
+    BrokenUtf16,
+    Java,
+}
+
+impl<R> fmt::Debug for Lines<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Lines")
+            .field("number", &self.number)
+            .finish_non_exhaustive()
+    }
+}
+
+impl<R: Read> Lines<R> {
+    /// Reads UTF-8, or UTF-16 with a byte order mark.
+    pub fn new(input: R) -> Self {
+        Self {
+            input,
+            reading: Reading::Undecided,
+            limit: MAX_LINE_BYTES,
+            chunk: vec![0; CHUNK_BYTES],
+            ready: Vec::new(),
+            at: 0,
+            skip_line_feed: false,
+            has_ended: false,
+            number: 0,
+            bytes_read: 0,
+        }
+    }
+
+    /// Reads as Java's `BufferedReader` does, for scripts: a mark stays, and bytes that are not UTF-8 become U+FFFD.
+    pub fn as_in_java(input: R) -> Self {
+        Self {
+            reading: Reading::Java,
+            ..Self::new(input)
+        }
+    }
+
+    /// Allows lines of this many bytes instead of [`MAX_LINE_BYTES`].
+    #[must_use]
+    pub fn with_limit(self, limit: usize) -> Self {
+        Self { limit, ..self }
+    }
+
+    /// The number of the last line, from 1.
+    pub fn number(&self) -> u64 {
+        self.number
+    }
+
+    /// How many bytes were taken from the input.
+    pub fn bytes_read(&self) -> u64 {
+        self.bytes_read
+    }
+
+    /// Whether the next line can be had without waiting for input.
+    pub fn has_whole_line(&self) -> bool {
+        let ready = &self.ready[self.at..];
+        let skipped = usize::from(self.skip_line_feed && ready.starts_with(b"\n"));
+        memchr::memchr2(b'\n', b'\r', &ready[skipped..]).is_some()
+    }
+
+    fn next_line(&mut self) -> Result<Option<String>, Problem> {
+        let mut line = Vec::new();
+        loop {
+            let ready = &self.ready[self.at..];
+            if ready.is_empty() {
+                if self.refill()? {
+                    continue;
+                }
+                // A file that has only a mark has no line.
+                let last = self.text(line)?;
+                return Ok(Some(last).filter(|last| !last.is_empty()));
+            }
+            if std::mem::take(&mut self.skip_line_feed) && ready[0] == b'\n' {
+                self.at += 1;
+                continue;
+            }
+            let end = memchr::memchr2(b'\n', b'\r', ready);
+            let part = &ready[..end.unwrap_or(ready.len())];
+            if line.len() + part.len() > self.limit {
+                let (line, limit) = (self.number + 1, self.limit);
+                return Err(Problem::LongLine { line, limit });
+            }
+            line.try_reserve(part.len()).map_err(io::Error::from)?;
+            line.extend_from_slice(part);
+            self.at += part.len();
+            if let Some(end) = end {
+                self.skip_line_feed = ready[end] == b'\r';
+                self.at += 1;
+                return self.text(line).map(Some);
+            }
+        }
+    }
+
+    fn text(&self, line: Vec<u8>) -> Result<String, Problem> {
+        match (String::from_utf8(line), &self.reading) {
+            (Ok(text), Reading::Java) => Ok(text),
+            (Err(e), Reading::Java) => Ok(String::from_utf8_lossy(e.as_bytes()).into_owned()),
+            // Files that were joined have marks further down, too.
+            (Ok(text), _) if text.starts_with(MARK) => Ok(text.trim_start_matches(MARK).to_owned()),
+            (Ok(text), _) => Ok(text),
+            (Err(e), _) => Err(Problem::NotUtf8 {
+                line: self.number + 1,
+                byte: e.as_bytes()[e.utf8_error().valid_up_to()],
+            }),
+        }
+    }
+
+    /// Replaces the ready input. Returns false at the end.
+    fn refill(&mut self) -> Result<bool, Problem> {
+        if matches!(self.reading, Reading::BrokenUtf16) {
+            return Err(Problem::NotUtf16 { line: self.number + 1 });
+        }
+        if self.has_ended {
+            return Ok(false);
+        }
+        let mut len = self.read_chunk(0)?;
+        if matches!(self.reading, Reading::Undecided) {
+            while !self.has_ended && encoding::is_undecided(&self.chunk[..len]) {
+                len += self.read_chunk(len)?;
+            }
+            self.reading = detect(&self.chunk[..len])?;
+        }
+        self.at = 0;
+        self.ready.clear();
+        if let Reading::Utf16(decoder) = &mut self.reading {
+            let mut text = String::new();
+            if !encoding::append_utf16(decoder, &self.chunk[..len], self.has_ended, &mut text) {
+                self.reading = Reading::BrokenUtf16;
+            }
+            self.ready = text.into_bytes();
+        } else {
+            self.ready.extend_from_slice(&self.chunk[..len]);
+        }
+        Ok(true)
+    }
+
+    fn read_chunk(&mut self, from: usize) -> io::Result<usize> {
+        loop {
+            match self.input.read(&mut self.chunk[from..]) {
+                Err(e) if e.kind() == ErrorKind::Interrupted => {}
+                Err(e) => return Err(e),
+                Ok(len) => {
+                    self.has_ended = len == 0;
+                    self.bytes_read += len as u64;
+                    return Ok(len);
+                }
+            }
+        }
+    }
+}
+
+fn detect(start: &[u8]) -> Result<Reading, Problem> {
+    if let Some(problem) = encoding::foreign(start) {
+        return Err(problem);
+    }
+    if let Some(utf16) = encoding::marked_utf16(start) {
+        return Ok(Reading::Utf16(utf16.new_decoder_without_bom_handling()));
+    }
+    // Data may have zero bytes, so it takes more than one character to tell, and even then it is only likely.
+    let first = encoding::unmarked_utf16(start);
+    let mut units = start.chunks(2).take(8);
+    if first.is_some() && start.len() >= 6 && units.all(|unit| encoding::unmarked_utf16(unit) == first) {
+        return Err(Problem::Foreign {
+            kind: "probably in the encoding UTF-16, without a byte order mark",
+            advice: "save it as UTF-8",
+        });
+    }
+    Ok(Reading::Utf8)
+}
+
+impl<R: Read> Iterator for Lines<R> {
+    type Item = Result<String, Problem>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let line = self.next_line().transpose()?;
+        self.number += 1;
+        if line.is_err() {
+            (self.reading, self.has_ended, self.at) = (Reading::Utf8, true, self.ready.len());
+        }
+        Some(line)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::spellings;
+    use super::*;
+
+    /// A pipe that delivers this many bytes at a time.
+    struct Trickle<'a>(&'a [u8], u64);
+
+    impl Read for Trickle<'_> {
+        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+            (&mut self.0).take(self.1).read(buffer)
+        }
+    }
+
+    fn all(lines: Lines<impl Read>) -> Vec<String> {
+        lines.map(|line| line.unwrap_or_else(|e| format!("! {e}"))).collect()
+    }
+
+    #[test]
+    fn every_spelling_gives_the_same_lines_in_pieces_of_any_size() {
+        for text in spellings::texts(120) {
+            for (name, bytes) in spellings::of(&text) {
+                for size in [1, 2, 3, 1000] {
+                    let lines = all(Lines::new(Trickle(&bytes, size)));
+                    assert_eq!(lines, text.lines().collect::<Vec<_>>(), "{name}, {size}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn an_error_follows_the_lines_before_it() {
+        for (bytes, start) in [
+            (&b"a\n\xe4\nb\n"[..], "! line 2 is not UTF-8"),
+            (b"\xff\xfea\0\n\0\0\xdcb\0", "! line 2 is not valid UTF-16"),
+            (b"\xff\xfea\0\n\0b", "! line 2 is not valid UTF-16"),
+        ] {
+            let lines = all(Lines::new(bytes));
+            assert!(
+                lines.len() == 2 && lines[0] == "a" && lines[1].starts_with(start),
+                "{lines:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn other_files_are_named_before_the_first_line() {
+        let zip = all(Lines::new(Trickle(b"PK\x03\x04\n", 1)));
+        assert!(zip.len() == 1 && zip[0].starts_with("! it is a zip archive"), "{zip:?}");
+        assert!(all(Lines::new(&b"a\0b\0\n\0"[..]))[0].contains("UTF-16"));
+        assert_eq!(all(Lines::new(&b"a\0bc\0\n"[..])), ["a\0bc\0"]);
+    }
+
+    #[test]
+    fn a_line_without_an_end_is_refused() {
+        let lines = all(Lines::new(b"abc\n".chain(io::repeat(0))).with_limit(3));
+        assert_eq!(
+            lines,
+            ["abc", "! line 2 is too long: kt reads at most 3 bytes in one line"]
+        );
+    }
+
+    #[test]
+    fn java_keeps_marks_and_replaces_bytes() {
+        let lines = all(Lines::as_in_java(&b"\xef\xbb\xbfa\r\nb\xff\r\rc"[..]));
+        assert_eq!(lines, ["\u{feff}a", "b\u{fffd}", "", "c"]);
+    }
+}
