@@ -1,9 +1,11 @@
 //! A consumer built on librdkafka, with the errors of Java's consumer. Feature `librdkafka`.
 
+use std::ffi::CStr;
+
 use rdkafka::consumer::{Consumer as _, StreamConsumer};
 use rdkafka::error::KafkaError;
-use rdkafka::message::{BorrowedMessage, Headers as _, Message as _};
-use rdkafka::types::RDKafkaErrorCode;
+use rdkafka::message::{BorrowedMessage, Message as _};
+use rdkafka::types::{RDKafkaErrorCode, RDKafkaRespErr};
 use rdkafka::{Offset, TopicPartitionList};
 
 use super::error::ApiError;
@@ -65,11 +67,25 @@ impl Record<'_> {
         }
     }
 
+    /// A name that is not UTF-8 is returned as U+FFFD. [`crate::fetch`] returns its bytes.
     pub fn headers(&self) -> impl Iterator<Item = (&str, Option<&[u8]>)> {
-        self.0
-            .headers()
-            .into_iter()
-            .flat_map(|h| h.iter().map(|one| (one.key, one.value)))
+        // rdkafka's own methods panic on such a name.
+        let mut all = std::ptr::null_mut();
+        // SAFETY: the message is alive. Without headers, `all` stays null.
+        unsafe { rdkafka_sys::rd_kafka_message_headers(self.0.ptr(), &raw mut all) };
+        (0..).map_while(move |index| {
+            let (mut name, mut value, mut size) = (std::ptr::null(), std::ptr::null(), 0);
+            // SAFETY: the headers belong to the message, which outlives the iterator. A name is null-terminated.
+            unsafe {
+                let headers = all.as_ref()?;
+                let end =
+                    rdkafka_sys::rd_kafka_header_get_all(headers, index, &raw mut name, &raw mut value, &raw mut size);
+                (end == RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR).then(|| {
+                    let value = (!value.is_null()).then(|| std::slice::from_raw_parts(value.cast::<u8>(), size));
+                    (CStr::from_ptr(name).to_str().unwrap_or("\u{fffd}"), value)
+                })
+            }
+        })
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use tokio::sync::OwnedSemaphorePermit;
+use uuid::Uuid;
 
 use kt_formats::TopicPartition;
 use kt_formats::record::batch::MAGIC_OFFSET;
@@ -32,11 +33,21 @@ pub struct Fetched {
     /// Where the next fetch starts.
     pub next_offset: i64,
     pub high_watermark: i64,
+    /// Nil before Kafka 2.8.
+    pub(super) topic_id: Uuid,
     pub(super) records: Bytes,
     /// `None` for `read_uncommitted`.
     pub(super) aborted: Option<Vec<Aborted>>,
     pub(super) check_crcs: bool,
     pub(super) _buffer_permit: Option<Arc<OwnedSemaphorePermit>>,
+}
+
+/// A batch that cannot be read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Damage {
+    /// The first offset of the batch, or [`Fetched::from`] if that is later.
+    pub offset: i64,
+    pub error: RecordError,
 }
 
 /// Called for one record after another, until it breaks.
@@ -67,26 +78,34 @@ pub(super) struct End {
     pub(super) leader_epoch: i32,
 }
 
-/// Returns where the last complete batch ends, or `None` if there is none.
+/// Returns where the last complete batch ends, and the size up to there. Stops before a batch whose header is
+/// damaged, so that the records before it are still read.
 ///
 /// # Errors
-/// The bytes are not valid batches.
-pub(super) fn end_of(records: &[u8]) -> Result<Option<End>, RecordError> {
+/// The first batch is damaged.
+pub(super) fn end_of(records: &[u8]) -> Result<Option<(End, usize)>, RecordError> {
     let mut rest = records;
-    let mut end = None;
-    while let Some(bytes) = next_batch(&mut rest)? {
-        let (last, leader_epoch) = if is_legacy(bytes) {
-            (LegacyBatch::new(bytes).last_offset(), NO_EPOCH)
-        } else {
-            let header = parse(bytes)?.header;
-            (header.last_offset(), header.partition_leader_epoch)
-        };
-        end = Some(End {
-            offset: last.wrapping_add(1),
-            leader_epoch,
-        });
+    let mut found = None;
+    loop {
+        match next_batch(&mut rest).and_then(|bytes| bytes.map(end_of_batch).transpose()) {
+            Ok(Some(end)) => found = Some((end, records.len() - rest.len())),
+            Err(e) if found.is_none() => return Err(e),
+            Ok(None) | Err(_) => return Ok(found),
+        }
     }
-    Ok(end)
+}
+
+fn end_of_batch(bytes: &[u8]) -> Result<End, RecordError> {
+    let (last, leader_epoch) = if is_legacy(bytes) {
+        (LegacyBatch::new(bytes).last_offset(), NO_EPOCH)
+    } else {
+        let header = parse(bytes)?.header;
+        (header.last_offset(), header.partition_leader_epoch)
+    };
+    Ok(End {
+        offset: last.wrapping_add(1),
+        leader_epoch,
+    })
 }
 
 pub(super) fn parse(bytes: &[u8]) -> Result<Batch<'_>, RecordError> {
@@ -101,11 +120,35 @@ impl Fetched {
             from: 0,
             next_offset: 0,
             high_watermark: -1,
+            topic_id: Uuid::nil(),
             records,
             aborted: None,
             check_crcs,
             _buffer_permit: None,
         }
+    }
+
+    /// No records, to tell that reading goes on at `offset`.
+    pub(super) fn position(partition: TopicPartition, topic_id: Uuid, offset: i64) -> Self {
+        Self {
+            from: offset,
+            next_offset: offset,
+            topic_id,
+            ..Self::from_records(partition, Bytes::new(), false)
+        }
+    }
+
+    /// The id of the topic that the records come from. Nil before Kafka 2.8.
+    pub fn topic_id(&self) -> Uuid {
+        self.topic_id
+    }
+
+    /// The leader epoch of the batch that holds an offset, which a commit should carry.
+    pub fn leader_epoch_at(&self, offset: i64) -> Option<i32> {
+        let mut rest = &self.records[..];
+        let ends = std::iter::from_fn(|| end_of_batch(next_batch(&mut rest).ok()??).ok());
+        let mut epochs = ends.filter(|end| end.offset > offset).map(|end| end.leader_epoch);
+        epochs.next().filter(|epoch| *epoch != NO_EPOCH)
     }
 
     /// The size as received, before decompression.
@@ -119,21 +162,30 @@ impl Fetched {
     /// # Errors
     /// A batch is corrupt. The records before it have been visited.
     pub fn visit(&self, mut each: impl FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, RecordError> {
-        self.visit_all(&mut each)
+        self.read(&mut each).map_err(|damage| damage.error)
     }
 
-    fn visit_all(&self, each: &mut RecordVisitor<'_>) -> Result<i64, RecordError> {
+    /// Like [`Fetched::visit`], but tells where a batch is corrupt.
+    ///
+    /// # Errors
+    /// A batch is corrupt. The records before it have been visited.
+    pub fn read(&self, each: &mut dyn FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, Damage> {
         let mut filter = Filter::new(self.aborted.as_deref());
         let mut rest = &self.records[..];
-        while let Some(bytes) = next_batch(&mut rest)? {
+        let mut offset = self.from;
+        while let Some(bytes) = next_batch(&mut rest).map_err(|error| Damage { offset, error })? {
             let flow = if is_legacy(bytes) {
-                self.legacy(bytes, each)?
+                self.legacy(bytes, each)
             } else {
-                self.batch(&parse(bytes)?, &mut filter, each)?
+                parse(bytes).and_then(|batch| {
+                    offset = offset.max(batch.header.base_offset);
+                    self.batch(&batch, &mut filter, each)
+                })
             };
-            if let ControlFlow::Break(next) = flow {
+            if let ControlFlow::Break(next) = flow.map_err(|error| Damage { offset, error })? {
                 return Ok(next);
             }
+            offset = end_of_batch(bytes).map_or(offset, |end| end.offset.max(offset));
         }
         Ok(self.next_offset)
     }
@@ -156,6 +208,10 @@ impl Fetched {
     fn legacy(&self, bytes: &[u8], each: &mut RecordVisitor<'_>) -> Result<ControlFlow<i64>, RecordError> {
         let mut flow = ControlFlow::Continue(());
         let batch = LegacyBatch::new(bytes);
+        if self.check_crcs && !batch.is_valid() {
+            let text = format!("Record is corrupt (stored crc = {})", batch.crc());
+            return Err(RecordError::Corrupt(text));
+        }
         let timestamp_type = batch.timestamp_type().unwrap_or(TimestampType::CreateTime);
         batch.records()?.for_each(|record| {
             let record = Record {

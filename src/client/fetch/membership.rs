@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext, Rebalance};
 use rdkafka::error::KafkaError;
 use rdkafka::topic_partition_list::TopicPartitionListElem;
@@ -25,6 +25,7 @@ use crate::produce::to_api_error;
 use crate::props::Properties;
 use crate::too_old;
 use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
 
 /// How often the member's thread checks whether to stop.
 const POLL: Duration = Duration::from_millis(100);
@@ -54,7 +55,46 @@ fn partition_of(p: &TopicPartitionListElem<'_>) -> TopicPartition {
 }
 
 /// The next offset of each partition, as reported by the reader.
-type Positions = Arc<Mutex<BTreeMap<TopicPartition, i64>>>;
+type Positions = Arc<Mutex<BTreeMap<TopicPartition, Position>>>;
+
+#[derive(Clone, Copy, Debug)]
+struct Position {
+    offset: i64,
+    /// That of the record before the offset.
+    leader_epoch: Option<i32>,
+}
+
+impl Position {
+    fn at(offset: i64) -> Self {
+        Self {
+            offset,
+            leader_epoch: None,
+        }
+    }
+}
+
+/// Lets rebalances and the reader take turns, as they do in Java, where both happen in `poll`.
+#[derive(Debug, Default)]
+struct Turns {
+    /// How many rebalances have begun.
+    rebalances: AtomicU64,
+    reading: Mutex<()>,
+}
+
+/// The reader's turn: rebalances wait until it is dropped, so they commit all that it has processed.
+#[derive(Debug)]
+pub struct Turn<'a> {
+    turns: &'a Turns,
+    assignment: u64,
+    _reading: MutexGuard<'a, ()>,
+}
+
+impl Turn<'_> {
+    /// Whether a rebalance is waiting. The reader should then set its position and drop this.
+    pub fn is_over(&self) -> bool {
+        self.turns.rebalances.load(Ordering::SeqCst) != self.assignment
+    }
+}
 
 type Context = Callbacks<Membership>;
 
@@ -63,6 +103,7 @@ type Context = Callbacks<Membership>;
 struct Membership {
     changed: Arc<AtomicBool>,
     positions: Positions,
+    turns: Arc<Turns>,
     commits: bool,
 }
 
@@ -71,9 +112,17 @@ fn commit(consumer: &BaseConsumer<Context>, positions: &Positions, mode: CommitM
     let mut list = TopicPartitionList::new();
     let assigned = consumer.assignment().map_err(|e| to_api_error(&e))?;
     for partition in assigned.elements().iter().map(partition_of) {
-        if let Some(offset) = positions.lock().get(&partition) {
-            list.add_partition_offset(&partition.topic, partition.partition, Offset::Offset(*offset))
-                .map_err(|e| to_api_error(&e))?;
+        let Some(position) = positions.lock().get(&partition).copied() else {
+            continue;
+        };
+        list.add_partition_offset(&partition.topic, partition.partition, Offset::Offset(position.offset))
+            .map_err(|e| to_api_error(&e))?;
+        if let Some(epoch) = position.leader_epoch {
+            // SAFETY: the list is alive, and its last element was just added. rdkafka has no method for the epoch.
+            unsafe {
+                let last = (*list.ptr()).elems.add(list.count() - 1);
+                rdkafka_sys::rd_kafka_topic_partition_set_leader_epoch(last, epoch);
+            }
         }
     }
     if list.count() == 0 {
@@ -84,6 +133,8 @@ fn commit(consumer: &BaseConsumer<Context>, positions: &Positions, mode: CommitM
 
 impl ConsumerContext for Context {
     fn pre_rebalance(&self, consumer: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {
+        self.own.turns.rebalances.fetch_add(1, Ordering::SeqCst);
+        drop(self.own.turns.reading.lock());
         if let (Rebalance::Revoke(_), true) = (rebalance, self.own.commits) {
             // If the group has already removed us, the next owner reads these records again.
             let _ = commit(consumer, &self.own.positions, CommitMode::Sync);
@@ -107,7 +158,11 @@ impl ConsumerContext for Context {
 /// A member of a group. Dropping it leaves the group without a commit.
 pub struct Member {
     consumer: Arc<BaseConsumer<Context>>,
-    changes: mpsc::UnboundedReceiver<Change>,
+    /// Each with the number of rebalances before it.
+    changes: mpsc::UnboundedReceiver<(Change, u64)>,
+    /// That number for the last change that was returned.
+    assignment: u64,
+    turns: Arc<Turns>,
     stop: Arc<AtomicBool>,
     poller: Option<JoinHandle<()>>,
     positions: Positions,
@@ -123,7 +178,8 @@ impl std::fmt::Debug for Member {
 
 impl Member {
     /// Joins the group `group.id` at `bootstrap.servers`, and subscribes to topics. A name that starts with `^` is a
-    /// regular expression. `fallback` is where to start without a committed offset; `None` makes that an error.
+    /// regular expression. Without topics, it waits for [`Member::subscribe`]. `fallback` is where to start without a
+    /// committed offset; `None` makes that an error.
     ///
     /// # Errors
     /// Kafka's `ConfigException`, or librdkafka's error for a setting or a topic name.
@@ -139,17 +195,20 @@ impl Member {
         // We commit explicitly, in `commit`.
         config.rdkafka.set("enable.auto.commit", "false");
         config.rdkafka.set("enable.auto.offset.store", "false");
-        let positions = Positions::default();
+        let (positions, turns) = (Positions::default(), Arc::<Turns>::default());
         let context = Context {
             data: config.context()?,
             own: Membership {
                 changed: Arc::new(AtomicBool::new(false)),
                 positions: positions.clone(),
+                turns: turns.clone(),
                 commits,
             },
         };
         let consumer = config.create(context.clone(), |c: &BaseConsumer<Context>| c.client())?;
-        consumer.subscribe(topics).map_err(|e| to_api_error(&e))?;
+        if !topics.is_empty() {
+            consumer.subscribe(topics).map_err(|e| to_api_error(&e))?;
+        }
         needs::add(props.get("group.id").map(|group| Need::Group(group.to_owned())));
         let consumer = Arc::new(consumer);
         let stop = Arc::new(AtomicBool::new(false));
@@ -157,7 +216,7 @@ impl Member {
         let (refused, properties) = (out.clone(), props.clone());
         let check = async move {
             tokio::select! {
-                refusal = too_old::member_refusal(&properties) => drop(refused.send(Change::Failed(refusal))),
+                refusal = too_old::member_refusal(&properties) => drop(refused.send((Change::Failed(refusal), 0))),
                 () = refused.closed() => {}
             }
         };
@@ -185,6 +244,8 @@ impl Member {
         Ok(Member {
             consumer,
             changes,
+            assignment: 0,
+            turns,
             stop,
             poller: Some(poller),
             positions,
@@ -193,12 +254,36 @@ impl Member {
         })
     }
 
+    /// Replaces the subscription. Without topics, the member leaves the group until it gets some.
+    ///
+    /// # Errors
+    /// librdkafka rejects a name.
+    pub fn subscribe(&self, topics: &[&str]) -> Result<(), ApiError> {
+        if topics.is_empty() {
+            self.consumer.unsubscribe();
+            return Ok(());
+        }
+        self.consumer.subscribe(topics).map_err(|e| to_api_error(&e))
+    }
+
     /// Starts to read an assignment, unless it is empty. The fetcher also gets the brokers that this member knows,
     /// because the bootstrap servers may be gone by now.
     ///
     /// # Errors
     /// See [`Fetcher::start`].
     pub fn fetch(&self, starts: Vec<(TopicPartition, Start)>) -> Result<Option<Fetcher>, ApiError> {
+        self.fetch_with(FetchSettings::from_props(&self.props), starts)
+    }
+
+    /// Like [`Member::fetch`], with other settings than those of the member's properties.
+    ///
+    /// # Errors
+    /// See [`Fetcher::start`].
+    pub fn fetch_with(
+        &self,
+        settings: FetchSettings,
+        starts: Vec<(TopicPartition, Start)>,
+    ) -> Result<Option<Fetcher>, ApiError> {
         let Some((first, _)) = starts.first() else {
             return Ok(None);
         };
@@ -212,26 +297,46 @@ impl Member {
             bootstrap: Bootstrap::Servers(servers.join(",")),
             props: self.props.clone(),
         };
-        Fetcher::start(&connect, FetchSettings::from_props(&self.props), starts).map(Some)
+        Fetcher::start(&connect, settings, starts).map(Some)
     }
 
     /// Waits for the next change. Returns `None` after [`Change::Failed`]. Cancel safe.
     pub async fn changed(&mut self) -> Option<Change> {
-        let change = self.changes.recv().await;
-        if matches!(change, Some(Change::Failed(_))) {
+        let (change, assignment) = self.changes.recv().await?;
+        self.assignment = assignment;
+        if matches!(change, Change::Failed(_)) {
             self.changes.close();
         }
-        change
+        Some(change)
+    }
+
+    /// Begins the reader's turn. Returns `None` if the assignment that [`Member::changed`] returned last is outdated, so
+    /// that its records may belong to another member by now.
+    pub fn turn(&self) -> Option<Turn<'_>> {
+        let turn = Turn {
+            turns: &self.turns,
+            assignment: self.assignment,
+            _reading: self.turns.reading.lock(),
+        };
+        (!turn.is_over()).then_some(turn)
+    }
+
+    /// Whether positions are committed (`enable.auto.commit`).
+    pub fn commits(&self) -> bool {
+        self.commits
     }
 
     /// Sets the next offset to read in a partition. It is committed periodically, when partitions are revoked, and on
     /// close.
     pub fn set_position(&self, partition: &TopicPartition, offset: i64) {
-        let mut positions = self.positions.lock();
-        match positions.get_mut(partition) {
-            Some(position) => *position = offset,
-            None => drop(positions.insert(partition.clone(), offset)),
-        }
+        self.set_position_in_epoch(partition, offset, None);
+    }
+
+    /// Like [`Member::set_position`], with the leader epoch of the record before the offset. With it, the next reader
+    /// notices if the log was truncated.
+    pub fn set_position_in_epoch(&self, partition: &TopicPartition, offset: i64, leader_epoch: Option<i32>) {
+        let position = Position { offset, leader_epoch };
+        self.positions.lock().insert(partition.clone(), position);
     }
 
     /// Commits these offsets and waits for the coordinator, regardless of `enable.auto.commit`.
@@ -258,6 +363,23 @@ impl Member {
     /// # Errors
     /// The commit failed. The member has left the group regardless.
     pub fn close(mut self) -> Result<(), ApiError> {
+        self.commit_and_leave()
+    }
+
+    /// Like [`Member::close`], for a process that is about to exit: does not wait for librdkafka's threads.
+    ///
+    /// # Errors
+    /// The commit failed. The member has left the group regardless.
+    pub fn close_at_exit(mut self) -> Result<(), ApiError> {
+        let committed = self.commit_and_leave();
+        // Dropping the consumer does the same, but checks only every 100 ms whether it is done.
+        // SAFETY: `self` holds the client, and its thread has ended.
+        unsafe { rdkafka_sys::rd_kafka_consumer_close(self.consumer.client().native_ptr()) };
+        std::mem::forget(self);
+        committed
+    }
+
+    fn commit_and_leave(&mut self) -> Result<(), ApiError> {
         let committed = if self.commits {
             commit(&self.consumer, &self.positions, CommitMode::Sync)
         } else {
@@ -285,13 +407,31 @@ impl Drop for Member {
     }
 }
 
+fn is_away(e: &KafkaError) -> bool {
+    use RDKafkaErrorCode::{BrokerTransportFailure, OperationTimedOut, TimedOutQueue, WaitingForCoordinator};
+    let is_local = |code| {
+        [
+            BrokerTransportFailure,
+            OperationTimedOut,
+            TimedOutQueue,
+            WaitingForCoordinator,
+        ]
+        .contains(&code)
+    };
+    e.rdkafka_error_code()
+        .is_some_and(|code| match i16::try_from(code as i32) {
+            Ok(n) if n > 0 => ErrorCode::from(n).is_retriable(),
+            _ => is_local(code),
+        })
+}
+
 /// The thread that serves librdkafka's callbacks.
 struct Watch {
     consumer: Arc<BaseConsumer<Context>>,
     context: Context,
     group: String,
     fallback: Option<Start>,
-    out: mpsc::UnboundedSender<Change>,
+    out: mpsc::UnboundedSender<(Change, u64)>,
     stop: Arc<AtomicBool>,
     /// `auto.commit.interval.ms`.
     commit_interval: Duration,
@@ -321,7 +461,8 @@ impl Watch {
                 None => continue,
             };
             let is_fatal = matches!(change, Change::Failed(_));
-            if self.out.send(change).is_err() || is_fatal {
+            let rebalances = self.context.own.turns.rebalances.load(Ordering::SeqCst);
+            if self.out.send((change, rebalances)).is_err() || is_fatal {
                 return;
             }
         }
@@ -366,7 +507,7 @@ impl Watch {
             let mut positions = self.context.own.positions.lock();
             for p in found.elements() {
                 if let (Offset::Offset(n), Ok(())) = (p.offset(), p.error()) {
-                    positions.entry(partition_of(&p)).or_insert(n);
+                    positions.entry(partition_of(&p)).or_insert(Position::at(n));
                 }
             }
         }
@@ -382,6 +523,11 @@ impl Watch {
             Ok(committed) => committed,
             // Another rebalance is in progress. Its assignment will replace this one.
             Err(e) if e.rdkafka_error_code() == Some(RDKafkaErrorCode::RebalanceInProgress) => return Ok(Vec::new()),
+            // Like Java's consumer, waits for the coordinator however long it is away.
+            Err(e) if is_away(&e) => {
+                self.context.own.changed.store(true, Ordering::Release);
+                return Ok(Vec::new());
+            }
             Err(e) => return Err(to_api_error(&e)),
         };
         self.context.data.reset_by_duration(&*self.consumer, &mut committed)?;
@@ -391,7 +537,7 @@ impl Watch {
         let start = |p: &TopicPartitionListElem<'_>| {
             let partition = partition_of(p);
             let start = match (p.offset(), self.fallback) {
-                _ if positions.contains_key(&partition) => Start::Offset(positions[&partition]),
+                _ if positions.contains_key(&partition) => Start::Offset(positions[&partition].offset),
                 (Offset::Offset(n), _) => Start::Offset(n),
                 (_, Some(fallback)) => fallback,
                 (_, None) => {

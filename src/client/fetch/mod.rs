@@ -33,6 +33,7 @@ pub mod replica;
 #[cfg(test)]
 mod tests;
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::thread;
 
@@ -48,7 +49,7 @@ use super::samples::Samples;
 use kt_formats::TopicPartition;
 use kt_formats::record::RecordError;
 
-pub use data::{Aborted, Fetched};
+pub use data::{Aborted, Damage, Fetched};
 pub use position::Start;
 
 /// Fetch settings. The defaults are those of Kafka's `ConsumerConfig`.
@@ -152,6 +153,20 @@ impl Fetcher {
         settings: FetchSettings,
         partitions: Vec<(TopicPartition, Start)>,
     ) -> Result<Self, ApiError> {
+        Self::until(connect, settings, partitions, HashMap::new())
+    }
+
+    /// Like [`Fetcher::start`], but stops fetching a partition once it has reached its offset in `ends`. The last
+    /// [`Fetched`] may have records beyond it.
+    ///
+    /// # Errors
+    /// The thread cannot be started.
+    pub fn until(
+        connect: &ConnectConfig,
+        settings: FetchSettings,
+        partitions: Vec<(TopicPartition, Start)>,
+        ends: HashMap<TopicPartition, i64>,
+    ) -> Result<Self, ApiError> {
         let (out, incoming) = mpsc::unbounded_channel();
         let statistics = Arc::<Mutex<FetchStatistics>>::default();
         let counted = statistics.clone();
@@ -167,7 +182,7 @@ impl Fetcher {
                 runtime.block_on(async {
                     tokio::select! {
                         () = out.closed() => {}
-                        end = reader::read(&connect, (settings, counted), partitions, &out) => {
+                        end = reader::read(&connect, (settings, counted), (partitions, ends), &out) => {
                             if let Err(e) = end {
                                 // Fails only if the fetcher has been dropped.
                                 let _ = out.send(Err(e));
@@ -192,8 +207,26 @@ impl Fetcher {
     /// Errors that are fatal to Java's consumer, such as missing authorization, or an offset out of range without a
     /// reset policy.
     pub async fn next(&mut self) -> Option<Result<Fetched, ApiError>> {
+        loop {
+            match self.next_step().await {
+                Some(Ok(fetched)) if fetched.size_in_bytes() == 0 => {}
+                step => return step,
+            }
+        }
+    }
+
+    /// Like [`Fetcher::next`], but also returns a [`Fetched`] without records whenever a position was looked up or had to
+    /// move: at the start, after a reset, and after a truncation. So a caller sees every offset that is skipped.
+    pub async fn next_step(&mut self) -> Option<Result<Fetched, ApiError>> {
         self.incoming.recv().await
     }
+}
+
+/// Java's error for records that cannot be read, with the offset in its text.
+pub fn corrupt(partition: &TopicPartition, offset: i64, why: impl std::fmt::Display) -> ApiError {
+    ApiError::kafka(format!(
+        "Record batch for partition {partition} at offset {offset} is invalid, cause: {why}"
+    ))
 }
 
 impl From<RecordError> for ApiError {

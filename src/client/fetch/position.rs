@@ -1,6 +1,7 @@
 //! Start positions.
 
 use std::collections::HashMap;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use crate::admin::{Admin, IsolationLevel, OffsetSpec};
 use crate::error::ApiError;
@@ -13,6 +14,34 @@ pub enum Start {
     /// The end of the log (`read_uncommitted`) or the last stable offset.
     Latest,
     Offset(i64),
+}
+
+/// Returns where `auto.offset.reset=by_duration` starts: at the first record that is at most `ms` old, or at the end if
+/// there is none. Leaves out the partitions whose lookup may succeed later.
+///
+/// # Errors
+/// An offset cannot be looked up.
+pub(super) async fn by_duration(
+    admin: &Admin,
+    isolation: IsolationLevel,
+    partitions: Vec<TopicPartition>,
+    ms: i64,
+) -> Result<HashMap<TopicPartition, i64>, ApiError> {
+    // The ends come first, so that a record that arrives in between is not skipped.
+    let ends = partitions.into_iter().map(|partition| (partition, Start::Latest));
+    let mut starts = resolve(admin, isolation, ends.collect()).await?;
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let since = i64::try_from(now.as_millis()).unwrap_or(i64::MAX).saturating_sub(ms);
+    let recent = |partition: &TopicPartition| (partition.clone(), OffsetSpec::Timestamp(since.max(0)));
+    let requested: Vec<_> = starts.keys().map(recent).collect();
+    for (partition, found) in admin.list_offsets(&requested, isolation).await {
+        match found {
+            Ok(found) if found.offset < 0 => {}
+            Err(e) if e.is_retriable() => drop(starts.remove(&partition)),
+            found => drop(starts.insert(partition, found?.offset)),
+        }
+    }
+    Ok(starts)
 }
 
 /// Resolves start positions to offsets. Leaves out the partitions whose lookup may succeed later.

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use kt_formats::wire::messages::fetch_response::PartitionData;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
+use kt_formats::wire::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
 use kt_formats::wire::messages::{FetchRequest, FetchResponse, MetadataRequest, MetadataResponse, TopicName};
 use kt_formats::wire::protocol::{StrBytes, VersionRange};
 use parking_lot::Mutex;
@@ -16,12 +17,13 @@ use tokio::sync::{Semaphore, mpsc};
 use uuid::Uuid;
 
 use super::data::{Aborted, End, Fetched, NO_EPOCH, end_of};
-use super::position::{Start, resolve};
-use super::{FetchSettings, FetchStatistics};
+use super::position::{Start, by_duration, resolve};
+use super::{FetchSettings, FetchStatistics, corrupt};
 use crate::admin::{Admin, IsolationLevel};
 use crate::config::ConnectConfig;
 use crate::conn::{ApiRange, Conn};
 use crate::error::ApiError;
+use crate::offset_reset::OffsetReset;
 use crate::router::{Target, Verdict};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
@@ -43,6 +45,10 @@ type Out = mpsc::UnboundedSender<Result<Fetched, ApiError>>;
 /// State shared by all tasks.
 struct Shared {
     settings: FetchSettings,
+    /// Where to stop. Partitions that are not in here are read for ever.
+    ends: HashMap<TopicPartition, i64>,
+    /// The duration of `auto.offset.reset=by_duration`.
+    reset_ms: Option<i64>,
     /// `client.rack`
     rack: StrBytes,
     statistics: Arc<Mutex<FetchStatistics>>,
@@ -63,6 +69,8 @@ struct Leaderless {
     fetched_epoch: i32,
     /// The follower that the leader has sent us to.
     follower: Option<i32>,
+    /// Whether its offset was out of range.
+    is_reset: bool,
 }
 
 /// A partition with the broker to read it from, but perhaps no offset yet.
@@ -94,6 +102,7 @@ impl Cursor {
             start,
             fetched_epoch: if continues { self.fetched_epoch } else { NO_EPOCH },
             follower: None,
+            is_reset: false,
         }
     }
 }
@@ -105,7 +114,7 @@ impl Cursor {
 pub(super) async fn read(
     connect: &ConnectConfig,
     (settings, statistics): (FetchSettings, Arc<Mutex<FetchStatistics>>),
-    partitions: Vec<(TopicPartition, Start)>,
+    (partitions, ends): (Vec<(TopicPartition, Start)>, HashMap<TopicPartition, i64>),
     out: &Out,
 ) -> Result<(), ApiError> {
     needs::add(
@@ -120,6 +129,11 @@ pub(super) async fn read(
         .max(1);
     let shared = Arc::new(Shared {
         settings,
+        ends,
+        reset_ms: match admin.property("auto.offset.reset").and_then(OffsetReset::parse) {
+            Some(OffsetReset::ByDuration { ms }) => Some(ms),
+            _ => None,
+        },
         rack: StrBytes::from_string(admin.property("client.rack").unwrap_or_default().trim().to_owned()),
         statistics,
         out: out.clone(),
@@ -133,6 +147,7 @@ pub(super) async fn read(
         start,
         fetched_epoch: NO_EPOCH,
         follower: None,
+        is_reset: false,
     };
     let mut next: Vec<Leaderless> = partitions.into_iter().map(leaderless).collect();
     let mut first = true;
@@ -171,10 +186,11 @@ async fn by_broker(
         Err(e) if e.is_retriable() => MetadataResponse::default(),
         found => found?,
     };
+    let leaders = Leaders::of(&found);
     let mut waiting = Vec::new();
     let mut brokers: HashMap<i32, Vec<Located>> = HashMap::new();
     for mut entry in lost {
-        let Some((leader, leader_epoch, topic_id)) = leader_of(&found, &entry.partition)? else {
+        let Some((leader, leader_epoch, topic_id)) = leaders.find(&entry.partition)? else {
             waiting.push(entry);
             continue;
         };
@@ -195,22 +211,34 @@ async fn by_broker(
 
 /// Looks up the offsets to start at. Partitions whose leader does not answer are queued for another lookup.
 async fn cursors(admin: &Admin, shared: &Shared, partitions: Vec<Located>) -> Result<Vec<Cursor>, ApiError> {
-    let starts = partitions.iter().map(|p| (p.entry.partition.clone(), p.entry.start));
-    let offsets = resolve(&admin.once(), shared.settings.isolation, starts.collect()).await?;
+    let (admin, isolation) = (admin.once(), shared.settings.isolation);
+    let entries = partitions.iter().map(|p| &p.entry);
+    let (timed, others): (Vec<_>, Vec<_>) = entries.partition(|entry| entry.is_reset && shared.reset_ms.is_some());
+    let starts = others.iter().map(|entry| (entry.partition.clone(), entry.start));
+    let mut offsets = resolve(&admin, isolation, starts.collect()).await?;
+    if let Some(ms) = shared.reset_ms.filter(|_| !timed.is_empty()) {
+        let timed = timed.iter().map(|entry| entry.partition.clone());
+        offsets.extend(by_duration(&admin, isolation, timed.collect(), ms).await?);
+    }
     let (mut cursors, mut waiting) = (Vec::new(), Vec::new());
     for located in partitions {
         let entry = located.entry;
-        match offsets.get(&entry.partition) {
-            None => waiting.push(entry),
-            Some(&offset) => cursors.push(Cursor {
-                offset,
-                partition: entry.partition,
-                topic_id: located.topic_id,
-                leader_epoch: located.leader_epoch,
-                fetched_epoch: entry.fetched_epoch,
-                at_follower: entry.follower.map(|_| Instant::now()),
-            }),
+        let Some(&offset) = offsets.get(&entry.partition) else {
+            waiting.push(entry);
+            continue;
+        };
+        let cursor = Cursor {
+            offset,
+            partition: entry.partition,
+            topic_id: located.topic_id,
+            leader_epoch: located.leader_epoch,
+            fetched_epoch: entry.fetched_epoch,
+            at_follower: entry.follower.map(|_| Instant::now()),
+        };
+        if entry.start != Start::Offset(offset) {
+            shared.tell_position(&cursor);
         }
+        cursors.extend(shared.unfinished(cursor));
     }
     shared.look_up(waiting);
     Ok(cursors)
@@ -233,31 +261,47 @@ async fn metadata(admin: &Admin, lost: &[Leaderless]) -> Result<MetadataResponse
         .await
 }
 
-/// Returns the leader, its epoch and the topic id, or `None` if the partition currently has no leader.
-fn leader_of(found: &MetadataResponse, of: &TopicPartition) -> Result<Option<(i32, i32, Uuid)>, ApiError> {
-    let Some(topic) = found
-        .topics
-        .iter()
-        .find(|t| t.name.as_ref().is_some_and(|name| **name == *of.topic))
-    else {
-        return Ok(None);
-    };
-    match ErrorCode::from(topic.error_code) {
-        ErrorCode::NONE => {}
-        code if code.is_retriable() => return Ok(None),
-        code => return Err(unreadable(code, of)),
+/// A Metadata response, by topic and partition.
+struct Leaders<'a> {
+    topics: HashMap<&'a str, &'a MetadataResponseTopic>,
+    partitions: HashMap<(&'a str, i32), &'a MetadataResponsePartition>,
+}
+
+impl<'a> Leaders<'a> {
+    fn of(found: &'a MetadataResponse) -> Self {
+        let named = |topic: &'a MetadataResponseTopic| Some((topic.name.as_ref()?.as_str(), topic));
+        let topics: HashMap<_, _> = found.topics.iter().filter_map(named).collect();
+        let partitions = (topics.iter())
+            .flat_map(|(name, topic)| topic.partitions.iter().map(|p| ((*name, p.partition_index), p)))
+            .collect();
+        Self { topics, partitions }
     }
-    let partition = topic.partitions.iter().find(|p| p.partition_index == of.partition);
-    Ok(partition
-        .filter(|p| p.leader_id.0 >= 0 && p.error_code != ErrorCode::LEADER_NOT_AVAILABLE.code())
-        .map(|p| (p.leader_id.0, p.leader_epoch, topic.topic_id)))
+
+    /// Returns the leader, its epoch and the topic id, or `None` if the partition currently has no leader.
+    fn find(&self, of: &TopicPartition) -> Result<Option<(i32, i32, Uuid)>, ApiError> {
+        let Some(topic) = self.topics.get(&*of.topic) else {
+            return Ok(None);
+        };
+        match ErrorCode::from(topic.error_code) {
+            ErrorCode::NONE => {}
+            code if code.is_retriable() => return Ok(None),
+            code => return Err(unreadable(code, of)),
+        }
+        Ok((self.partitions.get(&(&*of.topic, of.partition)))
+            .filter(|p| p.leader_id.0 >= 0 && p.error_code != ErrorCode::LEADER_NOT_AVAILABLE.code())
+            .map(|p| (p.leader_id.0, p.leader_epoch, topic.topic_id)))
+    }
 }
 
 fn unreadable(code: ErrorCode, partition: &TopicPartition) -> ApiError {
-    if code == ErrorCode::TOPIC_AUTHORIZATION_FAILED {
-        return ApiError::with_text(code, format!("Not authorized to access topics: [{}]", partition.topic));
+    let topic = &partition.topic;
+    match code {
+        ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
+            ApiError::with_text(code, format!("Not authorized to access topics: [{topic}]"))
+        }
+        ErrorCode::INVALID_TOPIC_EXCEPTION => ApiError::with_text(code, format!("Invalid topics: [{topic}]")),
+        _ => ApiError::new(code, None),
     }
-    ApiError::new(code, None)
 }
 
 /// Fetches from one broker until it has no partitions left to read.
@@ -351,6 +395,8 @@ enum Outcome {
     Truncated(End),
     /// The leader has to be looked up again.
     Lost(Start),
+    /// The offset is out of range, so reading starts anew.
+    Reset(Start),
     /// The leader has a follower in our rack.
     Redirected(i32),
 }
@@ -388,7 +434,7 @@ impl Shared {
         &self,
         response: FetchResponse,
         version: i16,
-        mut cursors: Vec<Cursor>,
+        cursors: Vec<Cursor>,
     ) -> Result<Vec<Cursor>, ApiError> {
         match ErrorCode::from(response.error_code) {
             ErrorCode::NONE => {}
@@ -398,49 +444,62 @@ impl Shared {
             }
             code => return Err(ApiError::new(code, None)),
         }
-        let mut lost = Vec::new();
-        let mut got = 0;
+        let mut answers = HashMap::new();
         for topic in response.responses {
+            let name: Arc<str> = topic.topic.as_str().into();
             for data in topic.partitions {
-                let is_same = |cursor: &Cursor| {
-                    cursor.partition.partition == data.partition_index
-                        && match version >= FIRST_WITH_IDS {
-                            true => cursor.topic_id == topic.topic_id,
-                            false => *cursor.partition.topic == **topic.topic,
-                        }
-                };
-                let Some(index) = cursors.iter().position(is_same) else {
-                    continue;
-                };
-                match self.classify(data, &cursors[index])? {
-                    Outcome::Nothing => {}
-                    Outcome::Lost(start) => lost.push(cursors.remove(index).lost(start)),
-                    Outcome::Redirected(follower) => {
-                        let stay = Start::Offset(cursors[index].offset);
-                        lost.push(Leaderless {
-                            follower: Some(follower),
-                            ..cursors.remove(index).lost(stay)
-                        });
-                    }
-                    Outcome::Truncated(end) => {
-                        cursors[index].offset = end.offset;
-                        cursors[index].fetched_epoch = end.leader_epoch;
-                    }
-                    Outcome::Data(fetched, epoch) => {
-                        // Partitions with data move to the end, so that the others come first next time.
-                        let mut cursor = cursors.remove(index);
-                        cursor.offset = fetched.next_offset;
-                        cursor.fetched_epoch = epoch;
-                        cursors.push(cursor);
-                        got += 1;
-                        self.deliver(fetched).await?;
-                    }
+                answers.insert((topic.topic_id, name.clone(), data.partition_index), data);
+            }
+        }
+        let no_name: Arc<str> = "".into();
+        let (mut idle, mut served, mut lost) = (Vec::new(), Vec::new(), Vec::new());
+        for mut cursor in cursors {
+            let key = match version >= FIRST_WITH_IDS {
+                true => (cursor.topic_id, no_name.clone(), cursor.partition.partition),
+                false => (Uuid::nil(), cursor.partition.topic.clone(), cursor.partition.partition),
+            };
+            let outcome = answers.remove(&key).map(|data| self.classify(data, &cursor));
+            match outcome.transpose()?.unwrap_or(Outcome::Nothing) {
+                Outcome::Nothing => idle.push(cursor),
+                Outcome::Lost(start) => lost.push(cursor.lost(start)),
+                Outcome::Reset(start) => lost.push(Leaderless {
+                    is_reset: true,
+                    ..cursor.lost(start)
+                }),
+                Outcome::Redirected(follower) => {
+                    let stay = Start::Offset(cursor.offset);
+                    lost.push(Leaderless {
+                        follower: Some(follower),
+                        ..cursor.lost(stay)
+                    });
+                }
+                Outcome::Truncated(end) => {
+                    (cursor.offset, cursor.fetched_epoch) = (end.offset, end.leader_epoch);
+                    self.tell_position(&cursor);
+                    idle.push(cursor);
+                }
+                Outcome::Data(fetched, epoch) => {
+                    (cursor.offset, cursor.fetched_epoch) = (fetched.next_offset, epoch);
+                    served.extend(self.unfinished(cursor));
+                    self.deliver(fetched).await?;
                 }
             }
         }
-        debug_assert!(got <= cursors.len());
         self.look_up(lost);
-        Ok(cursors)
+        // Partitions with data move to the end, so that the others come first next time.
+        idle.append(&mut served);
+        Ok(idle)
+    }
+
+    fn unfinished(&self, cursor: Cursor) -> Option<Cursor> {
+        let end = self.ends.get(&cursor.partition);
+        end.is_none_or(|end| cursor.offset < *end).then_some(cursor)
+    }
+
+    fn tell_position(&self, cursor: &Cursor) {
+        let position = Fetched::position(cursor.partition.clone(), cursor.topic_id, cursor.offset);
+        // Fails only if the fetcher is being dropped.
+        let _ = self.out.send(Ok(position));
     }
 
     async fn deliver(&self, mut fetched: Fetched) -> Result<(), ApiError> {
@@ -464,7 +523,7 @@ impl Shared {
             ErrorCode::NONE if data.diverging_epoch.end_offset >= 0 => self.truncated(&data, cursor),
             ErrorCode::NONE => self.records(data, cursor),
             ErrorCode::OFFSET_OUT_OF_RANGE => match self.settings.reset {
-                Some(start) => Ok(Outcome::Lost(start)),
+                Some(start) => Ok(Outcome::Reset(start)),
                 None => Err(ApiError::with_class(
                     "org.apache.kafka.clients.consumer.OffsetOutOfRangeException",
                     format!(
@@ -473,6 +532,13 @@ impl Shared {
                     ),
                 )),
             },
+            ErrorCode::CORRUPT_MESSAGE => Err(corrupt(&cursor.partition, cursor.offset, "the broker finds it corrupt")),
+            // Java's consumer asks again and again. A reader with an end has to reach it or fail.
+            code @ ErrorCode::UNKNOWN_SERVER_ERROR if self.ends.contains_key(&cursor.partition) => {
+                let (offset, partition) = (cursor.offset, &cursor.partition);
+                let text = format!("The broker cannot read {partition} at offset {offset}. See its log.");
+                Err(ApiError::with_text(code, text))
+            }
             code if code.is_retriable()
                 || matches!(code, ErrorCode::UNKNOWN_SERVER_ERROR | ErrorCode::INCONSISTENT_TOPIC_ID) =>
             {
@@ -505,21 +571,13 @@ impl Shared {
         if records.is_empty() {
             return Ok(Outcome::Nothing);
         }
-        let damaged = |why: String| {
-            ApiError::kafka(format!(
-                "Received exception when fetching the next record from {}. If needed, please seek past the record to continue consumption. ({why})",
-                cursor.partition
-            ))
-        };
-        let end = end_of(&records).map_err(|e| damaged(e.to_string()))?.ok_or_else(|| {
-            damaged(format!(
-                "no complete batch in {} bytes at offset {}",
-                records.len(),
-                cursor.offset
-            ))
-        })?;
-        // A fetch starts with the batch that contains the offset, so it always makes progress.
-        let next_offset = end.offset.max(cursor.offset);
+        let damaged = |why: String| corrupt(&cursor.partition, cursor.offset, why);
+        let found = end_of(&records).map_err(|e| damaged(e.to_string()))?;
+        let (end, size) = found.ok_or_else(|| damaged(format!("no complete batch in {} bytes", records.len())))?;
+        // A fetch starts with the batch that contains the offset. The same request would get the same answer for ever.
+        if end.offset <= cursor.offset {
+            return Err(damaged(format!("its batches end before offset {}", end.offset)));
+        }
         let aborted = (self.settings.isolation == IsolationLevel::ReadCommitted).then(|| {
             let list = data.aborted_transactions.unwrap_or_default();
             let one = |txn: kt_formats::wire::messages::fetch_response::AbortedTransaction| Aborted {
@@ -531,9 +589,10 @@ impl Shared {
         let fetched = Fetched {
             partition: cursor.partition.clone(),
             from: cursor.offset,
-            next_offset,
+            next_offset: end.offset,
             high_watermark: data.high_watermark,
-            records,
+            topic_id: cursor.topic_id,
+            records: records.slice(..size),
             aborted,
             check_crcs: self.settings.check_crcs,
             _buffer_permit: None,
