@@ -15,7 +15,7 @@ use super::{CliError, CliResult, Invocation, Opt, Ui};
 use kt_cli_base::runs;
 use kt_client::ApiError;
 use kt_client::acked::{AckedProducer, Report, Reports};
-use kt_client::produce::{OutgoingRecord, max_block, wait_on_metadata};
+use kt_client::produce::{Destination, OutgoingRecord};
 use kt_client::props::Properties;
 use kt_client::record_size;
 
@@ -307,9 +307,9 @@ impl Sender<'_> {
     /// The error with which Java's producer would refuse to queue the record, if any.
     async fn queue_error(&mut self, record: &OutgoingRecord<'_>) -> Option<ApiError> {
         if !self.known {
-            let props = &self.plan.props;
-            if let Err(e) = wait_on_metadata(props, &self.plan.topic, max_block(props)).await {
-                return Some(e);
+            match Destination::find(&self.plan.props, &self.plan.topic).await {
+                Ok(destination) => self.producer.fit_batches(destination),
+                Err(e) => return Some(e),
             }
             self.known = true;
         }

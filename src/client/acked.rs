@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 use super::backlog::Backlog;
 use super::error::ApiError;
 use super::librdkafka::{self, partitioner::Partitioner};
-use super::produce::{OutgoingRecord, ProducerCallbacks, Sending, enqueue, flush, to_api_error};
+use super::produce::{Destination, OutgoingRecord, ProducerCallbacks, Sending, enqueue, flush, to_api_error};
 use super::props::Properties;
 
 /// The outcome of a record.
@@ -79,9 +79,14 @@ impl AckedProducer {
         ))
     }
 
+    /// Keeps batches within the limit of a topic. To be called before the first record.
+    pub fn fit_batches(&self, destination: Destination) {
+        self.inner.context().own.0.fit_batches(self.inner.client(), destination);
+    }
+
     /// Queues a record, blocking while the buffer is full. Its report carries `tag`.
     pub fn send(&self, record: OutgoingRecord<'_>, tag: usize) {
-        if let Err(e) = enqueue(&self.inner, &record, tag) {
+        if let Err(e) = enqueue(&self.inner, &record, record.headers, tag) {
             let result = Err(e);
             // As above.
             let _ = self.out.send(Report { tag, result });

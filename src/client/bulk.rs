@@ -17,7 +17,7 @@ use super::backlog::Backlog;
 use super::error::ApiError;
 use super::librdkafka::statistics::{self, Statistics};
 use super::librdkafka::{self, partitioner::Partitioner};
-use super::produce::{ProducerCallbacks, Sending, to_api_error};
+use super::produce::{Destination, ProducerCallbacks, Sending, to_api_error};
 use super::props::Properties;
 use super::record_size;
 use kt_formats::wire::ErrorCode;
@@ -334,6 +334,11 @@ impl BulkProducer {
             budget,
             latest: options.statistics.then_some(latest),
         })
+    }
+
+    /// Keeps batches within the limit of a topic. To be called before the first record.
+    pub fn fit_batches(&self, destination: Destination) {
+        self.sending().fit_batches(self.inner.client(), destination);
     }
 
     /// Queues records, blocking while the buffer is full. Without a `partition`, the partitioner chooses. Calls

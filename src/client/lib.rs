@@ -33,6 +33,8 @@ pub mod allocator;
 #[cfg(feature = "librdkafka")]
 pub mod backlog;
 #[cfg(feature = "librdkafka")]
+mod batch_size;
+#[cfg(feature = "librdkafka")]
 pub mod bulk;
 pub mod changes;
 pub mod config;
@@ -43,6 +45,8 @@ pub mod conn;
 mod conn_tests;
 #[cfg(feature = "librdkafka")]
 pub mod consume;
+#[cfg(feature = "librdkafka")]
+mod destination;
 pub mod error;
 pub mod fetch;
 pub mod gaps;

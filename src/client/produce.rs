@@ -2,31 +2,29 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use super::backlog::Backlog;
-use super::needs;
 use kt_formats::TopicPartition;
-use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
-use kt_formats::wire::messages::{MetadataRequest, TopicName};
-use kt_formats::wire::protocol::StrBytes;
+use kt_formats::wire::ErrorCode;
 use parking_lot::Mutex;
 use rdkafka::IntoOpaque;
+use rdkafka::client::{Client, ClientContext};
 use rdkafka::error::KafkaError;
-use rdkafka::message::{DeliveryResult, Header, Message, OwnedHeaders};
+use rdkafka::message::{BorrowedMessage, DeliveryResult, Header, Message, OwnedHeaders, OwnedMessage};
 use rdkafka::producer::{BaseRecord, Producer as _, ProducerContext, ThreadedProducer};
 use rdkafka::types::RDKafkaErrorCode;
 use tokio::sync::Notify;
 
-use super::admin::Admin;
+use super::backlog::Backlog;
+use super::batch_size::BatchSize;
 use super::error::ApiError;
 use super::librdkafka::partitioner::Partitioner;
 use super::librdkafka::{self, Callbacks, DataConfig};
 use super::props::Properties;
-use super::router::{Target, Verdict};
-use super::{ConnectConfig, config_def, record_size};
-use kt_formats::wire::ErrorCode;
+use super::record_size;
+
+pub use super::destination::{Destination, max_block, wait_on_metadata};
 
 /// A record that could not be delivered.
 #[derive(Clone, Debug)]
@@ -47,7 +45,7 @@ pub struct OutgoingRecord<'a> {
     pub key: Option<&'a [u8]>,
     pub value: Option<&'a [u8]>,
     pub headers: &'a [(String, Option<Vec<u8>>)],
-    /// Milliseconds since 1970; `None` means now.
+    /// Milliseconds since 1970; `None` means now. librdkafka cannot write 0, so that fails.
     pub timestamp: Option<i64>,
 }
 
@@ -57,12 +55,53 @@ struct Reports {
     new_failure: Notify,
     acknowledged: AtomicU64,
     failed_partitions: Mutex<BTreeSet<TopicPartition>>,
+    /// Whether `refused` has records.
+    has_refused: AtomicBool,
+    refused: Mutex<Refused>,
+}
+
+/// Records whose batch was too large, and that wait to be sent again.
+#[derive(Default)]
+struct Refused {
+    records: Vec<OwnedMessage>,
+    partitions: BTreeSet<TopicPartition>,
+    /// Partitions that took later records in the meantime.
+    reordered: BTreeSet<TopicPartition>,
 }
 
 impl Reports {
     fn push(&self, failed: FailedRecord) {
         self.failed.lock().push(failed);
         self.new_failure.notify_one();
+    }
+
+    fn fail(&self, m: &impl Message, error: ApiError) {
+        let partition = (m.partition() >= 0).then(|| TopicPartition::new(m.topic(), m.partition()));
+        self.failed_partitions.lock().extend(partition);
+        self.push(FailedRecord {
+            topic: m.topic().to_string(),
+            key_len: m.key().map(<[u8]>::len),
+            value_len: m.payload().map(<[u8]>::len),
+            error,
+        });
+    }
+
+    fn refuse(&self, m: &BorrowedMessage<'_>) {
+        let mut refused = self.refused.lock();
+        refused.partitions.insert(TopicPartition::new(m.topic(), m.partition()));
+        refused.records.push(m.detach());
+        self.has_refused.store(true, Ordering::Release);
+        self.new_failure.notify_one();
+    }
+
+    fn acknowledge(&self, m: &BorrowedMessage<'_>) {
+        self.acknowledged.fetch_add(1, Ordering::Relaxed);
+        if self.has_refused.load(Ordering::Acquire) {
+            let (mut refused, partition) = (self.refused.lock(), TopicPartition::new(m.topic(), m.partition()));
+            if refused.partitions.contains(&partition) {
+                refused.reordered.insert(partition);
+            }
+        }
     }
 }
 
@@ -71,6 +110,8 @@ impl Reports {
 pub(super) struct Sending {
     pub partitioner: Partitioner,
     pub limits: record_size::Limits,
+    batch_size: BatchSize,
+    is_transactional: bool,
     /// `max.block.ms`
     max_block: Duration,
 }
@@ -81,8 +122,23 @@ impl Sending {
         Self {
             partitioner: Partitioner::new(config),
             limits: record_size::Limits::new(&config.props),
+            batch_size: BatchSize::new(&config.props),
+            is_transactional: config.props.contains_key("transactional.id"),
             max_block: max_block(&config.props),
         }
+    }
+
+    /// Keeps batches within the limit of a topic. To be called before the first record.
+    pub fn fit_batches<C: ClientContext>(&self, client: &Client<C>, destination: Destination) {
+        if let Some(bytes) = destination.max_batch_bytes {
+            self.batch_size.lower_to(client, bytes);
+        }
+    }
+
+    /// Whether a record that the broker found too large may have shared its batch. A transaction has failed by then.
+    fn may_split(&self, m: &BorrowedMessage<'_>) -> bool {
+        let bytes = record_size::of_value(m.key_len() + m.payload_len());
+        !self.is_transactional && bytes < self.batch_size.bytes()
     }
 
     /// The timeout of each transaction call. librdkafka pauses between their steps, so it needs longer than Java.
@@ -105,17 +161,13 @@ impl ProducerContext<Partitioner> for Context {
     }
 
     fn delivery(&self, result: &DeliveryResult<'_>, (): ()) {
-        if let Err((e, m)) = result {
-            let partition = (m.partition() >= 0).then(|| TopicPartition::new(m.topic(), m.partition()));
-            self.own.1.failed_partitions.lock().extend(partition);
-            self.own.1.push(FailedRecord {
-                topic: m.topic().to_string(),
-                key_len: m.key().map(<[u8]>::len),
-                value_len: m.payload().map(<[u8]>::len),
-                error: to_api_error(e),
-            });
-        } else {
-            self.own.1.acknowledged.fetch_add(1, Ordering::Relaxed);
+        let (sending, reports) = &self.own;
+        match result {
+            Ok(m) => reports.acknowledge(m),
+            Err((KafkaError::MessageProduction(RDKafkaErrorCode::MessageSizeTooLarge), m)) if sending.may_split(m) => {
+                reports.refuse(m);
+            }
+            Err((e, m)) => reports.fail(m, to_api_error(e)),
         }
     }
 }
@@ -165,16 +217,28 @@ impl Producer {
         })
     }
 
+    /// Keeps batches within the limit of a topic. To be called before the first record. Otherwise batches that are too
+    /// large are split and sent again, which may change the order: see [`Producer::reordered_partitions`].
+    pub fn fit_batches(&self, destination: Destination) {
+        self.sending().fit_batches(self.inner.client(), destination);
+    }
+
     /// Queues a record, blocking while the buffer is full, at most `max.block.ms`. [`Producer::take_failed`] returns
     /// failures.
     pub fn send(&self, record: OutgoingRecord<'_>) {
+        self.send_with_headers(record, record.headers);
+    }
+
+    /// Like [`Producer::send`], with these headers instead of the record's. Their names may be any bytes.
+    pub fn send_with_headers<N: AsRef<[u8]>>(&self, record: OutgoingRecord<'_>, headers: &[(N, Option<Vec<u8>>)]) {
+        self.resend_refused();
         let failed = |error| FailedRecord {
             topic: record.topic.to_string(),
             key_len: record.key.map(<[u8]>::len),
             value_len: record.value.map(<[u8]>::len),
             error,
         };
-        if let Err(e) = enqueue(&self.inner, &record, ()) {
+        if let Err(e) = enqueue(&self.inner, &record, headers, ()) {
             self.reports.push(failed(e));
         }
     }
@@ -182,6 +246,41 @@ impl Producer {
     /// Waits until every queued record is acknowledged or has failed, at most `delivery.timeout.ms`.
     pub fn flush(&self) {
         flush(&self.inner);
+        self.resend_refused();
+    }
+
+    /// Sends the records of batches that were too large again, in batches of half the size, until none is left.
+    fn resend_refused(&self) {
+        while self.reports.has_refused.load(Ordering::Acquire) {
+            flush(&self.inner);
+            let records = {
+                let mut refused = self.reports.refused.lock();
+                self.reports.has_refused.store(false, Ordering::Release);
+                refused.partitions.clear();
+                std::mem::take(&mut refused.records)
+            };
+            let size = &self.sending().batch_size;
+            size.lower_to(self.inner.client(), size.bytes() / 2);
+            for m in &records {
+                let mut base = BaseRecord::to(m.topic()).partition(m.partition());
+                (base.key, base.payload) = (m.key(), m.payload());
+                (base.timestamp, base.headers) = (m.timestamp().to_millis(), m.headers().cloned());
+                let bytes = [m.key(), m.payload()].iter().flatten().map(|b| b.len()).sum();
+                if let Err(e) = queue(&self.inner, base, record_size::of_value(bytes)) {
+                    self.reports.fail(m, e);
+                }
+            }
+            flush(&self.inner);
+        }
+    }
+
+    /// The partitions in which records were written before earlier ones, whose batch had been too large.
+    pub fn reordered_partitions(&self) -> Vec<TopicPartition> {
+        self.reports.refused.lock().reordered.iter().cloned().collect()
+    }
+
+    fn sending(&self) -> &Sending {
+        &self.inner.context().own.0
     }
 
     /// Ends without waiting for librdkafka's threads, which would take up to 100 ms. For a process that is about to
@@ -227,7 +326,7 @@ impl Producer {
     }
 
     fn transaction_timeout(&self) -> Duration {
-        self.inner.context().own.0.transaction_timeout()
+        self.sending().transaction_timeout()
     }
 
     /// The number of records not yet acknowledged.
@@ -235,7 +334,7 @@ impl Producer {
         usize::try_from(self.inner.in_flight_count()).unwrap_or(0)
     }
 
-    /// Waits until [`Producer::take_failed`] has something to return.
+    /// Waits until [`Producer::take_failed`] has something to return or to send again.
     pub async fn wait_for_failure(&self) {
         self.reports.new_failure.notified().await;
     }
@@ -247,26 +346,33 @@ impl Producer {
 
     /// Returns the records that failed since the last call, in order of failure.
     pub fn take_failed(&self) -> Vec<FailedRecord> {
+        self.resend_refused();
         std::mem::take(&mut *self.reports.failed.lock())
     }
 }
 
-/// Queues a record, blocking while the buffer is full.
+/// Queues a record with these headers, blocking while the buffer is full.
 ///
 /// # Errors
 /// The record is too large, the buffer stays full for `max.block.ms`, or librdkafka rejects the record.
 pub(super) fn enqueue<T, O: IntoOpaque>(
     producer: &ThreadedProducer<ProducerCallbacks<T>, Partitioner>,
     record: &OutgoingRecord<'_>,
+    headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)],
     opaque: O,
 ) -> Result<(), ApiError>
 where
     ProducerCallbacks<T>: ProducerContext<Partitioner, DeliveryOpaque = O> + 'static,
 {
     let sending = &producer.context().own.0;
-    let size = record_size::upper_bound(record);
+    let size = record_size::with_headers(record, headers);
     if let Some(e) = sending.limits.error(size) {
         return Err(e);
+    }
+    if record.timestamp == Some(0) {
+        let why =
+            "The timestamp 0 cannot be written: librdkafka would replace it with the current time. Use 1 instead.";
+        return Err(ApiError::with_text(ErrorCode::INVALID_TIMESTAMP, why));
     }
     if record.partition.is_none() && sending.partitioner.chooses(record.key) {
         let bytes = [record.key, record.value].iter().flatten().map(|b| b.len()).sum();
@@ -277,14 +383,27 @@ where
     base.key = record.key;
     base.payload = record.value;
     base.timestamp = record.timestamp;
-    if !record.headers.is_empty() {
-        let headers = OwnedHeaders::new_with_capacity(record.headers.len());
-        let all = record.headers.iter().map(|(key, value)| Header {
-            key,
+    if !headers.is_empty() {
+        let all = headers.iter().map(|(name, value)| Header {
+            // SAFETY: `OwnedHeaders::insert` only passes the address and the length to librdkafka, which takes any bytes.
+            key: unsafe { std::str::from_utf8_unchecked(name.as_ref()) },
             value: value.as_deref(),
         });
-        base.headers = Some(all.fold(headers, OwnedHeaders::insert));
+        base.headers = Some(all.fold(OwnedHeaders::new_with_capacity(headers.len()), OwnedHeaders::insert));
     }
+    queue(producer, base, size)
+}
+
+/// Hands a record of `size` bytes to librdkafka, blocking while the buffer is full.
+fn queue<T, O: IntoOpaque>(
+    producer: &ThreadedProducer<ProducerCallbacks<T>, Partitioner>,
+    mut base: BaseRecord<'_, [u8], [u8], O>,
+    size: usize,
+) -> Result<(), ApiError>
+where
+    ProducerCallbacks<T>: ProducerContext<Partitioner, DeliveryOpaque = O> + 'static,
+{
+    let sending = &producer.context().own.0;
     let mut full_since = None;
     while let Err((e, back)) = producer.send(base) {
         if e.rdkafka_error_code() != Some(RDKafkaErrorCode::QueueFull) {
@@ -312,70 +431,5 @@ pub(super) fn flush<C: ProducerContext<Partitioner> + 'static>(producer: &Thread
         // of 0.
         // SAFETY: the client lives as long as `producer`.
         unsafe { rdkafka_sys::rd_kafka_flush(producer.client().native_ptr(), 1000) };
-    }
-}
-
-/// Returns `max.block.ms`: how long a send may wait for the topic's metadata. One minute by default.
-pub fn max_block(props: &Properties) -> Duration {
-    let props = config_def::effective(props).unwrap_or_default();
-    let given = props.get("max.block.ms").and_then(|v| v.parse().ok());
-    Duration::from_millis(given.unwrap_or(60_000))
-}
-
-/// Waits up to `max_block` until the cluster knows the topic, which a broker may create. Returns the partitions that
-/// have a leader (Kafka: `KafkaProducer.waitOnMetadata`).
-///
-/// # Errors
-/// Java's `TimeoutException: Topic T not present in metadata after N ms.`, an authorization or authentication error, or
-/// an invalid name.
-pub async fn wait_on_metadata(props: &Properties, topic: &str, max_block: Duration) -> Result<Vec<i32>, ApiError> {
-    needs::add_writes(props, topic);
-    let admin = Admin::connect(&ConnectConfig::of_client(props))
-        .await?
-        .with_timeout(max_block);
-    let make = |_| {
-        let name = TopicName(StrBytes::from_string(topic.to_string()));
-        let requested = MetadataRequestTopic::default().with_name(Some(name));
-        MetadataRequest::default()
-            .with_topics(Some(vec![requested]))
-            .with_allow_auto_topic_creation(true)
-    };
-    let judge = |r: &kt_formats::wire::messages::MetadataResponse| match r
-        .topics
-        .first()
-        .map(|t| ErrorCode::from(t.error_code))
-    {
-        Some(code) if code.is_retriable() => Verdict::Retry(ApiError::new(code, None)),
-        _ => Verdict::Done,
-    };
-    let missing = || {
-        ApiError::timeout(format!(
-            "Topic {topic} not present in metadata after {} ms.",
-            max_block.as_millis()
-        ))
-    };
-    let answer = match admin.request("metadata", Target::Any, make, judge).await {
-        Ok(a) => a,
-        Err(e) if e.code == ErrorCode::REQUEST_TIMED_OUT => {
-            let unknown = e.chain().any(|c| c.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-            let cause = ApiError::new(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None);
-            return Err(if unknown { missing().caused_by(cause) } else { missing() });
-        }
-        Err(e) => return Err(e),
-    };
-    let found = answer.topics.first().ok_or_else(missing)?;
-    match ErrorCode::from(found.error_code) {
-        ErrorCode::NONE => {
-            let with_leader = found.partitions.iter().filter(|p| p.leader_id.0 >= 0);
-            Ok(with_leader.map(|p| p.partition_index).collect())
-        }
-        code @ ErrorCode::TOPIC_AUTHORIZATION_FAILED => Err(ApiError::with_text(
-            code,
-            format!("Not authorized to access topics: [{topic}]"),
-        )),
-        code @ ErrorCode::INVALID_TOPIC_EXCEPTION => {
-            Err(ApiError::with_text(code, format!("Invalid topics: [{topic}]")))
-        }
-        code => Err(ApiError::new(code, None)),
     }
 }

@@ -20,11 +20,16 @@ pub fn max_request_size(props: &Properties) -> usize {
 /// Returns Java's upper bound, in bytes, for a batch of only this record
 /// (`AbstractRecords.estimateSizeInBytesUpperBound`).
 pub fn upper_bound(record: &OutgoingRecord<'_>) -> usize {
-    let headers: usize = (record.headers.iter())
-        .map(|(key, value)| field(Some(key.len())) + field(value.as_ref().map(Vec::len)))
+    with_headers(record, record.headers)
+}
+
+/// Like [`upper_bound`], with these headers instead of the record's.
+pub(super) fn with_headers(record: &OutgoingRecord<'_>, headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usize {
+    let header_bytes: usize = (headers.iter())
+        .map(|(key, value)| field(Some(key.as_ref().len())) + field(value.as_ref().map(Vec::len)))
         .sum();
     let [key, value] = [record.key, record.value].map(|bytes| field(bytes.map(<[u8]>::len)));
-    OVERHEAD + key + value + length(record.headers.len()) + headers
+    OVERHEAD + key + value + length(headers.len()) + header_bytes
 }
 
 /// Like [`upper_bound`], for a record with only a value of this size.

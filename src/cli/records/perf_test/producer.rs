@@ -22,7 +22,7 @@ use crate::{CliError, CliResult, Invocation, Ui};
 use kt_client::ApiError;
 use kt_client::bulk::{self, BulkOptions, BulkProducer, Completions};
 use kt_client::librdkafka::statistics::Statistics;
-use kt_client::produce::{max_block, wait_on_metadata};
+use kt_client::produce::Destination;
 use kt_client::props::Properties;
 use kt_client::record_size;
 use kt_client::samples::Samples;
@@ -83,12 +83,15 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         let text = "records. Steady state results will print after the complete test summary.";
         writeln!(ui.out(), "Warmup first {} {text}", plan.warmup)?;
     }
-    match wait_on_metadata(&plan.props, &plan.topic, max_block(&plan.props)).await {
+    match Destination::find(&plan.props, &plan.topic).await {
         Err(e) => {
             outcome.failed.fetch_add(plan.records, Ordering::Relaxed);
             ui.print_err(&e.to_string())?;
         }
-        Ok(_) => send_all(ui, &plan, &producer, &outcome).await?,
+        Ok(destination) => {
+            producer.fit_batches(destination);
+            send_all(ui, &plan, &producer, &outcome).await?;
+        }
     }
     producer.flush();
     let statistics = plan.print_metrics.then(|| (producer.statistics(), created.elapsed()));

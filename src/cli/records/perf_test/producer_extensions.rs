@@ -26,7 +26,7 @@ use crate::{CliError, CliResult, Invocation, Opt, Ui};
 use kt_client::ApiError;
 use kt_client::acked::AckedProducer;
 use kt_client::bulk::{self, BulkProducer, Completions};
-use kt_client::produce::{OutgoingRecord, max_block, wait_on_metadata};
+use kt_client::produce::{Destination, OutgoingRecord};
 use kt_client::record_size;
 
 pub const CLIENTS_OPT: Opt = Opt::value("clients", "COUNT")
@@ -109,6 +109,7 @@ pub fn take(ui: &mut Ui, words: &mut Vec<String>) -> CliResult<Option<ExtensionO
 
 /// State shared by all producers.
 struct Shared {
+    destination: Destination,
     recorder: Mutex<Recorder>,
     failed: AtomicU64,
     first_error: Mutex<Option<ApiError>>,
@@ -165,10 +166,11 @@ impl Completions for Shared {
 /// # Errors
 /// A producer cannot be created, the coordinator rejects its transactions, or records failed.
 pub async fn run(ui: &mut Ui, plan: Plan, extensions: ExtensionOptions) -> CliResult {
-    wait_on_metadata(&plan.props, &plan.topic, max_block(&plan.props))
+    let destination = Destination::find(&plan.props, &plan.topic)
         .await
         .map_err(|e| CliError::failed(e.to_string()))?;
     let shared = Arc::new(Shared {
+        destination,
         recorder: Mutex::new(Recorder::with_latencies("producer")),
         failed: AtomicU64::new(0),
         first_error: Mutex::new(None),
@@ -338,6 +340,7 @@ impl Client {
         let plan = &*self.plan;
         let producer = BulkProducer::new(props, &plan.topic, bulk_options(props), self.shared.clone())
             .map_err(|e| construction_error("producer", e))?;
+        producer.fit_batches(self.shared.destination);
         shutdown::watch_backlog(producer.backlog());
         if plan.transaction_ms.is_some() {
             producer.init_transactions().map_err(java)?;
@@ -392,6 +395,7 @@ impl Client {
             return Err(CliError::usage("--key-distribution cannot be used with transactions"));
         }
         let (producer, mut reports) = AckedProducer::new(props).map_err(|e| construction_error("producer", e))?;
+        producer.fit_batches(self.shared.destination);
         shutdown::watch_backlog(producer.backlog());
         let shared = self.shared.clone();
         let counting = std::thread::spawn(move || {

@@ -1,0 +1,69 @@
+//! Keeps batches within a topic's `max.message.bytes`.
+//!
+//! Java's producer splits a batch that the broker finds too large. librdkafka fails all its records. So the limit is
+//! looked up before the first record, which keeps the order. If that is not allowed, [`super::produce::Producer`] sends
+//! refused records again in smaller batches.
+
+use std::ffi::CString;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use rdkafka::client::{Client, ClientContext};
+
+use super::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
+use super::props::Properties;
+
+/// A producer can do without the limit, so it does not wait long.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The bit of `AclOperation.DESCRIBE_CONFIGS` in a topic's authorized operations.
+const DESCRIBE_CONFIGS: i32 = 1 << 10;
+
+/// Returns the topic's `max.message.bytes`, if the user may read it. `operations` are the authorized ones, or `i32::MIN`
+/// if the broker does not tell: a request that is denied would show up in the cluster's audit log.
+pub(super) async fn limit_of(admin: &Admin, topic: &str, operations: i32) -> Option<usize> {
+    if operations != i32::MIN && operations & DESCRIBE_CONFIGS == 0 {
+        return None;
+    }
+    let resource = [ConfigResource::new(ResourceType::Topic, topic)];
+    let admin = admin.with_timeout(LOOKUP_TIMEOUT);
+    let described = admin
+        .describe_configs(&resource, DescribeConfigsOptions::default())
+        .await;
+    let mut entries = described.into_iter().filter_map(|(_, entries)| entries.ok()).flatten();
+    entries
+        .find(|entry| entry.name == "max.message.bytes")?
+        .value?
+        .parse()
+        .ok()
+}
+
+/// How many bytes a producer puts into a batch of several records.
+#[derive(Debug)]
+pub(super) struct BatchSize(AtomicUsize);
+
+impl BatchSize {
+    pub fn new(props: &Properties) -> Self {
+        let given = props.get("batch.size").and_then(|v| v.parse().ok());
+        Self(AtomicUsize::new(given.unwrap_or(16_384)))
+    }
+
+    pub fn bytes(&self) -> usize {
+        self.0.load(Ordering::Acquire)
+    }
+
+    /// Makes batches at most this large. To be called while the producer has no records.
+    pub fn lower_to<C: ClientContext>(&self, client: &Client<C>, bytes: usize) {
+        let bytes = bytes.max(1);
+        if self.0.fetch_min(bytes, Ordering::AcqRel) <= bytes {
+            return;
+        }
+        let value = CString::new(bytes.to_string()).unwrap_or_default();
+        // SAFETY: the client is alive. `rd_kafka_conf` returns its own configuration, in which this sets one integer.
+        // librdkafka's threads read it when they batch records, and there are none. The value is within its range.
+        unsafe {
+            let conf = rdkafka_sys::rd_kafka_conf(client.native_ptr()).cast_mut();
+            rdkafka_sys::rd_kafka_conf_set(conf, c"batch.size".as_ptr(), value.as_ptr(), std::ptr::null_mut(), 0);
+        }
+    }
+}
