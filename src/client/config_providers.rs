@@ -54,7 +54,10 @@ impl Provider {
                 "Path is not supported for EnvVarConfigProvider, invalid value '{path}'"
             ))),
             Self::Environment(allowed) => {
-                let is_allowed = allowed.as_ref().is_none_or(|p| p.is_match(key).unwrap_or(false));
+                let gave_up = |_| ApiError::config(format!("allowlist.pattern is too costly for the variable {key}"));
+                let is_allowed = allowed
+                    .as_ref()
+                    .map_or(Ok(true), |p| p.is_match(key).map_err(gave_up))?;
                 Ok(std::env::var(key).ok().filter(|_| is_allowed))
             }
             Self::File(allowed) => {

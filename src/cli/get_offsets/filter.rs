@@ -1,7 +1,6 @@
 //! Selects topics and partitions (Kafka: `TopicPartitionFilter`, `PartitionFilter`).
 
 use crate::cli::compat::java_regex::TopicFilter;
-use kt_formats::TopicPartition;
 
 /// Accepts a partition if any of the rules does.
 #[derive(Debug)]
@@ -58,14 +57,16 @@ impl TopicPartitionFilter {
         split(patterns).map(rule).collect::<Result<_, _>>().map(Self)
     }
 
-    pub(super) fn allows_topic(&self, topic: &str) -> bool {
-        self.0.iter().any(|r| r.topic.allows(topic, false))
-    }
-
-    pub(super) fn allows(&self, tp: &TopicPartition) -> bool {
-        self.0
-            .iter()
-            .any(|r| r.topic.allows(&tp.topic, false) && r.partitions.allows(tp.partition))
+    /// Returns the test for the partitions of a topic, or `None` if no rule is about it.
+    ///
+    /// # Errors
+    /// A pattern gave up.
+    pub(super) fn of_topic(&self, topic: &str) -> Result<Option<impl Fn(i32) -> bool + use<'_>>, String> {
+        let mut rules = Vec::new();
+        for rule in &self.0 {
+            rules.extend(rule.topic.try_allows(topic, false)?.then_some(rule));
+        }
+        Ok((!rules.is_empty()).then_some(move |partition| rules.iter().any(|r| r.partitions.allows(partition))))
     }
 }
 
@@ -120,15 +121,21 @@ fn rule(spec: &str) -> Result<Rule, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use kt_formats::TopicPartition;
 
     fn chosen(filter: &TopicPartitionFilter) -> String {
         let all = ["a", "ab", "c"]
             .iter()
             .flat_map(|t| (0..4).map(move |p| TopicPartition::new(*t, p)));
-        all.filter(|tp| filter.allows(tp))
-            .map(|tp| tp.to_string())
-            .collect::<Vec<_>>()
-            .join(" ")
+        all.filter(|tp| {
+            filter
+                .of_topic(&tp.topic)
+                .unwrap()
+                .is_some_and(|allows| allows(tp.partition))
+        })
+        .map(|tp| tp.to_string())
+        .collect::<Vec<_>>()
+        .join(" ")
     }
 
     #[test]

@@ -14,6 +14,7 @@ use super::tool::{Grammar, Line, Purpose};
 use super::ui::Format;
 use super::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
 use filter::TopicPartitionFilter;
+use indexmap::IndexMap;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, OffsetInfo, OffsetSpec};
 use kt_formats::TopicPartition;
@@ -176,19 +177,18 @@ async fn partitions(
     filter: &TopicPartitionFilter,
     exclude_internal: bool,
 ) -> Result<Vec<TopicPartition>, ApiError> {
-    let topics = admin.list_topics(!exclude_internal).await?;
-    let topics: Vec<String> = topics
-        .into_iter()
-        .map(|t| t.name)
-        .filter(|t| filter.allows_topic(t))
-        .collect();
+    let mut tests = IndexMap::new();
+    for topic in admin.list_topics(!exclude_internal).await? {
+        if let Some(allows) = filter.of_topic(&topic.name).map_err(ApiError::kafka)? {
+            tests.insert(topic.name, allows);
+        }
+    }
+    let topics: Vec<String> = tests.keys().cloned().collect();
     let mut partitions = Vec::new();
     for (topic, described) in admin.describe_topics(&topics, false).await {
-        let all = described?
-            .partitions
-            .into_iter()
-            .map(|p| TopicPartition::new(topic.as_str(), p.partition));
-        partitions.extend(all.filter(|tp| filter.allows(tp)));
+        let numbers = described?.partitions.into_iter().map(|p| p.partition);
+        let chosen = numbers.filter(|n| tests[&topic](*n));
+        partitions.extend(chosen.map(|n| TopicPartition::new(topic.as_str(), n)));
     }
     Ok(partitions)
 }

@@ -139,7 +139,7 @@ async fn topics(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<TopicDe
         let invalid = |_| CliError::exception("java.lang.RuntimeException", format!("{regex} is an invalid regex"));
         JavaRegex::new(regex).map_err(invalid)?;
         let filter = TopicFilter::include(regex).map_err(CliError::failed)?;
-        names.retain(|name| filter.allows(name, false));
+        names = filter.select(names, false).map_err(CliError::failed)?;
     }
     if !names.is_empty() {
         let described = admin.describe_topics(&names, false).await.into_iter();

@@ -409,7 +409,7 @@ mod tests {
             (r"ta-a??", &["ta-a"]),
         ] {
             let regex = JavaRegex::new(pattern).unwrap();
-            let found: Vec<&str> = topics.into_iter().filter(|t| regex.matches(t)).collect();
+            let found: Vec<&str> = topics.into_iter().filter(|t| regex.try_matches(t).unwrap()).collect();
             assert_eq!(found, want, "{pattern}");
         }
     }
