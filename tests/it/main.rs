@@ -13,6 +13,7 @@ mod golden;
 mod interop;
 mod older;
 #[cfg(feature = "schemas")]
+mod records;
 mod registry;
 mod settings;
 mod support;

@@ -3,24 +3,20 @@
 //! Each record is acknowledged once it has been written to stdout. Records that were fetched but not printed go back to
 //! the group.
 
-use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::console_consumer::formatter::{FormatError, Received, Timestamp};
 use super::console_consumer::options::{DEFAULT_FORMATTER, formatter_props, given_props};
-use super::console_consumer::printer::Printer;
-use super::record_format::Reader;
+use super::console_consumer::printer::{PrintError, Printer};
 use super::shutdown::{self, ShutdownSignal};
 use super::tool::{Line, Purpose, Tool};
 use super::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
 use crate::runs;
 use kt_client::share::{AcknowledgeType, ShareBatch, ShareConsumer, ShareSettings};
 use kt_client::{ApiError, ConnectConfig};
-use kt_formats::TopicPartition;
-use kt_formats::record::{Record, TimestampType};
+use kt_ops::records::Record;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-console-share-consumer",
@@ -91,10 +87,8 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     check(ui, opts)?;
     let connect = connect_config(ui, opts)?;
     let formatter = formatter_props(ui, opts)?;
-    let class = opts.value(opt::FORMATTER)?.unwrap_or_default();
     let mut session = Session {
-        printer: Printer::new(ui, opts, &formatter)?,
-        reader: Reader::new(ui, opts, &connect.props, &formatter, class)?,
+        printer: Printer::new(ui, opts, &connect.props, &formatter)?,
         kind: match (opts.has(opt::REJECT), opts.has(opt::RELEASE)) {
             (true, _) => AcknowledgeType::Reject,
             (_, true) => AcknowledgeType::Release,
@@ -196,7 +190,6 @@ async fn join(connect: &ConnectConfig, topic: &str) -> Result<ShareConsumer, Api
 
 struct Session {
     printer: Printer,
-    reader: Reader,
     kind: AcknowledgeType,
     rejects_errors: bool,
     read: u64,
@@ -259,17 +252,11 @@ impl Session {
         let mut failed = None;
         let visited = batch.visit(|record, delivery_count| {
             self.read += 1;
-            let names: Vec<Cow<'_, str>> = record.headers.map(|h| String::from_utf8_lossy(h.key)).collect();
-            let received = Received {
-                delivery_count: Some(delivery_count),
-                headers: names
-                    .iter()
-                    .map(|n| &**n)
-                    .zip(record.headers.map(|h| h.value))
-                    .collect(),
-                ..received(batch.partition(), record)
-            };
-            match self.print(ui, &received) {
+            let printed = Record::of(batch.partition(), record, |mut record| {
+                record.received.delivery_count = Some(delivery_count);
+                self.print(ui, &record)
+            });
+            match printed {
                 Ok(true) => {}
                 Ok(false) => rejected.push(record.offset),
                 Err(end) => {
@@ -301,12 +288,11 @@ impl Session {
     }
 
     /// Prints a record. Returns false if that fails and the record is to be rejected.
-    fn print(&mut self, ui: &mut Ui, received: &Received<'_>) -> Result<bool, End> {
-        let read = self.reader.read(received);
-        match read.and_then(|texts| self.printer.print(ui, &texts.replace_in(received))) {
-            Ok(()) => Ok(true),
-            Err(FormatError::Io(e)) => Err(End::Fatal(e.into())),
-            Err(FormatError::Data(text)) => {
+    fn print(&mut self, ui: &mut Ui, record: &Record<'_>) -> Result<bool, End> {
+        match self.printer.print(ui, record) {
+            Ok(_) => Ok(true),
+            Err(PrintError::Fatal(e)) => Err(End::Fatal(e)),
+            Err(PrintError::Data(text)) => {
                 const EXCEPTION: &str = "org.apache.kafka.common.errors.SerializationException";
                 let e = ApiError::with_class(EXCEPTION, text);
                 if !self.rejects_errors {
@@ -317,21 +303,5 @@ impl Session {
                 Ok(false)
             }
         }
-    }
-}
-
-/// A record without its headers.
-fn received<'a>(partition: &'a TopicPartition, record: &Record<'a>) -> Received<'a> {
-    Received {
-        topic: &partition.topic,
-        partition: partition.partition,
-        offset: record.offset,
-        timestamp: match record.timestamp_type {
-            TimestampType::CreateTime => Timestamp::Create(record.timestamp),
-            TimestampType::LogAppendTime => Timestamp::LogAppend(record.timestamp),
-        },
-        key: record.key,
-        value: record.value,
-        ..Received::default()
     }
 }

@@ -16,3 +16,4 @@ pub mod opts;
 pub mod re2;
 pub mod tabbed;
 pub mod time;
+pub mod windowed;

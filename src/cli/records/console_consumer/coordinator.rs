@@ -5,10 +5,11 @@ use std::io::Write;
 
 use serde_json::{Value, json};
 
-use super::formatter::{FormatError, Received};
+use super::formatter::{Decoded, FormatError, Received};
 use kt_formats::internal_topic::keyed::{decode_key, decode_value};
 use kt_formats::internal_topic::record::{group, share, txn};
 use kt_formats::internal_topic::{KeyedError, RecordType, json as java_json};
+use kt_ops::records::Decoder;
 
 /// A formatter, named after the records it prints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,13 +63,21 @@ impl Coordinator {
     /// # Errors
     /// A malformed record, or a failed write.
     pub fn write(self, r: &Received<'_>, out: &mut dyn Write) -> Result<(), FormatError> {
-        let Some(key) = r.key else { return Ok(()) };
-        let malformed =
-            |e: KeyedError| FormatError::Data(format!("Could not read record at offset {} due to: {e}", r.offset));
+        if let Some((key, value)) = self.read(r).map_err(FormatError::Data)? {
+            let object = json!({"key": key, "value": value});
+            out.write_all(java_json::to_text(&object).as_bytes())?;
+        }
+        Ok(())
+    }
+
+    /// Returns the key and the value, or `None` for a record of another type.
+    fn read(self, r: &Received<'_>) -> Result<Option<(Value, Value)>, String> {
+        let Some(key) = r.key else { return Ok(None) };
+        let malformed = |e: KeyedError| format!("Could not read record at offset {} due to: {e}", r.offset);
         let (record_type, key) = match decode_key(self.types(), key) {
-            Ok((record_type, _)) if !self.shows(record_type) => return Ok(()),
+            Ok((record_type, _)) if !self.shows(record_type) => return Ok(None),
             Ok(key) => key,
-            Err(KeyedError::UnknownType(_)) => return Ok(()),
+            Err(KeyedError::UnknownType(_)) => return Ok(None),
             Err(e) => return Err(malformed(e)),
         };
         let value = match r.value {
@@ -78,8 +87,26 @@ impl Coordinator {
                 json!({"version": version, "data": data})
             }
         };
-        let object = json!({"key": {"type": record_type, "data": key}, "value": value});
-        out.write_all(java_json::to_text(&object).as_bytes())?;
+        Ok(Some((json!({"type": record_type, "data": key}), value)))
+    }
+}
+
+impl Decoder for Coordinator {
+    fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
+        if let Some((key, value)) = self.read(record)? {
+            let (key, value) = (java_json::to_text(&key), java_json::to_text(&value));
+            let decoded = Decoded {
+                schema: None,
+                is_json: true,
+            };
+            then(&Received {
+                key: Some(key.as_bytes()),
+                value: record.value.map(|_| value.as_bytes()),
+                key_decoded: decoded,
+                value_decoded: decoded,
+                ..record.clone()
+            });
+        }
         Ok(())
     }
 }

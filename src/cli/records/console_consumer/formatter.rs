@@ -1,61 +1,12 @@
 //! Formats records for stdout like Kafka's `DefaultMessageFormatter`.
 
 use std::borrow::Cow;
-use std::fmt;
 use std::io::{self, Write};
 
-use crate::compat::deserialize::Deserializer;
+use crate::compat::windowed::Configured;
 use kt_client::props::Properties;
 
-/// A received record, borrowed from the client.
-#[derive(Clone, Debug, Default)]
-pub struct Received<'a> {
-    pub topic: &'a str,
-    pub partition: i32,
-    pub offset: i64,
-    pub timestamp: Timestamp,
-    pub key: Option<&'a [u8]>,
-    pub value: Option<&'a [u8]>,
-    pub headers: Vec<(&'a str, Option<&'a [u8]>)>,
-    /// Number of deliveries to a share group; `None` for other consumers.
-    pub delivery_count: Option<i16>,
-    pub key_decoded: Decoded<'a>,
-    pub value_decoded: Decoded<'a>,
-}
-
-/// How a key or value was decoded.
-#[derive(Clone, Copy, Default)]
-pub struct Decoded<'a> {
-    /// The schema's id in the registry. `None` if the bytes are as they were sent, or the schema comes from a file.
-    pub schema: Option<&'a dyn fmt::Display>,
-    /// Whether the bytes are JSON.
-    pub is_json: bool,
-}
-
-impl fmt::Debug for Decoded<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let schema = self.schema.map(ToString::to_string);
-        write!(f, "Decoded({schema:?}, {})", self.is_json)
-    }
-}
-
-/// A record's timestamp in milliseconds since 1970, by its source.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Timestamp {
-    #[default]
-    None,
-    Create(i64),
-    LogAppend(i64),
-}
-
-impl Timestamp {
-    pub fn ms(self) -> Option<i64> {
-        match self {
-            Self::None => None,
-            Self::Create(ms) | Self::LogAppend(ms) => Some(ms),
-        }
-    }
-}
+pub use kt_ops::records::{Decoded, Received, Timestamp};
 
 /// Why a record was not printed.
 #[derive(Debug)]
@@ -88,10 +39,10 @@ pub struct DefaultFormatter {
     null_literal: Vec<u8>,
     /// What separates a key or value from the id of its schema, if that is to be printed.
     schema_id_separator: Option<Vec<u8>>,
-    key_deserializer: Option<Deserializer>,
-    value_deserializer: Option<Deserializer>,
-    headers_deserializer: Option<Deserializer>,
-    /// Unsupported deserializer classes. Kafka logs an error for each class it cannot load and prints the raw bytes.
+    key_deserializer: Option<Configured>,
+    value_deserializer: Option<Configured>,
+    headers_deserializer: Option<Configured>,
+    /// Deserializer classes that are unknown or lack a setting. Kafka logs an error for each and prints the raw bytes.
     pub unknown_classes: Vec<String>,
 }
 
@@ -106,12 +57,10 @@ impl DefaultFormatter {
         let bytes = |key: &str, default: &str| props.get(key).unwrap_or(default).as_bytes().to_vec();
         let mut unknown_classes = Vec::new();
         let mut deserializer = |key: &str| {
-            let class = props.get(key)?;
-            let found = Deserializer::by_class(class);
-            if found.is_none() {
-                unknown_classes.push(class.to_string());
-            }
-            found
+            Configured::of(props, key).unwrap_or_else(|_| {
+                unknown_classes.extend(props.get(key).map(str::to_owned));
+                None
+            })
         };
         Self {
             timestamp: flag("print.timestamp", false),
@@ -235,7 +184,7 @@ impl DefaultFormatter {
     /// Deserializes a field to text. As in Kafka, null is replaced with its literal first.
     fn text<'a>(
         &'a self,
-        deserializer: Option<Deserializer>,
+        deserializer: Option<Configured>,
         data: Option<&'a [u8]>,
     ) -> Result<Cow<'a, [u8]>, FormatError> {
         let data = data.unwrap_or(&self.null_literal);

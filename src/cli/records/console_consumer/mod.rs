@@ -5,26 +5,23 @@
 //! without a consumer group.
 
 pub mod coordinator;
+mod decode;
 pub mod filter;
 pub mod formatter;
 mod json_text;
-mod last;
 pub mod options;
 pub(super) mod printer;
-mod range;
 mod read;
 mod safe_text;
+mod source;
 mod template;
 mod terminal;
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use self::filter::{Filter, Filters};
 use self::printer::Printer;
-use self::range::Bounds;
-use self::read::{End, ReadOptions, Session, read, unknown_error};
-use super::record_format::Reader;
+use self::read::{End, Session, unknown_error};
+use self::source::Wanted;
 use super::tool::{Line, Purpose, Tool};
 use super::ui::count;
 use super::{CliError, CliResult, Invocation, Ui};
@@ -78,62 +75,35 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         None => None,
     };
     let formatter = options::formatter_props(ui, opts)?;
-    let printer = Printer::new(ui, opts, &formatter)?;
-    let class = opts.value(opt::FORMATTER)?.unwrap_or_default();
-    let reader = Reader::new(ui, opts, &props, &formatter, class)?;
-    let partition: Option<i32> = opts.parsed(opt::PARTITION)?;
-    let bounds = Bounds::parse(opts)?;
-    let last: Option<usize> = opts.parsed(opt::LAST)?;
-    let filters = opts
-        .values(opt::FILTER)
-        .map(Filter::parse)
-        .collect::<Result<Vec<_>, _>>()
-        .map_err(CliError::usage)?;
-    let mut session = Session {
-        printer,
-        filters: Filters {
-            reader: Arc::new(reader),
-            all: filters,
-        },
-        skip_errors: opts.has(opt::SKIP_MESSAGE_ON_ERROR),
-        read: 0,
-        max: None,
-        left_out: 0,
-    };
+    let printer = Printer::new(ui, opts, &props, &formatter)?;
     if ui.invocation == Invocation::Kt {
         props.set("allow.auto.create.topics", "false");
-        if let Some(topic) = opts.value(opt::TOPIC)? {
-            range::ensure_exists(&props, topic, partition).await?;
-        }
     }
-    let classic = !props
-        .get("group.protocol")
-        .is_some_and(|p| p.eq_ignore_ascii_case("consumer"));
-    if ui.invocation == Invocation::Script && classic && partition.is_none() {
+    let wanted = Wanted::parse(opts, props, is_new_group, start)?;
+    if let (Invocation::Kt, Some(topic)) = (ui.invocation, opts.value(opt::TOPIC)?) {
+        source::ensure_exists(&wanted.props, topic, wanted.partition).await?;
+    }
+    let protocol = wanted.props.get("group.protocol");
+    let classic = !protocol.is_some_and(|p| p.eq_ignore_ascii_case("consumer"));
+    if ui.invocation == Invocation::Script && classic && wanted.partition.is_none() {
         ui.print_err(ADVERT)?;
     }
+    let mut session = Session::new(ui, printer, opts, &wanted, timeout);
     let end = match opts.parsed::<i32>(opt::MAX_MESSAGES) {
         Ok(max) => {
             session.max = max.and_then(|n| u64::try_from(n).ok());
-            read(
-                ui,
-                &mut session,
-                ReadOptions {
-                    props: &props,
-                    is_new_group,
-                    opts,
-                    partition,
-                    start,
-                    timeout,
-                    bounds,
-                    last,
-                },
-            )
-            .await
+            session.run().await
         }
-        Err(e) => End::Fatal(unknown_error(ui, &e.to_string(), e.exception())?),
+        Err(e) => End::Fatal(unknown_error(session.ui, &e.to_string(), e.exception())?),
     };
-    session.printer.finish(ui)?;
+    let Session {
+        mut printer,
+        read,
+        max,
+        incomplete,
+        ..
+    } = session;
+    let finished = printer.finish(ui);
     let closed_pipe = matches!(&end, End::Fatal(CliError::Io(e)) if e.kind() == std::io::ErrorKind::BrokenPipe);
     if closed_pipe && ui.invocation == Invocation::Kt {
         return Ok(());
@@ -142,19 +112,20 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         ui.err()
             .write_all(b"Unable to write to standard out, closing consumer.\n")?;
     } else {
+        finished?;
         ui.flush()?;
     }
-    writeln!(ui.err(), "Processed a total of {} messages", session.read)?;
+    writeln!(ui.err(), "Processed a total of {read} messages")?;
     if opts.has(opt::ENABLE_SYSTEST_EVENTS) && !closed_pipe {
         ui.print_notice("shutdown_complete")?;
     }
     match end {
-        End::Done | End::TimedOut if session.left_out > 0 => Err(CliError::failed(format!(
-            "{} could not be read; see 'kt status', or wait longer with --wait",
-            count(session.left_out, "partition")
+        End::Done | End::TimedOut if !incomplete.is_empty() => Err(CliError::failed(format!(
+            "{} could not be read completely; if a broker is away, see 'kt status', or wait longer with --wait",
+            count(incomplete.len(), "partition")
         ))),
         End::Done => Ok(()),
-        End::TimedOut if session.max.is_none() => Ok(()),
+        End::TimedOut if max.is_none() => Ok(()),
         End::TimedOut | End::Failed => Err(CliError::reported_with_exit_zero()),
         End::Fatal(e) => Err(e),
     }

@@ -46,8 +46,8 @@ crate::options! {
          %h headers, %K and %S sizes of key and value, %%, \\n, \\t, \\xHH.",
     ),
     STOP_AT_END = Opt::flag("stop-at-end").extension().help("Stop at the end offsets that the partitions had when the command started."),
-    FROM_TIME = Opt::value("from-time", "TIME").extension().help("Start at this time: ISO-8601, '2h ago', or ms since 1970."),
-    UNTIL_TIME = Opt::value("until-time", "TIME").extension().help("Stop before this time. Implies --stop-at-end."),
+    FROM_TIME = Opt::value("from-time", "TIME").extension().help("Print only records from this time on: ISO-8601, '2h ago', or ms since 1970."),
+    UNTIL_TIME = Opt::value("until-time", "TIME").extension().help("Print only records before this time. Implies --stop-at-end."),
     FILTER = Opt::value("filter", "FIELD OP TEXT").extension().help(
         "Print only records whose key, value or header.NAME equals (=), differs from (!=), matches (~) or does not match \
          (!~) the text: 'key=a', 'value~^err', 'header.trace!=x'. May be repeated; all filters must match.",

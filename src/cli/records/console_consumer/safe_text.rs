@@ -24,6 +24,18 @@ pub fn escape(bytes: &[u8]) -> String {
     out
 }
 
+/// Escapes only the bytes that are not UTF-8.
+pub fn escape_invalid(bytes: &[u8]) -> String {
+    let mut out = String::with_capacity(bytes.len());
+    for chunk in bytes.utf8_chunks() {
+        out.push_str(chunk.valid());
+        for byte in chunk.invalid() {
+            push(&mut out, format_args!("\\x{byte:02x}"));
+        }
+    }
+    out
+}
+
 /// A key or value: text in full, binary data as its first bytes and its size.
 pub fn field(bytes: &[u8]) -> String {
     if !bytes.contains(&0) && std::str::from_utf8(bytes).is_ok() {

@@ -2,7 +2,8 @@
 
 use std::io::Write;
 
-use super::formatter::{DefaultFormatter, FormatError, Received};
+use kt_ops::records::{Received, Record};
+
 use super::safe_text;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,8 +24,6 @@ enum Part {
 #[derive(Debug)]
 pub struct Template {
     parts: Vec<Part>,
-    /// Deserializes keys and values.
-    fields: DefaultFormatter,
     /// Whether to escape what could control a terminal.
     is_terminal: bool,
 }
@@ -32,17 +31,18 @@ pub struct Template {
 impl Template {
     /// # Errors
     /// An unknown letter or escape. The message lists the valid ones.
-    pub fn new(text: &str, fields: DefaultFormatter, is_terminal: bool) -> Result<Self, String> {
+    pub fn new(text: &str, is_terminal: bool) -> Result<Self, String> {
         Ok(Self {
             parts: parse(text)?,
-            fields,
             is_terminal,
         })
     }
 
+    /// Writes `r`, which is `raw` after decoding. The sizes are those of `raw`.
+    ///
     /// # Errors
-    /// Data that a deserializer rejects, or a failed write.
-    pub fn write(&self, r: &Received<'_>, out: &mut dyn Write) -> Result<(), FormatError> {
+    /// A failed write.
+    pub fn write(&self, raw: &Record<'_>, r: &Received<'_>, out: &mut dyn Write) -> std::io::Result<()> {
         for part in &self.parts {
             match part {
                 Part::Text(text) => out.write_all(text)?,
@@ -50,14 +50,15 @@ impl Template {
                 Part::Partition => write!(out, "{}", r.partition)?,
                 Part::Offset => write!(out, "{}", r.offset)?,
                 Part::Timestamp => write!(out, "{}", r.timestamp.ms().unwrap_or(-1))?,
-                Part::Key => self.write_bytes(&self.fields.key(r)?.unwrap_or_default(), out)?,
-                Part::Value => self.write_bytes(&self.fields.value(r)?.unwrap_or_default(), out)?,
-                Part::KeySize => write_size(r.key, out)?,
-                Part::ValueSize => write_size(r.value, out)?,
+                Part::Key => self.write_bytes(r.key.unwrap_or_default(), out)?,
+                Part::Value => self.write_bytes(r.value.unwrap_or_default(), out)?,
+                Part::KeySize => write_size(raw.received.key, out)?,
+                Part::ValueSize => write_size(raw.received.value, out)?,
                 Part::Headers => {
-                    for (i, (name, value)) in r.headers.iter().enumerate() {
-                        let comma = if i > 0 { "," } else { "" };
-                        self.write_bytes(format!("{comma}{name}=").as_bytes(), out)?;
+                    for (i, (_, value)) in r.headers.iter().enumerate() {
+                        out.write_all(if i > 0 { b"," } else { b"" })?;
+                        self.write_bytes(raw.header_name(i), out)?;
+                        out.write_all(b"=")?;
                         self.write_bytes(value.unwrap_or(b"NULL"), out)?;
                     }
                 }
@@ -152,13 +153,11 @@ fn escaped(chars: &mut std::str::Chars<'_>) -> Result<u8, String> {
 mod tests {
     use super::super::formatter::Timestamp;
     use super::*;
-    use kt_client::props::Properties;
 
     fn print(text: &str, is_terminal: bool, r: &Received<'_>) -> Vec<u8> {
-        let fields = DefaultFormatter::new(&Properties::new());
         let mut out = Vec::new();
-        let template = Template::new(text, fields, is_terminal).unwrap();
-        template.write(r, &mut out).unwrap();
+        let template = Template::new(text, is_terminal).unwrap();
+        template.write(&r.clone().into(), r, &mut out).unwrap();
         out
     }
 

@@ -1,10 +1,10 @@
 //! Records for people to look at: a line for each, with larger JSON values indented below it.
 
-use std::io::Write;
+use std::io::{self, Write};
 
 use chrono::{DateTime, SecondsFormat};
 
-use super::formatter::{DefaultFormatter, FormatError, Received, Timestamp};
+use super::formatter::{Received, Timestamp};
 use super::json_text::{Json, Layout, paint, style};
 use super::safe_text;
 
@@ -32,15 +32,13 @@ struct Column {
 /// Prints records in columns, which grow as needed.
 #[derive(Debug)]
 pub struct TerminalFormatter {
-    /// Deserializes keys and values.
-    fields: DefaultFormatter,
     screen: Screen,
     columns: Vec<Column>,
     started: bool,
 }
 
 impl TerminalFormatter {
-    pub fn new(fields: DefaultFormatter, screen: Screen) -> Self {
+    pub fn new(screen: Screen) -> Self {
         let column = |heading: &'static str, is_number, style| Column {
             heading,
             width: heading.len(),
@@ -57,7 +55,6 @@ impl TerminalFormatter {
             columns.insert(0, column("TOPIC", false, style::DIM));
         }
         Self {
-            fields,
             screen,
             columns,
             started: false,
@@ -65,10 +62,9 @@ impl TerminalFormatter {
     }
 
     /// # Errors
-    /// Data that a deserializer rejects, or a failed write.
-    pub fn write(&mut self, r: &Received<'_>, out: &mut dyn Write) -> Result<(), FormatError> {
-        let key = self.fields.key(r)?.map(|key| on_one_line(&key));
-        let value = self.fields.value(r)?;
+    /// A failed write.
+    pub fn write(&mut self, r: &Received<'_>, out: &mut dyn Write) -> io::Result<()> {
+        let key = r.key.map(on_one_line);
         let mut cells = vec![
             time(r.timestamp),
             r.partition.to_string(),
@@ -94,7 +90,7 @@ impl TerminalFormatter {
             used += length(&text);
             line.push_str(&paint(&text, style::DIM, colour));
         }
-        line.push_str(&match &value {
+        line.push_str(&match r.value {
             None => paint("null", style::DIM, colour),
             Some(value) => self.value(value, used),
         });
@@ -107,8 +103,7 @@ impl TerminalFormatter {
                 paint("VALUE", style::BOLD, colour)
             )?;
         }
-        writeln!(out, "{line}")?;
-        Ok(())
+        writeln!(out, "{line}")
     }
 
     /// A value that follows `used` characters on its line.
@@ -172,7 +167,6 @@ fn headers(r: &Received<'_>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use kt_client::props::Properties;
 
     fn record<'a>(offset: i64, key: Option<&'a [u8]>, value: Option<&'a [u8]>) -> Received<'a> {
         Received {
@@ -188,7 +182,7 @@ mod tests {
     }
 
     fn print(screen: Screen, records: &[Received<'_>]) -> String {
-        let mut formatter = TerminalFormatter::new(DefaultFormatter::new(&Properties::new()), screen);
+        let mut formatter = TerminalFormatter::new(screen);
         let mut out = Vec::new();
         for r in records {
             formatter.write(r, &mut out).unwrap();

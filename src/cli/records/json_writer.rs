@@ -1,0 +1,131 @@
+//! Writes a record as the JSON object that [`json_record`](crate::json_record) describes and reads back.
+
+use std::io::Write;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use kt_ops::records::{Decoded, Received, Record, Timestamp};
+use serde::Serialize;
+use serde::de::IgnoredAny;
+
+/// Appends `r`, which is `raw` after decoding, on one line.
+pub fn write(raw: &Record<'_>, r: &Received<'_>, out: &mut Vec<u8>) {
+    put(out, r#"{"topic":"#, r.topic);
+    put(out, r#","partition":"#, r.partition);
+    put(out, r#","offset":"#, r.offset);
+    if let Some(ms) = r.timestamp.ms() {
+        put(out, r#","timestamp":"#, ms);
+        out.extend_from_slice(match r.timestamp {
+            Timestamp::LogAppend(_) => br#","timestamp_type":"log_append""#,
+            _ => br#","timestamp_type":"create""#,
+        });
+    }
+    if let Some(count) = r.delivery_count {
+        put(out, r#","delivery_count":"#, count);
+    }
+    put_field(out, ",\"key", r.key, r.key_decoded);
+    put_field(out, ",\"value", r.value, r.value_decoded);
+    out.extend_from_slice(br#","headers":["#);
+    for (i, (_, value)) in r.headers.iter().enumerate() {
+        put_bytes(out, if i == 0 { "{\"key" } else { ",{\"key" }, Some(raw.header_name(i)));
+        put_bytes(out, ",\"value", *value);
+        out.push(b'}');
+    }
+    out.extend_from_slice(b"]}");
+}
+
+fn put(out: &mut Vec<u8>, before: &str, value: impl Serialize) {
+    out.extend_from_slice(before.as_bytes());
+    // Neither strings and numbers nor a `Vec` can fail.
+    let _ = serde_json::to_writer(out, &value);
+}
+
+/// Adds a key or value, and the id of its schema. `open` is the field up to the quote that ends its name.
+fn put_field(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>, decoded: Decoded<'_>) {
+    let json = bytes
+        .filter(|_| decoded.is_json)
+        .and_then(|b| std::str::from_utf8(b).ok());
+    match json.filter(|text| serde_json::from_str::<IgnoredAny>(text).is_ok()) {
+        Some(text) => {
+            let _ = write!(out, "{open}\":");
+            put_compact(out, text);
+        }
+        None => put_bytes(out, open, bytes),
+    }
+    if let Some(id) = decoded.schema {
+        let (before, id) = (format!("{open}_schema_id\":"), id.to_string());
+        match id.parse::<u32>() {
+            Ok(number) => put(out, &before, number),
+            Err(_) => put(out, &before, id),
+        }
+    }
+}
+
+fn put_bytes(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>) {
+    out.extend_from_slice(open.as_bytes());
+    match bytes.map(|b| std::str::from_utf8(b).map_err(|_| b)).transpose() {
+        Ok(text) => put(out, "\":", text),
+        Err(bytes) => put(out, "_base64\":", STANDARD.encode(bytes)),
+    }
+}
+
+/// Copies valid JSON without the blanks between its tokens. Parsing it would round numbers and merge repeated keys.
+fn put_compact(out: &mut Vec<u8>, json: &str) {
+    let (mut is_in_string, mut is_escaped) = (false, false);
+    for byte in json.bytes() {
+        if is_in_string || !byte.is_ascii_whitespace() {
+            out.push(byte);
+        }
+        is_in_string ^= byte == b'"' && !is_escaped;
+        is_escaped = byte == b'\\' && !is_escaped;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn line(raw: &Record<'_>) -> String {
+        let mut out = Vec::new();
+        write(raw, &raw.received, &mut out);
+        String::from_utf8(out).unwrap()
+    }
+
+    #[test]
+    fn bytes_that_are_not_text_become_base64() {
+        let received = Received {
+            topic: "t",
+            offset: 7,
+            timestamp: Timestamp::LogAppend(5),
+            key: Some(b"k\n"),
+            value: Some(b"\xff"),
+            ..Received::default()
+        };
+        let headers: [(&[u8], Option<&[u8]>); 2] = [(b"\xff", None), (b"h", Some(b"v"))];
+        assert_eq!(
+            Record::with_headers(received, headers.into_iter(), |r| line(&r)),
+            concat!(
+                r#"{"topic":"t","partition":0,"offset":7,"timestamp":5,"timestamp_type":"log_append","key":"k\n","#,
+                r#""value_base64":"/w==","headers":[{"key_base64":"/w==","value":null},{"key":"h","value":"v"}]}"#
+            )
+        );
+    }
+
+    #[test]
+    fn decoded_json_keeps_its_digits_on_one_line() {
+        let decoded = Decoded {
+            schema: Some(&3),
+            is_json: true,
+        };
+        let received = Received {
+            key: Some(b"{broken"),
+            value: Some(b"{ \"a \\\" \\\\\" :\n 0.10000000000000000000001 }"),
+            key_decoded: decoded,
+            value_decoded: decoded,
+            ..Received::default()
+        };
+        let expected =
+            r#""key":"{broken","key_schema_id":3,"value":{"a \" \\":0.10000000000000000000001},"value_schema_id":3"#;
+        assert!(line(&received.into()).contains(expected));
+    }
+}

@@ -1,0 +1,3 @@
+//! What `kt` can do with a cluster, without a terminal or a command line. Commands parse, call this, and print.
+
+pub mod records;

@@ -1,0 +1,67 @@
+//! The records that one response has for one partition.
+
+use std::ops::ControlFlow;
+
+use kt_client::ApiError;
+use kt_client::fetch::{self, Fetched};
+use kt_formats::TopicPartition;
+
+use super::record::Record;
+
+/// Bounds on timestamps, in ms since 1970. Producers set timestamps, so they may be in any order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Times {
+    pub from: Option<i64>,
+    /// Exclusive.
+    pub until: Option<i64>,
+}
+
+impl Times {
+    pub const ALL: Self = Self {
+        from: None,
+        until: None,
+    };
+
+    /// A record without a timestamp has -1, so it counts as older than all others.
+    fn contains(self, ms: i64) -> bool {
+        self.from.is_none_or(|from| ms >= from) && self.until.is_none_or(|until| ms < until)
+    }
+}
+
+/// Consecutive offsets of a partition, perhaps without any record. Occupies the reader's buffer until it is dropped.
+#[derive(Debug)]
+pub struct Chunk {
+    pub(super) fetched: Fetched,
+    /// Exclusive.
+    pub(super) end: i64,
+    pub(super) times: Times,
+}
+
+impl Chunk {
+    pub fn partition(&self) -> &TopicPartition {
+        &self.fetched.partition
+    }
+
+    /// Whether it only tells where reading goes on.
+    pub fn is_empty(&self) -> bool {
+        self.fetched.size_in_bytes() == 0
+    }
+
+    /// Calls `each` for the records in range, until it breaks. Returns the next offset to read.
+    ///
+    /// # Errors
+    /// A batch is corrupt. The records before it have been visited.
+    pub fn visit(&self, each: &mut dyn FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
+        let partition = self.partition();
+        let visited = self.fetched.read(&mut |raw| match raw.offset < self.end {
+            true if self.times.contains(raw.timestamp) => Record::of(partition, raw, |record| each(&record)),
+            true => ControlFlow::Continue(()),
+            false => ControlFlow::Break(()),
+        });
+        match visited {
+            Ok(next) => Ok(next.min(self.end)),
+            Err(damage) if damage.offset >= self.end => Ok(self.end),
+            Err(damage) => Err(fetch::corrupt(partition, damage.offset, damage.error)),
+        }
+    }
+}

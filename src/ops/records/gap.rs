@@ -1,0 +1,85 @@
+//! What a reader could not read.
+
+use std::fmt;
+use std::ops::Range;
+
+use kt_client::waits;
+use kt_formats::TopicPartition;
+
+/// Records that a reader was asked for and does not return.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Gap {
+    /// Whole partitions, whose offsets are unknown.
+    Partitions { all: Vec<TopicPartition>, why: String },
+    Offsets {
+        partition: TopicPartition,
+        offsets: Range<i64>,
+        cause: Cause,
+    },
+    /// The log does not reach the offset that was to be read next, so reading goes on at an earlier one.
+    Rewound {
+        partition: TopicPartition,
+        from: i64,
+        to: i64,
+    },
+    /// The topic was deleted and created again. Reading goes on in the new one.
+    Recreated { partition: TopicPartition, offset: i64 },
+}
+
+/// Why offsets were not read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Cause {
+    /// The log starts after the first of them.
+    Deleted,
+    /// The log ends before the last of them.
+    Truncated,
+    Recreated,
+    /// The leader refuses or does not answer, or the caller gave up.
+    Unavailable(String),
+}
+
+impl Gap {
+    pub fn partitions(&self) -> &[TopicPartition] {
+        match self {
+            Self::Partitions { all, .. } => all,
+            Self::Offsets { partition, .. } | Self::Rewound { partition, .. } | Self::Recreated { partition, .. } => {
+                std::slice::from_ref(partition)
+            }
+        }
+    }
+}
+
+impl fmt::Display for Gap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const RECREATED: &str = "the topic was deleted and created again";
+        match self {
+            Self::Partitions { all, why } => write!(f, "leaving out {}: {why}", waits::list("partition", all)),
+            Self::Offsets {
+                partition,
+                offsets,
+                cause,
+            } => {
+                let (first, last) = (offsets.start, offsets.end - 1);
+                match first == last {
+                    true => write!(f, "leaving out offset {first} of partition {partition}: ")?,
+                    false => write!(f, "leaving out offsets {first} to {last} of partition {partition}: ")?,
+                }
+                match cause {
+                    Cause::Deleted => write!(f, "offset {first} has been deleted, for example by retention"),
+                    Cause::Truncated => f.write_str("its log was truncated"),
+                    Cause::Recreated => f.write_str(RECREATED),
+                    Cause::Unavailable(why) => f.write_str(why),
+                }
+            }
+            Self::Rewound { partition, from, to } => {
+                write!(
+                    f,
+                    "going on at offset {to} of partition {partition}: its log does not reach offset {from}"
+                )
+            }
+            Self::Recreated { partition, offset } => {
+                write!(f, "going on at offset {offset} of partition {partition}: {RECREATED}")
+            }
+        }
+    }
+}

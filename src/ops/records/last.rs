@@ -1,0 +1,215 @@
+//! The newest records of all partitions together.
+
+use std::collections::{BinaryHeap, HashMap, VecDeque};
+use std::ops::ControlFlow;
+
+use kt_client::ApiError;
+use kt_client::admin::OffsetSpec;
+use kt_formats::TopicPartition;
+
+use super::gap::{Cause, Gap};
+use super::partitions::Partitions;
+use super::reader::{Event, Reader, Span};
+use super::record::{OwnedRecord, Record};
+use super::selection::{Selection, SelectionError};
+
+/// What [`find`] found.
+#[derive(Debug)]
+pub struct Last {
+    /// The oldest first. They are not decoded, and include those that cannot be.
+    pub records: Vec<OwnedRecord>,
+    pub gaps: Vec<Gap>,
+    partitions: Partitions,
+    ends: HashMap<TopicPartition, i64>,
+}
+
+impl Last {
+    /// Reads the records that come after these, for ever.
+    ///
+    /// # Errors
+    /// No thread can be started.
+    pub fn follow(self) -> Result<Reader, ApiError> {
+        let span = |partition: &TopicPartition| Span {
+            partition: partition.clone(),
+            start: self.ends[partition],
+            end: None,
+        };
+        let spans = self.partitions.all.iter().map(span).collect();
+        Reader::of_spans(self.partitions, spans, false)
+    }
+}
+
+/// The newest records of a partition, as far as they have been read.
+#[derive(Debug)]
+struct Tail {
+    /// The first offset in the log.
+    first: i64,
+    /// Everything from this offset on has been read.
+    read_from: i64,
+    records: VecDeque<OwnedRecord>,
+    /// What the current step has found. It comes before `records`.
+    earlier: VecDeque<OwnedRecord>,
+}
+
+/// Finds the last `count` records that pass the selection. Reads the partitions backwards in steps, until each has enough
+/// or has been read completely. Offsets do not tell how many records there are: some are compacted, aborted or filtered
+/// out.
+///
+/// # Errors
+/// Those of [`Reader::next`], or a filter gives up.
+pub async fn find(mut partitions: Partitions, count: usize, selection: &Selection) -> Result<Last, ApiError> {
+    let ends = partitions.offsets(OffsetSpec::Latest).await?;
+    let firsts = partitions.offsets(OffsetSpec::Earliest).await?;
+    let mut gaps = partitions.take_gaps();
+    let tail = |partition: &TopicPartition| Tail {
+        first: firsts[partition],
+        read_from: ends[partition],
+        records: VecDeque::new(),
+        earlier: VecDeque::new(),
+    };
+    let mut tails: HashMap<_, _> = partitions.all.iter().map(|p| (p.clone(), tail(p))).collect();
+    let mut step = i64::try_from(count).unwrap_or(i64::MAX);
+    loop {
+        let mut spans = Vec::new();
+        for (partition, tail) in &mut tails {
+            if tail.read_from > tail.first && tail.records.len() < count {
+                let start = tail.read_from.saturating_sub(step).max(tail.first);
+                let end = Some(std::mem::replace(&mut tail.read_from, start));
+                spans.push(Span {
+                    partition: partition.clone(),
+                    start,
+                    end,
+                });
+            }
+        }
+        if spans.is_empty() {
+            break;
+        }
+        let reader = Reader::of_spans(partitions.clone(), spans, true)?;
+        gaps.extend(extend(reader, &mut tails, count, selection).await?);
+        step = step.saturating_mul(4);
+    }
+    let in_order = partitions.all.iter().filter_map(|p| tails.remove(p));
+    let records = newest(in_order.map(|tail| tail.records).collect(), count);
+    Ok(Last {
+        records,
+        gaps,
+        partitions,
+        ends,
+    })
+}
+
+/// Adds what one step reads to the tails.
+async fn extend(
+    mut reader: Reader,
+    tails: &mut HashMap<TopicPartition, Tail>,
+    count: usize,
+    selection: &Selection,
+) -> Result<Vec<Gap>, ApiError> {
+    let mut gaps = Vec::new();
+    loop {
+        match reader.next().await? {
+            Event::Records(chunk) => {
+                let Some(tail) = tails.get_mut(chunk.partition()) else {
+                    continue;
+                };
+                let mut end = Ok(());
+                chunk.visit(&mut |record| {
+                    end = tail.offer(record, count, selection);
+                    end.as_ref()
+                        .map_or(ControlFlow::Break(()), |()| ControlFlow::Continue(()))
+                })?;
+                end.map_err(ApiError::kafka)?;
+            }
+            Event::Missing(gap) => {
+                if let Gap::Offsets { partition, .. } = &gap
+                    && let Some(tail) = tails.get_mut(partition)
+                {
+                    // Earlier offsets are gone as well, or are not the last ones.
+                    tail.first = tail.read_from;
+                }
+                // Records that retention has taken are no longer among the last.
+                if !matches!(
+                    gap,
+                    Gap::Offsets {
+                        cause: Cause::Deleted,
+                        ..
+                    }
+                ) {
+                    gaps.push(gap);
+                }
+            }
+            Event::End => break,
+        }
+    }
+    for tail in tails.values_mut().filter(|tail| !tail.earlier.is_empty()) {
+        tail.earlier.append(&mut tail.records);
+        std::mem::swap(&mut tail.earlier, &mut tail.records);
+    }
+    Ok(gaps)
+}
+
+impl Tail {
+    fn offer(&mut self, record: &Record<'_>, count: usize, selection: &Selection) -> Result<(), String> {
+        let mut passes = false;
+        match selection.apply(&record.received, &mut |_| passes = true) {
+            Ok(()) => {}
+            // Whoever shows it reports the error.
+            Err(SelectionError::Undecodable(_)) => passes = true,
+            Err(SelectionError::Undecided(why)) => return Err(why),
+        }
+        if passes {
+            self.earlier.push_back(OwnedRecord::new(record));
+            if self.earlier.len() + self.records.len() > count {
+                self.earlier.pop_front();
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Merges the ends of partitions by time, without changing the order within a partition. Returns the oldest first.
+fn newest(mut partitions: Vec<VecDeque<OwnedRecord>>, count: usize) -> Vec<OwnedRecord> {
+    let last_of = |index: usize, records: &VecDeque<OwnedRecord>| Some((records.back()?.timestamp.ms(), index));
+    let mut latest: BinaryHeap<_> = partitions
+        .iter()
+        .enumerate()
+        .filter_map(|(i, r)| last_of(i, r))
+        .collect();
+    let mut found = Vec::new();
+    while found.len() < count
+        && let Some((_, index)) = latest.pop()
+    {
+        found.extend(partitions[index].pop_back());
+        latest.extend(last_of(index, &partitions[index]));
+    }
+    found.reverse();
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::record::{Received, Timestamp};
+    use super::*;
+
+    #[test]
+    fn partitions_are_merged_by_time() {
+        let partition = |partition, times: &[i64]| -> VecDeque<OwnedRecord> {
+            let record = |(offset, ms): (i64, &i64)| Received {
+                partition,
+                offset,
+                timestamp: Timestamp::Create(*ms),
+                ..Received::default()
+            };
+            (0..).zip(times).map(|r| OwnedRecord::new(&record(r).into())).collect()
+        };
+        let all = vec![partition(0, &[10, 40]), partition(1, &[20, 50, 30]), partition(2, &[])];
+        let places = |count| -> Vec<(i32, i64)> {
+            let found = newest(all.clone(), count);
+            found.iter().map(|r| (r.partition, r.offset)).collect()
+        };
+        assert_eq!(places(3), [(1, 1), (1, 2), (0, 1)]);
+        assert_eq!(places(9), [(0, 0), (1, 0), (1, 1), (1, 2), (0, 1)]);
+        assert_eq!(places(0), []);
+    }
+}

@@ -1,0 +1,184 @@
+//! A record as readers, filters and printers see it.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use kt_formats::TopicPartition;
+use kt_formats::record::{self, TimestampType};
+
+/// A received record, borrowed from the client.
+#[derive(Clone, Debug, Default)]
+pub struct Received<'a> {
+    pub topic: &'a str,
+    pub partition: i32,
+    pub offset: i64,
+    pub timestamp: Timestamp,
+    pub key: Option<&'a [u8]>,
+    pub value: Option<&'a [u8]>,
+    /// In names, U+FFFD stands for bytes that are not UTF-8. [`Record::header_name`] has them.
+    pub headers: Vec<(&'a str, Option<&'a [u8]>)>,
+    /// Number of deliveries to a share group; `None` for other consumers.
+    pub delivery_count: Option<i16>,
+    pub key_decoded: Decoded<'a>,
+    pub value_decoded: Decoded<'a>,
+}
+
+/// How a key or value was decoded.
+#[derive(Clone, Copy, Default)]
+pub struct Decoded<'a> {
+    /// The schema's id in the registry. `None` if the bytes are as they were sent, or the schema comes from a file.
+    pub schema: Option<&'a dyn fmt::Display>,
+    /// Whether the bytes are JSON.
+    pub is_json: bool,
+}
+
+impl fmt::Debug for Decoded<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let schema = self.schema.map(ToString::to_string);
+        write!(f, "Decoded({schema:?}, {})", self.is_json)
+    }
+}
+
+/// A record's timestamp in milliseconds since 1970, by its source.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Timestamp {
+    #[default]
+    None,
+    Create(i64),
+    LogAppend(i64),
+}
+
+impl Timestamp {
+    pub fn ms(self) -> Option<i64> {
+        match self {
+            Self::None => None,
+            Self::Create(ms) | Self::LogAppend(ms) => Some(ms),
+        }
+    }
+}
+
+/// A record as it is in the log.
+#[derive(Clone, Debug, Default)]
+pub struct Record<'a> {
+    pub received: Received<'a>,
+    /// Empty if all names are UTF-8.
+    header_names: Vec<&'a [u8]>,
+}
+
+type Header<'a> = (&'a [u8], Option<&'a [u8]>);
+
+impl<'a> From<Received<'a>> for Record<'a> {
+    fn from(received: Received<'a>) -> Self {
+        Self {
+            received,
+            header_names: Vec::new(),
+        }
+    }
+}
+
+impl<'a> Record<'a> {
+    /// Calls `then` with a record of a batch. Allocates only for headers.
+    pub fn of<T>(partition: &TopicPartition, raw: &record::Record<'_>, then: impl FnOnce(Record<'_>) -> T) -> T {
+        let received = Received {
+            topic: &partition.topic,
+            partition: partition.partition,
+            offset: raw.offset,
+            timestamp: match raw.timestamp_type {
+                // As in message format 0.
+                TimestampType::CreateTime if raw.timestamp == -1 => Timestamp::None,
+                TimestampType::CreateTime => Timestamp::Create(raw.timestamp),
+                TimestampType::LogAppendTime => Timestamp::LogAppend(raw.timestamp),
+            },
+            key: raw.key,
+            value: raw.value,
+            ..Received::default()
+        };
+        Record::with_headers(received, raw.headers.map(|h| (h.key, h.value)), then)
+    }
+
+    /// Calls `then` with a record that has these headers.
+    pub fn with_headers<T>(
+        mut received: Received<'a>,
+        headers: impl Iterator<Item = Header<'a>> + Clone,
+        then: impl FnOnce(Record<'_>) -> T,
+    ) -> T {
+        let text = |(name, value): Header<'a>| Some((std::str::from_utf8(name).ok()?, value));
+        if let Some(headers) = headers.clone().map(text).collect() {
+            received.headers = headers;
+            return then(received.into());
+        }
+        let header_names: Vec<&[u8]> = headers.clone().map(|(name, _)| name).collect();
+        let texts: Vec<Cow<'_, str>> = header_names.iter().map(|name| String::from_utf8_lossy(name)).collect();
+        let headers = texts.iter().zip(headers).map(|(name, (_, value))| (&**name, value));
+        let received = Received {
+            headers: headers.collect(),
+            ..received
+        };
+        then(Record { received, header_names })
+    }
+
+    /// The bytes of a header's name. Empty if there is no such header.
+    pub fn header_name(&self, index: usize) -> &'a [u8] {
+        let text = || self.received.headers.get(index).map(|(name, _)| name.as_bytes());
+        self.header_names.get(index).copied().or_else(text).unwrap_or_default()
+    }
+}
+
+/// A record that outlives the client's buffer.
+#[derive(Clone, Debug, Default)]
+pub struct OwnedRecord {
+    topic: String,
+    pub partition: i32,
+    pub offset: i64,
+    pub timestamp: Timestamp,
+    key: Option<Vec<u8>>,
+    value: Option<Vec<u8>>,
+    headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
+}
+
+impl OwnedRecord {
+    pub fn new(record: &Record<'_>) -> Self {
+        let r = &record.received;
+        let values = r.headers.iter().map(|(_, value)| value.map(<[u8]>::to_vec));
+        Self {
+            topic: r.topic.to_owned(),
+            partition: r.partition,
+            offset: r.offset,
+            timestamp: r.timestamp,
+            key: r.key.map(<[u8]>::to_vec),
+            value: r.value.map(<[u8]>::to_vec),
+            headers: (0..).map(|i| record.header_name(i).to_vec()).zip(values).collect(),
+        }
+    }
+
+    /// Calls `then` with the record.
+    pub fn with<T>(&self, then: impl FnOnce(Record<'_>) -> T) -> T {
+        let received = Received {
+            topic: &self.topic,
+            partition: self.partition,
+            offset: self.offset,
+            timestamp: self.timestamp,
+            key: self.key.as_deref(),
+            value: self.value.as_deref(),
+            ..Received::default()
+        };
+        let headers = self.headers.iter().map(|(name, value)| (&name[..], value.as_deref()));
+        Record::with_headers(received, headers, then)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn header_names_keep_their_bytes() {
+        let headers: [Header<'_>; 2] = [(b"gr\xf6\xdfe", Some(b"1")), (b"plain", None)];
+        let kept = Record::with_headers(Received::default(), headers.into_iter(), |r| OwnedRecord::new(&r));
+        kept.with(|r| {
+            let expected = [("gr\u{fffd}\u{fffd}e", Some(&b"1"[..])), ("plain", None)];
+            assert_eq!(r.received.headers, expected);
+            assert_eq!([r.header_name(0), r.header_name(1)], [headers[0].0, headers[1].0]);
+        });
+    }
+}

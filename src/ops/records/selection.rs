@@ -1,0 +1,99 @@
+//! Decodes records, and keeps those that pass the filters.
+
+use super::filter::Filter;
+use super::record::Received;
+
+/// Turns the bytes of keys, values or headers into text.
+pub trait Decoder: std::fmt::Debug + Send + Sync {
+    /// Calls `then` with the decoded record, or not at all if this decoder does not show such records.
+    ///
+    /// # Errors
+    /// The record is not what the decoder expects. The text says where and why.
+    fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String>;
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SelectionError {
+    /// A decoder refused the record.
+    Undecodable(String),
+    /// A regular expression gave up, so it is unknown whether the record passes.
+    Undecided(String),
+}
+
+/// Decoders, each of which gets what the one before returned, and filters for the result.
+#[derive(Debug, Default)]
+pub struct Selection {
+    pub decoders: Vec<Box<dyn Decoder>>,
+    pub filters: Vec<Filter>,
+}
+
+impl Selection {
+    /// Calls `then` with the decoded record if it passes.
+    ///
+    /// # Errors
+    /// See [`SelectionError`].
+    pub fn apply(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), SelectionError> {
+        self.apply_with(&self.decoders, record, then)
+    }
+
+    fn apply_with(
+        &self,
+        decoders: &[Box<dyn Decoder>],
+        record: &Received<'_>,
+        then: &mut dyn FnMut(&Received<'_>),
+    ) -> Result<(), SelectionError> {
+        let Some((decoder, later)) = decoders.split_first() else {
+            if Filter::test_all(&self.filters, record).map_err(SelectionError::Undecided)? {
+                then(record);
+            }
+            return Ok(());
+        };
+        let mut end = Ok(());
+        let decoded = decoder.decode(record, &mut |record| end = self.apply_with(later, record, then));
+        decoded.map_err(SelectionError::Undecodable)?;
+        end
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Drops the first byte of a value, and hides records without one.
+    #[derive(Debug)]
+    struct Behead;
+
+    impl Decoder for Behead {
+        fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
+            if let Some(value) = record.value {
+                let value = Some(value.get(1..).ok_or("empty")?);
+                then(&Received {
+                    value,
+                    ..record.clone()
+                });
+            }
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn filters_see_what_the_last_decoder_returns() {
+        let selection = Selection {
+            decoders: vec![Box::new(Behead), Box::new(Behead)],
+            filters: vec![Filter::parse("value~^c").unwrap()],
+        };
+        let shown = |value: Option<&[u8]>| {
+            let mut shown = None;
+            let record = Received {
+                value,
+                ..Received::default()
+            };
+            selection
+                .apply(&record, &mut |r| shown = r.value.map(<[u8]>::to_vec))
+                .map(|()| shown)
+        };
+        assert_eq!(shown(Some(b"abcd")), Ok(Some(b"cd".to_vec())));
+        assert_eq!((shown(Some(b"cxyz")), shown(None)), (Ok(None), Ok(None)));
+        assert_eq!(shown(Some(b"a")), Err(SelectionError::Undecodable("empty".to_owned())));
+    }
+}

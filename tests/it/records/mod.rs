@@ -1,0 +1,123 @@
+//! Records through the console tools: none is lost, changed, repeated or committed unread without a word.
+
+mod decoding;
+mod groups;
+mod producing;
+mod ranges;
+mod round_trip;
+
+use std::io::{BufRead, BufReader, Read};
+use std::process::{Child, ChildStdout, Command, Stdio};
+
+use serde_json::Value;
+
+use crate::support::broker::Broker;
+use crate::support::process::kt_with;
+use crate::support::{Outcome, kt};
+
+struct Setup {
+    broker: Broker,
+    home: tempfile::TempDir,
+}
+
+impl Setup {
+    /// Starts a broker with the topic `t`, which has one partition.
+    fn new() -> Self {
+        Self::of(Broker::with_args(&["--topic", "t:1"]))
+    }
+
+    fn of(broker: Broker) -> Self {
+        let home = tempfile::tempdir().expect("a temp dir");
+        Self { broker, home }
+    }
+
+    /// Runs a command line whose words are separated by spaces.
+    fn run(&self, line: &str, stdin: &str) -> Outcome {
+        let words: Vec<&str> = line.split(' ').collect();
+        kt_with(
+            self.home.path(),
+            Some(self.broker.bootstrap()),
+            &words,
+            stdin.as_bytes(),
+        )
+    }
+
+    /// Like [`Setup::run`], for a command that has to succeed. Returns its output.
+    #[track_caller]
+    fn ok(&self, line: &str, stdin: &str) -> String {
+        let done = self.run(line, stdin);
+        assert_eq!(done.exit, 0, "{line}: {}", done.err());
+        done.out()
+    }
+
+    fn command(&self, line: &str) -> Command {
+        let mut command = Command::new(kt());
+        command
+            .args(line.split(' '))
+            .env("KT_CONFIG", self.home.path().join("none"))
+            .env("KT_BOOTSTRAP_SERVER", self.broker.bootstrap());
+        command
+    }
+
+    /// The command line of a script, through a link of its name.
+    fn script(&self, name: &str, line: &str) -> Command {
+        let link = self.home.path().join(name);
+        if !link.exists() {
+            std::os::unix::fs::symlink(kt(), &link).expect("a link");
+        }
+        let mut command = Command::new(link);
+        command
+            .args(["--bootstrap-server", self.broker.bootstrap()])
+            .args(line.split(' '));
+        command
+    }
+
+    /// The offset that a group has committed in its only partition.
+    fn committed(&self, group: &str) -> Option<i64> {
+        let described = self.run(&format!("consumer-groups --describe --group {group} -o json"), "");
+        let rows: Value = serde_json::from_slice(&described.stdout).unwrap_or_default();
+        rows[0]["current_offset"].as_i64()
+    }
+}
+
+/// A line for each number.
+fn lines(numbers: std::ops::Range<i64>) -> String {
+    numbers.map(|n| format!("{n}\n")).collect()
+}
+
+/// A command whose output nobody reads after the first line, so that it waits with a full pipe.
+struct Stalled {
+    child: Child,
+    out: BufReader<ChildStdout>,
+    first: String,
+}
+
+impl Stalled {
+    fn start(mut command: Command) -> Self {
+        let piped = command
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
+        let mut child = piped.spawn().expect("kt starts");
+        let mut out = BufReader::new(child.stdout.take().expect("a pipe"));
+        let mut first = String::new();
+        out.read_line(&mut first).expect("a line");
+        Self { child, out, first }
+    }
+
+    /// Reads on to the end. Returns the exit code, and all of stdout and stderr.
+    fn finish(mut self) -> (Option<i32>, String, String) {
+        let (mut out, mut err) = (std::mem::take(&mut self.first), String::new());
+        self.out.read_to_string(&mut out).expect("text");
+        let mut stderr = self.child.stderr.take().expect("a pipe");
+        stderr.read_to_string(&mut err).expect("text");
+        (self.child.wait().expect("an exit status").code(), out, err)
+    }
+}
+
+impl Drop for Stalled {
+    fn drop(&mut self) {
+        self.child.kill().ok();
+        self.child.wait().ok();
+    }
+}
