@@ -9,6 +9,7 @@ use super::config_def;
 use super::error::ApiError;
 use super::java_class;
 use super::props::{Encoding, Properties};
+use kt_formats::text;
 
 const ENVIRONMENT: &str = "org.apache.kafka.common.config.provider.EnvVarConfigProvider";
 const FILE: &str = "org.apache.kafka.common.config.provider.FileConfigProvider";
@@ -76,7 +77,10 @@ impl Provider {
                     return Ok(None);
                 };
                 let unreadable = |e| ApiError::config(format!("Could not read file {}: {e}", file.display()));
-                std::fs::read_to_string(&file).map(Some).map_err(unreadable)
+                // The file is the value, with its line ends.
+                let bytes = text::read_bytes(&file, text::MAX_SETTINGS_BYTES);
+                let value = bytes.and_then(|bytes| Ok(text::decode_keeping_line_ends(&bytes)?));
+                value.map(Some).map_err(unreadable)
             }
         }
     }

@@ -6,6 +6,7 @@ use std::path::Path;
 use indexmap::IndexMap;
 pub use kt_formats::properties::Encoding;
 use kt_formats::properties::{self, PropertiesError};
+use kt_formats::text;
 
 use super::error::ApiError;
 
@@ -62,7 +63,7 @@ impl Properties {
             return Self::parse(&bytes);
         }
         let invalid = |e| ApiError::with_class(ILLEGAL_ARGUMENT, format!("{}: {e}", path.display()));
-        let entries = properties::read(&bytes, encoding).map_err(invalid)?;
+        let entries = properties::read_as_saved(&bytes).map_err(invalid)?;
         Ok(entries.into_iter().collect())
     }
 
@@ -144,7 +145,7 @@ fn read_file(path: &Path) -> Result<Vec<u8>, ApiError> {
     } else {
         path
     };
-    std::fs::read(to_read).map_err(|e| match e.kind() {
+    text::read_bytes(to_read, text::MAX_SETTINGS_BYTES).map_err(|e| match e.kind() {
         std::io::ErrorKind::NotFound => {
             ApiError::with_class("java.nio.file.NoSuchFileException", path.display().to_string())
         }

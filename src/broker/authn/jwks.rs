@@ -274,9 +274,8 @@ impl JwksEndpoint {
 
 /// Reads the file of a URL: `file:/x`, `file:///x`, or a relative path.
 fn read_file(path: &str) -> std::io::Result<String> {
-    use std::io::Read;
-    let file = std::fs::File::open(path.strip_prefix("//").unwrap_or(path))?;
-    std::io::read_to_string(file.take(MAX_BYTES))
+    let bytes = kt_formats::text::read_bytes(path.strip_prefix("//").unwrap_or(path), MAX_BYTES as usize)?;
+    Ok(kt_formats::text::decode(&bytes)?)
 }
 
 #[cfg(test)]

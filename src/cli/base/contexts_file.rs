@@ -118,7 +118,7 @@ impl Context {
 }
 
 fn read(path: &Path) -> CliResult<String> {
-    match std::fs::read_to_string(path) {
+    match kt_formats::text::read_settings(path) {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(String::new()),
         read => read.map_err(|e| CliError::failed(format!("{}: {e}", path.display()))),
     }

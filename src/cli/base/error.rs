@@ -185,7 +185,8 @@ macro_rules! failures {
 failures!(
     kt_formats::internal_topic::DecodeError,
     kt_formats::log::inspect::InspectError,
-    kt_formats::record::RecordError
+    kt_formats::record::RecordError,
+    kt_formats::text::TextError
 );
 #[cfg(feature = "schemas")]
 failures!(kt_schemas::client::ClientError);

@@ -143,7 +143,7 @@ impl Signed {
 
 /// Returns the header and the payload of a template.
 fn template(text: &str) -> Result<[Map<String, Value>; 2], String> {
-    let mut template: Map<String, Value> = serde_json::from_str(text).map_err(|e| e.to_string())?;
+    let mut template: Map<String, Value> = kt_formats::text::json::parse_as(text).map_err(|e| e.to_string())?;
     let mut part = |name: &str| match template.remove(name) {
         Some(Value::Object(part)) => Ok(part),
         None | Some(Value::Null) => Ok(Map::new()),

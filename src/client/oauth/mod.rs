@@ -157,8 +157,8 @@ fn now_ms() -> i64 {
 
 /// Reads a file with a token, a key or a template. Other programs replace these, so they are read at each use.
 fn read_text(path: &str) -> Result<String, String> {
-    let text = std::fs::read_to_string(path).map_err(|e| format!("cannot read {path}: {e}"))?;
-    Ok(text.trim_start_matches('\u{feff}').trim().to_owned())
+    let text = kt_formats::text::read_settings(path).map_err(|e| format!("cannot read {path}: {e}"))?;
+    Ok(text.trim().to_owned())
 }
 
 /// Reads the principal and expiry of a token. Verifying the signature is up to the broker.

@@ -30,6 +30,14 @@ pub fn read(bytes: &[u8], encoding: Encoding) -> Result<Entries, PropertiesError
     parse(&encoding.decode(bytes)?)
 }
 
+/// Like [`read`] with [`Encoding::Detected`]. The error also says what a file is that is not text.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_as_saved(bytes: &[u8]) -> std::io::Result<Entries> {
+    parse(&crate::text::decode_or_windows_1252(bytes)?).map_err(std::io::Error::other)
+}
+
 /// Parses the text of a file.
 ///
 /// # Errors

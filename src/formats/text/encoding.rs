@@ -88,11 +88,14 @@ fn line_after(before: &[u8]) -> u64 {
 /// # Errors
 /// The bytes are in another encoding, or are not text.
 pub fn decode(bytes: &[u8]) -> Result<String, Problem> {
-    let text = decode_keeping_line_ends(bytes)?;
-    Ok(match text.contains('\r') {
+    decode_keeping_line_ends(bytes).map(with_line_feeds)
+}
+
+pub(super) fn with_line_feeds(text: String) -> String {
+    match text.contains('\r') {
         true => text.replace("\r\n", "\n").replace('\r', "\n"),
         false => text,
-    })
+    }
 }
 
 /// Like [`decode`], for formats that know all line ends, and in which one can be data.

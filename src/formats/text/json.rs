@@ -8,6 +8,8 @@ use std::fmt;
 use serde::de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
+use super::CURLY_QUOTES;
+
 /// How deep arrays and objects may be nested. It is the limit of `serde_json`.
 pub const MAX_DEPTH: usize = 127;
 /// How many values a document may have. In memory, each takes up to fifty times the size of its text.
@@ -45,8 +47,28 @@ fn char_start(text: &str, offset: usize) -> usize {
 /// # Errors
 /// See [`check`].
 pub fn parse(text: &str) -> Result<Value, JsonError> {
+    parse_as(text)
+}
+
+/// Parses exactly one document into a type.
+///
+/// # Errors
+/// See [`check`]. Also: it does not fit the type.
+pub fn parse_as<T: de::DeserializeOwned>(text: &str) -> Result<T, JsonError> {
     check(text)?;
-    serde_json::from_str(text).map_err(|e| explain(text, &e))
+    serde_json::from_str(text).map_err(|e| {
+        let mut error = explain(text, &e);
+        for (rust, plain) in [
+            ("i32", "a whole number"),
+            ("i64", "a whole number"),
+            ("a sequence", "a list"),
+        ] {
+            error.cause = error
+                .cause
+                .replace(&format!("expected {rust}"), &format!("expected {plain}"));
+        }
+        error
+    })
 }
 
 /// Checks a document without building it.
@@ -93,7 +115,6 @@ pub fn explain(text: &str, error: &serde_json::Error) -> JsonError {
     }
 }
 
-const CURLY_QUOTES: [char; 8] = ['“', '”', '„', '‘', '’', '‚', '«', '»'];
 const CURLY: &str = "curly quotes, as word processors write them; JSON needs straight ones (\")";
 
 /// The cause of a syntax error between `before` and `rest`.

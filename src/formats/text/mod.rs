@@ -19,10 +19,15 @@ pub use lines::Lines;
 
 /// The size of a file that is read as a whole: plans, schemas.
 pub const MAX_FILE_BYTES: usize = 128 << 20;
+/// The size of a file with the payloads of a performance test.
+pub const MAX_PAYLOAD_BYTES: usize = 256 << 20;
 /// The size of a file with settings or secrets: properties, logins, certificates, tokens.
 pub const MAX_SETTINGS_BYTES: usize = 16 << 20;
 /// The size of a line of input, unless a setting allows larger records.
 pub const MAX_LINE_BYTES: usize = 64 << 20;
+
+/// What word processors make of quotes.
+pub const CURLY_QUOTES: [char; 8] = ['“', '”', '„', '‘', '’', '‚', '«', '»'];
 
 /// Why input is not text. The messages do not name the file; those of [`TextError`] do.
 #[derive(Debug, thiserror::Error)]
@@ -101,6 +106,15 @@ pub fn read_file(path: impl AsRef<Path>) -> Result<String, TextError> {
 /// As [`read_file`], without the path.
 pub fn read_settings(path: impl AsRef<Path>) -> io::Result<String> {
     Ok(decode(&read_bytes(path, MAX_SETTINGS_BYTES)?)?)
+}
+
+/// Like [`read_settings`], for files that Java accepts in any encoding: see [`decode_or_windows_1252`].
+///
+/// # Errors
+/// The file cannot be read, is too large, or is not text.
+pub fn read_settings_or_windows_1252(path: impl AsRef<Path>) -> io::Result<String> {
+    let text = decode_or_windows_1252(&read_bytes(path, MAX_SETTINGS_BYTES)?)?;
+    Ok(encoding::with_line_feeds(text))
 }
 
 /// Reads a file as it is, for binary formats and for scripts that decode it as Java does. It takes the place of

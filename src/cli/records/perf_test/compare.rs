@@ -84,8 +84,8 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
 
 fn read(path: &Path) -> CliResult<Summary> {
     let failed = |why: String| CliError::failed(format!("{}: {why}", path.display()));
-    let text = std::fs::read_to_string(path).map_err(|e| failed(e.to_string()))?;
-    serde_json::from_str(&text).map_err(|e| failed(format!("not a result of perf-test -o json: {e}")))
+    let text = kt_formats::text::read_file(path)?;
+    kt_formats::text::json::parse_as(&text).map_err(|e| failed(format!("not a result of perf-test -o json: {e}")))
 }
 
 #[derive(Debug)]

@@ -4,8 +4,9 @@ use super::producer_extensions::{CLIENTS_OPT, DURATION_OPT, KEYS_OPT, LATENCY_OP
 use super::recorder::REPORT_OPT;
 use crate::compat::argparse::{Namespace, Number, Spec};
 use crate::connect::{Access, Choice, ConnectionOptions};
-use crate::{CliError, CliResult, Opt, Ui};
+use crate::{CliError, CliResult, Invocation, Opt, Ui};
 use kt_client::props::Properties;
+use kt_formats::text;
 
 crate::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "BOOTSTRAP-SERVER").help("Brokers to connect to. Overrides bootstrap.servers."),
@@ -245,14 +246,25 @@ fn read_payloads(ui: &mut Ui, file: &str, delimiter: &str) -> CliResult<Vec<Vec<
             "java.lang.IllegalArgumentException: No payload file, record size or payload-monotonic option provided.";
         return Err(CliError::failed(text));
     }
-    let bytes = std::fs::read(&path).unwrap_or_default();
+    let refused = |e: text::Problem| CliError::from(e.in_file(&path));
+    let bytes = match text::read_bytes(&path, text::MAX_PAYLOAD_BYTES) {
+        Err(e) if ui.invocation == Invocation::Kt || e.kind() == std::io::ErrorKind::FileTooLarge => {
+            return Err(refused(e.into()));
+        }
+        read => read.unwrap_or_default(),
+    };
     if bytes.is_empty() {
         let text = "java.lang.IllegalArgumentException: File does not exist or empty file provided.";
         return Err(CliError::failed(text));
     }
     let delimiter = if delimiter == "\\n" { "\n" } else { delimiter };
     let split = crate::compat::java_regex::JavaSplit::new(delimiter).map_err(CliError::failed)?;
-    let text = String::from_utf8_lossy(&bytes);
+    let text = match ui.invocation {
+        Invocation::Script => String::from_utf8_lossy(&bytes),
+        // A delimiter of the user's own may have line ends in it.
+        Invocation::Kt if delimiter != "\n" => text::decode_keeping_line_ends(&bytes).map_err(refused)?.into(),
+        Invocation::Kt => text::decode(&bytes).map_err(refused)?.into(),
+    };
     let payloads: Vec<Vec<u8>> = split.scan(&text).into_iter().map(|p| p.as_bytes().to_vec()).collect();
     ui.print_notice(&format!("Number of records read: {}", payloads.len()))?;
     if payloads.is_empty() {

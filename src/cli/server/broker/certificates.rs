@@ -4,6 +4,7 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use kt_formats::text;
 use kt_formats::wire::tls::pkcs12;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
@@ -32,15 +33,16 @@ impl Certificates {
     pub fn create(dir: &Path, host: &str) -> io::Result<Self> {
         fs::create_dir_all(dir)?;
         let this = Self { dir: dir.to_owned() };
-        let key = match fs::read_to_string(this.path("tls-ca.key")) {
+        let key = match text::read_settings(this.path("tls-ca.key")) {
             Ok(pem) => KeyPair::from_pem(&pem).map_err(failed)?,
             Err(e) if e.kind() == io::ErrorKind::NotFound => KeyPair::generate().map_err(failed)?,
             Err(e) => return Err(e),
         };
         let params = authority()?;
         // A new certificate with the same name and key would do as well, but clients may have the old one.
-        let authority = match fs::read_to_string(this.path("tls-ca.pem")) {
+        let authority = match text::read_settings(this.path("tls-ca.pem")) {
             Ok(pem) => der_of(&pem)?,
+            Err(e) if e.kind() != io::ErrorKind::NotFound => return Err(e),
             Err(_) => {
                 let certificate = params.self_signed(&key).map_err(failed)?;
                 this.write("tls-ca.key", key.serialize_pem().as_bytes())?;

@@ -21,7 +21,7 @@ use super::schema_registry;
 use super::{CliError, CliResult, Ui, argv, runtime, server_start, system};
 use kt_broker::config::{BROKER_CONFIGS, ConfigKey};
 use kt_broker::{Cluster, ClusterBuilder, NewTopic, Release};
-use kt_formats::properties::{self, Encoding};
+use kt_formats::{properties, text};
 
 /// The `kt broker` command line. The doc comments are help text for users, so they name no Rust types.
 #[derive(Debug, clap::Args)]
@@ -424,8 +424,8 @@ impl StopCondition {
 /// `log.dirs` would not find its data.
 pub fn read_properties(path: &Path) -> Result<std::collections::BTreeMap<String, String>, CliError> {
     let failed = |e: &dyn std::fmt::Display| CliError::failed(format!("{}: {e}", path.display()));
-    let bytes = std::fs::read(path).map_err(|e| failed(&e))?;
-    let entries = properties::read(&bytes, Encoding::Detected).map_err(|e| failed(&e))?;
+    let bytes = text::read_bytes(path, text::MAX_SETTINGS_BYTES).map_err(|e| failed(&e))?;
+    let entries = properties::read_as_saved(&bytes).map_err(|e| failed(&e))?;
     Ok(entries.into_iter().collect())
 }
 

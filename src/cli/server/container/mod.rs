@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use settings::Container;
 
 use super::{CliError, CliResult};
-use kt_formats::properties::{self, Encoding};
+use kt_formats::{properties, text};
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -27,10 +27,8 @@ pub struct Args {
 
 pub fn run(args: &Args) -> CliResult {
     let failed = |path: &Path, e: &dyn std::fmt::Display| CliError::failed(format!("{}: {e}", path.display()));
-    let mounted = match std::fs::read(&args.mounted) {
-        Ok(bytes) => Encoding::Detected
-            .decode(&bytes)
-            .map_err(|e| failed(&args.mounted, &e))?,
+    let mounted = match text::read_bytes(&args.mounted, text::MAX_SETTINGS_BYTES) {
+        Ok(bytes) => text::decode_or_windows_1252(&bytes).map_err(|e| failed(&args.mounted, &e))?,
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => String::new(),
         Err(e) => return Err(failed(&args.mounted, &e)),
     };

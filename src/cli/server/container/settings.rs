@@ -87,7 +87,7 @@ impl Container<'_> {
         for (variable, setting) in PASSWORDS {
             if let Some(file) = self.variables.get(*variable) {
                 let path = self.secrets.join(file);
-                let text = std::fs::read_to_string(&path)
+                let text = kt_formats::text::read_settings(&path)
                     .map_err(|e| CliError::failed(format!("{variable}: {}: {e}", path.display())))?;
                 add(setting, text.trim_end_matches('\n'));
             }

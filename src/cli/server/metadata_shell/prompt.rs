@@ -1,7 +1,8 @@
 //! The interactive shell (Kafka: `InteractiveShell`): edits lines on a terminal, and also reads commands from a pipe.
 
-use std::io::{self, BufRead, IsTerminal};
+use std::io::{self, BufRead, IsTerminal, Read};
 
+use kt_formats::text::MAX_LINE_BYTES;
 use rustyline::completion::{Completer, Pair};
 use rustyline::error::ReadlineError;
 use rustyline::highlight::Highlighter;
@@ -98,7 +99,13 @@ impl<'s> Input<'s> {
                 write!(ui.out(), "{PROMPT}")?;
                 ui.flush()?;
                 let mut line = Vec::new();
-                input.read_until(b'\n', &mut line)?;
+                input
+                    .by_ref()
+                    .take(MAX_LINE_BYTES as u64)
+                    .read_until(b'\n', &mut line)?;
+                if line.len() == MAX_LINE_BYTES {
+                    return Err(CliError::failed("a line of standard input is too long for a command"));
+                }
                 let is_whole = line.pop_if(|last| *last == b'\n').is_some();
                 line.pop_if(|last| *last == b'\r');
                 // Kafka's shell ignores a last line without a newline.

@@ -24,8 +24,9 @@ pub fn settings(kafka_opts: &str) -> CliResult<Vec<(String, String)>> {
     let Some(file) = file.map_err(|e| CliError::failed(e.0))? else {
         return Ok(Vec::new());
     };
-    let text = std::fs::read_to_string(&file).map_err(|e| CliError::failed(format!("{}: {e}", file.display())))?;
-    Ok(broker_settings(text.trim_start_matches('\u{feff}')))
+    let text = kt_formats::text::read_settings_or_windows_1252(&file)
+        .map_err(|e| CliError::failed(format!("{}: {e}", file.display())))?;
+    Ok(broker_settings(&text))
 }
 
 /// Turns each login module for brokers into `MECHANISM.sasl.jaas.config`.

@@ -66,8 +66,8 @@ struct System;
 
 impl FileRead for System {
     async fn file_read(&self, path: &str) -> Result<Vec<u8>> {
-        let bytes = std::fs::read(path).map_err(|e| Error::config_invalid(format!("cannot read {path}: {e}")))?;
-        Ok(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).to_vec())
+        let text = kt_formats::text::read_settings_or_windows_1252(path).map(String::into_bytes);
+        text.map_err(|e| Error::config_invalid(format!("cannot read {path}: {e}")))
     }
 }
 

@@ -1,7 +1,6 @@
 //! `.index`, `.timeindex` and `.txnindex` files, opened read-only.
 
 use std::cmp::Ordering;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::InspectError;
@@ -28,7 +27,7 @@ fn i64_at(bytes: &[u8], at: usize) -> i64 {
 
 /// Reads a whole index, just as Kafka maps it whole. `segment.index.bytes` limits it to 10 MiB by default.
 fn read(path: &Path) -> Result<Vec<u8>, InspectError> {
-    fs::read(path).map_err(|e| match e.kind() {
+    super::read_whole(path).map_err(|e| match e.kind() {
         // Kafka creates the missing file and then rejects its size.
         std::io::ErrorKind::NotFound => {
             InspectError::Corrupt(format!("{}: no such index. Invalid max index size: -1", path.display()))
@@ -249,7 +248,7 @@ pub struct TxnIndexEntry {
 /// # Errors
 /// Fails for an entry of a later version.
 pub fn read_txn_index(path: &Path) -> Result<Vec<TxnIndexEntry>, InspectError> {
-    let bytes = match fs::read(path) {
+    let bytes = match super::read_whole(path) {
         Ok(bytes) => bytes,
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
         Err(e) => return Err(InspectError::io(path, e)),

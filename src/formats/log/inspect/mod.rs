@@ -13,5 +13,15 @@ pub use index::{IndexEntry, OffsetIndexFile, TimeIndexEntry, TimeIndexFile, TxnI
 pub use log_file::{BatchCursor, BatchHead, Chunk, FileBatch, Format, LogFile};
 pub use snapshot::{ProducerEntry, read_producer_snapshot};
 
+/// Reads a file of any size, but only so much of a device or a pipe, which may never end.
+fn read_whole(path: &std::path::Path) -> std::io::Result<Vec<u8>> {
+    let limit = if path.is_file() {
+        i32::MAX as usize
+    } else {
+        crate::text::MAX_FILE_BYTES
+    };
+    crate::text::read_bytes(path, limit)
+}
+
 #[cfg(test)]
 mod fuzz;

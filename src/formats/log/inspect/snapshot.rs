@@ -1,6 +1,5 @@
 //! `.snapshot` files: the producer state of a partition (Kafka: `ProducerStateManager.readSnapshot`).
 
-use std::fs;
 use std::path::Path;
 
 use super::InspectError;
@@ -29,7 +28,7 @@ pub struct ProducerEntry {
 /// # Errors
 /// Fails for an unknown version, a wrong checksum or malformed entries.
 pub fn read_producer_snapshot(path: &Path) -> Result<Vec<ProducerEntry>, InspectError> {
-    let bytes = fs::read(path).map_err(|e| InspectError::io(path, e))?;
+    let bytes = super::read_whole(path).map_err(|e| InspectError::io(path, e))?;
     let mut input = Input { left: &bytes };
     let read = entries(&mut input);
     let (crc, entries) =

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::{JaasEntry, JaasError, Token, is_flag, tokenize};
+use crate::text::CURLY_QUOTES;
 use crate::wire::system_properties::SystemProperties;
 
 /// The system property with the file's path or `file:` URL.
@@ -29,8 +30,8 @@ pub fn path(properties: &SystemProperties) -> Result<Option<PathBuf>, JaasError>
 /// The file is unreadable or malformed. The text has its name, and never a value from it.
 pub fn section(path: &Path, name: &str, properties: &SystemProperties) -> Result<Vec<JaasEntry>, JaasError> {
     let in_file = |why: String| JaasError(format!("{}: {why}", path.display()));
-    let bytes = std::fs::read(path).map_err(|e| in_file(e.to_string()))?;
-    parse(&String::from_utf8_lossy(&bytes), name, properties).map_err(|e| in_file(e.0))
+    let text = crate::text::read_settings_or_windows_1252(path).map_err(|e| in_file(e.to_string()))?;
+    parse(&text, name, properties).map_err(|e| in_file(e.0))
 }
 
 fn not_set(name: String) -> JaasError {
@@ -87,6 +88,7 @@ impl Parser {
             self.expect('=')?;
             let value = match self.skip('*') {
                 true => "*".to_owned(),
+                false if self.is_at_curly_quote() => return Err(self.expected("straight quotes (\"), not curly ones")),
                 false => self.text("a value in quotes")?,
             };
             options.push((key, value));
@@ -100,6 +102,12 @@ impl Parser {
         };
         self.at += 1;
         Ok(text.clone())
+    }
+
+    /// Java takes them for a part of the value.
+    fn is_at_curly_quote(&self) -> bool {
+        let first = self.tokens.get(self.at).map(|(_, place)| self.chars[place.start]);
+        first.is_some_and(|c| CURLY_QUOTES.contains(&c))
     }
 
     fn skip(&mut self, c: char) -> bool {

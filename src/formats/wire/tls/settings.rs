@@ -8,6 +8,7 @@ use rustls_pki_types::CertificateDer;
 
 use super::store;
 use super::{Identity, SettingsError, pem};
+use crate::text;
 
 /// Looks up a setting by its name.
 pub(super) type Lookup<'f, 'v> = &'f dyn Fn(&str) -> Option<&'v str>;
@@ -46,7 +47,7 @@ pub(super) fn trusted(get: Lookup<'_, '_>) -> Result<Option<Vec<CertificateDer<'
                 "SSL trust store password cannot be specified for PEM format.",
             ));
         }
-        let text = String::from_utf8_lossy(&read(location, store_type)?).into_owned();
+        let text = read_pem(location)?;
         return certificates(&text).map(Some);
     }
     open(location, store_type, |bytes| store::trusted(bytes, password)).map(Some)
@@ -103,7 +104,7 @@ pub(super) fn identities(get: Lookup<'_, '_>) -> Result<Vec<Identity>, SettingsE
                 "SSL key store password cannot be specified with PEM format, only key password may be specified",
             ));
         }
-        let text = String::from_utf8_lossy(&read(location, store_type)?).into_owned();
+        let text = read_pem(location)?;
         return Ok(vec![Identity {
             chain: certificates(&text)?,
             key: pem::private_key(&text, key_password)?,
@@ -128,8 +129,16 @@ fn certificates(text: &str) -> Result<Vec<CertificateDer<'static>>, SettingsErro
     Ok(found)
 }
 
+fn read_pem(location: &str) -> Result<String, SettingsError> {
+    let text = text::read_settings_or_windows_1252(location).map_err(|e| match e.kind() {
+        io::ErrorKind::InvalidData => io::Error::other(format!("{e}, or check the type of the store")),
+        _ => e,
+    });
+    text.map_err(|e| unreadable(location, "PEM", e))
+}
+
 fn read(location: &str, store_type: &str) -> Result<Vec<u8>, SettingsError> {
-    std::fs::read(location).map_err(|e| unreadable(location, store_type, e))
+    text::read_bytes(location, text::MAX_SETTINGS_BYTES).map_err(|e| unreadable(location, store_type, e))
 }
 
 fn unreadable(location: &str, store_type: &str, source: io::Error) -> SettingsError {

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use super::{Command, HELP, Spec, UsageError, suggest};
 use crate::Opt;
 use crate::compat::opts::{self, Arity};
+use kt_formats::text;
 
 /// Why there is nothing to run.
 #[derive(Debug)]
@@ -46,6 +47,11 @@ impl Parser {
             },
             ..Self::default()
         }
+    }
+
+    /// Reads each `@FILE` as it was saved, not as Java does.
+    pub fn read_files_as_saved(&mut self) {
+        self.words.reads_as_saved = true;
     }
 
     /// Reads words up to the next command, which it returns, or to the end.
@@ -251,6 +257,8 @@ fn flags(opt: &Opt) -> Vec<String> {
 struct Words {
     left: VecDeque<String>,
     expand_files: bool,
+    /// Whether files may have any encoding, blank lines, and blanks around words.
+    reads_as_saved: bool,
     /// How many of the words left come from files, and whether the last word read did.
     from_files: usize,
     last_from_file: bool,
@@ -260,6 +268,8 @@ struct Words {
 impl Words {
     /// Limits how many files are read, as files may name each other.
     const MAX_FILES: usize = 100;
+    /// The size of a file. Systems allow about as much for a whole command line.
+    const MAX_BYTES: usize = 1 << 20;
 
     /// Replaces the next word with the lines of a file, if it is `@FILE`.
     fn expand(&mut self) -> Result<(), String> {
@@ -273,15 +283,34 @@ impl Words {
                 return Ok(());
             }
             self.files += 1;
-            let bytes = std::fs::read(&file).ok().filter(|_| self.files <= Self::MAX_FILES);
-            let bytes = bytes.ok_or_else(|| format!("Could not read arguments from file '{file}'"))?;
+            let lines = self.read(&file)?;
             self.pop();
-            for line in String::from_utf8_lossy(&bytes).lines().rev() {
+            for line in lines
+                .lines()
+                .rev()
+                .filter(|line| !(self.reads_as_saved && line.is_empty()))
+            {
                 self.left.push_front(line.to_owned());
                 self.from_files += 1;
             }
         }
         Ok(())
+    }
+
+    fn read(&self, file: &str) -> Result<String, String> {
+        let unreadable = format!("Could not read arguments from file '{file}'");
+        if self.files > Self::MAX_FILES || self.left.len() > Self::MAX_BYTES {
+            return Err(unreadable);
+        }
+        match (text::read_bytes(file, Self::MAX_BYTES), self.reads_as_saved) {
+            (Ok(bytes), false) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+            (Ok(bytes), true) => match text::decode(&bytes) {
+                Ok(text) => Ok(text.lines().map(str::trim).collect::<Vec<_>>().join("\n")),
+                Err(e) => Err(format!("{unreadable}: {e}")),
+            },
+            (Err(e), false) if e.kind() != std::io::ErrorKind::FileTooLarge => Err(unreadable),
+            (Err(e), _) => Err(format!("{unreadable}: {e}")),
+        }
     }
 
     fn pop(&mut self) -> Option<String> {

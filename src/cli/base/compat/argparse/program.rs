@@ -85,6 +85,9 @@ impl Program {
     pub(super) fn parse(&self, invocation: Invocation, words: &[String]) -> Result<Invoked, Stop> {
         let is_kt = invocation == Invocation::Kt;
         let mut parser = Parser::new(words, self.expand_files);
+        if invocation == Invocation::Kt {
+            parser.read_files_as_saved();
+        }
         let Some(command) = parser.read(&self.scope(None, is_kt))? else {
             let names: Vec<&str> = self.commands.iter().map(|c| c.name).collect();
             let text = if is_kt {
