@@ -208,8 +208,8 @@ fn offset_spec(invocation: Invocation, time: &str) -> CliResult<OffsetSpec> {
         return Ok(spec);
     }
     let number = time.strip_prefix('+').unwrap_or(time).parse::<i64>();
-    if number.is_err() && invocation == Invocation::Kt {
-        let ms = parse_time(time, chrono::Utc::now()).map_err(CliError::usage)?;
+    if invocation == Invocation::Kt && !matches!(number, Ok(..=0)) {
+        let ms = parse_time(time.trim_start_matches('+'), chrono::Utc::now()).map_err(CliError::usage)?;
         return Ok(OffsetSpec::Timestamp(ms));
     }
     let number = number.map_err(|_| {

@@ -14,6 +14,7 @@ use tokio::time::Instant;
 
 use super::compat::java_hash::hash_map_order;
 use super::compat::java_regex::{JavaRegex, TopicFilter};
+use super::compat::time::parse_time;
 use super::connect::{Access, Choice, ConnectionOptions};
 use super::console_producer::options::validate_bootstrap;
 use super::table::{self, Shape, Sheet};
@@ -109,7 +110,13 @@ async fn verify(ui: &mut Ui, p: &Parsed) -> CliResult {
     let admin = Choice::new(ui, given)?.open(ui, Access::Read)?.admin(ui).await?;
     let topics = topics(ui, &admin, p).await?;
     let stop_at_end = p.has(opt::STOP_AT_END);
-    let start = match p.parsed::<i64>(opt::TIME)?.unwrap_or(-1) {
+    let time = match p.value(opt::TIME)? {
+        Some(text) if ui.invocation == Invocation::Kt && !text.starts_with('-') => {
+            parse_time(text, chrono::Utc::now()).map_err(CliError::usage)?
+        }
+        _ => p.parsed(opt::TIME)?.unwrap_or(-1),
+    };
+    let start = match time {
         -1 if stop_at_end && !p.has(opt::TIME) => OffsetSpec::Earliest,
         -1 => OffsetSpec::Latest,
         -2 => OffsetSpec::Earliest,

@@ -1,53 +1,14 @@
 //! Parses times and durations on command lines. Scripts accept Java's formats (`Utils.getDateTime`,
 //! `java.time.Duration.parse`). `kt TOOL` has one grammar for all options, which includes those.
 
+mod grammar;
+
 use std::time::Duration;
 
-use chrono::{DateTime, FixedOffset, NaiveDate, NaiveDateTime, TimeZone, Utc};
+use chrono::{DateTime, FixedOffset, NaiveDate, SecondsFormat, TimeZone};
 
+pub use grammar::{parse_time, record_timestamp};
 pub use kt_formats::java_duration_ms;
-
-/// Parses a time on the command line of `kt TOOL` to milliseconds since 1970. Accepts ISO-8601 (`2026-11-21`,
-/// `2026-11-21T09:00`, `...:30.5`, with `Z` or an offset, by default UTC), `2h ago`, `1day 3h ago`, `now`, and
-/// milliseconds since 1970.
-///
-/// # Errors
-/// The text has another format. The message lists the valid ones.
-pub fn parse_time(text: &str, now: DateTime<Utc>) -> Result<i64, String> {
-    let text = text.trim();
-    if text == "now" {
-        return Ok(now.timestamp_millis());
-    }
-    let bad = || format!("'{text}' is not a time: use 2026-11-21T09:00:00Z, '2h ago', now, or milliseconds since 1970");
-    if let Some(ago) = text.strip_suffix("ago") {
-        let age = parse_duration(ago.trim()).map_err(|_| bad())?;
-        let age = i64::try_from(age.as_millis()).map_err(|_| bad())?;
-        return now.timestamp_millis().checked_sub(age).ok_or_else(bad);
-    }
-    if !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit()) {
-        return text.parse().map_err(|_| bad());
-    }
-    iso_8601(text).ok_or_else(bad)
-}
-
-fn iso_8601(text: &str) -> Option<i64> {
-    if let Ok(t) = DateTime::parse_from_rfc3339(text) {
-        return Some(t.timestamp_millis());
-    }
-    if let Ok(date) = NaiveDate::parse_from_str(text, "%Y-%m-%d") {
-        return Some(date.and_hms_opt(0, 0, 0)?.and_utc().timestamp_millis());
-    }
-    let text = text.replacen(' ', "T", 1);
-    for format in ["%Y-%m-%dT%H:%M:%S%.f", "%Y-%m-%dT%H:%M"] {
-        if let Ok(t) = NaiveDateTime::parse_from_str(text.trim_end_matches('Z'), format) {
-            return Some(t.and_utc().timestamp_millis());
-        }
-        if let Ok(t) = DateTime::parse_from_str(&text, &format!("{format}%#z")) {
-            return Some(t.timestamp_millis());
-        }
-    }
-    None
-}
 
 /// Parses a duration on the command line of `kt TOOL`: `30s`, `5m`, `1h 30m`, milliseconds, or `PT1H30M` as in Java.
 ///
@@ -60,8 +21,25 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     if let Some(ms) = java_duration_ms(text).ok().and_then(|ms| u64::try_from(ms).ok()) {
         return Ok(Duration::from_millis(ms));
     }
-    humantime::parse_duration(text)
+    let mut units = text.split(|c: char| !c.is_alphabetic());
+    if units.any(|unit| unit == "M") {
+        return Err(format!(
+            "the M in '{text}' can mean minutes or months: write min or months"
+        ));
+    }
+    humantime::parse_duration(&text.to_lowercase())
         .map_err(|_| format!("'{text}' is not a duration: use '30s', '5m', '1h 30m', or milliseconds"))
+}
+
+/// Formats a time for a message that says how it was understood: `2026-11-21T09:00:00Z (2h 5m ago)`.
+pub fn describe_time(ms: i64, now_ms: i64) -> String {
+    let time = DateTime::from_timestamp_millis(ms).map(|t| t.to_rfc3339_opts(SecondsFormat::AutoSi, true));
+    let time = time.unwrap_or_else(|| format!("{ms} ms after 1970"));
+    match now_ms.saturating_sub(ms) {
+        -999..=999 => format!("{time} (now)"),
+        age @ 0.. => format!("{time} ({} ago)", short_duration(age)),
+        age => format!("{time} ({} in the future)", short_duration(age.saturating_neg())),
+    }
 }
 
 /// Formats milliseconds for tables, in the two largest units: `1d 2h`, `3m 4s`, `250ms`.
@@ -164,31 +142,11 @@ fn zone_offset_seconds(text: &str) -> Option<i32> {
 mod tests {
     use super::*;
 
-    fn now() -> DateTime<Utc> {
-        Utc.timestamp_millis_opt(1_700_000_000_000).unwrap()
-    }
-
     #[test]
-    fn times_for_kts_own_options_are_parsed() {
-        let read = |s: &str| parse_time(s, now());
-        assert_eq!(read("2h ago"), Ok(1_700_000_000_000 - 7_200_000));
-        assert_eq!(read("1day 3h ago"), Ok(1_700_000_000_000 - 97_200_000));
-        assert_eq!(read("now"), Ok(1_700_000_000_000));
-        assert_eq!(read("1700000000123"), Ok(1_700_000_000_123));
-        for same in [
-            "2023-11-14T22:13:20Z",
-            "2023-11-14 22:13:20",
-            "2023-11-14T23:13:20.000+01:00",
-            "2023-11-14T22:13:20",
-        ] {
-            assert_eq!(read(same), Ok(1_700_000_000_000), "{same}");
-        }
-        assert_eq!(read("2023-11-14"), Ok(1_699_920_000_000));
-        assert_eq!(read("2023-11-14T22:13"), Ok(1_699_999_980_000));
-        assert_eq!(read("2023-11-14T23:13+0100"), Ok(1_699_999_980_000));
-        for bad in ["", "yesterday", "ago", "3 moons ago", "2023-13-01", "-5"] {
-            assert!(read(bad).is_err(), "{bad}");
-        }
+    fn a_time_is_described_with_its_distance() {
+        let described = |ms| describe_time(ms, 1_700_000_000_000);
+        assert_eq!(described(1_699_992_800_000), "2023-11-14T20:13:20Z (2h ago)");
+        assert_eq!(described(1_700_086_400_000), "2023-11-15T22:13:20Z (1d in the future)");
     }
 
     #[test]
@@ -238,6 +196,8 @@ mod tests {
         assert_eq!(parse_duration("1500"), Ok(Duration::from_millis(1500)));
         assert_eq!(parse_duration("1h 30m"), Ok(Duration::from_secs(5400)));
         assert_eq!(parse_duration("PT1H30M"), Ok(Duration::from_secs(5400)));
+        assert_eq!(parse_duration("2H 30MIN"), Ok(Duration::from_secs(9000)));
+        assert!(parse_duration("30M").unwrap_err().contains("minutes or months"));
         assert!(parse_duration("soon").is_err());
         let shown = [0, 250, 61_000, 90_061_000, -3_600_000, 3_600_001].map(short_duration);
         assert_eq!(shown, ["0ms", "250ms", "1m 1s", "1d 1h", "-1h", "1h"]);
