@@ -6,16 +6,17 @@
 //!  "key":"k","value_base64":"/w==","headers":[{"key":"h","value":"v"}]}
 //! ```
 //! A key or value that was read with a schema can be any JSON. A null key or value is `null`. [`RECORD`] describes all
-//! fields. Parsing reads `key`, `value` (or their base64), `headers`, `partition` and `timestamp`, all of them
-//! optional, and ignores other fields.
+//! fields. [`parse_line`] reads them back, and also the records of `kt dump-log` and `kcat -J`.
+
+mod input;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value, json};
 
 use crate::console_consumer::formatter::{Decoded, Received, Timestamp};
-use crate::console_producer::reader::Record;
 use crate::table::{self, Shape};
+pub use input::{ByteHeaders, JsonRecord, parse, parse_line};
 
 pub static RECORD: Shape = Shape {
     action: "",
@@ -35,7 +36,7 @@ pub static RECORD: Shape = Shape {
             "the value, null for a tombstone: a string, or any JSON if it was read by a schema",
         ),
         table::text("value_base64", "instead of value, if it is not UTF-8"),
-        table::list("headers", "objects with key, and value or value_base64"),
+        table::list("headers", "objects with key or key_base64, and value or value_base64"),
         table::any("key_schema_id", "id of the schema that the key was read by"),
         table::any("value_schema_id", "id of the schema that the value was read by"),
         table::number("delivery_count", "how often the record was delivered, in a share group"),
@@ -96,77 +97,6 @@ fn put(o: &mut Map<String, Value>, name: &str, bytes: Option<&[u8]>) {
     };
 }
 
-/// Parses a record. Keys or values that a schema describes may be any JSON, which becomes text.
-///
-/// # Errors
-/// The line is not a valid record. The message names the field.
-pub fn parse(line: &str, (json_key, json_value): (bool, bool)) -> Result<Record, String> {
-    let value: Value = serde_json::from_str(line).map_err(|e| format!("not JSON: {e}"))?;
-    let o = value.as_object().ok_or("not a JSON object")?;
-    let number = |name: &str| match o.get(name) {
-        None | Some(Value::Null) => Ok(None),
-        Some(v) => v.as_i64().map(Some).ok_or(format!("{name}: not an integer")),
-    };
-    let partition = match number("partition")? {
-        None => None,
-        Some(n) => Some(
-            i32::try_from(n)
-                .ok()
-                .filter(|p| *p >= 0)
-                .ok_or(format!("partition: {n} is out of range"))?,
-        ),
-    };
-    let headers = match o.get("headers") {
-        None | Some(Value::Null) => Vec::new(),
-        Some(Value::Array(items)) => items.iter().map(header).collect::<Result<_, _>>()?,
-        Some(_) => return Err("headers: not an array".into()),
-    };
-    let data = |name, is_json| if is_json { take_json(o, name) } else { take(o, name) };
-    Ok(Record {
-        key: data("key", json_key)?,
-        value: data("value", json_value)?,
-        headers,
-        partition,
-        timestamp: number("timestamp")?,
-    })
-}
-
-fn header(item: &Value) -> Result<(String, Option<Vec<u8>>), String> {
-    let o = item.as_object().ok_or("headers: not an object")?;
-    let key = o
-        .get("key")
-        .and_then(Value::as_str)
-        .ok_or("headers: a header without a key")?;
-    Ok((key.to_string(), take(o, "value").map_err(|e| format!("headers: {e}"))?))
-}
-
-fn take_json(o: &Map<String, Value>, name: &str) -> Result<Option<Vec<u8>>, String> {
-    let coded = format!("{name}_base64");
-    if o.contains_key(&coded) {
-        return Err(format!("{coded}: bytes cannot be written with a schema"));
-    }
-    let value = o.get(name).filter(|value| !value.is_null());
-    Ok(value.map(|value| value.to_string().into_bytes()))
-}
-
-fn take(o: &Map<String, Value>, name: &str) -> Result<Option<Vec<u8>>, String> {
-    let value = o.get(name);
-    // `kt dump-log` prints {"base64": ...} as the value.
-    let coded = o.get(&format!("{name}_base64")).or(value.and_then(|v| v.get("base64")));
-    if let Some(coded) = coded {
-        let text = coded.as_str().ok_or(format!("{name}_base64: not a string"))?;
-        return STANDARD
-            .decode(text)
-            .map(Some)
-            .map_err(|e| format!("{name}_base64: {e}"));
-    }
-    match value {
-        None | Some(Value::Null) => Ok(None),
-        Some(Value::String(s)) => Ok(Some(s.clone().into_bytes())),
-        Some(_) => Err(format!("{name}: neither a string nor null")),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -193,6 +123,60 @@ mod tests {
         assert_eq!(back.timestamp, Some(1_700_000_000_000));
         let headers: Vec<_> = back.headers.iter().map(|(k, v)| (k.as_str(), v.as_deref())).collect();
         assert_eq!(headers, r.headers);
+    }
+
+    #[test]
+    fn any_record_survives_byte_for_byte() {
+        use rand::seq::IndexedRandom;
+        use rand::{RngExt, SeedableRng, rngs::StdRng};
+        fn bytes(random: &mut StdRng) -> Vec<u8> {
+            let pieces: [&[u8]; 12] = [
+                b"a",
+                b"\0",
+                b"\r",
+                b"\n",
+                b"\"",
+                b"\\",
+                b"\xff",
+                b"\xed\xa0\x80",
+                b"\xef\xbb\xbf",
+                b"null",
+                b" 1.10",
+                br#"{"base64":"YQ=="}"#,
+            ];
+            let count = random.random_range(0..4);
+            (0..count)
+                .flat_map(|_| pieces.choose(random).unwrap().to_vec())
+                .collect()
+        }
+        let maybe = |random: &mut StdRng| random.random_bool(0.8).then(|| bytes(random));
+        let random = &mut StdRng::seed_from_u64(28);
+        for _ in 0..3000 {
+            let (key, value) = (maybe(random), maybe(random));
+            let count = random.random_range(0..4);
+            let headers: ByteHeaders = (0..count).map(|_| (bytes(random), maybe(random))).collect();
+            let ms = random.random::<i64>() >> random.random_range(0..64);
+            let received = Received {
+                timestamp: [Timestamp::Create(ms), Timestamp::LogAppend(ms), Timestamp::None]
+                    [random.random_range(0..3)],
+                key: key.as_deref(),
+                value: value.as_deref(),
+                ..Received::default()
+            };
+            let borrowed = headers.iter().map(|(name, value)| (&name[..], value.as_deref()));
+            let (mut line, timestamp) = (Vec::new(), received.timestamp.ms());
+            kt_ops::records::Record::with_headers(received, borrowed, |r| {
+                crate::json_writer::write(&r, &r.received, &mut line)
+            });
+            let line = String::from_utf8(line).unwrap();
+            let back = parse_line(&line, (false, false)).unwrap().unwrap();
+            assert_eq!(back.record.timestamp, timestamp, "{line}");
+            assert_eq!(
+                (back.record.key, back.record.value, back.headers),
+                (key, value, headers),
+                "{line}"
+            );
+        }
     }
 
     #[test]
@@ -237,12 +221,12 @@ mod tests {
     #[test]
     fn errors_name_the_field() {
         for (line, why) in [
-            ("{", "not JSON"),
+            ("{", "not JSON: column 2: "),
             ("[]", "not a JSON object"),
             (r#"{"value":1}"#, "value: neither a string nor null"),
             (r#"{"key_base64":"?"}"#, "key_base64: "),
-            (r#"{"partition":-1}"#, "partition: -1 is out of range"),
-            (r#"{"headers":[{}]}"#, "headers: a header without a key"),
+            (r#"{"value":"","partition":-1}"#, "partition: -1 is out of range"),
+            (r#"{"value":"","headers":[{}]}"#, "headers: a header without a key"),
         ] {
             assert!(parse(line, (false, false)).unwrap_err().starts_with(why), "{line}");
         }

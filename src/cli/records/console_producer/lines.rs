@@ -1,73 +1,27 @@
 //! Splits lines like Java's `BufferedReader.readLine`: at `\n`, `\r` and `\r\n`. The last line may lack its line end.
 
-use std::io::{self, BufRead, ErrorKind};
+use std::io::{self, BufRead};
+
+use kt_formats::text::Lines;
 
 /// Reads lines. Bytes that are not UTF-8 become U+FFFD, as in Java.
 #[derive(Debug)]
-pub struct JavaLines<R> {
-    input: R,
-    /// Whether the last line ended with `\r`, so that a `\n` right after it belongs to the same line end.
-    skip_line_feed: bool,
-}
+pub struct JavaLines<R>(Lines<R>);
 
 impl<R: BufRead> JavaLines<R> {
     pub fn new(input: R) -> Self {
-        Self {
-            input,
-            skip_line_feed: false,
-        }
+        Self(Lines::as_in_java(input))
     }
 
     /// Returns the next line without its line end, or `None` at the end of the input.
     pub fn next_line(&mut self) -> io::Result<Option<String>> {
-        let mut line = Vec::new();
-        let mut any = false;
-        loop {
-            let chunk = match self.input.fill_buf() {
-                Ok(c) => c,
-                Err(e) if e.kind() == ErrorKind::Interrupted => continue,
-                Err(e) => return Err(e),
-            };
-            if chunk.is_empty() {
-                return Ok(any.then(|| text(line)));
-            }
-            if std::mem::take(&mut self.skip_line_feed) && chunk[0] == b'\n' {
-                self.input.consume(1);
-                continue;
-            }
-            any = true;
-            match chunk.iter().position(|b| matches!(b, b'\n' | b'\r')) {
-                Some(end) => {
-                    line.extend_from_slice(&chunk[..end]);
-                    self.skip_line_feed = chunk[end] == b'\r';
-                    self.input.consume(end + 1);
-                    return Ok(Some(text(line)));
-                }
-                None => {
-                    line.extend_from_slice(chunk);
-                    let n = chunk.len();
-                    self.input.consume(n);
-                }
-            }
-        }
+        Ok(self.0.next().transpose()?)
     }
-}
 
-impl<R: std::io::Read> JavaLines<std::io::BufReader<R>> {
     /// Whether the next line is already buffered.
     pub fn has_whole_line(&self) -> bool {
-        let ready = self.input.buffer();
-        let ready = if self.skip_line_feed {
-            ready.strip_prefix(b"\n").unwrap_or(ready)
-        } else {
-            ready
-        };
-        ready.iter().any(|b| matches!(b, b'\n' | b'\r'))
+        self.0.has_whole_line()
     }
-}
-
-fn text(line: Vec<u8>) -> String {
-    String::from_utf8(line).unwrap_or_else(|e| String::from_utf8_lossy(e.as_bytes()).into_owned())
 }
 
 #[cfg(test)]

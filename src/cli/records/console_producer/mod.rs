@@ -3,22 +3,20 @@
 //! Options that the script lacks: `--file` with a progress bar, `--input-format jsonl`, which reads the output of
 //! `kt console-consumer -o jsonl` without loss, and those of [`record_format`](super::record_format).
 
+mod input;
 pub mod lines;
 pub mod options;
 pub mod reader;
 
-use std::fs::File;
-use std::io::{BufReader, IsTerminal, Read};
+use std::io::IsTerminal;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use tokio::sync::mpsc;
-
-use self::lines::JavaLines;
-use self::reader::{LineReader, Record};
+use self::input::Input;
+use self::reader::LineReader;
 use super::connect::log_producer_error;
-use super::json_record;
+use super::json_record::{self, JsonRecord};
 use super::record_format::{self, Writer};
 use super::shutdown::{self, ShutdownSignal};
 use super::tool::{Line, Purpose, Tool};
@@ -48,11 +46,6 @@ pub static TOOL: Tool = Tool {
     ],
     ..Tool::DEFAULT
 };
-
-/// Maximum lines per batch from the reader thread to the sender.
-const BATCH_LINES: usize = 1000;
-/// Maximum batches in the queue.
-const QUEUED_BATCHES: usize = 4;
 
 /// # Errors
 /// See [`CliError`].
@@ -97,28 +90,35 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         sender.producer.begin_transaction()?;
         sender.in_transaction = true;
     }
-    let (input, total) = open_input(opts)?;
-    let progress = ui::progress_bytes(ui, opts.has(opt::FILE).then_some(total));
+    let input = Input::open(ui.invocation, opts, &props)?;
+    let progress = ui::progress_bytes(ui, input.total_bytes);
     let prompt = std::io::stdin().is_terminal() && ui.out_is_terminal() && !opts.has(opt::FILE);
     let ignore_partitions = opts.has(opt::IGNORE_PARTITIONS);
-    let mut read = |line: &str| -> Result<Record, String> {
-        let mut record = match json {
-            true => json_record::parse(line, writer.takes_json())?,
-            false => reader.read(line)?,
+    let mut read = |line: &str| -> Result<Option<JsonRecord>, String> {
+        let mut parsed = match json {
+            true => match json_record::parse_line(line, writer.takes_json())? {
+                Some(parsed) => parsed,
+                None => return Ok(None),
+            },
+            false => reader.read(line)?.into(),
         };
         if ignore_partitions {
-            record.partition = None;
+            parsed.record.partition = None;
         }
-        writer.write(&mut record)?;
-        Ok(record)
+        match writer.write(&mut parsed.record) {
+            // With a schema, the lines are JSON.
+            Err(_) if is_kt && line.trim().is_empty() => Ok(None),
+            written => written.map(|()| Some(parsed)),
+        }
     };
-    let mut batches = spawn_reader(input);
+    let mut batches = input.spawn();
     let mut stop = ShutdownSignal::listen()?;
     sender.stop = Some(stop.clone());
     if prompt {
         write!(ui.out(), ">")?;
         ui.flush()?;
     }
+    let mut input_failed = false;
     let end = loop {
         let lines = tokio::select! {
             biased;
@@ -139,7 +139,10 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
                     signal = stop.requested() => Err(signal),
                 }
             }
-            Err(e) => Err(CliError::Io(e)),
+            Err(e) => {
+                input_failed = true;
+                Err(e)
+            }
         };
         if done.is_err() {
             break done;
@@ -170,9 +173,9 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let sent = sender.sent.load(Ordering::Relaxed);
     sender.producer.abandon();
     end.map_err(|e| match e {
-        CliError::Failed { message, script_exit } if json || atomic => CliError::Failed {
+        CliError::Failed { message, script_exit } if json || atomic || input_failed => CliError::Failed {
             message: match (atomic, sent) {
-                (true, _) => format!("{message}; no record was sent"),
+                (true, _) | (false, 0) => format!("{message}; no record was sent"),
                 (false, 1) => format!("{message}; the record before it was sent"),
                 (false, _) => format!("{message}; the {sent} records before it were sent"),
             },
@@ -197,54 +200,6 @@ fn input_is_json(opts: &Parsed) -> CliResult<bool> {
     }
 }
 
-/// Opens standard input or the file. Returns it with the file's size in bytes.
-fn open_input(opts: &Parsed) -> CliResult<(Box<dyn Read + Send>, u64)> {
-    match opts.value(opt::FILE)? {
-        None => Ok((Box::new(std::io::stdin()), 0)),
-        Some(path) => {
-            let failed = |e: std::io::Error| CliError::failed(format!("{path}: {e}"));
-            let file = File::open(path).map_err(failed)?;
-            let size = file.metadata().map_err(failed)?.len();
-            Ok((Box::new(file), size))
-        }
-    }
-}
-
-/// Reads lines on a separate thread, because reading from a terminal cannot be interrupted. Sends them in batches, but
-/// never holds a line back to wait for more input.
-fn spawn_reader(input: Box<dyn Read + Send>) -> mpsc::Receiver<std::io::Result<Vec<String>>> {
-    let (sender, receiver) = mpsc::channel(QUEUED_BATCHES);
-    std::thread::spawn(move || {
-        let mut lines = JavaLines::new(BufReader::with_capacity(64 * 1024, input));
-        loop {
-            let mut batch = Vec::new();
-            let end = loop {
-                match lines.next_line() {
-                    Ok(Some(line)) => batch.push(line),
-                    Ok(None) => break Some(None),
-                    Err(e) => break Some(Some(e)),
-                }
-                if batch.len() >= BATCH_LINES || !lines.has_whole_line() {
-                    break None;
-                }
-            };
-            if !batch.is_empty() && sender.blocking_send(Ok(batch)).is_err() {
-                return;
-            }
-            match end {
-                None => {}
-                Some(None) => return,
-                Some(Some(e)) => {
-                    // This fails if the command has already ended, which is fine.
-                    let _ = sender.blocking_send(Err(e));
-                    return;
-                }
-            }
-        }
-    });
-    receiver
-}
-
 struct Sender {
     producer: Producer,
     props: Properties,
@@ -254,7 +209,9 @@ struct Sender {
     topic_is_known: bool,
     any_failed: bool,
     in_transaction: bool,
-    /// How many lines were sent.
+    /// How many lines were read.
+    lines: u64,
+    /// How many records were sent.
     sent: Arc<AtomicU64>,
     stop: Option<ShutdownSignal>,
     /// Whether an error names the line in plain words. Otherwise it is an exception, like Kafka's.
@@ -273,6 +230,7 @@ impl Sender {
             topic_is_known: false,
             any_failed: false,
             in_transaction: false,
+            lines: 0,
             sent: Arc::default(),
             stop: None,
             reports_line_numbers: false,
@@ -303,29 +261,28 @@ impl Sender {
         &mut self,
         ui: &mut Ui,
         lines: &[String],
-        read: &mut impl FnMut(&str) -> Result<Record, String>,
+        read: &mut impl FnMut(&str) -> Result<Option<JsonRecord>, String>,
     ) -> CliResult {
         for line in lines {
             if self.is_interrupted() {
                 break;
             }
+            self.lines += 1;
             let record = read(line).map_err(|e| {
                 CliError::failed(match self.reports_line_numbers {
-                    true => format!(
-                        "line {}: {}",
-                        self.sent.load(Ordering::Relaxed) + 1,
-                        e.replace("line 1 column", "column")
-                    ),
+                    true => format!("line {}: {}", self.lines, e.replace("line 1 column", "column")),
                     false => format!("org.apache.kafka.common.KafkaException: {e}"),
                 })
             })?;
-            self.send(ui, &record).await?;
-            self.sent.fetch_add(1, Ordering::Relaxed);
+            if let Some(record) = record {
+                self.send(ui, &record).await?;
+                self.sent.fetch_add(1, Ordering::Relaxed);
+            }
         }
         self.report_failures(ui)
     }
 
-    async fn send(&mut self, ui: &mut Ui, record: &Record) -> CliResult {
+    async fn send(&mut self, ui: &mut Ui, JsonRecord { record, headers }: &JsonRecord) -> CliResult {
         if !self.in_transaction && self.props.contains_key("transactional.id") {
             // Like Kafka's tool, which never begins a transaction.
             return Err(CliError::failed(format!(
@@ -347,14 +304,15 @@ impl Sender {
             }
             self.topic_is_known = true;
         }
-        self.producer.send(OutgoingRecord {
+        let outgoing = OutgoingRecord {
             topic: &self.topic,
             partition: record.partition,
             key: record.key.as_deref(),
             value: record.value.as_deref(),
-            headers: &record.headers,
+            headers: &[],
             timestamp: record.timestamp,
-        });
+        };
+        self.producer.send_with_headers(outgoing, headers);
         if self.sync {
             self.producer.flush();
             self.report_failures(ui)?;

@@ -40,7 +40,7 @@ crate::options! {
     TOPIC = Opt::value("topic", "String: topic").help("Topic to write to."),
     VERSION = Opt::flag("version").help("Print Kafka's version."),
     FILE = Opt::value("file", "FILE").extension().help("Read this file instead of standard input, with a progress bar on a terminal."),
-    INPUT_FORMAT = Opt::value("input-format", "FORMAT").extension().default("lines").help("lines, or jsonl for records printed by 'kt console-consumer -o jsonl'."),
+    INPUT_FORMAT = Opt::value("input-format", "FORMAT").extension().default("lines").help("lines, or jsonl for records printed by 'kt console-consumer -o jsonl' or 'kcat -J'."),
     ATOMIC = Opt::flag("atomic").extension().help("Send all records or, if anything fails, none: in a transaction."),
     IGNORE_PARTITIONS = Opt::flag("ignore-partitions").extension().help("With jsonl: ignore partitions in the input and let the producer choose."),
     KEY_FORMAT = *format::KEY_FORMAT,

@@ -13,7 +13,7 @@ mod options;
 mod render;
 mod report;
 mod selection;
-mod shapes;
+pub(crate) mod shapes;
 mod survey;
 #[cfg(test)]
 mod tests;

@@ -1,0 +1,83 @@
+//! The lines of standard input or of `--file`.
+
+use std::fs::File;
+use std::io::Read;
+
+use tokio::sync::mpsc;
+
+use super::options::opt;
+use crate::{CliError, CliResult, Invocation, Parsed};
+use kt_client::props::Properties;
+use kt_formats::text::{Lines, MAX_LINE_BYTES, Problem};
+
+/// Maximum lines per batch from the reader thread to the sender.
+const BATCH_LINES: usize = 1000;
+/// Maximum batches in the queue.
+const QUEUED_BATCHES: usize = 4;
+
+pub(super) struct Input {
+    lines: Lines<Box<dyn Read + Send>>,
+    name: String,
+    /// The size of the file.
+    pub total_bytes: Option<u64>,
+}
+
+impl Input {
+    /// Opens the input. A script reads it as Java does.
+    pub fn open(invocation: Invocation, opts: &Parsed, props: &Properties) -> CliResult<Self> {
+        let (input, name, total_bytes): (Box<dyn Read + Send>, _, _) = match opts.value(opt::FILE)? {
+            None => (Box::new(std::io::stdin()), "standard input", None),
+            Some(path) => {
+                let failed = |e: std::io::Error| CliError::failed(format!("{path}: {e}"));
+                let file = File::open(path).map_err(failed)?;
+                let size = file.metadata().map_err(failed)?.len();
+                (Box::new(file), path, Some(size))
+            }
+        };
+        let lines = match invocation {
+            Invocation::Script => Lines::as_in_java(input),
+            Invocation::Kt => Lines::new(input),
+        };
+        Ok(Self {
+            lines: lines.with_limit(line_limit(props)),
+            name: name.to_owned(),
+            total_bytes,
+        })
+    }
+
+    /// Reads on a separate thread, because reading from a terminal cannot be interrupted. Sends lines in batches, but
+    /// never holds one back to wait for more input.
+    pub fn spawn(mut self) -> mpsc::Receiver<CliResult<Vec<String>>> {
+        let (sender, receiver) = mpsc::channel(QUEUED_BATCHES);
+        std::thread::spawn(move || {
+            let mut batch = Vec::new();
+            // Sending fails if the command has already ended, which is fine.
+            while let Some(line) = self.lines.next() {
+                let failure = line.map(|line| batch.push(line)).err();
+                let is_full = batch.len() >= BATCH_LINES || !self.lines.has_whole_line();
+                if is_full && !batch.is_empty() && sender.blocking_send(Ok(std::mem::take(&mut batch))).is_err() {
+                    return;
+                }
+                if let Some(problem) = failure {
+                    let _ = sender.blocking_send(Err(self.failed(&problem)));
+                }
+            }
+        });
+        receiver
+    }
+
+    fn failed(&self, problem: &Problem) -> CliError {
+        let advice = match problem {
+            Problem::LongLine { .. } => ", unless max.request.size allows larger records",
+            Problem::NotUtf8 { .. } => ", or send bytes as value_base64 with --input-format jsonl",
+            _ => "",
+        };
+        CliError::failed(format!("{}: {problem}{advice}", self.name))
+    }
+}
+
+/// In JSON, a byte of a record can take six.
+fn line_limit(props: &Properties) -> usize {
+    let record_bytes = props.get("max.request.size").and_then(|size| size.trim().parse().ok());
+    MAX_LINE_BYTES.max(record_bytes.map_or(0, |bytes: usize| bytes.saturating_mul(6)))
+}
