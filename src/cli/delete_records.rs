@@ -1,22 +1,26 @@
 //! `kafka-delete-records.sh`: deletes the records before an offset (Kafka: `DeleteRecordsCommand`, KIP-107).
 //!
-//! Extension: `--topic` with `--before-offset` or `--before-time` instead of the JSON file.
+//! Extensions: `--topic` with `--before-offset` or `--before-time` instead of the JSON file, and `--dry-run`.
 
 use std::collections::HashMap;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
 use super::compat::jackson;
 use super::compat::java_hash::hash_map_order;
-use super::compat::time::parse_time;
+use super::compat::time::{describe_time, parse_time};
 use super::connect::{Access, Target};
+use super::json_layouts::{Deletion, Partitions};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
-use super::ui::Format;
+use super::ui::{Format, count};
 use super::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
+use kt_cli_base::plan_file;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, OffsetInfo, OffsetSpec};
 use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-delete-records",
@@ -58,6 +62,9 @@ kt_cli_base::options! {
         "With --topic: delete records before the first one at or after this time: 2026-11-21T09:00:00Z, '2h ago', or \
          milliseconds since 1970.",
     ),
+    DRY_RUN = Opt::flag("dry-run")
+        .extension()
+        .help("Show how many records would be deleted, and delete none."),
 }
 
 static DELETED: Shape = Shape {
@@ -66,6 +73,7 @@ static DELETED: Shape = Shape {
         table::text("topic", "name of the topic"),
         table::number("partition", "number of the partition"),
         table::number("low_watermark", "first offset that is left"),
+        table::number("records", "how many records go, counted by their offsets"),
         table::ERROR,
     ],
 };
@@ -73,17 +81,72 @@ static DELETED: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     let by_option = check(ui, p)?;
-    let target = Target::open(ui, p, Access::Change)?;
+    let dry_run = p.has(opt::DRY_RUN);
+    let target = Target::open(ui, p, Access::change_if(!dry_run))?;
     let admin = target.admin(ui).await.map_err(CliError::without_causes)?;
     let offsets = match by_option {
-        true => offsets_from_options(&admin, p).await?,
-        false => offsets_from_file(p.value(opt::OFFSET_JSON_FILE)?.unwrap_or_default())?,
+        true => offsets_from_options(ui, &admin, p).await?,
+        false => offsets_from_file(ui.invocation, p.value(opt::OFFSET_JSON_FILE)?.unwrap_or_default())?,
     };
-    if ui.format() == Format::Kafka {
+    let offsets = hash_map_order(offsets, |(tp, _)| tp);
+    let starts = match ui.invocation {
+        Invocation::Script => HashMap::new(),
+        Invocation::Kt => starts(&admin, &offsets).await,
+    };
+    if ui.format() == Format::Kafka && !dry_run {
         writeln!(ui.out(), "Executing records delete operation")?;
     }
-    let items = admin.delete_records(&hash_map_order(offsets, |(tp, _)| tp)).await;
-    print(ui, &items)
+    let low_watermarks = match dry_run {
+        true => predict(&admin, &offsets, &starts).await,
+        false => admin.delete_records(&offsets).await,
+    };
+    let outcome = Outcome {
+        low_watermarks,
+        starts,
+        dry_run,
+    };
+    let end = outcome.print(ui);
+    if ui.invocation == Invocation::Kt
+        && let Some(summary) = outcome.summary()
+    {
+        ui.print_err(&summary)?;
+    }
+    end
+}
+
+type Offsets = Vec<(TopicPartition, Result<i64, ApiError>)>;
+
+async fn look_up(admin: &Admin, wanted: &[(TopicPartition, i64)], spec: OffsetSpec) -> Offsets {
+    let lookups: Vec<_> = wanted.iter().map(|(tp, _)| (tp.clone(), spec)).collect();
+    let found = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+    found.into_iter().map(|(tp, r)| (tp, r.map(|r| r.offset))).collect()
+}
+
+/// The first offsets, as far as they are known soon. The deletion reports what is wrong with the other partitions.
+async fn starts(admin: &Admin, wanted: &[(TopicPartition, i64)]) -> HashMap<TopicPartition, i64> {
+    let found = look_up(
+        &admin.with_timeout(Duration::from_secs(5)),
+        wanted,
+        OffsetSpec::Earliest,
+    )
+    .await;
+    found.into_iter().filter_map(|(tp, r)| Some((tp, r.ok()?))).collect()
+}
+
+/// The low watermarks that the deletion would leave.
+async fn predict(admin: &Admin, wanted: &[(TopicPartition, i64)], starts: &HashMap<TopicPartition, i64>) -> Offsets {
+    let ends = look_up(admin, wanted, OffsetSpec::Latest).await;
+    let low_watermark = |tp: &TopicPartition, offset: i64, end: i64| match offset {
+        -1 => Ok(end),
+        _ if (0..=end).contains(&offset) => Ok(offset.max(starts.get(tp).copied().unwrap_or(0))),
+        _ => Err(ApiError::with_text(
+            ErrorCode::OFFSET_OUT_OF_RANGE,
+            format!("offset {offset} is outside of the partition, which ends at {end}"),
+        )),
+    };
+    let both = wanted.iter().zip(ends);
+    both.map(|((tp, offset), (_, end))| (tp.clone(), end.and_then(|end| low_watermark(tp, *offset, end))))
+        .collect()
 }
 
 /// Checks the options. Returns whether `--topic` selects the records, not the JSON file.
@@ -110,33 +173,70 @@ fn check(ui: &Ui, p: &Parsed) -> CliResult<bool> {
     Ok(false)
 }
 
-fn print(ui: &mut Ui, items: &[(TopicPartition, Result<i64, ApiError>)]) -> CliResult {
-    if ui.format() != Format::Kafka {
-        let mut sorted: Vec<_> = items.iter().collect();
-        sorted.sort_by(|a, b| a.0.cmp(&b.0));
-        let mut sheet = Sheet::new(&DELETED);
-        for (tp, result) in sorted {
-            let (low, error) = (result.as_ref().ok(), result.as_ref().err().map(|e| e.text()));
-            sheet.push(vec![json!(&*tp.topic), json!(tp.partition), json!(low), json!(error)]);
-        }
-        return sheet.print_changes(ui);
+/// What was deleted, or would be.
+struct Outcome {
+    low_watermarks: Offsets,
+    /// The first offsets before the deletion.
+    starts: HashMap<TopicPartition, i64>,
+    dry_run: bool,
+}
+
+impl Outcome {
+    fn records(&self, tp: &TopicPartition, low_watermark: i64) -> Option<usize> {
+        usize::try_from(low_watermark.checked_sub(*self.starts.get(tp)?)?).ok()
     }
-    writeln!(ui.out(), "Records delete operation completed:")?;
-    for (tp, low_watermark) in items {
-        match low_watermark {
-            Ok(offset) => writeln!(ui.out(), "partition: {tp}\tlow_watermark: {offset}")?,
-            Err(e) => writeln!(ui.out(), "partition: {tp}\terror: {e}")?,
-        }
+
+    /// `None` if nothing is deleted because of errors, or the number is not known.
+    fn summary(&self) -> Option<String> {
+        let all = self.low_watermarks.iter();
+        let done = all.filter_map(|(tp, low)| Some(self.records(tp, *low.as_ref().ok()?)));
+        let done: Vec<usize> = done.collect::<Option<_>>()?;
+        let records = count(done.iter().sum(), "record");
+        let partitions = count(done.len(), "partition");
+        (!done.is_empty()).then(|| match self.dry_run {
+            true => format!("would delete {records} from {partitions}; this is a dry run"),
+            false => format!("deleted {records} from {partitions}"),
+        })
     }
-    match items.iter().any(|(_, r)| r.is_err()) {
-        true => Err(CliError::reported_with_exit_zero()),
-        false => Ok(()),
+
+    fn print(&self, ui: &mut Ui) -> CliResult {
+        let items = &self.low_watermarks;
+        if ui.format() != Format::Kafka {
+            let mut sorted: Vec<_> = items.iter().collect();
+            sorted.sort_by(|a, b| a.0.cmp(&b.0));
+            let mut sheet = Sheet::new(&DELETED);
+            for (tp, result) in sorted {
+                let (low, error) = (result.as_ref().ok(), result.as_ref().err().map(|e| e.text()));
+                let records = low.and_then(|low| self.records(tp, *low));
+                sheet.push(vec![
+                    json!(&*tp.topic),
+                    json!(tp.partition),
+                    json!(low),
+                    json!(records),
+                    json!(error),
+                ]);
+            }
+            return sheet.print_changes(ui);
+        }
+        if !self.dry_run {
+            writeln!(ui.out(), "Records delete operation completed:")?;
+        }
+        for (tp, low_watermark) in items {
+            match low_watermark {
+                Ok(offset) => writeln!(ui.out(), "partition: {tp}\tlow_watermark: {offset}")?,
+                Err(e) => writeln!(ui.out(), "partition: {tp}\terror: {e}")?,
+            }
+        }
+        match items.iter().any(|(_, r)| r.is_err()) {
+            true => Err(CliError::reported_with_exit_zero()),
+            false => Ok(()),
+        }
     }
 }
 
-fn offsets_from_file(path: &str) -> CliResult<Vec<(TopicPartition, i64)>> {
-    let text = std::fs::read(path).map_err(|_| CliError::failed(format!("Unable to read file {path}")))?;
-    parse_json(&String::from_utf8_lossy(&text)).map_err(CliError::failed)
+fn offsets_from_file(invocation: Invocation, path: &str) -> CliResult<Vec<(TopicPartition, i64)>> {
+    let text = plan_file::read_json::<Partitions<Deletion>>(invocation, path, CliError::failed)?;
+    parse_json(&text).map_err(CliError::failed)
 }
 
 /// Kafka's `parseOffsetJsonStringWithoutDedup`, and its check for duplicate partitions.
@@ -210,7 +310,7 @@ fn integer(v: &Value) -> Result<i32, String> {
 }
 
 /// Determines the offsets from `--topic`, `--partition`, `--before-offset` and `--before-time`.
-async fn offsets_from_options(admin: &Admin, p: &Parsed) -> CliResult<Vec<(TopicPartition, i64)>> {
+async fn offsets_from_options(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<(TopicPartition, i64)>> {
     let topic = p.value(opt::TOPIC)?.unwrap_or_default().to_string();
     let partitions: Vec<TopicPartition> = match p.value(opt::PARTITION)? {
         Some(list) => {
@@ -242,8 +342,12 @@ async fn offsets_from_options(admin: &Admin, p: &Parsed) -> CliResult<Vec<(Topic
     if let Some(offset) = p.parsed::<i64>(opt::BEFORE_OFFSET)? {
         return Ok(partitions.into_iter().map(|tp| (tp, offset)).collect());
     }
-    let time =
-        parse_time(p.value(opt::BEFORE_TIME)?.unwrap_or_default(), chrono::Utc::now()).map_err(CliError::usage)?;
+    let now = chrono::Utc::now();
+    let time = parse_time(p.value(opt::BEFORE_TIME)?.unwrap_or_default(), now).map_err(CliError::usage)?;
+    ui.print_err(&format!(
+        "--before-time is {}",
+        describe_time(time, now.timestamp_millis())
+    ))?;
     // Looked up first, so that records produced in the meantime are kept. The request's -1 would delete them, too.
     let ends = offsets_at(admin, &partitions, OffsetSpec::Latest).await?;
     let found = offsets_at(admin, &partitions, OffsetSpec::Timestamp(time)).await?;

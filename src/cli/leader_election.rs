@@ -9,10 +9,12 @@ use super::compat::json_value::{array, field, integer, missing, object, string};
 use super::compat::opts::OptError;
 use super::compat::{jackson, opts};
 use super::connect::{Access, Choice, ConnectionOptions, Target, log_client_error};
+use super::json_layouts::{Election, Partitions};
 use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
 use super::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
+use kt_cli_base::plan_file;
 use kt_client::ApiError;
 use kt_client::admin::{ElectionType, Items};
 use kt_client::props::Properties;
@@ -80,7 +82,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     check(ui.invocation, p)?;
     let election = election_type(p)?;
-    let partitions = partitions(p)?;
+    let partitions = partitions(ui.invocation, p)?;
     let target = target(ui, p)?;
     let admin = target.admin(ui).await?;
     let results = match admin.elect_leaders(election, partitions.as_deref()).await {
@@ -100,8 +102,8 @@ fn command_failed(message: impl Into<String>) -> CliError {
     CliError::exception("org.apache.kafka.tools.AdminCommandFailedException", message)
 }
 
-fn unreadable(path: &str) -> CliError {
-    let cause = ApiError::with_class("java.io.IOException", format!("Unable to read file {path}"));
+fn unreadable(message: String) -> CliError {
+    let cause = ApiError::with_class("java.io.IOException", message);
     CliError::Exception(cause.in_runtime_exception())
 }
 
@@ -149,11 +151,11 @@ fn election_type(p: &Parsed) -> CliResult<ElectionType> {
 }
 
 /// The partitions in the order of Java's sets, or `None` for all.
-fn partitions(p: &Parsed) -> CliResult<Option<Vec<TopicPartition>>> {
+fn partitions(invocation: Invocation, p: &Parsed) -> CliResult<Option<Vec<TopicPartition>>> {
     let from_file = match p.value(opt::PATH_TO_JSON_FILE)? {
         Some(path) => {
-            let text = std::fs::read(path).map_err(|_| unreadable(path))?;
-            Some(parse(&String::from_utf8_lossy(&text))?)
+            let text = plan_file::read_json::<Partitions<Election>>(invocation, path, unreadable)?;
+            Some(parse(&text)?)
         }
         None => None,
     };

@@ -23,6 +23,7 @@ pub mod group_tools;
 pub mod groups;
 mod health;
 pub mod install_links;
+mod json_layouts;
 pub mod jvm_scripts;
 pub mod lag;
 pub mod leader_election;

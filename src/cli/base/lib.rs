@@ -11,6 +11,7 @@ pub mod files;
 pub mod layout;
 mod pager;
 pub mod patience;
+pub mod plan_file;
 pub mod properties_file;
 pub mod protection;
 pub mod runtime;

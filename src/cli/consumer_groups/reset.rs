@@ -15,13 +15,11 @@ use kt_formats::wire::ErrorCode;
 pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let p = service.options;
     let groups = service.groups().await?;
-    let mut undo = match p.value(opt::UNDO_FILE)? {
-        Some(path) => Some(UndoFile::new(path, groups.len() == 1)?),
-        None => None,
-    };
+    let mut undo = UndoFile::of(p)?;
     service.wait_until_inactive(ui, &groups).await?;
     let described = service.admin.describe_consumer_groups(&groups).await;
     let mut all = Vec::new();
+    let mut any_missing = false;
     for (group, description) in hash_map_order(described, |(g, _)| g) {
         let state = match &description {
             Ok(d) => d.state,
@@ -36,12 +34,15 @@ pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
             continue;
         }
         let mut new = plan(ui, service, group).await?;
+        if state == GroupState::Dead {
+            any_missing |= service.report_missing(ui, &new)?;
+        }
         finish(ui, service, &mut new, undo.as_mut()).await?;
         all.push(new);
     }
     let all = hash_map_order(all, |n| &n.group);
     print_all(ui, service, &all, print::new_offsets)?;
-    match all.iter().any(|new| new.error.is_some()) {
+    match any_missing || all.iter().any(|new| new.error.is_some()) {
         true => Err(CliError::reported_with_exit_zero()),
         false => Ok(()),
     }

@@ -1,5 +1,7 @@
 //! Lists the groups of a tool's kind and determines their states.
 
+use std::collections::HashSet;
+
 use super::options::opt;
 use super::{Service, future_failed};
 use crate::cli::CliResult;
@@ -59,7 +61,8 @@ impl Service<'_> {
         let listed = self.list_groups(self.kind.types(), Vec::new()).await;
         let listed = listed.map_err(|e| future_failed(&e))?;
         let named = self.named_groups();
-        if !named.is_empty() && named.iter().all(|name| listed.iter().any(|g| g.group_id == *name)) {
+        let ids: HashSet<&String> = listed.iter().map(|g| &g.group_id).collect();
+        if !named.is_empty() && named.iter().all(|name| ids.contains(name)) {
             // The command is about these groups alone, so others that are offline do not matter.
             kt_client::gaps::take();
         }

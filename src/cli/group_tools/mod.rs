@@ -7,13 +7,17 @@ pub mod groups;
 pub mod lag;
 pub mod options;
 pub mod partitions;
+pub(super) mod plan;
 pub mod reset;
 pub mod scenario;
 pub mod undo;
 pub mod wait;
 
 use std::collections::HashMap;
+use std::sync::OnceLock;
 use std::time::Duration;
+
+use indexmap::IndexSet;
 
 use super::compat::opts::{self, OptError};
 use super::connect::{Access, Choice, ConnectionOptions, Target, log_client_error};
@@ -32,6 +36,10 @@ pub struct Service<'a> {
     pub options: &'a Parsed,
     kind: Kind,
     target: Target,
+    /// The plan of `--from-file`, which is read once for all groups.
+    plan: OnceLock<scenario::FilePlan>,
+    /// The time of `--to-datetime` or `--by-duration`, which is the same for all groups.
+    time_ms: OnceLock<i64>,
 }
 
 impl<'a> Service<'a> {
@@ -60,18 +68,31 @@ impl<'a> Service<'a> {
             options: p,
             kind,
             target,
+            plan: OnceLock::new(),
+            time_ms: OnceLock::new(),
         })
     }
 
     /// The groups given with `--group`, each once.
     pub fn named_groups(&self) -> Vec<String> {
-        let mut groups: Vec<String> = Vec::new();
-        for g in self.options.values(opt::GROUP) {
-            if !groups.iter().any(|other| other == g) {
-                groups.push(g.to_string());
-            }
+        let groups: IndexSet<&str> = self.options.values(opt::GROUP).collect();
+        groups.into_iter().map(String::from).collect()
+    }
+
+    /// Tells the user of `kt TOOL` that a group to reset does not exist, as its name may be misspelled. Returns whether
+    /// that is a failure: Kafka creates the group if it gets offsets, which is how people prepare a new consumer.
+    pub(super) fn report_missing(&self, ui: &mut Ui, new: &reset::NewOffsets) -> CliResult<bool> {
+        if ui.invocation == Invocation::Script {
+            return Ok(false);
         }
-        groups
+        let consequence = match (new.offsets.is_empty(), self.options.has(opt::EXECUTE)) {
+            (true, _) => "there is nothing to reset",
+            (false, true) => "the reset creates it",
+            (false, false) => "the reset would create it",
+        };
+        let (kind, group) = (self.kind.name(), &new.group);
+        ui.print_err(&format!("{kind} group '{group}' does not exist; {consequence}"))?;
+        Ok(new.offsets.is_empty())
     }
 
     #[deprecated(note = "`Service::connect` checks the protection")]

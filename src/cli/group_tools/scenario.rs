@@ -1,15 +1,17 @@
 //! Determines the offset that each partition is reset to (Kafka: `OffsetsUtils.resetTo...`).
 
 use std::collections::HashMap;
-use std::collections::hash_map::Entry;
+
+use indexmap::IndexMap;
 
 use super::csv::{self, PlanLine};
 use super::options::{SCENARIOS, opt};
 use super::reset::old_offsets;
-use super::{Service, first_error, future_failed, longs, runtime_exception};
+use super::{Service, first_error, future_failed, longs, plan, runtime_exception};
 use crate::cli::compat::java_hash::hash_map_order;
-use crate::cli::compat::time::{java_date_time, java_duration_ms, parse_duration, parse_time};
+use crate::cli::compat::time::{describe_time, java_date_time, java_duration_ms, parse_duration, parse_time};
 use crate::cli::{CliError, CliResult, Invocation, Ui};
+use kt_cli_base::plan_file;
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
 
@@ -57,27 +59,11 @@ pub async fn new_offsets(ui: &mut Ui, service: &Service<'_>, scope: Scope<'_>) -
     } else if p.has(opt::SHIFT_BY) {
         let by = p.parsed::<i64>(opt::SHIFT_BY)?.unwrap_or_default();
         shifted(ui, service, &scope, by).await?
-    } else if p.has(opt::TO_DATETIME) {
-        let text = p.values(opt::TO_DATETIME).next().unwrap_or_default();
-        let ms = match ui.invocation {
-            Invocation::Kt => parse_time(text, chrono::Utc::now()).map_err(CliError::usage)?,
-            Invocation::Script => {
-                java_date_time(text).map_err(|e| runtime_exception(&format!("java.text.ParseException: {e}")))?
-            }
-        };
+    } else if p.has(opt::TO_DATETIME) || p.has(opt::BY_DURATION) {
+        let ms = time_ms(ui, service)?;
         at_time(ui, admin, partitions, ms).await?
-    } else if p.has(opt::BY_DURATION) {
-        let text = p.value(opt::BY_DURATION)?.unwrap_or_default();
-        let age = age_ms(ui.invocation, text)?;
-        at_time(
-            ui,
-            admin,
-            partitions,
-            chrono::Utc::now().timestamp_millis().saturating_sub(age),
-        )
-        .await?
     } else if p.has(opt::FROM_FILE) {
-        match from_file(ui, service, scope.group)? {
+        match from_file(ui, service, scope.group).await? {
             Some(offsets) => in_range(ui, admin, offsets).await?,
             None => return Ok(None),
         }
@@ -90,6 +76,45 @@ pub async fn new_offsets(ui: &mut Ui, service: &Service<'_>, scope: Scope<'_>) -
         return Err(CliError::usage_with_help(text));
     };
     Ok(Some(hash_map_order(offsets, |(tp, _)| tp)))
+}
+
+/// The time of `--to-datetime` or `--by-duration`.
+fn time_ms(ui: &mut Ui, service: &Service<'_>) -> CliResult<i64> {
+    if let Some(ms) = service.time_ms.get() {
+        return Ok(*ms);
+    }
+    let p = service.options;
+    let ms = match (p.values(opt::TO_DATETIME).next(), ui.invocation) {
+        (Some(text), Invocation::Kt) => time_of_reset(ui, text)?,
+        (Some(text), Invocation::Script) => {
+            java_date_time(text).map_err(|e| runtime_exception(&format!("java.text.ParseException: {e}")))?
+        }
+        (None, _) => time_ago(ui, p.value(opt::BY_DURATION)?.unwrap_or_default())?,
+    };
+    Ok(*service.time_ms.get_or_init(|| ms))
+}
+
+/// Reads `--to-datetime` as `kt TOOL`, and says which time that is.
+pub(in crate::cli) fn time_of_reset(ui: &mut Ui, text: &str) -> CliResult<i64> {
+    let now = chrono::Utc::now();
+    let ms = parse_time(text, now).map_err(CliError::usage)?;
+    ui.print_err(&format!(
+        "--to-datetime is {}",
+        describe_time(ms, now.timestamp_millis())
+    ))?;
+    Ok(ms)
+}
+
+/// Reads `--by-duration` as a time. `kt TOOL` says which that is.
+pub(in crate::cli) fn time_ago(ui: &mut Ui, text: &str) -> CliResult<i64> {
+    let now_ms = chrono::Utc::now().timestamp_millis();
+    let ms = now_ms.saturating_sub(age_ms(ui.invocation, text)?);
+    if ui.invocation == Invocation::Script {
+        return Ok(ms);
+    }
+    let ms = ms.max(0);
+    ui.print_err(&format!("--by-duration is back to {}", describe_time(ms, now_ms)))?;
+    Ok(ms)
 }
 
 /// The value of `--by-duration` in milliseconds.
@@ -217,49 +242,65 @@ async fn current(service: &Service<'_>, scope: &Scope<'_>) -> CliResult<Offsets>
     Ok(offsets)
 }
 
-/// The group's offsets in the plan of `--from-file`.
-fn from_file(ui: &mut Ui, service: &Service<'_>, group: &str) -> CliResult<Option<Offsets>> {
-    let p = service.options;
-    let path = p.values(opt::FROM_FILE).next().unwrap_or_default();
-    let text = std::fs::read(path).map(|b| String::from_utf8_lossy(&b).into_owned());
-    let text = text.map_err(|_| runtime_exception(&format!("java.io.IOException: Unable to read file {path}")))?;
+/// The plan of `--from-file`.
+#[derive(Debug)]
+pub(super) struct FilePlan {
+    offsets: plan::Offsets,
+    /// Why the first line is not one without a group. Kafka's script prints this for each group.
+    complaint: Option<String>,
+}
+
+/// The group's offsets in the plan of `--from-file`. The first call reads all of it, before any group is reset.
+async fn from_file(ui: &mut Ui, service: &Service<'_>, group: &str) -> CliResult<Option<Offsets>> {
+    if let Some(plan) = service.plan.get() {
+        if let Some(complaint) = &plan.complaint {
+            ui.print_err(complaint)?;
+        }
+        return Ok(plan.offsets.get(group).cloned());
+    }
+    let path = service.options.values(opt::FROM_FILE).next().unwrap_or_default();
+    let plan = match ui.invocation {
+        Invocation::Script => read_as_in_kafka(ui, service, path)?,
+        Invocation::Kt => FilePlan {
+            offsets: plan::load(ui, &service.admin, path, &service.groups().await?).await?,
+            complaint: None,
+        },
+    };
+    Ok(service.plan.get_or_init(|| plan).offsets.get(group).cloned())
+}
+
+/// Kafka's `parseResetPlan`.
+fn read_as_in_kafka(ui: &mut Ui, service: &Service<'_>, path: &str) -> CliResult<FilePlan> {
+    let text = plan_file::read_as_in_java(path, |e| runtime_exception(&format!("java.io.IOException: {e}")))?;
     // Java's split drops empty strings at the end, but returns one for an empty text.
-    let lines: Vec<&str> = text.trim_end_matches('\n').split('\n').collect();
-    let mut groups = p.values(opt::GROUP);
-    let one_group = match (groups.next(), groups.next()) {
-        (Some(g), None) => Some(g),
+    let lines = text.trim_end_matches('\n').split('\n');
+    let complaint = csv::parse_line(lines.clone().next().unwrap_or_default(), false).err();
+    if let Some(complaint) = &complaint {
+        ui.print_err(complaint)?;
+    }
+    let mut groups = service.options.values(opt::GROUP);
+    let single = match (groups.next(), groups.next(), &complaint) {
+        (Some(group), None, None) => Some(group),
         _ => None,
     };
-    let mut without_group = true;
-    if let Some(first) = lines.first()
-        && let Err(e) = csv::parse_line(first, false)
-    {
-        without_group = false;
-        if ui.invocation == crate::cli::Invocation::Script {
-            ui.print_err(&e)?;
+    let mut offsets: HashMap<String, IndexMap<TopicPartition, i64>> = HashMap::new();
+    for (count, line) in lines.enumerate() {
+        if count == plan::MAX_ROWS {
+            return Err(CliError::failed(format!("{path}: {}", plan::too_many_rows())));
         }
-    }
-    let single = one_group.filter(|_| without_group);
-    let mut plan: Offsets = Vec::new();
-    let mut index: HashMap<TopicPartition, usize> = HashMap::new();
-    let mut found = false;
-    for line in lines {
-        let PlanLine { group: of, tp, offset } =
+        let PlanLine { group, tp, offset } =
             csv::parse_line(line, single.is_none()).map_err(|e| runtime_exception(&e))?;
         if offset < 0 {
             return Err(CliError::usage_with_help("Invalid negative offset".to_string()));
         }
-        if of.as_deref().or(single) != Some(group) {
-            continue;
-        }
-        found = true;
-        match index.entry(tp.clone()) {
-            Entry::Occupied(e) => plan[*e.get()].1 = offset,
-            Entry::Vacant(e) => {
-                e.insert(plan.len());
-                plan.push((tp, offset));
-            }
-        }
+        let group = group.or(single.map(String::from)).unwrap_or_default();
+        offsets.entry(group).or_default().insert(tp, offset);
     }
-    Ok(found.then_some(plan))
+    let offsets = offsets
+        .into_iter()
+        .map(|(group, all)| (group, all.into_iter().collect()));
+    Ok(FilePlan {
+        offsets: offsets.collect(),
+        complaint,
+    })
 }

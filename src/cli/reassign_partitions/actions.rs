@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::generate::{Broker, place_replicas};
@@ -9,9 +10,11 @@ use super::options::{Action, opt};
 use super::plan::{self, Plan, ReplicaKey, joined};
 use super::{cancel, execute, operation_failed, verify};
 use crate::cli::compat::java_hash::hash_map_order;
+use crate::cli::json_layouts::{Partitions, Reassignment, TopicsToMove};
 use crate::cli::table::{self, Shape, Sheet};
 use crate::cli::ui::Format;
 use crate::cli::{CliError, CliResult, Opt, Parsed, Ui};
+use kt_cli_base::plan_file;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions, TopicPartitionReplica};
 use kt_formats::TopicPartition;
@@ -44,20 +47,22 @@ pub async fn run(ui: &mut Ui, opts: &Parsed, action: Action, admin: &Admin) -> C
         Action::List => list(ui, admin).await,
         Action::Generate => generate(ui, opts, admin).await,
         Action::Execute => execute::run(ui, opts, admin).await,
-        Action::Verify => verify::run(ui, &read_plan(opts)?, opts.has(opt::PRESERVE_THROTTLES), admin).await,
+        Action::Verify => {
+            let plan = read_plan(ui, opts)?;
+            verify::run(ui, &plan, opts.has(opt::PRESERVE_THROTTLES), admin).await
+        }
         Action::Cancel => cancel::run(ui, opts, admin).await,
     }
 }
 
-fn read_file(opts: &Parsed, option: &Opt) -> CliResult<String> {
+fn read_file<Layout: DeserializeOwned>(ui: &Ui, opts: &Parsed, option: &Opt) -> CliResult<String> {
     let path = opts.value(option)?.unwrap_or_default();
-    let bytes = std::fs::read(path);
-    let bytes = bytes.map_err(|_| CliError::exception("java.io.IOException", format!("Unable to read file {path}")))?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    plan_file::read_json::<Layout>(ui.invocation, path, |e| CliError::exception("java.io.IOException", e))
 }
 
-pub(super) fn read_plan(opts: &Parsed) -> CliResult<Plan> {
-    Plan::parse(&read_file(opts, opt::REASSIGNMENT_JSON_FILE)?)
+pub(super) fn read_plan(ui: &Ui, opts: &Parsed) -> CliResult<Plan> {
+    let text = read_file::<Partitions<Reassignment>>(ui, opts, opt::REASSIGNMENT_JSON_FILE)?;
+    Plan::parse(&text)
 }
 
 async fn list(ui: &mut Ui, admin: &Admin) -> CliResult {
@@ -150,7 +155,7 @@ pub(super) fn assignment(tp: &TopicPartition, replicas: &[i32], dirs: &BTreeMap<
 
 /// Proposes a plan. Prints Kafka's text even on a terminal, because it contains the plan as a file for `--execute`.
 async fn generate(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult {
-    let text = read_file(opts, opt::TOPICS_TO_MOVE_JSON_FILE)?;
+    let text = read_file::<TopicsToMove>(ui, opts, opt::TOPICS_TO_MOVE_JSON_FILE)?;
     let brokers: BTreeSet<i32> = plan::parse_brokers(opts.value(opt::BROKER_LIST)?.unwrap_or_default())?
         .into_iter()
         .collect();

@@ -31,7 +31,7 @@ pub(super) static CANCELLED: Shape = Shape {
 };
 
 pub(super) async fn run(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult {
-    let plan = read_plan(opts)?;
+    let plan = read_plan(ui, opts)?;
     let timeout: i64 = opts.parsed(opt::TIMEOUT)?.unwrap_or(10_000);
     let planned: Vec<TopicPartition> = plan.partitions.iter().map(|(tp, _)| tp.clone()).collect();
     let current = admin.list_partition_reassignments(Some(&planned)).await?;

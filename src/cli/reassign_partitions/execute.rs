@@ -1,6 +1,6 @@
 //! `--execute`: starts the moves of a plan.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::{Duration, Instant};
 
 use serde_json::json;
@@ -35,7 +35,7 @@ const EXISTING: &str = "Cannot execute because there is an existing partition as
 
 /// Starts the moves. Like `--generate`, prints Kafka's text even on a terminal, because it contains a rollback plan.
 pub(super) async fn run(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult {
-    let plan = read_plan(opts)?;
+    let plan = read_plan(ui, opts)?;
     let throttle: i64 = opts.parsed(opt::THROTTLE)?.unwrap_or(-1);
     let dir_throttle: i64 = opts.parsed(opt::REPLICA_ALTER_LOG_DIRS_THROTTLE)?.unwrap_or(-1);
     let timeout: i64 = opts.parsed(opt::TIMEOUT)?.unwrap_or(10_000);
@@ -203,6 +203,7 @@ pub(super) async fn move_between_dirs(
                 r.broker_id
             ))?;
         }
+        let started: HashSet<_> = started.into_iter().collect();
         pending.retain(|(r, _)| !started.contains(r));
         if pending.is_empty() {
             return Ok(());

@@ -166,7 +166,11 @@ fn replicas_now(
 ) -> CliResult<Vec<i32>> {
     match described.get(&*tp.topic) {
         Some(Ok(t)) => {
-            let found = t.partitions.iter().find(|p| p.partition == tp.partition);
+            let is_it = |partition: i32| partition == tp.partition;
+            let in_place = usize::try_from(tp.partition).ok().and_then(|at| t.partitions.get(at));
+            let found = in_place
+                .filter(|p| is_it(p.partition))
+                .or_else(|| t.partitions.iter().find(|p| is_it(p.partition)));
             Ok(found
                 .map(|p| p.replicas.iter().map(|n| n.id).collect())
                 .unwrap_or_default())

@@ -127,12 +127,12 @@ pub(super) async fn reset(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let execute = p.has(opt::EXECUTE);
     let groups = [group.clone()];
     service.wait_until_inactive(ui, &groups).await?;
-    match service.admin.describe_share_groups(&groups).await.remove(0).1 {
-        Ok(g) if matches!(g.state, GroupState::Empty | GroupState::Dead) => {}
+    let exists = match service.admin.describe_share_groups(&groups).await.remove(0).1 {
+        Ok(g) if matches!(g.state, GroupState::Empty | GroupState::Dead) => true,
         Ok(_) => return Err(CliError::failed(format!("Share group '{group}' is not empty."))),
-        Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => {}
+        Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => false,
         Err(e) => return Err(CliError::failed(e.text())),
-    }
+    };
     let shows_old = ui.format() != Format::Kafka;
     let old = match shows_old || !p.has(opt::TOPIC) {
         true => start_offsets(service, &group).await?,
@@ -149,12 +149,6 @@ pub(super) async fn reset(ui: &mut Ui, service: &Service<'_>) -> CliResult {
         topics: None,
     };
     let offsets = scenario::new_offsets(ui, service, scope).await?.unwrap_or_default();
-    if execute {
-        let items = service.admin.alter_share_group_offsets(&group, &offsets).await?;
-        if first_error(&items).is_some() {
-            return Err(failed_commit(&items).into());
-        }
-    }
     let old: HashMap<_, _> = old.into_iter().filter_map(|(tp, offset)| Some((tp, offset?))).collect();
     let new = NewOffsets {
         group,
@@ -162,7 +156,21 @@ pub(super) async fn reset(ui: &mut Ui, service: &Service<'_>) -> CliResult {
         old,
         error: None,
     };
-    print_all(ui, service, &[new], new_offsets)
+    let is_in_vain = !exists && service.report_missing(ui, &new)?;
+    if execute && !is_in_vain {
+        let items = service
+            .admin
+            .alter_share_group_offsets(&new.group, &new.offsets)
+            .await?;
+        if first_error(&items).is_some() {
+            return Err(failed_commit(&items).into());
+        }
+    }
+    print_all(ui, service, &[new], new_offsets)?;
+    match is_in_vain {
+        true => Err(CliError::reported()),
+        false => Ok(()),
+    }
 }
 
 /// The partitions that the group reads, with their start offsets.

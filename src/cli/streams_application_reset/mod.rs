@@ -19,13 +19,13 @@ use super::table::{self, Shape, Sheet};
 use super::tool::{Line, Purpose};
 use super::ui::Format;
 use super::{CliError, CliResult, Invocation, Parsed, Tool, Ui};
-use kt_client::admin::{Admin, MemberDescription, OffsetAndMetadata};
+use kt_client::admin::{Admin, GroupState, MemberDescription, OffsetAndMetadata};
 use kt_client::props::Properties;
 use kt_client::{AdminError, ApiError};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use options::{list, opt};
-use positions::{Seeker, latest};
+use positions::{Given, Seeker, latest};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-streams-application-reset",
@@ -85,6 +85,7 @@ struct Application<'a> {
     /// In the order of Kafka's `HashMap`.
     topics: Vec<String>,
     seeks_to_earliest: bool,
+    given: Given,
 }
 
 async fn reset(ui: &mut Ui, p: &Parsed) -> CliResult {
@@ -92,11 +93,13 @@ async fn reset(ui: &mut Ui, p: &Parsed) -> CliResult {
     let dry_run = p.has(opt::DRY_RUN);
     let target = choose(ui, p)?.open(ui, Access::change_if(!dry_run))?;
     let admin = target.admin(ui).await?;
+    let given = Given::read(ui, &admin, p, id).await?;
     remove_members(ui, &admin, id, p).await?;
     let topics = admin.list_topics(false).await?.into_iter().map(|t| t.name).collect();
     let app = Application {
         id,
         options: p,
+        given,
         admin,
         topics: hash_map_order(topics, |name| name),
         seeks_to_earliest: target.connect.props.get("auto.offset.reset").map(str::trim) == Some("earliest"),
@@ -167,10 +170,11 @@ async fn remove_members(ui: &mut Ui, admin: &Admin, id: &str, p: &Parsed) -> Cli
     let quick = admin.with_timeout(Duration::from_secs(10));
     let ids = [id.to_string()];
     // Kafka's script does not notice a running application with the streams protocol, and deletes its topics.
-    if ui.invocation == Invocation::Kt
-        && let Ok(group) = quick.describe_streams_groups(&ids).await.remove(0).1
-        && !group.members.is_empty()
-    {
+    let streams_group = match ui.invocation {
+        Invocation::Script => None,
+        Invocation::Kt => quick.describe_streams_groups(&ids).await.remove(0).1.ok(),
+    };
+    if streams_group.as_ref().is_some_and(|group| !group.members.is_empty()) {
         return Err(CliError::failed(format!(
             "application '{id}' is running; stop it first"
         )));
@@ -179,9 +183,10 @@ async fn remove_members(ui: &mut Ui, admin: &Admin, id: &str, p: &Parsed) -> Cli
     loop {
         let described = quick.describe_consumer_groups(&ids).await.remove(0).1;
         let members = match described {
-            Ok(group) => group.members,
-            Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => return Ok(()),
-            Err(e) => return Err(e.in_execution_exception().into()),
+            Ok(group) if group.state != GroupState::Dead => group.members,
+            Err(e) if e.code != ErrorCode::GROUP_ID_NOT_FOUND => return Err(e.in_execution_exception().into()),
+            _ if ui.invocation == Invocation::Script || streams_group.is_some() => return Ok(()),
+            _ => return ui.print_err(&format!("group '{id}' does not exist; check the --application-id")),
         };
         if members.is_empty() {
             return Ok(());
@@ -266,7 +271,8 @@ impl Application<'_> {
         let no_intermediate = self.skip_missing(ui, &intermediate, "intermediate", "Topic:")?;
         let inputs = self.partitions(&inputs).await?;
         let intermediate = self.partitions(&intermediate).await?;
-        let intermediate: Vec<_> = intermediate.into_iter().filter(|tp| !inputs.contains(tp)).collect();
+        let is_input: HashSet<_> = inputs.iter().collect();
+        let intermediate: Vec<_> = intermediate.into_iter().filter(|tp| !is_input.contains(tp)).collect();
         let all_found = !no_inputs && !no_intermediate;
         if inputs.is_empty() && intermediate.is_empty() {
             return Ok(all_found);
@@ -346,6 +352,7 @@ impl Application<'_> {
             admin: &self.admin,
             options: self.options,
             group: self.id,
+            given: &self.given,
             seeks_to_earliest: self.seeks_to_earliest,
         };
         seeker.positions(ui, partitions).await

@@ -1,24 +1,54 @@
 //! Where an application continues to read its input topics.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use super::options::opt;
 use super::warn;
 use crate::cli::compat::java::{self, parse_int};
 use crate::cli::compat::java_hash::hash_map_order;
-use crate::cli::compat::time::{java_date_time, parse_time};
-use crate::cli::group_tools::scenario::age_ms;
+use crate::cli::compat::time::java_date_time;
+use crate::cli::group_tools::plan;
+use crate::cli::group_tools::scenario::{time_ago, time_of_reset};
 use crate::cli::{CliError, CliResult, Invocation, Parsed, Ui};
+use kt_cli_base::plan_file;
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
 
 type Positions = Vec<(TopicPartition, i64)>;
+
+/// The time or the plan of `kt TOOL`, which reads them before it removes members. A script has neither: like Kafka's,
+/// it reads them when it seeks.
+#[derive(Default)]
+pub(super) struct Given {
+    time_ms: Option<i64>,
+    plan: Option<Positions>,
+}
+
+impl Given {
+    pub(super) async fn read(ui: &mut Ui, admin: &Admin, p: &Parsed, group: &str) -> CliResult<Self> {
+        let mut given = Self::default();
+        if ui.invocation == Invocation::Script {
+            return Ok(given);
+        }
+        if let Some(text) = p.value(opt::TO_DATETIME)? {
+            given.time_ms = Some(time_of_reset(ui, text)?);
+        } else if let Some(text) = p.value(opt::BY_DURATION)? {
+            given.time_ms = Some(time_ago(ui, text)?);
+        } else if let Some(path) = p.value(opt::FROM_FILE)? {
+            let plan = plan::load(ui, admin, path, &[group.to_owned()]).await?.remove(group);
+            let none = || CliError::failed(format!("{path}: it has no offsets for '{group}'"));
+            given.plan = Some(plan.ok_or_else(none)?);
+        }
+        Ok(given)
+    }
+}
 
 /// Determines new positions like the consumer in Kafka's tool.
 pub(super) struct Seeker<'a> {
     pub admin: &'a Admin,
     pub options: &'a Parsed,
     pub group: &'a str,
+    pub given: &'a Given,
     /// Whether `--shift-by` counts from the start of partitions without a committed offset, not from their end.
     pub seeks_to_earliest: bool,
 }
@@ -50,25 +80,22 @@ impl Seeker<'_> {
             let wanted = current.map(|(tp, offset)| (tp, offset.wrapping_add(by))).collect();
             return self.clamp(ui, partitions, wanted).await;
         }
+        if let Some(ms) = self.given.time_ms {
+            return self.at_time(ui, partitions, ms).await;
+        }
         if let Some(text) = p.value(opt::TO_DATETIME)? {
-            let ms = match ui.invocation {
-                Invocation::Kt => parse_time(text, chrono::Utc::now()).map_err(CliError::usage)?,
-                Invocation::Script => java_date_time(text).map_err(|e| failed(ui, "java.text.ParseException", e))?,
-            };
+            let ms = java_date_time(text).map_err(|e| failed(ui, "java.text.ParseException", e))?;
             return self.at_time(ui, partitions, ms).await;
         }
         if let Some(text) = p.value(opt::BY_DURATION)? {
-            let age = age_ms(ui.invocation, text)?;
-            let ms = chrono::Utc::now().timestamp_millis().saturating_sub(age);
+            let ms = time_ago(ui, text)?;
             return self.at_time(ui, partitions, ms).await;
         }
         if let Some(path) = p.value(opt::FROM_FILE)? {
-            let unreadable = |_| failed(ui, "java.io.IOException", format!("Unable to read file {path}"));
-            let text = std::fs::read(path).map_err(unreadable)?;
-            let plan = parse_plan(&String::from_utf8_lossy(&text)).map_err(|e| match e {
-                BadPlan::Format(text) => failed(ui, "java.text.ParseException", text),
-                BadPlan::Number(text) => CliError::exception("java.lang.NumberFormatException", text),
-            })?;
+            let plan = match &self.given.plan {
+                Some(plan) => plan.clone(),
+                None => read_as_in_kafka(ui, path)?,
+            };
             check_plan(&plan, partitions)?;
             return self.clamp(ui, partitions, plan).await;
         }
@@ -151,6 +178,14 @@ fn failed(ui: &mut Ui, class: &'static str, text: impl Into<String>) -> CliError
     CliError::exception(class, text)
 }
 
+fn read_as_in_kafka(ui: &mut Ui, path: &str) -> CliResult<Positions> {
+    let text = plan_file::read_as_in_java(path, |e| failed(ui, "java.io.IOException", e))?;
+    parse_plan(&text).map_err(|e| match e {
+        BadPlan::Format(text) => failed(ui, "java.text.ParseException", text),
+        BadPlan::Number(text) => CliError::exception("java.lang.NumberFormatException", text),
+    })
+}
+
 #[derive(Debug, PartialEq, Eq)]
 enum BadPlan {
     Format(&'static str),
@@ -180,12 +215,14 @@ fn parse_plan(text: &str) -> Result<Positions, BadPlan> {
 
 /// Checks that the plan and the input topics have the same partitions. Kafka fails with a NullPointerException.
 fn check_plan(plan: &Positions, partitions: &[TopicPartition]) -> CliResult {
-    if let Some(tp) = partitions.iter().find(|tp| !plan.iter().any(|(t, _)| t == *tp)) {
+    let planned: HashSet<_> = plan.iter().map(|(tp, _)| tp).collect();
+    if let Some(tp) = partitions.iter().find(|tp| !planned.contains(tp)) {
         return Err(CliError::illegal_argument(format!(
             "The reset plan has no offset for {tp}"
         )));
     }
-    match plan.iter().find(|(tp, _)| !partitions.contains(tp)) {
+    let inputs: HashSet<_> = partitions.iter().collect();
+    match plan.iter().find(|(tp, _)| !inputs.contains(tp)) {
         Some((tp, _)) => Err(CliError::illegal_argument(format!(
             "The reset plan has an offset for {tp}, which is not a partition of an input topic"
         ))),

@@ -20,10 +20,7 @@ type Described = Result<StreamsGroupDescription, AdminError>;
 pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let p = service.options;
     let groups = service.groups().await?;
-    let mut undo = match p.value(opt::UNDO_FILE)? {
-        Some(path) => Some(UndoFile::new(path, groups.len() == 1)?),
-        None => None,
-    };
+    let mut undo = UndoFile::of(p)?;
     service.wait_until_inactive(ui, &groups).await?;
     let described = service.admin.describe_streams_groups(&groups).await;
     let mut all = Vec::new();
@@ -47,6 +44,9 @@ pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
                 match plan(ui, service, &new.group, &described).await? {
                     Some(offsets) => new.offsets = offsets,
                     None => failed = true,
+                }
+                if described.is_err() {
+                    failed |= service.report_missing(ui, &new)?;
                 }
                 finish(ui, service, &mut new, undo.as_mut()).await?;
                 if let Ok(d) = &described

@@ -1,6 +1,6 @@
 //! `--create`, `--alter` and `--delete`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
@@ -97,9 +97,44 @@ fn created_row(name: &str, result: &Result<CreatedTopic, ApiError>) -> Vec<Value
     ]
 }
 
+/// The topics that `--topic` selects. It is a regular expression, in which `a.b` also matches `a-b`. As `kt topics`, a
+/// name or a list of names means just those.
+async fn topics_to_change(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<String>> {
+    let matches = existing_topics(admin, p).await?;
+    let given = p.value(opt::TOPIC)?.unwrap_or_default();
+    let named = plain_names(given);
+    if ui.invocation == Invocation::Script || named.is_empty() {
+        return Ok(matches);
+    }
+    let (names, others): (Vec<_>, Vec<_>) = matches.into_iter().partition(|name| named.contains(name.as_str()));
+    if !others.is_empty() {
+        let others = others.join(", ");
+        ui.print_err(&format!(
+            "left alone: {others}; to use '{given}' as a regular expression, put it in parentheses"
+        ))?;
+    }
+    match names.is_empty() && !p.has(opt::IF_EXISTS) {
+        true => Err(CliError::illegal_argument(format!(
+            "Topic '{given}' does not exist as expected"
+        ))),
+        false => Ok(names),
+    }
+}
+
+/// The names in a list of them. Empty if anything in it can only be a regular expression.
+fn plain_names(given: &str) -> BTreeSet<&str> {
+    let names = given.split([',', '|']).map(|name| name.trim_matches([' ', '"', '\'']));
+    let is_plain = |name: &str| name.bytes().all(|b| b.is_ascii_alphanumeric() || b"._-".contains(&b));
+    let names: Option<_> = names
+        .filter(|n| !n.is_empty())
+        .map(|n| is_plain(n).then_some(n))
+        .collect();
+    names.unwrap_or_default()
+}
+
 pub async fn alter(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
     let args = TopicArgs::read(p)?;
-    let names = existing_topics(admin, p).await?;
+    let names = topics_to_change(ui, admin, p).await?;
     let total_count = args.partitions.unwrap_or_default();
     let mut growth = Vec::new();
     let counts = partition_counts(admin, &names, &args).await?;
@@ -144,13 +179,17 @@ async fn partition_counts(admin: &Admin, names: &[String], args: &TopicArgs) -> 
 }
 
 pub async fn delete(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
-    let names = existing_topics(admin, p).await?;
+    let names = topics_to_change(ui, admin, p).await?;
     // A regular expression may match more topics than the user expects.
     let is_exact = p.value(opt::TOPIC)?.is_some_and(|topic| names == [topic]);
-    if ui.invocation == Invocation::Kt && !names.is_empty() && !is_exact && !p.has(opts::YES) {
+    if ui.invocation == Invocation::Kt && !names.is_empty() && !is_exact {
         let question = format!("{}\nDelete these {} topics?", names.join("\n"), names.len());
-        if !ui.confirm(&question)? {
+        if !p.has(opts::YES) && !ui.confirm(&question)? {
             return Err(CliError::failed("nothing was deleted"));
+        }
+        // Kafka's text does not name them.
+        if ui.format() == Format::Kafka {
+            ui.print_err(&format!("deleting {}", names.join(", ")))?;
         }
     }
     let deleted = match names.is_empty() {

@@ -21,3 +21,4 @@ mod shared_broker;
 mod terminal;
 mod testing_kits;
 mod unreachable;
+mod user_files;

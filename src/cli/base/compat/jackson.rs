@@ -5,6 +5,8 @@ use std::fmt;
 
 use serde_json::{Map, Number, Value};
 
+use kt_formats::text::json::MAX_VALUES;
+
 /// Jackson's `StreamReadConstraints`.
 const MAX_DEPTH: usize = 1000;
 
@@ -38,6 +40,7 @@ pub fn parse(text: &str) -> Result<Option<Value>, JsonError> {
         text: text.chars().collect(),
         at: 0,
         open: Vec::new(),
+        values: 0,
     };
     reader.skip_blanks()?;
     match reader.peek() {
@@ -62,6 +65,8 @@ struct Reader {
     at: usize,
     /// The open objects (`{`) and arrays (`[`), with their start positions.
     open: Vec<(char, usize)>,
+    /// How many values were read.
+    values: usize,
 }
 
 type Read<T> = Result<T, JsonError>;
@@ -180,6 +185,11 @@ impl Reader {
     }
 
     fn value(&mut self) -> Read<Value> {
+        self.values += 1;
+        if self.values > MAX_VALUES {
+            let why = format!("The document is too large: kt reads at most {MAX_VALUES} values");
+            return Err(self.error(self.at, why));
+        }
         match self.peek().unwrap_or_default() {
             '{' => self.object(),
             '[' => self.array(),
