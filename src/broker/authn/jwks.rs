@@ -259,7 +259,7 @@ impl JwksEndpoint {
     fn fetch(&self) -> Result<String, String> {
         use kt_formats::wire::http;
         let tls = http::tls_for(&self.url, &|name| self.options.get(name).map(String::as_str));
-        let config = ureq::Agent::config_builder().timeout_global(Some(TIMEOUT)).build();
+        let config = http::config_for(&self.url).timeout_global(Some(TIMEOUT)).build();
         let agent = http::agent(config, tls.map_err(|e| e.with_cause())?);
         let mut response = agent.get(&self.url).call().map_err(|e| e.to_string())?;
         let body = response.body_mut().with_config().limit(MAX_BYTES);

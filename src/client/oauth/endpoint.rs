@@ -81,7 +81,7 @@ impl Endpoint {
     /// `timeouts` are those for connecting and for reading.
     pub fn new(url: &str, tls: TlsMaterial, timeouts: [Option<Duration>; 2], retries: Retries) -> Self {
         let [connect, read] = timeouts;
-        let config = ureq::Agent::config_builder()
+        let config = http::config_for(url)
             .timeout_resolve(connect)
             .timeout_connect(connect)
             .timeout_recv_response(read)

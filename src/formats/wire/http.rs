@@ -1,19 +1,23 @@
 //! HTTP clients whose TLS is that of [`super::tls`], so that a registry's or an issuer's certificate is checked as a
 //! broker's is. ureq's own TLS would let any trusted certificate issue others.
 
+mod proxy;
+
 use std::io::{self, Read, Write};
 use std::sync::{Arc, OnceLock};
 
 use rustls::{ClientConfig, ClientConnection, StreamOwned};
 use rustls_pki_types::ServerName;
-use ureq::config::Config;
+use ureq::config::{Config, ConfigBuilder};
+use ureq::typestate::AgentScope;
 use ureq::unversioned::resolver::DefaultResolver;
 use ureq::unversioned::transport::{
-    Buffers, ConnectProxyConnector, ConnectionDetails, Connector, Either, LazyBuffers, NextTimeout, TcpConnector,
-    Transport, TransportAdapter,
+    Buffers, ConnectionDetails, Connector, Either, LazyBuffers, NextTimeout, TcpConnector, Transport, TransportAdapter,
 };
 use ureq::{Agent, Error};
 
+use self::proxy::ProxyConnector;
+pub use self::proxy::proxy_for;
 use super::system_properties::SystemProperties;
 use super::tls::{SettingsError, TlsError, TlsMaterial};
 
@@ -31,6 +35,12 @@ pub fn tls_for<'v>(url: &str, get: &dyn Fn(&str) -> Option<&'v str>) -> Result<T
     }
 }
 
+/// Begins the configuration of a client for `url`. ureq's own would use the first proxy in the environment for all URLs.
+/// A proxy that [`proxy_for`] refuses is left out, as Java's clients leave out the variables.
+pub fn config_for(url: &str) -> ConfigBuilder<AgentScope> {
+    Config::builder().proxy(proxy_for(url).ok().flatten())
+}
+
 /// Creates a client. As Java's does, it always verifies host names.
 pub fn agent(config: Config, tls: TlsMaterial) -> Agent {
     let tls = TlsMaterial {
@@ -46,7 +56,7 @@ pub fn agent_as_configured(config: Config, tls: TlsMaterial) -> Agent {
         material: tls,
         config: OnceLock::new(),
     };
-    let connector = ().chain(ConnectProxyConnector::default()).chain(TcpConnector::default()).chain(tls);
+    let connector = ().chain(ProxyConnector).chain(TcpConnector::default()).chain(tls);
     Agent::with_parts(config, connector, DefaultResolver::default())
 }
 

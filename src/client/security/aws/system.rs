@@ -97,7 +97,7 @@ impl HttpSend for System {
     async fn http_send(&self, request: Request<Bytes>) -> Result<Response<Bytes>> {
         let uri = request.uri().clone();
         let host = uri.host().unwrap_or_default();
-        let mut config = ureq::Agent::config_builder()
+        let mut config = client::config_for(&uri.to_string())
             .timeout_global(Some(TIMEOUT))
             .http_status_as_error(false)
             .max_redirects(0);
