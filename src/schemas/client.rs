@@ -2,29 +2,44 @@
 //!
 //! Calls block. Schemas by id never change, so each is asked for once.
 
+mod connection;
 mod error;
 mod http;
+mod login;
 mod model;
 mod settings;
+#[cfg(test)]
+mod tests;
 
 use std::collections::{HashMap, HashSet};
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use kt_client::props::Properties;
 use serde_json::{Value, json};
 use ureq::http::Method;
 
+use self::connection::Connection;
 pub use self::error::ClientError;
 use self::http::{Http, segment};
 pub use self::model::{Reference, SchemaText, Version};
 pub use self::settings::Settings;
 use crate::framing::SchemaId;
-use crate::{Dependency, Schema};
+use crate::{Dependency, Schema, SchemaType};
+
+/// How many entries of a list are asked for at once. Confluent's registry returns no more.
+const PAGE: usize = 1000;
+/// How long a chain of references may be, and how many schemas one may refer to in all.
+const MAX_REFERENCE_DEPTH: usize = 200;
+const MAX_REFERENCES: usize = 10_000;
+
+/// An id, and the subject that it was asked for with.
+type SchemaKey = (SchemaId, Option<String>);
 
 /// A registry.
 pub struct Client {
     http: Http,
-    schemas: Mutex<HashMap<SchemaId, Arc<Schema>>>,
+    schemas: Mutex<HashMap<SchemaKey, Arc<Schema>>>,
 }
 
 impl fmt::Debug for Client {
@@ -40,10 +55,28 @@ type Result<T> = std::result::Result<T, ClientError>;
 impl Client {
     /// Does not connect yet.
     pub fn new(settings: Settings) -> Self {
+        Self::with(settings, Connection::default())
+    }
+
+    /// Obeys the settings of Confluent's client: those of [`Settings::from_properties`], and those for retries, timeouts,
+    /// a proxy, headers, token issuers and inherited logins. Does not connect yet. See also [`Client::warnings`].
+    ///
+    /// # Errors
+    /// A setting is invalid or missing.
+    pub fn from_properties(props: &Properties) -> Result<Self> {
+        Connection::read(props).map(|(settings, connection)| Self::with(settings, connection))
+    }
+
+    fn with(settings: Settings, connection: Connection) -> Self {
         Self {
-            http: Http::new(settings),
+            http: Http::new(settings, connection),
             schemas: Mutex::default(),
         }
+    }
+
+    /// The settings that the client does not obey, as sentences for the user.
+    pub fn warnings(&self) -> &[String] {
+        self.http.warnings()
     }
 
     /// The registry's URL, or that of the node which answered last.
@@ -55,18 +88,56 @@ impl Client {
         self.http.call(Method::GET, path, None)
     }
 
+    /// All entries of a list. `path` ends with `?` or `&`.
+    ///
+    /// A short page need not be the last, because a registry may have a lower limit. One that does not page repeats itself.
+    fn list(&self, path: &str) -> Result<Vec<Value>> {
+        let (mut all, mut seen, mut offset) = (Vec::new(), HashSet::new(), 0);
+        loop {
+            let page = match self.get(&format!("{path}offset={offset}&limit={PAGE}"))? {
+                Value::Array(page) => page,
+                other => return Err(self.unexpected(&other)),
+            };
+            let (known, length) = (all.len(), page.len());
+            let name = |entry: &Value| match entry.get("subject") {
+                Some(subject) => format!("{subject} {}", entry["version"]),
+                None => entry.to_string(),
+            };
+            all.extend(page.into_iter().filter(|entry| seen.insert(name(entry))));
+            if all.len() == known || length > PAGE {
+                return Ok(all);
+            }
+            offset += length;
+        }
+    }
+
     /// The schema with an id found in records, ready to read them.
     ///
     /// # Errors
     /// The registry does not have it, or does not answer.
     pub fn schema(&self, id: &SchemaId) -> Result<Arc<Schema>> {
-        let known = || self.schemas.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(schema) = known().get(id) {
-            return Ok(Arc::clone(schema));
+        self.schema_of(id, None)
+    }
+
+    /// Like [`Client::schema`]. The subject of the records tells the registry which context the id belongs to, and which
+    /// permissions apply.
+    ///
+    /// # Errors
+    /// The registry does not have it, or does not answer.
+    pub fn schema_of(&self, id: &SchemaId, subject: Option<&str>) -> Result<Arc<Schema>> {
+        if let Some(schema) = self.known_schema(id, subject) {
+            return Ok(schema);
         }
-        let schema = Arc::new(self.parse(&id.to_string(), &self.text(id)?)?);
-        known().insert(id.clone(), Arc::clone(&schema));
-        Ok(schema)
+        let schema = Arc::new(self.parse(&id.to_string(), &self.text_of(id, subject)?)?);
+        let mut known = self.schemas.lock().unwrap_or_else(PoisonError::into_inner);
+        let key = (id.clone(), subject.map(str::to_owned));
+        Ok(Arc::clone(known.entry(key).or_insert(schema)))
+    }
+
+    /// What [`Client::schema_of`] has returned before. The client keeps it for good.
+    pub fn known_schema(&self, id: &SchemaId, subject: Option<&str>) -> Option<Arc<Schema>> {
+        let known = self.schemas.lock().unwrap_or_else(PoisonError::into_inner);
+        known.get(&(id.clone(), subject.map(str::to_owned))).cloned()
     }
 
     /// The text of a schema by its id.
@@ -74,41 +145,80 @@ impl Client {
     /// # Errors
     /// The registry does not have it, or does not answer.
     pub fn text(&self, id: &SchemaId) -> Result<SchemaText> {
-        let answer = self.get(&match id {
-            SchemaId::Id(id) => format!("/schemas/ids/{id}"),
-            SchemaId::Guid(guid) => format!("/schemas/guids/{}", segment(guid)),
-        })?;
-        self.read_text(&answer)
+        self.read_text(&self.by_id(id, None)?)
     }
 
-    /// Parses a schema. Gets those it refers to from the registry.
+    /// Like [`Client::text`], with a subject as in [`Client::schema_of`]. The references name their context.
+    ///
+    /// # Errors
+    /// The registry does not have it, or does not answer.
+    pub fn text_of(&self, id: &SchemaId, subject: Option<&str>) -> Result<SchemaText> {
+        let answer = self.by_id(id, subject)?;
+        let owner = answer.get("subject").and_then(Value::as_str).or(subject);
+        Ok(self.read_text(&answer)?.within(owner.unwrap_or_default()))
+    }
+
+    fn by_id(&self, id: &SchemaId, subject: Option<&str>) -> Result<Value> {
+        match (id, subject) {
+            (SchemaId::Guid(guid), _) => self.get(&format!("/schemas/guids/{}", segment(guid))),
+            (SchemaId::Id(id), None) => self.get(&format!("/schemas/ids/{id}")),
+            (_, Some(subject)) => match self.get(&format!("/schemas/ids/{id}?subject={}", segment(subject))) {
+                // The records may have been copied from another topic, or their subject be named after their type.
+                Err(e) if e.is_not_found() || matches!(e, ClientError::Credentials { status: 403, .. }) => {
+                    self.by_id(id, None)
+                }
+                answer => answer,
+            },
+        }
+    }
+
+    /// Parses a schema, as leniently as [`Schema::parse_lenient`]. Gets those it refers to from the registry.
     ///
     /// # Errors
     /// The schema or one that it refers to is invalid or missing.
     pub fn parse(&self, name: &str, schema: &SchemaText) -> Result<Schema> {
-        let mut dependencies = Vec::new();
-        self.collect(&schema.references, &mut HashSet::new(), &mut dependencies)?;
-        Schema::parse(schema.kind, &schema.text, &dependencies).map_err(|e| ClientError::Schema {
-            url: self.url().to_owned(),
-            schema: name.to_owned(),
-            why: e.to_string(),
-        })
+        let mut found = Found::default();
+        self.collect(schema, "", 0, &mut found)?;
+        let dependencies = [found.dependencies, found.aliases].concat();
+        Schema::parse_lenient(schema.kind, &schema.text, &dependencies).map_err(|e| self.unreadable(name, e))
     }
 
-    /// Adds the schemas that `references` name, each after its own dependencies.
-    fn collect(&self, references: &[Reference], seen: &mut HashSet<String>, found: &mut Vec<Dependency>) -> Result<()> {
-        for reference in references {
-            if !seen.insert(reference.name.clone()) {
+    fn unreadable(&self, name: &str, why: impl fmt::Display) -> ClientError {
+        ClientError::Schema {
+            url: self.url().to_owned(),
+            schema: name.to_owned(),
+            why: why.to_string(),
+        }
+    }
+
+    /// Adds the schemas that a schema refers to, each after its own dependencies. `own` is the schema's name.
+    fn collect(&self, schema: &SchemaText, own: &str, depth: usize, found: &mut Found) -> Result<()> {
+        for reference in &schema.references {
+            let name = match schema.kind {
+                SchemaType::Json => crate::json::resolve(own, &reference.name),
+                _ => reference.name.clone(),
+            };
+            if !found.names.insert(name.clone()) {
                 continue;
+            }
+            if depth == MAX_REFERENCE_DEPTH || found.names.len() > MAX_REFERENCES {
+                let why = format!(
+                    "it is more than {MAX_REFERENCE_DEPTH} references away, or one of more than {MAX_REFERENCES}"
+                );
+                return Err(self.unreadable(&reference.name, why));
             }
             // Stored schemas may refer to soft-deleted ones.
             let path = version_path(&reference.subject, &reference.version.to_string());
             let version = self.read_version(&self.get(&format!("{path}?deleted=true"))?)?;
-            self.collect(&version.schema.references, seen, found)?;
-            found.push(Dependency {
-                name: reference.name.clone(),
-                text: version.schema.text,
-            });
+            let other = version.schema.within(&reference.subject);
+            self.collect(&other, &name, depth + 1, found)?;
+            if name != reference.name {
+                found.aliases.push(Dependency {
+                    name: reference.name.clone(),
+                    text: other.text.clone(),
+                });
+            }
+            found.dependencies.push(Dependency { name, text: other.text });
         }
         Ok(())
     }
@@ -118,8 +228,7 @@ impl Client {
     /// # Errors
     /// The registry does not answer.
     pub fn latest(&self, deleted: bool) -> Result<Vec<Version>> {
-        let answer = self.get(&format!("/schemas?latestOnly=true&deleted={deleted}"))?;
-        let all = answer.as_array().ok_or_else(|| self.unexpected(&answer))?;
+        let all = self.list(&format!("/schemas?latestOnly=true&deleted={deleted}&"))?;
         all.iter().map(|version| self.read_version(version)).collect()
     }
 
@@ -227,7 +336,7 @@ impl Client {
     /// # Errors
     /// The registry does not answer.
     pub fn contexts(&self) -> Result<Vec<String>> {
-        self.strings(&self.get("/contexts")?)
+        self.strings(&Value::Array(self.list("/contexts?")?))
     }
 
     fn unexpected(&self, answer: &Value) -> ClientError {
@@ -272,6 +381,16 @@ impl Client {
             schema: self.read_text(answer)?,
         })
     }
+}
+
+/// The schemas that one refers to, directly or not.
+#[derive(Default)]
+struct Found {
+    names: HashSet<String>,
+    /// The names of JSON Schemas are relative to the first schema, so that equal names in two directories differ.
+    dependencies: Vec<Dependency>,
+    /// Those of them that have another name in their reference.
+    aliases: Vec<Dependency>,
 }
 
 fn version_path(subject: &str, version: &str) -> String {

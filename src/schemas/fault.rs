@@ -34,12 +34,18 @@ impl Fault {
     }
 }
 
+/// A precision cuts the text off.
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.path.strip_prefix('.').unwrap_or(&self.path) {
+            "" => f.pad(&self.reason),
+            path => f.pad(&format!("{path}: {}", self.reason)),
+        }
+    }
+}
+
 impl From<Fault> for InvalidData {
     fn from(fault: Fault) -> Self {
-        let path = fault.path.strip_prefix('.').unwrap_or(&fault.path);
-        match path.is_empty() {
-            true => Self(fault.reason),
-            false => Self(format!("{path}: {}", fault.reason)),
-        }
+        Self(fault.to_string())
     }
 }

@@ -1,9 +1,59 @@
 //! Keys and values of records, from their bytes to JSON and back.
 
+use std::borrow::Cow;
+
+use crate::avro::{self, Resolution};
 use crate::framing::{SchemaId, read_indexes, write_indexes};
-use crate::protobuf::Style;
-use crate::value::{Comments, Numbers, Value, read};
-use crate::{InvalidData, Schema};
+use crate::json::Validator;
+use crate::protobuf::{self, Style};
+use crate::value::{Comments, Numbers, Value, read, read_exact};
+use crate::{InvalidData, InvalidSchema, Schema, varint};
+
+/// How records are spelled in JSON.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[non_exhaustive]
+pub enum Dialect {
+    /// Avro's own JSON encoding. JSON that would lose something on the way is refused.
+    #[default]
+    Exact,
+    /// Like `Exact`, but Avro's unions have no wrappers, its logical types are spelled out, and defaults are filled in.
+    Readable,
+    /// As Confluent's console tools read and print it.
+    Confluent,
+}
+
+impl Dialect {
+    pub(crate) fn parse(self, json: &str) -> Result<Value, InvalidData> {
+        let value = match self {
+            Self::Confluent => read(json, Comments::Refused),
+            _ => read_exact(json),
+        };
+        value.map_err(|e| InvalidData(e.to_string()))
+    }
+
+    /// JSON without whitespace. Confluent's tools keep all digits, too, but spell `1e3` as `1E+3`.
+    fn print(self, json: &Value) -> String {
+        match self {
+            Self::Confluent => json.text(Numbers::Decimals),
+            _ => json.exact_text(),
+        }
+    }
+}
+
+/// A key or value as JSON.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Decoded {
+    pub json: String,
+    /// Why no serializer would have written these bytes with this schema, although deserializers read them.
+    pub flaw: Option<String>,
+}
+
+impl From<String> for Decoded {
+    fn from(json: String) -> Self {
+        Self { json, flaw: None }
+    }
+}
 
 /// A key or value that names its schema.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,11 +86,63 @@ impl<'a> Framed<'a> {
         }
     }
 
+    /// Whether the id is in a header, and not before the data.
+    pub fn is_in_header(&self) -> bool {
+        self.data.is_some()
+    }
+
+    /// Converts the data with the schema that it was written with.
+    ///
+    /// # Errors
+    /// The data does not fit the schema.
+    pub fn decode(&self, schema: &Schema, dialect: Dialect) -> Result<Decoded, InvalidData> {
+        match schema {
+            Schema::Avro(avro) => avro.decode(&self.avro_data(avro), dialect),
+            Schema::Json(_) => decode(schema, &[], self.data.unwrap_or(self.after_id), dialect),
+            Schema::Protobuf(_) => self.to_json(schema).map(Decoded::from),
+        }
+    }
+
+    /// Converts Avro data to the JSON of another schema than the one it was written with.
+    ///
+    /// # Errors
+    /// Those of [`Resolution::decode`].
+    pub fn resolve(&self, resolution: &Resolution) -> Result<Decoded, InvalidData> {
+        resolution.decode(&self.avro_data(resolution.writer()))
+    }
+
+    /// Converts Protobuf data with another schema than the one it was written with. The two may declare their messages in
+    /// different orders, so the message is found by its name.
+    ///
+    /// # Errors
+    /// `reader` has no such message, or the data does not fit it.
+    pub fn to_json_as(&self, writer: &protobuf::Schema, reader: &protobuf::Schema) -> Result<String, InvalidData> {
+        let indexed = read_indexes(self.after_id).filter(|(message, _)| writer.message_name(message).is_some());
+        let (message, rest) = indexed.unwrap_or((vec![0], self.after_id));
+        let name = writer.message_name(&message).unwrap_or_default();
+        let short = name.rsplit('.').next().unwrap_or_default();
+        let message = reader.find_message(name).or_else(|| reader.find_message(short));
+        let message = message.ok_or_else(|| InvalidData(format!("there is no message {name}")))?;
+        reader.to_json(&message, self.data.unwrap_or(rest), Style::CONSOLE)
+    }
+
+    /// The registry's serializers leave out the length if the whole record is of the type `bytes`.
+    fn avro_data(&self, writer: &avro::Schema) -> Cow<'a, [u8]> {
+        let data = self.data.unwrap_or(self.after_id);
+        if !writer.is_bytes() {
+            return Cow::Borrowed(data);
+        }
+        let mut whole = Vec::new();
+        varint::push(&mut whole, varint::zigzag(data.len() as i64));
+        whole.extend(data);
+        Cow::Owned(whole)
+    }
+
     /// # Errors
     /// The data does not fit the schema.
     pub fn to_json(&self, schema: &Schema) -> Result<String, InvalidData> {
         let Schema::Protobuf(protobuf) = schema else {
-            return to_json(schema, &[], self.data.unwrap_or(self.after_id));
+            return self.decode(schema, Dialect::Exact).map(|decoded| decoded.json);
         };
         let read = read_indexes(self.after_id).map(|(message, rest)| {
             let data = self.data.unwrap_or(rest);
@@ -63,21 +165,33 @@ impl<'a> Framed<'a> {
 /// # Errors
 /// The data does not fit the schema.
 pub fn to_json(schema: &Schema, message: &[usize], data: &[u8]) -> Result<String, InvalidData> {
+    decode(schema, message, data, Dialect::Exact).map(|decoded| decoded.json)
+}
+
+/// Like [`to_json`], in any dialect.
+///
+/// # Errors
+/// The data does not fit the schema.
+pub fn decode(schema: &Schema, message: &[usize], data: &[u8], dialect: Dialect) -> Result<Decoded, InvalidData> {
     match schema {
-        Schema::Avro(schema) => schema.to_json(data),
-        // The data is JSON itself.
-        Schema::Json(_) => {
-            let text = std::str::from_utf8(data).map_err(|e| InvalidData(e.to_string()))?;
-            compact(text)
-        }
-        Schema::Protobuf(schema) => schema.to_json(message, data, Style::CONSOLE),
+        Schema::Avro(schema) => schema.decode(data, dialect),
+        Schema::Json(_) => compact(data, dialect).map(Decoded::from),
+        Schema::Protobuf(schema) => schema.to_json(message, data, Style::CONSOLE).map(Decoded::from),
     }
 }
 
-/// JSON as Jackson prints it: without whitespace.
-fn compact(json: &str) -> Result<String, InvalidData> {
-    let json = read(json, Comments::Refused).map_err(|e| InvalidData(e.to_string()))?;
-    Ok(json.text(Numbers::Doubles))
+/// The data of a JSON Schema is JSON itself. Returns it on one line.
+fn compact(data: &[u8], dialect: Dialect) -> Result<String, InvalidData> {
+    let text = std::str::from_utf8(data).map_err(|e| InvalidData(e.to_string()))?;
+    // Serializers for .NET begin with a byte order mark.
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    match dialect.parse(text) {
+        Ok(json) => Ok(dialect.print(&json)),
+        // JSON with a repeated key or half of a character is shown as it is. Its strings have no line breaks.
+        Err(_) => Dialect::Confluent
+            .parse(text)
+            .map(|_| text.trim().replace(['\r', '\n', '\t'], "")),
+    }
 }
 
 /// Where a Protobuf schema declares a message: the named one, or the first. Empty for other schemas.
@@ -120,6 +234,8 @@ pub struct Encoder {
     message: Vec<usize>,
     /// What comes before the data.
     prefix: Vec<u8>,
+    dialect: Dialect,
+    validator: Option<Validator>,
 }
 
 impl Encoder {
@@ -137,18 +253,77 @@ impl Encoder {
             schema,
             message,
             prefix,
+            dialect: Dialect::Exact,
+            validator: None,
         })
+    }
+
+    /// Takes JSON of this dialect.
+    #[must_use]
+    pub fn with_dialect(self, dialect: Dialect) -> Self {
+        Self { dialect, ..self }
+    }
+
+    /// Refuses records that break their JSON Schema. Those of other schemas cannot be written if they do.
+    ///
+    /// # Errors
+    /// Those of [`Validator::new`].
+    pub fn validating(mut self) -> Result<Self, InvalidSchema> {
+        if let Schema::Json(schema) = &self.schema {
+            self.validator = Some(Validator::new(schema, self.dialect)?);
+        }
+        Ok(self)
+    }
+
+    pub fn schema(&self) -> &Schema {
+        &self.schema
     }
 
     /// # Errors
     /// The JSON does not fit the schema.
     pub fn encode(&self, json: &str) -> Result<Vec<u8>, InvalidData> {
         let data = match &self.schema {
-            Schema::Avro(schema) => schema.from_json(json),
-            Schema::Json(_) => compact(json).map(String::into_bytes),
-            Schema::Protobuf(schema) => schema.from_json(&self.message, json),
-        }?;
-        Ok([self.prefix.as_slice(), &data].concat())
+            Schema::Avro(schema) => schema.encode(json, self.dialect)?,
+            Schema::Json(_) => {
+                let json = self.dialect.parse(json)?;
+                self.validator.iter().try_for_each(|validator| validator.check(&json))?;
+                self.dialect.print(&json).into_bytes()
+            }
+            Schema::Protobuf(schema) => schema.from_json(&self.message, json)?,
+        };
+        let has_no_length = !self.prefix.is_empty() && matches!(&self.schema, Schema::Avro(avro) if avro.is_bytes());
+        let without_length = varint::read(&data).filter(|_| has_no_length).map(|(_, bytes)| bytes);
+        Ok([self.prefix.as_slice(), without_length.unwrap_or(&data)].concat())
+    }
+
+    /// Like [`Encoder::encode`], but takes a string without its quotes, if the line cannot be meant as anything else.
+    /// JSON that is broken or does not fit becomes a string only for an Avro schema that takes no objects or lists.
+    ///
+    /// # Errors
+    /// The line does not fit the schema.
+    pub fn encode_line(&self, line: &str) -> Result<Vec<u8>, InvalidData> {
+        self.encode(line).or_else(|e| {
+            let json = read(line, Comments::Refused);
+            let begins_like_json = line.trim_start().starts_with(['{', '[', '"']);
+            let may_be_text = match &self.schema {
+                Schema::Avro(schema) => schema.is_scalar() && !matches!(json, Ok(Value::String(_))),
+                Schema::Json(schema) => schema.is_text() && json.is_err() && !begins_like_json,
+                Schema::Protobuf(_) => !begins_like_json,
+            };
+            if !may_be_text {
+                return Err(e);
+            }
+            let as_text = self.encode(&Value::String(line.to_owned()).exact_text());
+            // Without quotes, the line was hardly meant as JSON.
+            let is_word = json.is_err() && line.starts_with(char::is_alphanumeric);
+            as_text.map_err(|of_text| {
+                if is_word && !matches!(self.schema, Schema::Protobuf(_)) {
+                    of_text
+                } else {
+                    e
+                }
+            })
+        })
     }
 }
 
@@ -194,6 +369,63 @@ mod tests {
                 (framed.to_json(&schema).unwrap().as_str(), framed.id),
                 (r#"{"a":1}"#, guid)
             );
+        }
+    }
+
+    #[test]
+    fn bytes_have_no_length_after_a_schema_id() {
+        for text in [r#""bytes""#, r#"{"type":"bytes","note":1}"#] {
+            let bytes = schema(SchemaType::Avro, text);
+            let write = |id, json| Encoder::new(bytes.clone(), id, None).unwrap().encode(json).unwrap();
+            for (json, record) in [(r#""hello""#, &b"\0\0\0\0\x07hello"[..]), (r#""""#, b"\0\0\0\0\x07")] {
+                assert_eq!(write(Some(7), json), record);
+                assert_eq!(Framed::read(record, None).unwrap().to_json(&bytes).unwrap(), json);
+            }
+            assert_eq!(write(None, r#""hello""#), b"\x0ahello");
+        }
+    }
+
+    #[test]
+    fn json_keeps_its_digits_or_is_refused() {
+        let any = schema(SchemaType::Json, "{}");
+        let encoder = || Encoder::new(any.clone(), None, None).unwrap().validating().unwrap();
+        let numbers = "[0.123456789012345678,12345678901234567890123,1.50,1e400,-0,1e3]";
+        assert_eq!(
+            encoder().encode(&numbers.replace(',', ", ")).unwrap(),
+            numbers.as_bytes()
+        );
+        assert_eq!(to_json(&any, &[], numbers.as_bytes()).unwrap(), numbers);
+        assert_eq!(
+            decode(&any, &[], numbers.as_bytes(), Dialect::Confluent).unwrap().json,
+            "[0.123456789012345678,12345678901234567890123,1.50,1E+400,0,1E+3]"
+        );
+        for lossy in [r#"{"a":1,"a":2}"#, r#""\ud83d""#] {
+            assert!(encoder().encode(lossy).is_err());
+            assert_eq!(to_json(&any, &[], lossy.as_bytes()).unwrap(), lossy);
+        }
+    }
+
+    #[test]
+    fn only_a_schema_of_strings_takes_a_line_without_quotes() {
+        let decimal = r#"{"type":"bytes","logicalType":"decimal","precision":9}"#;
+        for (kind, text, line, written) in [
+            (SchemaType::Json, r#"{"type":"string"}"#, "a b", Some(&br#""a b""#[..])),
+            (SchemaType::Json, r#"{"type":"string"}"#, "{a", None),
+            (SchemaType::Json, r#"{"type":"string"}"#, "1", None),
+            (SchemaType::Json, "{}", "word", None),
+            (SchemaType::Json, r#"{"enum":["a",null]}"#, "a", Some(br#""a""#)),
+            (SchemaType::Json, r#"{"type":"string","minLength":3}"#, r#""a""#, None),
+            (SchemaType::Json, "{}", r#"{"id":1"#, None),
+            (SchemaType::Json, r#"{"required":["id"]}"#, "{}", None),
+            (SchemaType::Json, r#"{"type":["string","object"]}"#, "{'id':1}", None),
+            (SchemaType::Avro, r#""string""#, "a", Some(b"\x02a")),
+            (SchemaType::Avro, decimal, "12", None),
+        ] {
+            let encoder = Encoder::new(schema(kind, text), None, None)
+                .unwrap()
+                .validating()
+                .unwrap();
+            assert_eq!(encoder.encode_line(line).ok().as_deref(), written, "{text} {line}");
         }
     }
 

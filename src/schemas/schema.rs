@@ -93,6 +93,16 @@ impl Schema {
         }
     }
 
+    /// Reads a schema to read or write records with. It may have faults that do not affect them, and that
+    /// [`Schema::parse`] refuses: registries differ in what they store.
+    pub fn parse_lenient(kind: SchemaType, text: &str, dependencies: &[Dependency]) -> Result<Self, InvalidSchema> {
+        match kind {
+            SchemaType::Avro => avro::Schema::parse_lenient(text, dependencies).map(Self::Avro),
+            SchemaType::Json => json::Schema::parse_lenient(text, dependencies).map(Self::Json),
+            SchemaType::Protobuf => Self::parse(kind, text, dependencies),
+        }
+    }
+
     pub fn schema_type(&self) -> SchemaType {
         match self {
             Self::Avro(_) => SchemaType::Avro,

@@ -15,10 +15,13 @@ pub struct Defaults {
 }
 
 impl Defaults {
-    /// Checks the types from `first` on.
-    pub fn check(&mut self, types: &mut Types, first: TypeId) -> Result<(), InvalidSchema> {
+    /// Checks the types from `first` on. If `is_lenient`, a default that does not fit fails only the records that need it.
+    pub fn check(&mut self, types: &mut Types, first: TypeId, is_lenient: bool) -> Result<(), InvalidSchema> {
         for id in first..types.len() {
-            parse_numeric_strings(types, id)?;
+            parse_numeric_strings(types, id, is_lenient)?;
+        }
+        if is_lenient {
+            return Ok(());
         }
         for Type { shape, .. } in &types[first..] {
             let Shape::Record(record) = shape else { continue };
@@ -83,7 +86,7 @@ fn integer(value: &Value) -> Option<i64> {
 }
 
 /// The default of a `float` or `double` may be a string with a number.
-fn parse_numeric_strings(types: &mut Types, id: TypeId) -> Result<(), InvalidSchema> {
+fn parse_numeric_strings(types: &mut Types, id: TypeId, is_lenient: bool) -> Result<(), InvalidSchema> {
     let Shape::Record(record) = &types[id].shape else {
         return Ok(());
     };
@@ -93,6 +96,9 @@ fn parse_numeric_strings(types: &mut Types, id: TypeId) -> Result<(), InvalidSch
         {
             let number = text.trim().parse::<f64>().ok();
             let Some(number) = number else {
+                if is_lenient {
+                    continue;
+                }
                 return Err(InvalidSchema(format!(
                     "Invalid default for field {}: {text} is not a number",
                     field.name

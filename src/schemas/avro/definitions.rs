@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use super::attributes::{aliases, attributes, container_attributes, field_attributes, shorten, text};
+use super::attributes::{aliases, attributes, field_attributes, shorten, text};
 use super::model::{Attributes, Enum, Field, Fixed, Name, Names, Order, Record, Shape, Type, TypeId};
 use super::parser::{Parsed, Parser, invalid};
 use crate::value::{Number, Object, Value};
@@ -12,7 +12,7 @@ const MAX_FIXED: i64 = i32::MAX as i64 - 8;
 
 impl<'a> Parser<'a> {
     pub(super) fn record(&mut self, id: TypeId, object: &'a Object, namespace: Option<&str>) -> Parsed<()> {
-        let names = names(object, namespace)?;
+        let names = self.names(object, namespace)?;
         let full = names.name.full();
         let Some(fields) = object.get("fields").and_then(Value::as_array) else {
             return invalid(format!("The record {full} has no list of fields"));
@@ -30,7 +30,7 @@ impl<'a> Parser<'a> {
             return invalid(format!("Duplicate field {} in record {full}", twice.name));
         }
         let is_error = object.get("type").and_then(Value::as_str) == Some("error");
-        let attributes = container_attributes(object)?;
+        let attributes = self.container_attributes(object)?;
         self.types[id] = Type {
             shape: Shape::Record(Record {
                 names,
@@ -49,7 +49,7 @@ impl<'a> Parser<'a> {
         let Some(name) = text(object, "name") else {
             return invalid(format!("No field name: {}", shorten(object)));
         };
-        check_name(&name)?;
+        self.check_name(&name)?;
         let Some(schema) = object.get("type") else {
             return invalid(format!("No field type: {}", shorten(object)));
         };
@@ -59,6 +59,7 @@ impl<'a> Parser<'a> {
                 "ASCENDING" => Order::Ascending,
                 "DESCENDING" => Order::Descending,
                 "IGNORE" => Order::Ignore,
+                _ if self.is_lenient => Order::Ascending,
                 _ => {
                     return invalid(format!(
                         "The order of field {name} must be ascending, descending or ignore"
@@ -72,13 +73,13 @@ impl<'a> Parser<'a> {
             doc: text(object, "doc"),
             default: object.get("default").cloned(),
             order,
-            aliases: aliases(object)?,
+            aliases: self.or_lenient(aliases(object), Vec::new)?,
             attributes: field_attributes(object),
         })
     }
 
     pub(super) fn symbols(&mut self, id: TypeId, object: &Object, namespace: Option<&str>) -> Parsed<()> {
-        let names = names(object, namespace)?;
+        let names = self.names(object, namespace)?;
         let full = names.name.full();
         let Some(list) = object.get("symbols").and_then(Value::as_array) else {
             return invalid(format!("The enum {full} has no list of symbols"));
@@ -87,13 +88,13 @@ impl<'a> Parser<'a> {
         let mut symbols = Vec::with_capacity(list.len());
         for symbol in list {
             let symbol = symbol.as_str().unwrap_or_default();
-            check_name(symbol)?;
-            if !seen.insert(symbol) {
+            self.check_name(symbol)?;
+            if !seen.insert(symbol) && !self.is_lenient {
                 return invalid(format!("Duplicate enum symbol: {symbol}"));
             }
             symbols.push(symbol.to_owned());
         }
-        let default = text(object, "default");
+        let default = text(object, "default").filter(|default| !self.is_lenient || seen.contains(default.as_str()));
         if let Some(default) = default.as_ref().filter(|default| !seen.contains(default.as_str())) {
             return invalid(format!(
                 "The default {default} of enum {full} is not one of its symbols"
@@ -113,7 +114,7 @@ impl<'a> Parser<'a> {
     }
 
     pub(super) fn fixed(&mut self, id: TypeId, object: &Object, namespace: Option<&str>) -> Parsed<()> {
-        let names = names(object, namespace)?;
+        let names = self.names(object, namespace)?;
         match object.get("size").and_then(Value::as_number).and_then(Number::as_i64) {
             Some(size @ 0..=MAX_FIXED) => self.define(
                 id,
@@ -145,33 +146,38 @@ impl<'a> Parser<'a> {
         self.types[id] = Type { shape, attributes };
         Ok(())
     }
-}
 
-fn names(object: &Object, namespace: Option<&str>) -> Parsed<Names> {
-    let Some(name) = text(object, "name") else {
-        return invalid(format!("No name in schema: {}", shorten(object)));
-    };
-    let own = text(object, "namespace");
-    let name = Name::new(&name, own.as_deref().or(namespace));
-    check_name(&name.short)?;
-    name.namespace
-        .iter()
-        .flat_map(|space| space.split('.'))
-        .try_for_each(check_name)?;
-    if name.namespace.is_none() && Shape::primitive(&name.short).is_some() {
-        return invalid(format!("Schemas may not be named after primitives: {}", name.short));
+    pub(super) fn names(&self, object: &Object, namespace: Option<&str>) -> Parsed<Names> {
+        let Some(name) = text(object, "name") else {
+            return invalid(format!("No name in schema: {}", shorten(object)));
+        };
+        let own = text(object, "namespace");
+        let name = Name::new(&name, own.as_deref().or(namespace));
+        self.check_name(&name.short)?;
+        name.namespace
+            .iter()
+            .flat_map(|space| space.split('.'))
+            .try_for_each(|part| self.check_name(part))?;
+        if name.namespace.is_none() && Shape::primitive(&name.short).is_some() {
+            return invalid(format!("Schemas may not be named after primitives: {}", name.short));
+        }
+        let mut known = HashSet::new();
+        let aliases = self
+            .or_lenient(aliases(object), Vec::new)?
+            .into_iter()
+            .map(|alias| Name::new(&alias, name.namespace.as_deref()));
+        let aliases: Vec<_> = aliases.filter(|alias| known.insert(alias.clone())).collect();
+        aliases.iter().try_for_each(|alias| self.check_name(&alias.short))?;
+        Ok(Names {
+            name,
+            aliases,
+            doc: text(object, "doc"),
+        })
     }
-    let mut known = HashSet::new();
-    let aliases = aliases(object)?
-        .into_iter()
-        .map(|alias| Name::new(&alias, name.namespace.as_deref()));
-    let aliases: Vec<_> = aliases.filter(|alias| known.insert(alias.clone())).collect();
-    aliases.iter().try_for_each(|alias| check_name(&alias.short))?;
-    Ok(Names {
-        name,
-        aliases,
-        doc: text(object, "doc"),
-    })
+
+    fn check_name(&self, name: &str) -> Parsed<()> {
+        self.or_lenient(check_name(name), || ())
+    }
 }
 
 fn check_name(name: &str) -> Parsed<()> {

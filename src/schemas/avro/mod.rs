@@ -5,6 +5,7 @@ mod compatibility;
 mod data;
 mod defaults;
 mod definitions;
+mod logical;
 mod model;
 mod parser;
 mod printer;
@@ -13,10 +14,13 @@ mod tests;
 
 use std::collections::HashSet;
 
+use crate::record::{Decoded, Dialect};
 use crate::value::{Comments, read};
 use crate::{Dependency, Direction, InvalidData, InvalidSchema};
 use compatibility::Comparison;
-use model::{TypeId, Types};
+pub use data::Resolution;
+use logical::Logical;
+use model::{Shape, TypeId, Types};
 use parser::Parser;
 use printer::Printer;
 
@@ -28,16 +32,28 @@ pub struct Schema {
     dependencies: HashSet<String>,
     /// What each type is called in a union.
     branches: Vec<String>,
+    /// The logical type of each type.
+    logical: Vec<Option<Logical>>,
 }
 
 impl Schema {
     pub fn parse(text: &str, dependencies: &[Dependency]) -> Result<Self, InvalidSchema> {
+        Self::read(text, dependencies, false)
+    }
+
+    /// Like [`Schema::parse`], but takes all that records can be read and written with: any names, defaults that do not
+    /// fit, and definitions that are repeated. Other languages' libraries and older registries allow these.
+    pub fn parse_lenient(text: &str, dependencies: &[Dependency]) -> Result<Self, InvalidSchema> {
+        Self::read(text, dependencies, true)
+    }
+
+    fn read(text: &str, dependencies: &[Dependency], is_lenient: bool) -> Result<Self, InvalidSchema> {
         let others = dependencies.iter().map(|dependency| dependency.text.as_str());
         let texts = others
             .chain([text])
             .map(|text| read(text, Comments::Allowed))
             .collect::<Result<Vec<_>, _>>()?;
-        let mut parser = Parser::default();
+        let mut parser = Parser::new(is_lenient);
         let mut roots = texts
             .iter()
             .map(|json| parser.parse(json))
@@ -47,6 +63,7 @@ impl Schema {
         let dependencies = roots.into_iter().map(|root| types[root].shape.branch_name()).collect();
         let branches = types.iter().map(|schema| schema.shape.branch_name()).collect();
         let schema = Self {
+            logical: types.iter().map(Logical::of).collect(),
             types,
             root,
             dependencies,
@@ -89,11 +106,41 @@ impl Schema {
 
     /// Converts a record to JSON, as Avro's `JsonEncoder` writes it.
     pub fn to_json(&self, record: &[u8]) -> Result<String, InvalidData> {
-        data::read(self, record)
+        self.decode(record, Dialect::Exact).map(|decoded| decoded.json)
     }
 
     /// Converts JSON, as [`Schema::to_json`] writes it, to a record.
     pub fn from_json(&self, json: &str) -> Result<Vec<u8>, InvalidData> {
-        data::write(self, json)
+        self.encode(json, Dialect::Exact)
+    }
+
+    /// Converts a record to JSON.
+    pub fn decode(&self, record: &[u8], dialect: Dialect) -> Result<Decoded, InvalidData> {
+        data::read(self, record, dialect)
+    }
+
+    /// Converts JSON to a record.
+    pub fn encode(&self, json: &str, dialect: Dialect) -> Result<Vec<u8>, InvalidData> {
+        data::write(self, json, dialect)
+    }
+
+    /// Whether a whole record is of the type `bytes`.
+    pub(crate) fn is_bytes(&self) -> bool {
+        matches!(self.types[self.root].shape, Shape::Bytes)
+    }
+
+    /// Whether the JSON of a record is never an object, a list or a decimal, whose digits are not its bytes.
+    pub(crate) fn is_scalar(&self) -> bool {
+        let is_scalar = |id: &TypeId| {
+            let is_container = matches!(
+                self.types[*id].shape,
+                Shape::Record(_) | Shape::Map(_) | Shape::Array(_)
+            );
+            !is_container && !self.logical[*id].is_some_and(Logical::is_decimal)
+        };
+        match &self.types[self.root].shape {
+            Shape::Union(branches) => branches.iter().all(is_scalar),
+            _ => is_scalar(&self.root),
+        }
     }
 }

@@ -13,6 +13,10 @@ use crate::value::{Object, Value};
 /// Nested schemas are read later, in their order, because a recursive parser would need too much stack.
 #[derive(Default)]
 pub struct Parser<'a> {
+    /// Whether to check only what the bytes of records depend on.
+    pub(super) is_lenient: bool,
+    /// The text of each named type, to recognize one that is repeated.
+    definitions: HashMap<String, &'a Object>,
     pub(super) types: Types,
     /// All records, enums and fixed, by their full names.
     pub(super) named: HashMap<String, TypeId>,
@@ -37,6 +41,13 @@ pub(super) fn invalid<T>(reason: impl Into<String>) -> Parsed<T> {
 }
 
 impl<'a> Parser<'a> {
+    pub fn new(is_lenient: bool) -> Self {
+        Self {
+            is_lenient,
+            ..Self::default()
+        }
+    }
+
     pub fn parse(&mut self, json: &'a Value) -> Parsed<TypeId> {
         let root = self.defer(json, None);
         while let Some(Unread { id, json, namespace }) = self.unread.pop() {
@@ -102,6 +113,14 @@ impl<'a> Parser<'a> {
     }
 
     fn object(&mut self, id: TypeId, object: &'a Object, namespace: Option<&str>) -> Parsed<()> {
+        if let Some(inner @ (Value::Object(_) | Value::Array(_))) = object.get("type").filter(|_| self.is_lenient) {
+            self.unread.push(Unread {
+                id,
+                json: inner,
+                namespace: namespace.map(str::to_owned),
+            });
+            return Ok(());
+        }
         let Some(type_name) = object.get("type").and_then(Value::as_str) else {
             return invalid(format!("No type: {}", shorten(object)));
         };
@@ -113,6 +132,7 @@ impl<'a> Parser<'a> {
             return Ok(());
         }
         match type_name {
+            "record" | "error" | "enum" | "fixed" if self.is_repeated(id, object, namespace)? => Ok(()),
             "record" | "error" => self.record(id, object, namespace),
             "enum" => self.symbols(id, object, namespace),
             "fixed" => self.fixed(id, object, namespace),
@@ -120,7 +140,7 @@ impl<'a> Parser<'a> {
                 let items = self.inner(object, "items", namespace)?;
                 self.types[id] = Type {
                     shape: Shape::Array(items),
-                    attributes: container_attributes(object)?,
+                    attributes: self.container_attributes(object)?,
                 };
                 Ok(())
             }
@@ -128,7 +148,7 @@ impl<'a> Parser<'a> {
                 let values = self.inner(object, "values", namespace)?;
                 self.types[id] = Type {
                     shape: Shape::Map(values),
-                    attributes: container_attributes(object)?,
+                    attributes: self.container_attributes(object)?,
                 };
                 Ok(())
             }
@@ -137,6 +157,30 @@ impl<'a> Parser<'a> {
                 Ok(())
             }
         }
+    }
+
+    /// Makes a definition that equals an earlier one a reference to it, if the parser is lenient.
+    fn is_repeated(&mut self, id: TypeId, object: &'a Object, namespace: Option<&str>) -> Parsed<bool> {
+        if !self.is_lenient {
+            return Ok(false);
+        }
+        let full = self.names(object, namespace)?.name.full();
+        let first = *self.definitions.entry(full.clone()).or_insert(object);
+        let is_same = ["type", "fields", "symbols", "size", "logicalType", "scale"]
+            .iter()
+            .all(|key| first.get(key) == object.get(key));
+        let known = self.named.get(&full).filter(|_| is_same);
+        self.references.extend(known.map(|known| (id, *known)));
+        Ok(known.is_some())
+    }
+
+    pub(super) fn container_attributes(&self, object: &Object) -> Parsed<Attributes> {
+        self.or_lenient(container_attributes(object), || attributes(object))
+    }
+
+    /// The result, or for a lenient parser something in place of an error.
+    pub(super) fn or_lenient<T>(&self, result: Parsed<T>, instead: impl FnOnce() -> T) -> Parsed<T> {
+        result.or_else(|e| if self.is_lenient { Ok(instead()) } else { Err(e) })
     }
 
     fn inner(&mut self, object: &'a Object, key: &str, namespace: Option<&str>) -> Parsed<TypeId> {
@@ -176,11 +220,11 @@ impl<'a> Parser<'a> {
                 if matches!(shape, Shape::Union(_)) {
                     return invalid("A union may not be directly inside a union");
                 }
-                if !seen.insert(shape.branch_name()) {
+                if !seen.insert(shape.branch_name()) && !self.is_lenient {
                     return invalid(format!("Duplicate in union: {}", shape.branch_name()));
                 }
             }
         }
-        Defaults::default().check(&mut self.types, first)
+        Defaults::default().check(&mut self.types, first, self.is_lenient)
     }
 }

@@ -44,6 +44,17 @@ impl SchemaText {
         })
     }
 
+    /// Adds the context of the schema's own subject, such as `:.test:`, to the references that name none.
+    pub(super) fn within(mut self, subject: &str) -> Self {
+        let context = subject.strip_prefix(":.").and_then(|rest| rest.split_once(':'));
+        if let Some((context, _)) = context {
+            for reference in self.references.iter_mut().filter(|r| !r.subject.starts_with(":.")) {
+                reference.subject = format!(":.{context}:{}", reference.subject);
+            }
+        }
+        self
+    }
+
     pub(super) fn to_json(&self) -> Value {
         let mut json = json!({ "schema": self.text });
         // Old registries that support only Avro do not know the field.

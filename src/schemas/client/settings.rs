@@ -11,6 +11,10 @@ use percent_encoding::percent_decode_str;
 
 use super::ClientError;
 
+pub(super) const URL: &str = "schema.registry.url";
+/// What the names of the client's settings may begin with. Those of TLS must.
+pub(super) const PREFIX: &str = "schema.registry.";
+
 /// How to reach a registry.
 #[derive(Clone)]
 pub struct Settings {
@@ -34,19 +38,17 @@ impl fmt::Debug for Settings {
 
 impl Settings {
     /// Reads `schema.registry.url`, `schema.registry.ssl.*`, `basic.auth.*` and `bearer.auth.*`. The last two may also
-    /// begin with `schema.registry.`.
+    /// begin with `schema.registry.`. [`Client::from_properties`](super::Client::from_properties) reads more.
     ///
     /// # Errors
     /// There is no URL, a store cannot be read, or a property names a source of credentials but they are missing.
     pub fn from_properties<'a>(property: impl Fn(&str) -> Option<&'a str>) -> Result<Self, ClientError> {
         let either = |name: &str| property(name).or_else(|| property(&format!("schema.registry.{name}")));
-        let list = property("schema.registry.url").unwrap_or_default();
-        let given: Vec<&str> = list.split(',').map(str::trim).filter(|url| !url.is_empty()).collect();
+        let given: Vec<&str> = urls(property(URL)).collect();
         if given.is_empty() {
             return Err(ClientError::Settings("schema.registry.url is missing".to_owned()));
         }
         let (urls, logins): (Vec<_>, Vec<_>) = given.into_iter().map(split_login).unzip();
-        let basic = |login: &str| format!("Basic {}", STANDARD.encode(login));
         let needed = |name: &str| {
             either(name)
                 .ok_or_else(|| ClientError::Settings(format!("{name} is missing, but the credentials source needs it")))
@@ -72,8 +74,11 @@ impl Settings {
         };
         let https = urls.iter().find(|url| url.starts_with("https:")).unwrap_or(&urls[0]);
         let tls = http::tls_for(https, &|name| property(&format!("schema.registry.{name}")));
+        let mut tls = tls.map_err(|e| ClientError::Settings(e.with_cause()))?;
+        let identification = property("schema.registry.ssl.endpoint.identification.algorithm");
+        tls.verify_hostname = identification.is_none_or(|name| !matches!(name.trim(), "" | "none"));
         Ok(Self {
-            tls: tls.map_err(|e| ClientError::Settings(e.with_cause()))?,
+            tls,
             urls,
             authorization,
             timeout: Duration::from_secs(10),
@@ -81,8 +86,18 @@ impl Settings {
     }
 }
 
+pub(super) fn urls(list: Option<&str>) -> impl Iterator<Item = &str> {
+    let urls = list.unwrap_or_default().split(',');
+    urls.map(str::trim).filter(|url| !url.is_empty())
+}
+
+/// The header `Authorization` for `USER:PASSWORD`.
+pub(super) fn basic(login: &str) -> String {
+    format!("Basic {}", STANDARD.encode(login))
+}
+
 /// Takes `USER:PASSWORD@` out of a URL, and adds `http://` if there is no scheme.
-fn split_login(url: &str) -> (String, Option<String>) {
+pub(super) fn split_login(url: &str) -> (String, Option<String>) {
     let (scheme, rest) = url.split_once("://").unwrap_or(("http", url));
     let host_end = rest.find('/').unwrap_or(rest.len());
     let (login, rest) = match rest[..host_end].rfind('@') {
@@ -92,6 +107,7 @@ fn split_login(url: &str) -> (String, Option<String>) {
         ),
         None => (None, rest),
     };
+    let scheme = scheme.to_ascii_lowercase();
     (format!("{scheme}://{}", rest.trim_end_matches('/')), login)
 }
 

@@ -19,7 +19,7 @@ pub fn resolve(base: &str, reference: &str) -> String {
     if reference.starts_with('/') {
         return format!("{server}{reference}");
     }
-    let mut steps: Vec<&str> = path.split('/').collect();
+    let mut steps: Vec<&str> = path.split('/').filter(|step| *step != ".").collect();
     steps.pop();
     if steps.is_empty() && !server.is_empty() {
         steps.push("");
@@ -27,14 +27,14 @@ pub fn resolve(base: &str, reference: &str) -> String {
     for step in reference.split('/') {
         match step {
             "." => {}
-            ".." if steps.last().is_some_and(|step| !step.is_empty()) => drop(steps.pop()),
+            ".." if steps.last().is_some_and(|step| !matches!(*step, "" | "..")) => drop(steps.pop()),
             _ => steps.push(step),
         }
     }
     format!("{server}{}", steps.join("/"))
 }
 
-fn has_scheme(address: &str) -> bool {
+pub fn has_scheme(address: &str) -> bool {
     let is_letter = |letter: char| letter.is_ascii_alphanumeric() || "+-.".contains(letter);
     address
         .split_once(':')
@@ -60,6 +60,7 @@ mod tests {
             ("a.json", "#/b", "a.json#/b"),
             ("a.json", "b.json", "b.json"),
             ("x/a.json", "b.json", "x/b.json"),
+            ("./a.json", "../../b.json", "../../b.json"),
             ("http://farm.test", "b.json", "http://farm.test/b.json"),
             ("http://farm.test/x/a.json#", "b.json", "http://farm.test/x/b.json"),
             ("http://farm.test/x/a.json", "../b.json", "http://farm.test/b.json"),

@@ -6,31 +6,40 @@ use std::rc::Rc;
 use percent_encoding::percent_decode_str;
 
 use super::address::resolve;
+use super::keywords::Draft;
 use crate::value::{Object, Value};
 
 /// A schema somewhere in a document.
 #[derive(Clone)]
 pub struct Place<'a> {
     pub json: &'a Value,
+    /// The scope inside the schema.
     pub scope: Scope<'a>,
 }
 
 /// What references are relative to.
 #[derive(Clone)]
 pub struct Scope<'a> {
-    /// The whole document.
-    pub root: &'a Value,
-    pub address: Rc<str>,
+    /// The whole document, and the address that it was added under.
+    document: (&'a Value, Rc<str>),
+    /// The nearest schema with an address of its own, or else the document.
+    resource: &'a Value,
+    address: Rc<str>,
+    pub draft: Draft,
 }
 
-impl Scope<'_> {
-    /// The scope inside a schema, which may have an address of its own.
-    pub fn inside(&self, json: &Value) -> Self {
-        let address = id(json).map_or_else(|| self.address.clone(), |id| resolve(&self.address, id).into());
-        Self {
-            root: self.root,
-            address,
+impl<'a> Scope<'a> {
+    /// The place of a schema in this scope. It may have an address and a draft of its own.
+    pub fn place(&self, json: &'a Value) -> Place<'a> {
+        let mut scope = self.clone();
+        if let Some(id) = id(json).filter(|id| !id.is_empty()) {
+            scope.address = resolve(&self.address, id).into();
+            if !id.starts_with('#') {
+                scope.resource = json;
+                scope.draft = Draft::named(json).unwrap_or(self.draft);
+            }
         }
+        Place { json, scope }
     }
 }
 
@@ -41,70 +50,79 @@ pub struct Places<'a> {
 }
 
 impl<'a> Places<'a> {
-    /// Adds a document under a name, and the named schemas inside it.
-    pub fn add(&mut self, name: &str, json: &'a Value) -> Place<'a> {
-        let place = Place {
-            json,
-            scope: Scope {
-                root: json,
-                address: name.into(),
-            },
-        };
+    /// Adds a document under a name, and the named schemas inside it. It is of `draft` unless it names another.
+    pub fn add(&mut self, name: &str, json: &'a Value, draft: Draft) -> Place<'a> {
+        let place = document(json, name.into(), draft);
         self.named.entry(name.to_owned()).or_insert_with(|| place.clone());
         self.add_inside(&place);
         place
     }
 
     fn add_inside(&mut self, place: &Place<'a>) {
-        let scope = place.scope.inside(place.json);
-        if let Some(object) = place.json.as_object() {
-            let place = Place {
-                json: place.json,
-                scope: scope.clone(),
-            };
-            if id(place.json).is_some() {
-                let address = scope.address.trim_end_matches('#').to_owned();
-                self.named.entry(address).or_insert_with(|| place.clone());
-            }
-            for anchor in ["$anchor", "$dynamicAnchor"].iter().filter_map(|key| text(object, key)) {
-                self.named
-                    .entry(resolve(&scope.address, &format!("#{anchor}")))
-                    .or_insert_with(|| place.clone());
-            }
-        }
+        self.add_names(place);
         let items = place.json.as_array().unwrap_or_default().iter();
         let values = place.json.as_object().into_iter().flat_map(Object::values);
         for json in items.chain(values) {
-            self.add_inside(&Place {
-                json,
-                scope: scope.clone(),
-            });
+            self.add_inside(&place.scope.place(json));
+        }
+    }
+
+    fn add_names(&mut self, place: &Place<'a>) {
+        let Some(object) = place.json.as_object() else { return };
+        let address = &place.scope.address;
+        let own = id(place.json).map(|_| address.trim_end_matches('#').to_owned());
+        let anchors = ["$anchor", "$dynamicAnchor"].iter().filter_map(|key| text(object, key));
+        for name in own
+            .into_iter()
+            .chain(anchors.map(|anchor| resolve(address, &format!("#{anchor}"))))
+        {
+            self.named.entry(name).or_insert_with(|| place.clone());
         }
     }
 
     pub fn find(&self, from: &Scope<'a>, reference: &str) -> Option<Place<'a>> {
-        let address = resolve(&from.address, reference);
-        if let Some(place) = self
-            .named
-            .get(address.trim_end_matches('#'))
-            .filter(|_| !reference.starts_with("#/"))
-        {
+        if let Some(pointer) = reference.strip_prefix('#').filter(|pointer| pointer.starts_with('/')) {
+            let resource = Place {
+                json: from.resource,
+                scope: from.clone(),
+            };
+            // Many schemas mean the file, although they have an `$id` on the way.
+            let (json, name) = &from.document;
+            return follow(resource, pointer).or_else(|| follow(document(json, name.clone(), from.draft), pointer));
+        }
+        // A registry knows a schema by the name in the reference, wherever the schema with the reference is.
+        let as_written = || self.at(reference).filter(|_| !reference.starts_with('#'));
+        self.at(&resolve(&from.address, reference)).or_else(as_written)
+    }
+
+    fn at(&self, address: &str) -> Option<Place<'a>> {
+        if let Some(place) = self.named.get(address.trim_end_matches('#')) {
             return Some(place.clone());
         }
-        let (document, pointer) = address.split_once('#').unwrap_or((&address, ""));
-        let here = || Place {
-            json: from.root,
-            scope: from.clone(),
-        };
-        let place = if reference.starts_with('#') {
-            Some(here())
-        } else {
-            self.named.get(document).cloned()
-        }?;
-        Some(Place {
-            json: follow(place.json, pointer)?,
-            ..place
-        })
+        let (name, pointer) = address.split_once('#')?;
+        follow(self.named.get(name)?.clone(), pointer)
+    }
+}
+
+fn document(json: &Value, name: Rc<str>, draft: Draft) -> Place<'_> {
+    let around = Scope {
+        document: (json, name.clone()),
+        resource: json,
+        address: name,
+        draft: Draft::named(json).unwrap_or(draft),
+    };
+    around.place(json)
+}
+
+/// Visits a value's objects at all depths.
+pub fn each_object<'a>(json: &'a Value, visit: &mut impl FnMut(&'a Object)) {
+    let mut unvisited = vec![json];
+    while let Some(json) = unvisited.pop() {
+        unvisited.extend(json.as_array().unwrap_or_default());
+        if let Some(object) = json.as_object() {
+            visit(object);
+            unvisited.extend(object.values());
+        }
     }
 }
 
@@ -117,19 +135,20 @@ fn text<'a>(object: &'a Object, key: &str) -> Option<&'a str> {
     object.get(key).and_then(Value::as_str)
 }
 
-fn follow<'a>(json: &'a Value, pointer: &str) -> Option<&'a Value> {
-    if !pointer.is_empty() && !pointer.starts_with('/') {
+fn follow<'a>(start: Place<'a>, pointer: &str) -> Option<Place<'a>> {
+    if !pointer.starts_with('/') {
         return None;
     }
-    pointer.split('/').skip(1).try_fold(json, |json, step| {
+    pointer.split('/').skip(1).try_fold(start, |place, step| {
         let step = percent_decode_str(step)
             .decode_utf8_lossy()
             .replace("~1", "/")
             .replace("~0", "~");
-        match json {
+        let inner = match place.json {
             Value::Object(object) => object.get(&step),
             Value::Array(items) => items.get(step.parse::<usize>().ok()?),
             _ => None,
-        }
+        };
+        Some(place.scope.place(inner?))
     })
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::documents::each_object;
 use super::model::Limits;
 use super::pattern::check_pattern;
 use crate::InvalidSchema;
@@ -12,8 +13,10 @@ pub enum Draft {
     Four,
     Six,
     Seven,
-    /// 2019-09 and 2020-12
-    Newer,
+    /// 2019-09
+    Nineteen,
+    /// 2020-12
+    Twenty,
 }
 
 /// The values of `type`.
@@ -35,22 +38,42 @@ pub fn invalid<T>(reason: impl Into<String>) -> Checked<T> {
 }
 
 impl Draft {
-    /// The draft that a schema names in `$schema`.
+    /// The draft of a whole schema.
     pub fn of(json: &Value) -> Checked<Self> {
-        let Some(address) = json.as_object().and_then(|object| object.get("$schema")) else {
-            return Ok(Self::Seven);
-        };
-        let Some(address) = address.as_str() else {
-            return invalid("$schema must be a string");
-        };
+        if let Some(object) = json.as_object() {
+            string(object, "$schema")?;
+        }
+        Ok(Self::named(json).unwrap_or(Self::Seven))
+    }
+
+    /// The draft that a schema names in `$schema`.
+    pub fn named(json: &Value) -> Option<Self> {
+        let address = json.as_object()?.get("$schema")?.as_str()?;
         let has = |part| address.contains(part);
-        Ok(match address {
-            _ if has("json-schema.org/draft-04") || has("json-schema.org/schema") => Self::Four,
+        Some(match address {
+            _ if has("json-schema.org/draft-04") => Self::Four,
+            // It means the latest draft, which was 4 for years.
+            _ if has("json-schema.org/schema") && !has_exclusive_number(json) => Self::Four,
             _ if has("json-schema.org/draft-06") => Self::Six,
-            _ if has("json-schema.org/draft/20") => Self::Newer,
+            _ if has("json-schema.org/draft/2019") => Self::Nineteen,
+            _ if has("json-schema.org/draft/20") => Self::Twenty,
             _ => Self::Seven,
         })
     }
+
+    pub fn is_newer(self) -> bool {
+        self > Self::Seven
+    }
+}
+
+/// Whether an exclusive limit is a number, as it is after draft 4.
+fn has_exclusive_number(json: &Value) -> bool {
+    let mut is_found = false;
+    each_object(json, &mut |object| {
+        let is_number = |key| matches!(object.get(key), Some(Value::Number(_)));
+        is_found |= is_number("exclusiveMinimum") || is_number("exclusiveMaximum");
+    });
+    is_found
 }
 
 impl Kind {
@@ -102,7 +125,7 @@ impl Kind {
             ),
             Self::Integer | Self::Boolean | Self::Null => (&[], &[], &[]),
         };
-        let others = if draft == Draft::Newer { newer } else { older };
+        let others = if draft.is_newer() { newer } else { older };
         let is_known = move |keyword: &&str| draft > Draft::Four || !["propertyNames", "contains"].contains(keyword);
         always.iter().chain(others).copied().filter(is_known)
     }
@@ -139,8 +162,7 @@ pub fn limits(object: &Object, kind: Kind, draft: Draft) -> Checked<Limits> {
         let Some(limit) = number(object, keyword)? else {
             continue;
         };
-        let is_integer = || object.get(keyword).and_then(Value::as_number).is_some_and(fits_i32);
-        if !matches!(kind, Kind::Number | Kind::Integer) && !is_integer() {
+        if !matches!(kind, Kind::Number | Kind::Integer) && limit.fract() != 0.0 {
             return invalid(format!("{keyword} must be an integer"));
         }
         limits.push((keyword, limit));
@@ -148,16 +170,12 @@ pub fn limits(object: &Object, kind: Kind, draft: Draft) -> Checked<Limits> {
     Ok(limits)
 }
 
-fn fits_i32(number: &Number) -> bool {
-    number.integer().is_some() && number.as_i64().is_some_and(|number| i32::try_from(number).is_ok())
-}
-
 /// Checks annotations, such as `title`.
 pub fn check_annotations(object: &Object, draft: Draft) -> Checked<()> {
     let id = match draft {
         Draft::Four => "id",
         Draft::Six | Draft::Seven => "$id",
-        Draft::Newer => "title",
+        Draft::Nineteen | Draft::Twenty => "title",
     };
     for keyword in [id, "title", "description"] {
         string(object, keyword)?;

@@ -20,6 +20,7 @@ const MAX_SIZE: usize = 400_000;
 /// Loads schemas. Nested ones are loaded later, because a recursive loader would need too much stack.
 pub struct Loader<'a> {
     places: &'a Places<'a>,
+    /// That of the schema which is being loaded.
     draft: Draft,
     subschemas: Subschemas,
     /// How many values `enum` has, in all schemas.
@@ -32,10 +33,10 @@ pub struct Loader<'a> {
 type Loaded<T> = Result<T, InvalidSchema>;
 
 impl<'a> Loader<'a> {
-    pub fn new(places: &'a Places<'a>, draft: Draft) -> Self {
+    pub fn new(places: &'a Places<'a>) -> Self {
         Self {
             places,
-            draft,
+            draft: Draft::Seven,
             subschemas: Vec::new(),
             values: 0,
             targets: HashMap::new(),
@@ -50,13 +51,14 @@ impl<'a> Loader<'a> {
             if self.subschemas.len() + self.values > MAX_SIZE {
                 return invalid("The schema is too large, because its references overlap");
             }
+            self.draft = place.scope.draft;
             self.subschemas[id].rules = match place.json {
                 Value::Bool(true) => Rules::Anything,
                 Value::Bool(false) => Rules::Nothing,
                 Value::Object(object) => {
                     keywords::check_annotations(object, self.draft)?;
                     self.subschemas[id].has_default = object.contains("default");
-                    self.object(object, &place.scope.inside(place.json))?
+                    self.object(object, &place.scope)?
                 }
                 other => return invalid(format!("A schema must be an object or a boolean, not {}", other.kind())),
             };
@@ -71,10 +73,7 @@ impl<'a> Loader<'a> {
     }
 
     fn schema(&mut self, json: &'a Value, scope: &Scope<'a>) -> SubschemaId {
-        self.defer(Place {
-            json,
-            scope: scope.clone(),
-        })
+        self.defer(scope.place(json))
     }
 
     fn reference(&mut self, reference: &str, scope: &Scope<'a>) -> Loaded<Rules> {
@@ -95,12 +94,12 @@ impl<'a> Loader<'a> {
         let mut parts = Vec::new();
         if let Some(reference) = keywords::reference(object)? {
             let reference = self.reference(reference, scope)?;
-            if self.draft < Draft::Newer {
+            if !self.draft.is_newer() {
                 return Ok(reference);
             }
             parts.push(reference);
         }
-        if self.draft == Draft::Newer {
+        if self.draft.is_newer() {
             self.schemas(object, "$defs", scope)?;
         }
         if let Some(values) = keywords::list(object, "enum")? {
@@ -127,7 +126,7 @@ impl<'a> Loader<'a> {
         let has_conditions = match self.draft {
             Draft::Four | Draft::Six => false,
             Draft::Seven => !conditions.is_empty(),
-            Draft::Newer => object.contains("if"),
+            Draft::Nineteen | Draft::Twenty => object.contains("if"),
         };
         if has_conditions {
             for json in conditions {
@@ -211,7 +210,7 @@ impl<'a> Loader<'a> {
         if self.draft > Draft::Four {
             rules.names = object.get("propertyNames").map(|json| self.schema(json, scope));
         }
-        let dependencies: &[_] = if self.draft == Draft::Newer {
+        let dependencies: &[_] = if self.draft.is_newer() {
             &["dependentRequired", "dependentSchemas"]
         } else {
             &["dependencies"]
@@ -237,8 +236,8 @@ impl<'a> Loader<'a> {
     fn array_rules(&mut self, object: &'a Object, scope: &Scope<'a>) -> Loaded<ArrayRules> {
         // Before `prefixItems` existed, `items` could list the schemas of the first items.
         let (first, others) = match (self.draft, object.get("items")) {
-            (Draft::Newer, _) => (keywords::list(object, "prefixItems")?, "items"),
-            (_, Some(Value::Array(first))) => (Some(first.as_slice()), "additionalItems"),
+            (draft, Some(Value::Array(first))) if draft < Draft::Twenty => (Some(first.as_slice()), "additionalItems"),
+            (draft, _) if draft.is_newer() => (keywords::list(object, "prefixItems")?, "items"),
             _ => (None, "additionalItems"),
         };
         let mut rules = ArrayRules {
@@ -249,7 +248,7 @@ impl<'a> Loader<'a> {
             None => rules.all = object.get("items").map(|json| self.schema(json, scope)),
             Some(first) => rules.first = first.iter().map(|json| self.schema(json, scope)).collect(),
         }
-        if first.is_some() || self.draft != Draft::Newer {
+        if first.is_some() || !self.draft.is_newer() {
             rules.additional = self.additional(object, others, scope)?;
         }
         if let Some(json) = object.get("contains").filter(|_| self.draft > Draft::Four) {

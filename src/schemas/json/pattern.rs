@@ -5,6 +5,14 @@ use crate::InvalidSchema;
 /// Rejects what is not a regular expression in any dialect. Java's dialect has features that our library lacks, so the
 /// library cannot decide this.
 pub fn check_pattern(pattern: &str) -> Result<(), InvalidSchema> {
+    match is_valid(pattern, false) || is_valid(pattern, true) {
+        true => Ok(()),
+        false => Err(InvalidSchema(format!("Invalid regular expression: {pattern}"))),
+    }
+}
+
+/// In JavaScript, `[]` and `[^]` are whole classes.
+fn is_valid(pattern: &str, is_javascript: bool) -> bool {
     let (mut groups, mut in_class, mut may_repeat) = (0_usize, false, false);
     let mut letters = pattern.chars();
     while let Some(letter) = letters.next() {
@@ -19,7 +27,11 @@ pub fn check_pattern(pattern: &str) -> Result<(), InvalidSchema> {
                 in_class = true;
                 // A closing bracket that comes first stands for itself.
                 let rest = letters.as_str().trim_start_matches('^');
-                letters = rest.strip_prefix(']').unwrap_or(rest).chars();
+                letters = rest
+                    .strip_prefix(']')
+                    .filter(|_| !is_javascript)
+                    .unwrap_or(rest)
+                    .chars();
                 true
             }
             '(' => {
@@ -36,19 +48,11 @@ pub fn check_pattern(pattern: &str) -> Result<(), InvalidSchema> {
             _ => true,
         };
         if !is_valid {
-            return Err(invalid(pattern));
+            return false;
         }
         may_repeat = !matches!(letter, '(' | '|');
     }
-    if groups > 0 || in_class {
-        Err(invalid(pattern))
-    } else {
-        Ok(())
-    }
-}
-
-fn invalid(pattern: &str) -> InvalidSchema {
-    InvalidSchema(format!("Invalid regular expression: {pattern}"))
+    groups == 0 && !in_class
 }
 
 #[cfg(test)]
@@ -61,6 +65,7 @@ mod tests {
             "^a+$",
             "[]a]",
             "[^]]",
+            "[^]*",
             r"\(",
             "(?:a|b)*",
             r"\p{Alpha}++",
@@ -70,7 +75,7 @@ mod tests {
         ] {
             assert!(check_pattern(pattern).is_ok(), "{pattern}");
         }
-        for pattern in ["(", ")", "[", "[]", "*a", "a|+", "(*)", "a\\", "((a)"] {
+        for pattern in ["(", ")", "[", "[a", "*a", "a|+", "(*)", "a\\", "((a)"] {
             assert!(check_pattern(pattern).is_err(), "{pattern}");
         }
     }

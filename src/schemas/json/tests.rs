@@ -1,4 +1,6 @@
-use super::Schema;
+use super::{Schema, Validator};
+use crate::record::Dialect;
+use crate::value::read_exact;
 use crate::{Dependency, Direction};
 
 fn parse(text: &str) -> Schema {
@@ -190,4 +192,95 @@ fn recursive_schemas_are_compared() {
     ] {
         assert_eq!(faults(endless, endless), "", "{endless}");
     }
+}
+
+const NINETEEN: &str = r#""$schema": "https://json-schema.org/draft/2019-09/schema""#;
+
+fn check(schema: &Schema, record: &str, dialect: Dialect) -> Result<(), String> {
+    let validator = Validator::new(schema, dialect).map_err(|e| e.0)?;
+    validator.check(&read_exact(record).unwrap()).map_err(|e| e.0)
+}
+
+#[test]
+fn schemas_of_all_drafts_check_records() {
+    let bundled = r##"{"properties": {"to": {"$ref": "urn:address"}}, "$defs": {"zip": {"type": "integer"},
+        "address": {"$id": "urn:address", "items": {"$ref": "#/$defs/zip"}, "$defs": {"zip": {"type": "string"}}}}}"##;
+    let four = r#"{"$schema": "https://json-schema.org/draft-04/schema", "minimum": 1, "exclusiveMinimum": true, "required": []}"#;
+    for (text, good, bad) in [
+        (bundled, r#"{"to": ["a"]}"#, r#"{"to": [1]}"#),
+        (four, "2", "1"),
+        (
+            &format!(r#"{{{NINETEEN}, "items": [{{"type": "number"}}], "additionalItems": false}}"#),
+            "[1]",
+            "[1, 2]",
+        ),
+        (
+            r#"{"$schema": "http://json-schema.org/schema#", "exclusiveMinimum": 1}"#,
+            "2",
+            "1",
+        ),
+        (r#"{"prefixItems": [{"type": "null"}]}"#, "[null, 1]", "[1]"),
+        (r#"{"items": [{"type": "null"}]}"#, "[null, 1]", "[1]"),
+        (
+            r#"{"minLength": 2.0, "maxLength": 9007199254740991}"#,
+            r#""ab""#,
+            r#""a""#,
+        ),
+        (
+            r#"{"maximum": 9007199254740992}"#,
+            "9007199254740992",
+            "9007199254740993",
+        ),
+        (r#"{"multipleOf": 0.01}"#, "19.99", "19.999"),
+        (r#"{"type": "integer"}"#, "123456789012345678901234567890", "1.5"),
+        (r#"{"type": "string", "format": "date"}"#, r#""soon""#, "1"),
+    ] {
+        assert_eq!(check(&parse(text), good, Dialect::Exact), Ok(()), "{text}");
+        assert!(check(&parse(text), bad, Dialect::Exact).is_err(), "{text}");
+    }
+    assert!(check(&parse(r#"{"format": "date"}"#), r#""soon""#, Dialect::Confluent).is_err());
+    let error = check(&parse(bundled), r#"{"to": [1]}"#, Dialect::Exact).unwrap_err();
+    assert_eq!(error, r#"/to/0: 1 is not of type "string""#);
+}
+
+#[test]
+fn a_pointer_starts_at_the_nearest_id() {
+    let schema = |inner: &str| {
+        format!(
+            r##"{{"items": {{"$id": "a/b.json", "items": {{"$ref": "#/definitions/x"}}, "definitions": {{{inner}}}}},
+                "definitions": {{"x": {{"type": "null"}}}}}}"##
+        )
+    };
+    let of = |kind: &str| format!(r#"{{"items": {{"items": {{"type": "{kind}"}}}}}}"#);
+    assert_eq!(faults(&of("string"), &schema(r#""x": {"type": "string"}"#)), "");
+    assert_eq!(faults(&of("null"), &schema("")), "", "or else at the file");
+}
+
+#[test]
+fn references_lead_only_to_dependencies() {
+    let dependency = |name: &str, text: &str| Dependency {
+        name: name.to_owned(),
+        text: text.to_owned(),
+    };
+    let dependencies = [
+        dependency(
+            "../b.json",
+            r#"{"$schema": "http://json-schema.org/draft-04/schema#", "maximum": 1, "exclusiveMaximum": true}"#,
+        ),
+        dependency("b.json", r#"{"items": {"$ref": "../b.json"}}"#),
+    ];
+    for id in ["", r#""$id": "https://farm.test/x/a.json","#] {
+        let schema = Schema::parse(&format!(r#"{{{id} "items": {{"$ref": "b.json"}}}}"#), &dependencies).unwrap();
+        assert_eq!(check(&schema, "[[0]]", Dialect::Exact), Ok(()));
+        assert!(check(&schema, "[[1]]", Dialect::Exact).is_err());
+    }
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    let remote = format!(r#"{{"$ref": "http://{}/a.json"}}"#, listener.local_addr().unwrap());
+    let error = check(&Schema::parse_lenient(&remote, &[]).unwrap(), "1", Dialect::Exact).unwrap_err();
+    assert!(
+        error.contains("neither a reference in the registry nor a file"),
+        "{error}"
+    );
+    assert!(listener.accept().is_err(), "nothing is fetched");
 }

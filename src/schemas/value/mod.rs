@@ -10,7 +10,7 @@ mod writer;
 use std::collections::{HashMap, HashSet};
 
 pub use number::{Number, push_f32, push_f64};
-pub use reader::{Comments, MAX_DEPTH, read, read_first};
+pub use reader::{Comments, MAX_DEPTH, read, read_exact, read_first};
 pub use writer::{Numbers, push_string};
 
 #[derive(Debug, Clone, PartialEq)]

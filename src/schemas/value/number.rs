@@ -10,6 +10,11 @@ impl Number {
         Self(if text == "-0" { "0".to_owned() } else { text.to_owned() })
     }
 
+    /// Keeps the sign of `-0`, too.
+    pub(super) fn exact(text: &str) -> Self {
+        Self(text.to_owned())
+    }
+
     /// The digits, if there is neither a point nor an exponent.
     pub fn integer(&self) -> Option<&str> {
         (!self.0.contains(['.', 'e', 'E'])).then_some(&self.0)
@@ -21,6 +26,10 @@ impl Number {
 
     pub fn as_f64(&self) -> f64 {
         self.0.parse().unwrap_or(f64::NAN)
+    }
+
+    pub(crate) fn as_f32(&self) -> f32 {
+        self.0.parse().unwrap_or(f32::NAN)
     }
 
     /// What Java's `BigDecimal.toString` makes of it.
@@ -47,7 +56,7 @@ impl Number {
     }
 
     /// Sign, digits without leading zeros, and how many of them are after the point.
-    fn parts(&self) -> (&str, String, i64) {
+    pub(crate) fn parts(&self) -> (&str, String, i64) {
         let (mantissa, exponent) = self.0.split_once(['e', 'E']).unwrap_or((&self.0, "0"));
         let (sign, unsigned) = mantissa.strip_prefix('-').map_or(("", mantissa), |rest| ("-", rest));
         let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
@@ -56,7 +65,8 @@ impl Number {
             "" => "0",
             digits => digits,
         };
-        let exponent: i64 = exponent.parse().unwrap_or(0);
+        let beyond = if exponent.starts_with('-') { i64::MIN } else { i64::MAX };
+        let exponent = exponent.parse().unwrap_or(beyond);
         (
             if digits == "0" { "" } else { sign },
             digits.to_owned(),

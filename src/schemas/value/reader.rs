@@ -1,3 +1,5 @@
+use std::collections::HashSet;
+
 use super::{Object, Value};
 use crate::InvalidSchema;
 
@@ -12,23 +14,19 @@ pub enum Comments {
 
 /// Reads a text that holds one value and nothing else.
 pub fn read(text: &str, comments: Comments) -> Result<Value, InvalidSchema> {
-    let mut reader = Reader { text, at: 0, comments };
-    let value = reader.value()?;
-    reader.skip_blanks()?;
-    if reader.at < text.len() {
-        return Err(reader.error("unexpected text after the end of the value"));
-    }
-    Ok(value)
+    Reader::new(text, comments).whole()
+}
+
+/// Like [`read`], but refuses what the value would lose: a key that is repeated, and half of a surrogate pair.
+pub fn read_exact(text: &str) -> Result<Value, InvalidSchema> {
+    let mut reader = Reader::new(text, Comments::Refused);
+    reader.is_exact = true;
+    reader.whole()
 }
 
 /// Reads the first value of a text. What follows is ignored, as Jackson does.
 pub fn read_first(text: &str) -> Result<Value, InvalidSchema> {
-    Reader {
-        text,
-        at: 0,
-        comments: Comments::Refused,
-    }
-    .value()
+    Reader::new(text, Comments::Refused).value()
 }
 
 /// A list or an object that has not ended yet.
@@ -42,9 +40,39 @@ pub(super) struct Reader<'a> {
     pub(super) text: &'a str,
     pub(super) at: usize,
     comments: Comments,
+    pub(super) is_exact: bool,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    fn new(text: &'a str, comments: Comments) -> Self {
+        Self {
+            text,
+            at: 0,
+            comments,
+            is_exact: false,
+        }
+    }
+
+    fn whole(mut self) -> Result<Value, InvalidSchema> {
+        let value = self.value()?;
+        self.skip_blanks()?;
+        if self.at < self.text.len() {
+            return Err(self.error("unexpected text after the end of the value"));
+        }
+        Ok(value)
+    }
+
+    fn object(&self, entries: Vec<(String, Value)>) -> Result<Object, InvalidSchema> {
+        if !self.is_exact {
+            return Ok(Object::new(entries));
+        }
+        let mut seen = HashSet::new();
+        match entries.iter().find(|(key, _)| !seen.insert(key)) {
+            Some((key, _)) => Err(self.error(&format!("the object has the key \"{key}\" twice"))),
+            None => Ok(Object(entries)),
+        }
+    }
+
     pub(super) fn error(&self, reason: &str) -> InvalidSchema {
         let before = &self.text.as_bytes()[..self.at];
         let line = before.iter().filter(|&&byte| byte == b'\n').count() + 1;
@@ -149,7 +177,7 @@ impl Reader<'_> {
                         if !self.take(b'}') {
                             return Err(self.error("expected a comma or }"));
                         }
-                        Value::Object(Object::new(entries))
+                        Value::Object(self.object(entries)?)
                     }
                 };
             }

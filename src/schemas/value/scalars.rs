@@ -62,10 +62,10 @@ impl Reader<'_> {
                 self.at = before;
             }
         }
-        Ok(char::decode_utf16(units)
-            .next()
-            .and_then(Result::ok)
-            .unwrap_or(char::REPLACEMENT_CHARACTER))
+        match char::decode_utf16(units).next().and_then(Result::ok) {
+            None if self.is_exact => Err(self.error(&format!("\\u{first:04x} is only half of a character"))),
+            letter => Ok(letter.unwrap_or(char::REPLACEMENT_CHARACTER)),
+        }
     }
 
     /// Four hexadecimal digits after the `u` at the current place.
@@ -107,7 +107,12 @@ impl Reader<'_> {
         {
             return Err(self.error("expected a number"));
         }
-        Ok(Number::new(&self.text[start..self.at]))
+        let text = &self.text[start..self.at];
+        Ok(if self.is_exact {
+            Number::exact(text)
+        } else {
+            Number::new(text)
+        })
     }
 
     fn digits(&mut self) -> Result<usize, InvalidSchema> {

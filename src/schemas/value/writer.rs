@@ -16,15 +16,36 @@ impl Value {
         text
     }
 
+    /// The text with each number as it was written.
+    pub fn exact_text(&self) -> String {
+        let mut text = String::new();
+        self.push_as(&mut text, None);
+        text
+    }
+
+    /// The start of the text, for errors.
+    pub(crate) fn excerpt(&self) -> String {
+        let text = self.exact_text();
+        match text.char_indices().nth(60) {
+            Some((end, _)) => format!("{}...", &text[..end]),
+            None => text,
+        }
+    }
+
     pub fn push(&self, text: &mut String, numbers: Numbers) {
+        self.push_as(text, Some(numbers));
+    }
+
+    fn push_as(&self, text: &mut String, numbers: Option<Numbers>) {
         match self {
             Self::Null => text.push_str("null"),
             Self::Bool(true) => text.push_str("true"),
             Self::Bool(false) => text.push_str("false"),
             Self::Number(number) => match (number.integer(), numbers) {
                 (Some(integer), _) => text.push_str(integer),
-                (None, Numbers::Doubles) => push_f64(text, number.as_f64()),
-                (None, Numbers::Decimals) => text.push_str(&number.decimal()),
+                (None, None) => text.push_str(&number.to_string()),
+                (None, Some(Numbers::Doubles)) => push_f64(text, number.as_f64()),
+                (None, Some(Numbers::Decimals)) => text.push_str(&number.decimal()),
             },
             Self::String(string) => push_string(text, string),
             Self::Array(items) => {
@@ -33,7 +54,7 @@ impl Value {
                     if index > 0 {
                         text.push(',');
                     }
-                    item.push(text, numbers);
+                    item.push_as(text, numbers);
                 }
                 text.push(']');
             }
@@ -45,7 +66,7 @@ impl Value {
                     }
                     push_string(text, key);
                     text.push(':');
-                    value.push(text, numbers);
+                    value.push_as(text, numbers);
                 }
                 text.push('}');
             }

@@ -1,32 +1,53 @@
+//! From Avro's bytes to JSON.
+
+use std::borrow::Cow;
 use std::fmt::Write;
 
+use super::union::has_twin;
 use super::{Fault, Result};
 use crate::avro::Schema;
+use crate::avro::logical::Logical;
 use crate::avro::model::{Field, Shape, TypeId};
+use crate::record::{Decoded, Dialect};
 use crate::value::{MAX_DEPTH, push_f64, push_string};
 use crate::varint;
 
-/// How many more values than bytes a record may have, because nulls and empty records take no bytes.
-const EMPTY_VALUES: usize = 100_000;
+/// How many values a record may have for each byte, and beyond those. Nulls and records take no bytes themselves.
+const VALUES_PER_BYTE: usize = 16;
+const EXTRA_VALUES: usize = 100_000;
 
 /// Writes JSON while it reads a record, without building values in memory.
 pub struct Reader<'a> {
     schema: &'a Schema,
     bytes: &'a [u8],
-    json: &'a mut String,
+    pub(super) json: String,
+    is_readable: bool,
+    /// The first thing that Java's reader lets pass, although no writer makes it.
+    flaw: Option<&'static str>,
     depth: usize,
     values_left: usize,
 }
 
 impl<'a> Reader<'a> {
-    pub fn new(schema: &'a Schema, bytes: &'a [u8], json: &'a mut String) -> Self {
+    pub fn new(schema: &'a Schema, bytes: &'a [u8], dialect: Dialect) -> Self {
         Self {
             schema,
             bytes,
-            json,
+            json: String::with_capacity(2 * bytes.len()),
+            is_readable: dialect == Dialect::Readable,
+            flaw: None,
             depth: 0,
-            values_left: bytes.len() + EMPTY_VALUES,
+            values_left: bytes.len().saturating_mul(VALUES_PER_BYTE).saturating_add(EXTRA_VALUES),
         }
+    }
+
+    pub fn finish(self) -> Decoded {
+        let flaw = match self.bytes.len() {
+            0 => self.flaw.map(str::to_owned),
+            1 => Some("1 byte is left after the last value".to_owned()),
+            left => Some(format!("{left} bytes are left after the last value")),
+        };
+        Decoded { json: self.json, flaw }
     }
 
     /// This function recurses, so it does little itself, to keep its stack frame small.
@@ -34,71 +55,72 @@ impl<'a> Reader<'a> {
         self.enter()?;
         let schema = self.schema;
         match &schema.types[id].shape {
-            Shape::Union(branches) => self.union(branches)?,
-            Shape::Record(record) => self.record(&record.fields)?,
-            Shape::Array(items) => self.blocks(*items, ['[', ']'])?,
-            Shape::Map(values) => self.blocks(*values, ['{', '}'])?,
-            simple => self.simple(simple)?,
-        }
-        self.depth -= 1;
+            Shape::Union(branches) => self.union(branches),
+            Shape::Record(record) => self.record(&record.fields),
+            Shape::Array(items) => self.blocks(['[', ']'], |reader| reader.value(*items)),
+            Shape::Map(values) => self.blocks(['{', '}'], |reader| reader.value(*values)),
+            simple => self.simple(simple, simple, schema.logical[id].filter(|_| self.is_readable)),
+        }?;
+        self.leave();
         Ok(())
     }
 
-    fn enter(&mut self) -> Result<()> {
-        if self.values_left == 0 || self.depth > MAX_DEPTH {
-            return Err(Fault::new(
-                "the record has too many values, or they are nested too deeply",
-            ));
+    pub(super) fn enter(&mut self) -> Result<()> {
+        if self.values_left == 0 || self.depth > MAX_DEPTH || self.json.len() > super::MAX_BYTES {
+            return Err(super::too_large());
         }
         self.values_left -= 1;
         self.depth += 1;
         Ok(())
     }
 
-    /// A value that contains no others.
-    fn simple(&mut self, shape: &Shape) -> Result<()> {
-        match shape {
+    pub(super) fn leave(&mut self) {
+        self.depth -= 1;
+    }
+
+    /// A value that contains no others. It is `shown` as its own type, or as one that it can be promoted to.
+    pub(super) fn simple(&mut self, written: &Shape, shown: &Shape, logical: Option<Logical>) -> Result<()> {
+        match written {
             Shape::Boolean => {
-                let is_true = self.take(1)? == [1];
-                self.json.push_str(if is_true { "true" } else { "false" });
+                let [byte] = self.array()?;
+                self.flaw = self.flaw.or((byte > 1).then_some("a boolean is neither 0 nor 1"));
+                self.json.push_str(if byte == 1 { "true" } else { "false" });
             }
             Shape::Int | Shape::Long => {
                 let number = self.long()?;
-                if matches!(shape, Shape::Int) && i32::try_from(number).is_err() {
+                if matches!(written, Shape::Int) && i32::try_from(number).is_err() {
                     return Err(Fault::new(format_args!("{number} does not fit into an int")));
                 }
-                // Writing to a string cannot fail.
-                let _ = write!(self.json, "{number}");
+                match (shown, logical.and_then(|logical| logical.time_text(number))) {
+                    (Shape::Float, _) => self.push_float(number as f32),
+                    (Shape::Double, _) => self.push_double(number as f64),
+                    (_, Some(time)) => push_string(&mut self.json, &time),
+                    // Writing to a string cannot fail.
+                    _ => drop(write!(self.json, "{number}")),
+                }
             }
-            Shape::Float => {
-                let number = f32::from_le_bytes(self.array()?);
-                // Java converts it to a double before it prints it.
-                push_f64(self.json, number.into());
-            }
+            Shape::Float => match (f32::from_le_bytes(self.array()?), shown) {
+                (number, Shape::Double) => self.push_double(number.into()),
+                (number, _) => self.push_float(number),
+            },
             Shape::Double => {
                 let number = f64::from_le_bytes(self.array()?);
-                push_f64(self.json, number);
+                self.push_double(number);
             }
-            Shape::Bytes => {
-                let bytes = self.length_prefixed()?;
-                self.push_bytes(bytes);
-            }
-            Shape::Fixed(fixed) => {
-                let bytes = self.take(fixed.size)?;
-                self.push_bytes(bytes);
-            }
-            Shape::String => self.string()?,
-            Shape::Enum(symbols) => {
-                let index = self.long()?;
-                match usize::try_from(index).ok().and_then(|index| symbols.symbols.get(index)) {
-                    Some(symbol) => push_string(self.json, symbol),
-                    None => {
-                        let known = symbols.symbols.len();
-                        return Err(Fault::new(format_args!(
-                            "enum index {index} is not below the number of symbols, {known}"
-                        )));
-                    }
+            Shape::Bytes | Shape::String | Shape::Fixed(_) => {
+                let bytes = match written {
+                    Shape::Fixed(fixed) => self.take(fixed.size)?,
+                    _ => self.length_prefixed()?,
+                };
+                match (written, shown, logical) {
+                    (_, Shape::String, _) => self.push_text(bytes),
+                    (Shape::Bytes | Shape::Fixed(_), _, Some(logical)) => logical.push_bytes(&mut self.json, bytes)?,
+                    _ => self.push_bytes(bytes),
                 }
+            }
+            Shape::Enum(symbols) => {
+                let index = self.symbol_index(symbols.symbols.len())?;
+                push_string(&mut self.json, &symbols.symbols[index]);
             }
             _ => self.json.push_str("null"),
         }
@@ -106,42 +128,63 @@ impl<'a> Reader<'a> {
     }
 
     fn record(&mut self, fields: &[Field]) -> Result<()> {
-        let mut before = "{\"";
+        let mut before = '{';
         for field in fields {
-            self.json.push_str(before);
-            self.json.push_str(&field.name);
-            self.json.push_str("\":");
+            self.json.push(before);
+            push_string(&mut self.json, &field.name);
+            self.json.push(':');
             if let Err(fault) = self.value(field.schema) {
                 return Err(fault.inside(&field.name));
             }
-            before = ",\"";
+            before = ',';
         }
         self.json.push_str(if fields.is_empty() { "{}" } else { "}" });
         Ok(())
     }
 
     fn union(&mut self, branches: &[TypeId]) -> Result<()> {
-        let index = self.long()?;
-        let Some(&branch) = usize::try_from(index).ok().and_then(|index| branches.get(index)) else {
-            return Err(Fault::new(format_args!(
-                "union index {index} is not below the number of types, {}",
-                branches.len()
-            )));
+        let (schema, branch) = (self.schema, branches[self.branch_index(branches.len())?]);
+        let is_named = match self.is_readable {
+            true => has_twin(schema, branches, branch),
+            false => !matches!(schema.types[branch].shape, Shape::Null),
         };
-        let schema = self.schema;
-        if matches!(schema.types[branch].shape, Shape::Null) {
-            return self.value(branch);
-        }
-        self.json.push_str("{\"");
-        self.json.push_str(&schema.branches[branch]);
-        self.json.push_str("\":");
-        self.value(branch)?;
+        let name = is_named.then(|| schema.branches[branch].as_str());
+        self.wrap(name, |reader| reader.value(branch))
+    }
+
+    /// Puts `{"name":` and `}` around a value, if there is a name.
+    pub(super) fn wrap(&mut self, name: Option<&str>, value: impl FnOnce(&mut Self) -> Result<()>) -> Result<()> {
+        let Some(name) = name else { return value(self) };
+        self.json.push('{');
+        push_string(&mut self.json, name);
+        self.json.push(':');
+        value(self)?;
         self.json.push('}');
         Ok(())
     }
 
+    pub(super) fn branch_index(&mut self, count: usize) -> Result<usize> {
+        self.index(count, "union", "types")
+    }
+
+    pub(super) fn symbol_index(&mut self, count: usize) -> Result<usize> {
+        self.index(count, "enum", "symbols")
+    }
+
+    fn index(&mut self, count: usize, kind: &str, choices: &str) -> Result<usize> {
+        let index = self.long()?;
+        usize::try_from(index)
+            .ok()
+            .filter(|index| *index < count)
+            .ok_or_else(|| {
+                Fault::new(format_args!(
+                    "{kind} index {index} is not below the number of {choices}, {count}"
+                ))
+            })
+    }
+
     /// The items of an array or a map. They come in blocks, which may state their size in bytes.
-    fn blocks(&mut self, items: TypeId, [open, close]: [char; 2]) -> Result<()> {
+    pub(super) fn blocks(&mut self, [open, close]: [char; 2], item: impl Fn(&mut Self) -> Result<()>) -> Result<()> {
         self.json.push(open);
         let mut index = 0;
         loop {
@@ -158,10 +201,11 @@ impl<'a> Reader<'a> {
                     self.json.push(',');
                 }
                 if open == '{' {
-                    self.string()?;
+                    let key = self.length_prefixed()?;
+                    self.push_text(key);
                     self.json.push(':');
                 }
-                if let Err(fault) = self.value(items) {
+                if let Err(fault) = item(self) {
                     return Err(fault.inside_item(index));
                 }
                 index += 1;
@@ -205,22 +249,38 @@ impl<'a> Reader<'a> {
         Ok(varint::unzigzag(number))
     }
 
-    fn string(&mut self) -> Result<()> {
-        let bytes = self.length_prefixed()?;
+    fn push_float(&mut self, number: f32) {
+        match self.is_readable && number.is_finite() {
+            true => drop(write!(self.json, "{number:?}")),
+            // Java converts it to a double before it prints it.
+            false => push_f64(&mut self.json, number.into()),
+        }
+    }
+
+    fn push_double(&mut self, number: f64) {
+        match self.is_readable && number.is_finite() {
+            true => drop(write!(self.json, "{number:?}")),
+            false => push_f64(&mut self.json, number),
+        }
+    }
+
+    fn push_text(&mut self, bytes: &[u8]) {
         let text = String::from_utf8_lossy(bytes);
+        if matches!(text, Cow::Owned(_)) {
+            self.flaw.get_or_insert("a string is not UTF-8");
+        }
         // Characters outside the Basic Multilingual Plane begin with a byte from 0xf0 on.
-        if bytes.iter().all(|&byte| byte < 0xf0) {
-            push_string(self.json, &text);
+        if self.is_readable || bytes.iter().all(|&byte| byte < 0xf0) {
+            push_string(&mut self.json, &text);
         } else {
             self.push_with_surrogate_pairs(&text);
         }
-        Ok(())
     }
 
     /// Java's encoder writes characters outside the Basic Multilingual Plane as two escape sequences.
     fn push_with_surrogate_pairs(&mut self, text: &str) {
         let start = self.json.len();
-        push_string(self.json, text);
+        push_string(&mut self.json, text);
         let plain = self.json.split_off(start);
         for letter in plain.chars() {
             match letter.encode_utf16(&mut [0; 2]) {
@@ -232,9 +292,9 @@ impl<'a> Reader<'a> {
 
     fn push_bytes(&mut self, bytes: &[u8]) {
         match std::str::from_utf8(bytes) {
-            Ok(text) if bytes.is_ascii() => push_string(self.json, text),
+            Ok(text) if bytes.is_ascii() => push_string(&mut self.json, text),
             _ => push_string(
-                self.json,
+                &mut self.json,
                 &bytes.iter().map(|&byte| char::from(byte)).collect::<String>(),
             ),
         }

@@ -1,149 +1,267 @@
+//! From JSON to Avro's bytes.
+
 use std::fmt;
 
 use super::{Fault, Result};
 use crate::avro::Schema;
+use crate::avro::logical::Logical;
 use crate::avro::model::{Field, Shape, TypeId};
-use crate::value::{Number, Object, Value};
+use crate::value::{MAX_DEPTH, Number, Object, Value};
 use crate::varint;
 
-/// Adds a value to a record. This function recurses, so it does little itself, to keep its stack frame small.
-pub fn value(schema: &Schema, id: TypeId, json: &Value, record: &mut Vec<u8>) -> Result<()> {
-    match &schema.types[id].shape {
-        Shape::Union(branches) => {
-            let (branch, inner) = branch(schema, branches, json, record)?;
-            value(schema, branch, inner, record)
-        }
-        Shape::Record(shape) => {
-            let object = fields(&shape.fields, json)?;
-            for field in &shape.fields {
-                // `fields` has checked that none is missing.
-                let inner = object.get(&field.name).unwrap_or(&Value::Null);
-                if let Err(fault) = value(schema, field.schema, inner, record) {
-                    return Err(fault.inside(&field.name));
-                }
-            }
-            Ok(())
-        }
-        Shape::Array(inner) => {
-            let items = json.as_array().ok_or_else(|| unexpected("a list", json))?;
-            begin_block(items.len(), record);
-            for (index, item) in items.iter().enumerate() {
-                if let Err(fault) = value(schema, *inner, item, record) {
-                    return Err(fault.inside_item(index));
-                }
-            }
-            record.push(0);
-            Ok(())
-        }
-        Shape::Map(inner) => {
-            let object = json.as_object().ok_or_else(|| unexpected("an object", json))?;
-            begin_block(object.len(), record);
-            for (key, item) in object.iter() {
-                length_prefixed(key.as_bytes(), record);
-                if let Err(fault) = value(schema, *inner, item, record) {
-                    return Err(fault.inside(key));
-                }
-            }
-            record.push(0);
-            Ok(())
-        }
-        shape => simple(shape, json, record),
-    }
+/// How many values may be written for each byte of the JSON, and beyond those. Defaults add values, and the branches of
+/// unions are tried in turn. Both multiply when they nest.
+const VALUES_PER_BYTE: usize = 100;
+const EXTRA_VALUES: usize = 100_000;
+
+/// How the JSON spells values.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Syntax {
+    /// Avro's JSON encoding. As in Java, a number that is too large becomes infinite.
+    Java,
+    /// Avro's JSON encoding.
+    Exact,
+    Readable,
+    /// As the defaults in a schema: unions have no wrappers, but logical types are their underlying ones.
+    Defaults,
 }
 
-/// Adds a value that contains no others.
-fn simple(shape: &Shape, json: &Value, record: &mut Vec<u8>) -> Result<()> {
-    match shape {
-        Shape::Boolean => record.push(json.as_bool().ok_or_else(|| unexpected("a boolean", json))?.into()),
-        Shape::Int => {
-            let number = integer(json).filter(|&number| i32::try_from(number).is_ok());
-            long(number.ok_or_else(|| unexpected("an int", json))?, record);
-        }
-        Shape::Long => long(integer(json).ok_or_else(|| unexpected("a long", json))?, record),
-        Shape::Float => record.extend((float(json).ok_or_else(|| unexpected("a float", json))? as f32).to_le_bytes()),
-        Shape::Double => record.extend(float(json).ok_or_else(|| unexpected("a double", json))?.to_le_bytes()),
-        Shape::String => {
-            let text = json.as_str().ok_or_else(|| unexpected("a string", json))?;
-            length_prefixed(text.as_bytes(), record);
-        }
-        Shape::Bytes => length_prefixed(&bytes(json)?, record),
-        Shape::Fixed(fixed) => {
-            let bytes = bytes(json)?;
-            if bytes.len() != fixed.size {
-                return Err(Fault::new(format_args!(
-                    "expected {} bytes, not {}",
-                    fixed.size,
-                    bytes.len()
-                )));
-            }
-            record.extend(bytes);
-        }
-        Shape::Enum(symbols) => {
-            let symbol = json.as_str().ok_or_else(|| unexpected("a string", json))?;
-            let Some(index) = symbols.symbols.iter().position(|known| known == symbol) else {
-                let known = symbols.symbols.join(", ");
-                return Err(Fault::new(format_args!("expected one of {known}, not {symbol}")));
-            };
-            long(index as i64, record);
-        }
-        _ if *json != Value::Null => return Err(unexpected("null", json)),
-        _ => {}
-    }
-    Ok(())
+pub struct Writer<'a> {
+    pub(super) schema: &'a Schema,
+    pub(super) syntax: Syntax,
+    pub(super) record: Vec<u8>,
+    /// Whether a default was filled in.
+    pub(super) has_defaults: bool,
+    depth: usize,
+    /// 0 once a limit was reached.
+    values_left: usize,
 }
 
-/// The object of a record, if it has exactly the record's fields.
-fn fields<'a>(fields: &[Field], json: &'a Value) -> Result<&'a Object> {
-    let object = json.as_object().ok_or_else(|| unexpected("an object", json))?;
-    if let Some(missing) = fields.iter().find(|field| !object.contains(&field.name)) {
-        return Err(Fault::new(format_args!("the field {} is missing", missing.name)));
-    }
-    let is_known = |name: &str| fields.iter().any(|field| field.name == name);
-    match object
-        .iter()
-        .find(|(name, _)| object.len() > fields.len() && !is_known(name))
-    {
-        Some((unknown, _)) => Err(Fault::new(format_args!("there is no field {unknown}"))),
-        None => Ok(object),
-    }
-}
-
-/// Adds the number of a union's branch, and returns its type and its value.
-fn branch<'a>(
-    schema: &Schema,
-    branches: &[TypeId],
-    json: &'a Value,
-    record: &mut Vec<u8>,
-) -> Result<(TypeId, &'a Value)> {
-    let (name, inner) = match json {
-        Value::Null => ("null", Some(json)),
-        Value::Object(object) if object.len() == 1 => object
-            .iter()
-            .next()
-            .map_or(("", None), |(name, json)| (name, Some(json))),
-        _ => ("", None),
+/// Writes a value of the type `id`. `length` is that of its JSON, in bytes.
+pub fn write(schema: &Schema, id: TypeId, json: &Value, length: usize, syntax: Syntax) -> Result<Vec<u8>> {
+    let mut writer = Writer {
+        schema,
+        syntax,
+        record: Vec::new(),
+        has_defaults: false,
+        depth: 0,
+        values_left: length.saturating_mul(VALUES_PER_BYTE).saturating_add(EXTRA_VALUES),
     };
-    let branch = branches
-        .iter()
-        .enumerate()
-        .find(|(_, branch)| schema.branches[**branch] == name);
-    if let (Some((index, &branch)), Some(inner)) = (branch, inner) {
-        long(index as i64, record);
-        return Ok((branch, inner));
+    let written = writer.value(id, json);
+    match writer.values_left {
+        0 => Err(super::too_large()),
+        _ => written.map(|()| writer.record),
     }
-    let expected = branches.iter().map(|&branch| match schema.branches[branch].as_str() {
-        "null" => "null".to_owned(),
-        name => format!("{{\"{name}\": ...}}"),
-    });
-    let expected = expected.collect::<Vec<_>>().join(" or ");
-    match (inner, json) {
-        (Some(_), Value::Object(_)) => Err(Fault::new(format_args!("expected {expected}, not {{\"{name}\": ...}}"))),
-        _ => Err(unexpected(&expected, json)),
+}
+
+impl Writer<'_> {
+    /// Adds a value to the record. This function recurses, so it does little itself, to keep its stack frame small.
+    pub(super) fn value(&mut self, id: TypeId, json: &Value) -> Result<()> {
+        if self.values_left == 0 || self.depth > MAX_DEPTH || self.record.len() > super::MAX_BYTES {
+            self.values_left = 0;
+            return Err(super::too_large());
+        }
+        self.values_left -= 1;
+        self.depth += 1;
+        let schema = self.schema;
+        let written = match &schema.types[id].shape {
+            Shape::Union(branches) if self.is_standard() => self.wrapped(branches, json),
+            Shape::Union(branches) => self.unwrapped(branches, json),
+            Shape::Record(record) => self.fields(&record.fields, json),
+            Shape::Array(inner) => self.items(*inner, json),
+            Shape::Map(inner) => self.entries(*inner, json),
+            shape => match self.logical(id) {
+                Some(logical) => self.logical_value(logical, shape, json),
+                None => self.simple(shape, json),
+            },
+        };
+        self.depth -= 1;
+        written
+    }
+
+    fn is_standard(&self) -> bool {
+        matches!(self.syntax, Syntax::Java | Syntax::Exact)
+    }
+
+    pub(super) fn logical(&self, id: TypeId) -> Option<Logical> {
+        self.schema.logical[id].filter(|_| self.syntax == Syntax::Readable)
+    }
+
+    fn fields(&mut self, fields: &[Field], json: &Value) -> Result<()> {
+        let object = self.object(fields, json)?;
+        for field in fields {
+            let written = match object.get(&field.name) {
+                Some(inner) => self.value(field.schema, inner),
+                None => self.default(field),
+            };
+            if let Err(fault) = written {
+                return Err(fault.inside(&field.name));
+            }
+        }
+        Ok(())
+    }
+
+    /// The object of a record, if it has only the record's fields, and all that it needs.
+    fn object<'v>(&self, fields: &[Field], json: &'v Value) -> Result<&'v Object> {
+        let object = json.as_object().ok_or_else(|| unexpected("an object", json))?;
+        let mut given = 0;
+        for field in fields {
+            if object.contains(&field.name) {
+                given += 1;
+            } else if self.is_standard() || field.default.is_none() {
+                return Err(Fault::new(format_args!("the field {} is missing", field.name)));
+            }
+        }
+        // Avro ignores unknown keys in defaults.
+        if given == object.len() || self.syntax == Syntax::Defaults {
+            return Ok(object);
+        }
+        let is_known = |name: &str| fields.iter().any(|field| field.name == name);
+        match object.iter().find(|(name, _)| !is_known(name)) {
+            Some((unknown, _)) => Err(Fault::new(format_args!("there is no field {unknown}"))),
+            None => Ok(object),
+        }
+    }
+
+    fn default(&mut self, field: &Field) -> Result<()> {
+        let syntax = std::mem::replace(&mut self.syntax, Syntax::Defaults);
+        let written = self.value(field.schema, field.default.as_ref().unwrap_or(&Value::Null));
+        self.syntax = syntax;
+        self.has_defaults = true;
+        match written {
+            Err(fault) if syntax != Syntax::Defaults => Err(super::wrong_default(&fault)),
+            written => written,
+        }
+    }
+
+    fn items(&mut self, id: TypeId, json: &Value) -> Result<()> {
+        let items = json.as_array().ok_or_else(|| unexpected("a list", json))?;
+        self.begin_block(items.len());
+        for (index, item) in items.iter().enumerate() {
+            if let Err(fault) = self.value(id, item) {
+                return Err(fault.inside_item(index));
+            }
+        }
+        self.record.push(0);
+        Ok(())
+    }
+
+    fn entries(&mut self, id: TypeId, json: &Value) -> Result<()> {
+        let object = json.as_object().ok_or_else(|| unexpected("an object", json))?;
+        self.begin_block(object.len());
+        for (key, item) in object.iter() {
+            self.length_prefixed(key.as_bytes());
+            if let Err(fault) = self.value(id, item) {
+                return Err(fault.inside(key));
+            }
+        }
+        self.record.push(0);
+        Ok(())
+    }
+
+    fn logical_value(&mut self, logical: Logical, shape: &Shape, json: &Value) -> Result<()> {
+        match shape {
+            Shape::Int | Shape::Long => {
+                let number = logical.time_number(json)?;
+                if matches!(shape, Shape::Int) && i32::try_from(number).is_err() {
+                    return Err(unexpected("an int", json));
+                }
+                self.long(number);
+            }
+            Shape::Bytes => self.length_prefixed(&logical.bytes(json, None)?),
+            Shape::Fixed(fixed) => self.record.extend(logical.bytes(json, Some(fixed.size))?),
+            // A UUID in a string is checked, and then written as it is.
+            _ => return logical.bytes(json, None).and_then(|_| self.simple(shape, json)),
+        }
+        Ok(())
+    }
+
+    /// Adds a value that contains no others.
+    fn simple(&mut self, shape: &Shape, json: &Value) -> Result<()> {
+        match shape {
+            Shape::Boolean => {
+                let is_true = json.as_bool().ok_or_else(|| unexpected("a boolean", json))?;
+                self.record.push(is_true.into());
+            }
+            Shape::Int => {
+                let number = integer(json).filter(|&number| i32::try_from(number).is_ok());
+                self.long(number.ok_or_else(|| unexpected("an int", json))?);
+            }
+            Shape::Long => self.long(integer(json).ok_or_else(|| unexpected("a long", json))?),
+            Shape::Float => {
+                let number = self.float(json, |number| number.as_f32().into());
+                let number = number.ok_or_else(|| unexpected("a float", json))? as f32;
+                self.record.extend(number.to_le_bytes());
+            }
+            Shape::Double => {
+                let number = self.float(json, Number::as_f64);
+                let number = number.ok_or_else(|| unexpected("a double", json))?;
+                self.record.extend(number.to_le_bytes());
+            }
+            Shape::String => {
+                let text = json.as_str().ok_or_else(|| unexpected("a string", json))?;
+                self.length_prefixed(text.as_bytes());
+            }
+            Shape::Bytes => self.length_prefixed(&bytes(json)?),
+            Shape::Fixed(fixed) => {
+                let bytes = bytes(json)?;
+                if bytes.len() != fixed.size {
+                    return Err(Fault::new(format_args!(
+                        "expected {} bytes, not {}",
+                        fixed.size,
+                        bytes.len()
+                    )));
+                }
+                self.record.extend(bytes);
+            }
+            Shape::Enum(symbols) => {
+                let symbol = json.as_str().ok_or_else(|| unexpected("a string", json))?;
+                let Some(index) = symbols.symbols.iter().position(|known| known == symbol) else {
+                    let known = symbols.symbols.join(", ");
+                    return Err(Fault::new(format_args!("expected one of {known}, not {symbol}")));
+                };
+                self.long(index as i64);
+            }
+            _ if *json != Value::Null => return Err(unexpected("null", json)),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// JSON has no infinite numbers and no NaN, so Java writes their names.
+    fn float(&self, json: &Value, parse: fn(&Number) -> f64) -> Option<f64> {
+        let may_overflow = matches!(self.syntax, Syntax::Java | Syntax::Defaults);
+        match json {
+            Value::Number(number) => Some(parse(number)).filter(|number| number.is_finite() || may_overflow),
+            Value::String(name) => match name.as_str() {
+                "NaN" => Some(f64::NAN),
+                "Infinity" | "INF" => Some(f64::INFINITY),
+                "-Infinity" | "-INF" => Some(f64::NEG_INFINITY),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    fn length_prefixed(&mut self, bytes: &[u8]) {
+        self.long(bytes.len() as i64);
+        self.record.extend_from_slice(bytes);
+    }
+
+    /// Begins the only block of an array or a map. Empty ones have no block.
+    fn begin_block(&mut self, count: usize) {
+        if count > 0 {
+            self.long(count as i64);
+        }
+    }
+
+    pub(super) fn long(&mut self, number: i64) {
+        varint::push(&mut self.record, varint::zigzag(number));
     }
 }
 
 /// A fault that shows the value if it is a number, and otherwise names its type.
-fn unexpected(expected: &str, json: &Value) -> Fault {
+pub(super) fn unexpected(expected: &str, json: &Value) -> Fault {
     let found: &dyn fmt::Display = match json {
         Value::Number(number) => number,
         other => &other.kind(),
@@ -155,40 +273,10 @@ fn integer(json: &Value) -> Option<i64> {
     json.as_number().and_then(Number::as_i64)
 }
 
-/// JSON has no infinite numbers and no NaN, so Java writes their names.
-fn float(json: &Value) -> Option<f64> {
-    match json {
-        Value::Number(number) => Some(number.as_f64()),
-        Value::String(name) => match name.as_str() {
-            "NaN" => Some(f64::NAN),
-            "Infinity" | "INF" => Some(f64::INFINITY),
-            "-Infinity" | "-INF" => Some(f64::NEG_INFINITY),
-            _ => None,
-        },
-        _ => None,
-    }
-}
-
 fn bytes(json: &Value) -> Result<Vec<u8>> {
     let text = json.as_str().ok_or_else(|| unexpected("a string", json))?;
     let byte = |letter| {
         u8::try_from(letter).map_err(|_| Fault::new(format_args!("expected characters up to U+00FF, not {letter}")))
     };
     text.chars().map(byte).collect()
-}
-
-fn length_prefixed(bytes: &[u8], record: &mut Vec<u8>) {
-    long(bytes.len() as i64, record);
-    record.extend_from_slice(bytes);
-}
-
-/// Begins the only block of an array or a map. Empty ones have no block.
-fn begin_block(count: usize, record: &mut Vec<u8>) {
-    if count > 0 {
-        long(count as i64, record);
-    }
-}
-
-fn long(number: i64, record: &mut Vec<u8>) {
-    varint::push(record, varint::zigzag(number));
 }
