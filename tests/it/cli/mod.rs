@@ -14,6 +14,8 @@ mod output;
 mod perf;
 mod perf_extensions;
 mod perf_kafka;
+#[cfg(feature = "schemas")]
+mod schema_files;
 mod schemas;
 mod scripts;
 mod server_stop;

@@ -17,15 +17,15 @@ const PROTO: &str = "syntax = \"proto3\";\npackage shop;\nmessage Other { string
                      message Order { int32 id = 1; string note = 2; }\n";
 const JSON: &str = r#"{"type":"object","title":"Order","properties":{"id":{"type":"integer"}}}"#;
 
-struct Setup {
-    broker: Broker,
-    registry: String,
-    dir: tempfile::TempDir,
+pub(super) struct Setup {
+    pub broker: Broker,
+    pub registry: String,
+    pub dir: tempfile::TempDir,
 }
 
 impl Setup {
     /// Starts a broker with a registry, and writes the schemas to files.
-    fn new() -> Self {
+    pub fn new() -> Self {
         let port = free_ports(1)[0];
         let setup = Self {
             broker: Broker::with_args(&[&format!("--schema-registry={port}")]),
@@ -38,7 +38,7 @@ impl Setup {
         setup
     }
 
-    fn run(&self, program: &Path, words: &[&str], stdin: &str) -> Outcome {
+    pub fn run(&self, program: &Path, words: &[&str], stdin: &str) -> Outcome {
         let mut command = Command::new(program);
         command
             .args(words)
@@ -50,7 +50,7 @@ impl Setup {
     }
 
     /// Runs `kt`, which must succeed.
-    fn kt(&self, line: &str, stdin: &str) -> String {
+    pub fn kt(&self, line: &str, stdin: &str) -> String {
         let words: Vec<&str> = line.split(' ').collect();
         let done = self.run(kt(), &words, stdin);
         assert_eq!(done.exit, 0, "{line}: {}{}", done.out(), done.err());
@@ -58,7 +58,7 @@ impl Setup {
     }
 
     /// Runs one of Confluent's tools, which must succeed.
-    fn confluent(&self, name: &str, words: &[&str], stdin: &str) -> String {
+    pub fn confluent(&self, name: &str, words: &[&str], stdin: &str) -> String {
         let link = self.dir.path().join(name);
         if !link.exists() {
             symlink(kt(), &link).expect("a link");

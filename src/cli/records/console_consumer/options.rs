@@ -59,6 +59,9 @@ crate::options! {
     PROTO = *format::PROTO,
     MESSAGE = *format::MESSAGE,
     JSON_SCHEMA = *format::JSON_SCHEMA,
+    KEY_SCHEMA = *format::KEY_SCHEMA,
+    FRAMING = *format::FRAMING,
+    AVRO_JSON = *format::AVRO_JSON,
 }
 
 /// The options that read partitions directly.

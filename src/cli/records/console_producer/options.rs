@@ -50,6 +50,9 @@ crate::options! {
     PROTO = *format::PROTO,
     MESSAGE = *format::MESSAGE,
     JSON_SCHEMA = *format::JSON_SCHEMA,
+    KEY_SCHEMA = *format::KEY_SCHEMA,
+    FRAMING = *format::FRAMING,
+    AVRO_JSON = *format::AVRO_JSON,
 }
 
 pub const LINE_READER: &str = "org.apache.kafka.tools.LineMessageReader";

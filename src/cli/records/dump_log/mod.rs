@@ -72,7 +72,12 @@ struct Dump<'a> {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let reader = schema_reader(ui, &line.options)?;
     let options = Options::new(line.options, ui.invocation, reader)?;
-    ui.paged(|ui| dump(ui, options))
+    let selection = std::sync::Arc::clone(&options.selection);
+    let dumped = ui.paged(|ui| dump(ui, options));
+    if let Some(warning) = selection.reader().take_warning() {
+        ui.print_err(&warning)?;
+    }
+    dumped
 }
 
 /// Reads keys and values that were written with schemas, if the options ask for it.

@@ -74,6 +74,9 @@ crate::options! {
     PROTO = *format::PROTO,
     MESSAGE = *format::MESSAGE,
     JSON_SCHEMA = *format::JSON_SCHEMA,
+    KEY_SCHEMA = *format::KEY_SCHEMA,
+    FRAMING = *format::FRAMING,
+    AVRO_JSON = *format::AVRO_JSON,
 }
 
 /// Decoder flags in order of precedence.

@@ -4,9 +4,15 @@
 pub mod options;
 
 #[cfg(feature = "schemas")]
+mod given;
+#[cfg(feature = "schemas")]
+mod lookup;
+#[cfg(feature = "schemas")]
 mod properties;
 #[cfg(feature = "schemas")]
 pub mod reader;
+#[cfg(feature = "schemas")]
+pub(crate) mod schema_file;
 #[cfg(feature = "schemas")]
 pub mod writer;
 

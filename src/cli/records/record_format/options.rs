@@ -27,6 +27,58 @@ pub const JSON_SCHEMA: &Opt = &Opt::value("json-schema", "FILE")
     .extension()
     .help("The JSON Schema of the values.");
 
+pub const KEY_SCHEMA: &Opt = &Opt::value("key-schema", "FILE")
+    .extension()
+    .help("The schema of the keys. Its type is that of --key-format, or else detected from the file.");
+pub const FRAMING: &Opt = &Opt::value("framing", "registry|none").extension().help(
+    "Whether records with a schema in a file begin with the id of a schema in a registry. By default, a producer writes the \
+     id if a registry is known, and a reader stops at a record that fits both with and without one.",
+);
+pub const AVRO_JSON: &Opt = &Opt::value("avro-json", "readable|standard").extension().help(
+    "How Avro is spelled as JSON. readable has decimals, dates, times and UUIDs as such and unions without wrappers, and \
+     fills in defaults. standard is Avro's JSON encoding. The default is readable on a terminal, and standard otherwise.",
+);
+
+/// Whether records with a schema in a file name a schema in a registry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Framing {
+    Registry,
+    None,
+}
+
+impl Framing {
+    /// # Errors
+    /// There is no such framing, or no file that it would apply to.
+    pub fn of(options: &Parsed) -> CliResult<Option<Self>> {
+        let framing = either(options, FRAMING, [("registry", Self::Registry), ("none", Self::None)])?;
+        if framing == Some(Self::None) && ![AVSC, PROTO, JSON_SCHEMA, KEY_SCHEMA].iter().any(|o| options.has(o)) {
+            return Err(CliError::usage(format!(
+                "'--{FRAMING} none' needs a schema in a file: add --{AVSC}, --{PROTO}, --{JSON_SCHEMA} or --{KEY_SCHEMA}"
+            )));
+        }
+        Ok(framing)
+    }
+}
+
+/// Whether `--avro-json` asks for readable JSON. `None` if it is not given.
+///
+/// # Errors
+/// It has an unknown value.
+pub fn wants_readable(options: &Parsed) -> CliResult<Option<bool>> {
+    either(options, AVRO_JSON, [("readable", true), ("standard", false)])
+}
+
+fn either<T: Copy>(options: &Parsed, option: &Opt, choices: [(&str, T); 2]) -> CliResult<Option<T>> {
+    let choose = |name: &str| {
+        let found = choices.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
+        let [(first, _), (second, _)] = choices;
+        let unknown = || CliError::usage(format!("unknown --{option} '{name}': use {first} or {second}"));
+        found.map(|(_, value)| *value).ok_or_else(unknown)
+    };
+    options.value(option)?.map(choose).transpose()
+}
+
 /// A format of keys or values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
@@ -55,7 +107,7 @@ impl Format {
 
 /// Whether a command line asks for a format.
 pub fn has_format(options: &Parsed) -> bool {
-    [KEY_FORMAT, VALUE_FORMAT, AVSC, PROTO, JSON_SCHEMA]
+    [KEY_FORMAT, VALUE_FORMAT, AVSC, PROTO, JSON_SCHEMA, KEY_SCHEMA]
         .iter()
         .any(|o| options.has(o))
 }

@@ -1,22 +1,22 @@
 //! Decodes keys and values to JSON, with their schemas.
 
 use std::borrow::Cow;
-use std::collections::HashSet;
+use std::collections::HashMap;
 use std::fmt::Display;
-use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::options::{self, Choice, Format};
-use super::properties::Sources;
+use super::given::{self, Given, Part};
+use super::lookup::{Lookup, Missing, Warnings};
+use super::options::{self, Choice, Format, Framing};
+use super::properties::{Sources, VALIDATES};
 use crate::console_consumer::formatter::{Decoded, FormatError, Received};
-use crate::schema::file;
-use crate::{CliError, CliResult, Invocation, Parsed, Ui};
+use crate::{CliResult, Invocation, Parsed, Ui};
 use kt_client::props::Properties;
-use kt_schemas::client::{Client, ClientError};
 use kt_schemas::framing::{self, SchemaId};
-use kt_schemas::record::{self, Framed};
+use kt_schemas::json::Validator;
+use kt_schemas::record::{self, Dialect, Framed};
+use kt_schemas::value::{self, Comments};
 use kt_schemas::{Schema, SchemaType};
+use parking_lot::Mutex;
 
 /// Where the schema of a key or value comes from.
 #[derive(Debug)]
@@ -27,31 +27,35 @@ enum Source {
     Auto,
     /// The registry, which must know it.
     Registry(SchemaType),
-    File(Box<FileSchema>),
+    File(Box<Given>),
 }
 
-/// A schema in a file.
+/// The keys or the values.
 #[derive(Debug)]
-struct FileSchema {
-    schema: Schema,
-    /// The message type of records without a frame.
-    message: Vec<usize>,
+struct Side {
+    /// `key` or `value`
+    name: &'static str,
+    /// The header that may have the schema's id.
+    header: &'static str,
+    source: Source,
+    /// Whether subjects are named after topics.
+    has_topic_subject: bool,
 }
 
 /// Reads keys and values.
 #[derive(Debug)]
 pub struct Reader {
-    key: Source,
-    value: Source,
-    registry: Option<Client>,
+    key: Side,
+    value: Side,
+    lookup: Lookup,
+    dialect: Dialect,
     /// Whether to word errors like Confluent's deserializers, and to keep the quotes around strings.
     is_confluent: bool,
-    /// Ids that the registry does not know.
-    unknown: Mutex<HashSet<SchemaId>>,
-    /// Whether the registry did not answer.
-    is_unreachable: AtomicBool,
-    /// Why records are shown as they are, until [`Reader::take_warning`] returns it.
-    warning: Mutex<Option<String>>,
+    /// Whether a record that breaks its JSON Schema is an error. `None` if nobody has said.
+    validates: Option<bool>,
+    /// By the address of their schema, which the client or a [`Given`] keeps. `None` if it cannot be compiled.
+    validators: Mutex<HashMap<usize, Option<Validator>>>,
+    warnings: Warnings,
 }
 
 /// A key or value as text.
@@ -98,46 +102,68 @@ impl Reader {
     /// # Errors
     /// Invalid options, or a schema file that cannot be read.
     pub fn new(ui: &Ui, options: &Parsed, client: &Properties, own: &Properties, formatter: &str) -> CliResult<Self> {
-        let sources = Sources { options, client, own };
-        let choice = Choice::parse(options)?;
         let confluent = options::format_of_formatter(formatter);
-        let mut reader = Self {
-            key: Source::AsIs,
-            value: Source::AsIs,
-            registry: None,
+        let sources = Sources {
+            options,
+            client,
+            own,
             is_confluent: confluent.is_some(),
-            unknown: Mutex::default(),
-            is_unreachable: AtomicBool::new(false),
-            warning: Mutex::default(),
         };
-        let is_automatic = ui.invocation == Invocation::Kt
-            && ui.out_is_terminal()
-            && formatter == crate::console_consumer::options::DEFAULT_FORMATTER;
-        let mut default = confluent;
-        if default.is_none() && is_automatic {
-            reader.registry = sources.known_registry()?;
-            default = reader.registry.is_some().then_some(Format::Auto);
+        let (choice, framing) = (Choice::parse(options)?, Framing::of(options)?);
+        let is_on_terminal = ui.invocation == Invocation::Kt && ui.out_is_terminal();
+        let dialect = sources.dialect(is_on_terminal && !ui.wants_data())?;
+        let is_automatic = is_on_terminal && formatter == crate::console_consumer::options::DEFAULT_FORMATTER;
+        let mut registry = if is_automatic { sources.known_registry()? } else { None };
+        let default = confluent.or(registry.is_some().then_some(Format::Auto));
+        let side =
+            |name, header, format: Option<Format>, file: Option<(&str, SchemaType)>, message| -> CliResult<Side> {
+                let format = format.or(default.filter(|_| !own.contains_key(&format!("{name}.deserializer"))));
+                let strategy = sources.get(&format!("{name}.subject.name.strategy"));
+                Ok(Side {
+                    name,
+                    header,
+                    source: match (file, format) {
+                        (Some((path, kind)), _) => {
+                            Source::File(Box::new(Given::new(path, kind, message, framing, dialect)?))
+                        }
+                        (None, Some(format)) => format.schema_type().map_or(Source::Auto, Source::Registry),
+                        (None, None) => Source::AsIs,
+                    },
+                    has_topic_subject: strategy.is_none_or(|class| !class.trim().ends_with("RecordNameStrategy")),
+                })
+            };
+        let value_file = choice.file.as_deref().zip(choice.value.and_then(Format::schema_type));
+        let key = side("key", framing::KEY_HEADER, choice.key, sources.key_file(&choice)?, None)?;
+        let message = choice.message.as_deref();
+        let value = side("value", framing::VALUE_HEADER, choice.value, value_file, message)?;
+        let any = |test: fn(&Source) -> bool| test(&key.source) || test(&value.source);
+        if registry.is_none() && any(|source| matches!(source, Source::Auto | Source::Registry(_))) {
+            registry = Some(sources.registry()?);
         }
-        let default_of = |deserializer: &str| default.filter(|_| !own.contains_key(deserializer));
-        let source = |format: Option<Format>| match format {
-            None => Source::AsIs,
-            Some(format) => format.schema_type().map_or(Source::Auto, Source::Registry),
-        };
-        reader.key = source(choice.key.or(default_of("key.deserializer")));
-        reader.value = match &choice.file {
-            Some(file) => Source::File(Box::new(schema_of_file(&choice, file)?)),
-            None => source(choice.value.or(default_of("value.deserializer"))),
-        };
-        let needs_registry = |source: &Source| matches!(source, Source::Auto | Source::Registry(_));
-        if reader.registry.is_none() && (needs_registry(&reader.key) || needs_registry(&reader.value)) {
-            reader.registry = Some(sources.registry()?);
+        let mut registry = registry.ok_or(Missing::NoRegistry);
+        if registry.is_err() && any(|source| matches!(source, Source::File(given) if given.uses_registry())) {
+            // Records without an id need no registry, so its settings may be wrong.
+            let known = sources.known_registry().map_err(|e| Missing::Failed(e.to_string()));
+            registry = known.and_then(|known| known.ok_or(Missing::NoRegistry));
         }
-        Ok(reader)
+        for warning in registry.iter().flat_map(|registry| sources.warnings(registry)) {
+            ui.warn(&warning)?;
+        }
+        Ok(Self {
+            key,
+            value,
+            lookup: Lookup::new(registry),
+            dialect,
+            is_confluent: sources.is_confluent,
+            validates: sources.flag(VALIDATES).or(sources.is_confluent.then_some(true)),
+            validators: Mutex::default(),
+            warnings: Warnings::default(),
+        })
     }
 
     /// Whether records are left as they are.
     pub fn is_passthrough(&self) -> bool {
-        matches!((&self.key, &self.value), (Source::AsIs, Source::AsIs))
+        matches!((&self.key.source, &self.value.source), (Source::AsIs, Source::AsIs))
     }
 
     /// Reads the key and value of a record.
@@ -148,66 +174,123 @@ impl Reader {
         if self.is_passthrough() {
             return Ok(Texts::default());
         }
-        let read = |source: &Source, data: Option<&[u8]>, (name, header): (&str, &str)| {
-            let Some(data) = data else { return Ok(None) };
-            let guid = r.headers.iter().find(|(name, _)| *name == header).and_then(|(_, v)| *v);
-            self.part(source, data, guid).map_err(|why| {
-                FormatError::Data(match self.is_confluent {
-                    true => why,
-                    // dump-log names the file instead.
-                    false if r.topic.is_empty() => format!("the {name} at offset {}: {why}", r.offset),
-                    false => format!(
-                        "the {name} at offset {} of {}-{}: {why}",
-                        r.offset, r.topic, r.partition
-                    ),
-                })
-            })
-        };
         Ok(Texts {
-            key: read(&self.key, r.key, ("key", framing::KEY_HEADER))?,
-            value: read(&self.value, r.value, ("value", framing::VALUE_HEADER))?,
+            key: self.side(&self.key, r, r.key)?,
+            value: self.side(&self.value, r, r.value)?,
         })
     }
 
-    fn part(&self, source: &Source, data: &[u8], header: Option<&[u8]>) -> Result<Option<Text>, String> {
-        let framed = Framed::read(data, header);
-        match source {
-            Source::AsIs => Ok(None),
-            Source::File(file) => {
-                // Records written without a registry have no schema id before the data.
-                let read = framed.as_ref().and_then(|framed| framed.to_json(&file.schema).ok());
-                let json = read.map_or_else(|| record::to_json(&file.schema, &file.message, data), Ok);
-                json.map(|json| Some(self.text(json, None))).map_err(|e| e.to_string())
+    fn side(&self, side: &Side, r: &Received<'_>, data: Option<&[u8]>) -> Result<Option<Text>, FormatError> {
+        let Some(data) = data.filter(|_| !matches!(side.source, Source::AsIs)) else {
+            return Ok(None);
+        };
+        let name = side.name;
+        // dump-log knows no topic, and names the file instead.
+        let place = || match r.topic.is_empty() {
+            true => format!("the {name} at offset {}", r.offset),
+            false => format!("the {name} at offset {} of {}-{}", r.offset, r.topic, r.partition),
+        };
+        let subject = (side.has_topic_subject && !r.topic.is_empty()).then(|| format!("{}-{name}", r.topic));
+        let part = Part {
+            data,
+            header: r
+                .headers
+                .iter()
+                .rfind(|(name, _)| *name == side.header)
+                .and_then(|(_, v)| *v),
+            subject: subject.as_deref(),
+            lookup: &self.lookup,
+            warnings: &self.warnings,
+        };
+        let read = match &side.source {
+            Source::File(given) => given.read(part).and_then(|read| {
+                let checked = self.check(&given.schema, read, self.validates != Some(false))?;
+                Ok(Some((checked, None)))
+            }),
+            Source::Registry(kind) => self.by_registry(part, *kind).map(Some),
+            _ => Ok(self.if_known(part)),
+        };
+        let read = read.map_err(|why| match self.is_confluent {
+            true => FormatError::Data(why),
+            false => FormatError::Data(format!("{}: {why}", place())),
+        })?;
+        Ok(read.map(|(read, id)| {
+            if let Some(flaw) = read.flaw.filter(|_| !self.is_confluent) {
+                let text = || format!("{} is shown, as are others like it, although {flaw}", place());
+                self.warnings.add("flaw", text);
             }
-            Source::Auto => {
-                let Some(framed) = framed else { return Ok(None) };
-                let Some(schema) = self.look_up_schema(&framed.id) else {
-                    return Ok(None);
-                };
-                Ok(framed
-                    .to_json(&schema)
-                    .ok()
-                    .map(|json| self.text(json, Some(framed.id))))
+            self.text(read.json, id)
+        }))
+    }
+
+    fn by_registry(&self, part: Part<'_>, kind: SchemaType) -> Result<(record::Decoded, Option<SchemaId>), String> {
+        let framed = Framed::read(part.data, part.header).ok_or(match self.is_confluent {
+            true => "Unknown magic byte!",
+            false => {
+                "it was not written with a schema of a registry; name its schema's file with --avsc, --proto, \
+                 --json-schema or --key-schema, or show it as it is with the format 'auto'"
             }
-            Source::Registry(kind) => {
-                let framed = framed.ok_or_else(|| match self.is_confluent {
-                    true => "Unknown magic byte!".to_owned(),
-                    false => {
-                        "it was not written with a schema of a registry; '--value-format auto' shows such records \
-                              as they are"
-                            .to_owned()
-                    }
-                })?;
-                let registry = self.registry.as_ref().ok_or("no schema registry is configured")?;
-                let schema = registry.schema(&framed.id).map_err(|e| e.to_string())?;
-                if schema.schema_type() != *kind {
-                    let found = schema.schema_type();
-                    return Err(format!("schema {} is of type {found}, not {kind}", framed.id));
-                }
-                let json = framed.to_json(&schema).map_err(|e| e.to_string())?;
-                Ok(Some(self.text(json, Some(framed.id))))
-            }
+        })?;
+        let registry = self.lookup.client().ok_or("no schema registry is configured")?;
+        let schema = registry.schema_of(&framed.id, part.subject);
+        let schema = schema.map_err(|e| e.to_string())?;
+        if schema.schema_type() != kind {
+            return Err(given::other_type(&framed.id, &schema, kind));
         }
+        let read = framed.decode(&schema, self.dialect).map_err(|e| e.to_string())?;
+        Ok((
+            self.check(&schema, read, self.validates == Some(true))?,
+            Some(framed.id),
+        ))
+    }
+
+    /// Binary data may begin like an id by chance, so it must fit that schema to the last byte.
+    fn if_known(&self, part: Part<'_>) -> Option<(record::Decoded, Option<SchemaId>)> {
+        let framed = Framed::read(part.data, part.header)?;
+        let id = &framed.id;
+        let read = match self.lookup.schema(id, part.subject) {
+            Ok(schema) => given::whole(framed.decode(&schema, self.dialect)),
+            Err(Missing::Failed(why)) => {
+                let text = || format!("showing records without decoding them: {why}");
+                self.warnings.add("undecoded", text);
+                return None;
+            }
+            Err(_) => return None,
+        };
+        let warn = |why: &String| {
+            let text =
+                || format!("showing records as they are that begin with id {id} and do not fit its schema: {why}");
+            self.warnings.add("misfit", text);
+        };
+        Some((read.inspect_err(warn).ok()?, Some(framed.id)))
+    }
+
+    /// Compares a record with its JSON Schema, if that `is_wanted`. A broken rule is an error or a flaw.
+    fn check(&self, schema: &Schema, mut read: record::Decoded, is_wanted: bool) -> Result<record::Decoded, String> {
+        let (Schema::Json(schema), true) = (schema, is_wanted) else {
+            return Ok(read);
+        };
+        let compile = || {
+            let warn = |e: &_| {
+                self.warnings.add("unchecked", || {
+                    format!("records are not checked with their schema: {e}")
+                })
+            };
+            Validator::new(schema, self.dialect).inspect_err(warn).ok()
+        };
+        let json = value::read(&read.json, Comments::Refused).map_err(|e| e.to_string())?;
+        let mut validators = self.validators.lock();
+        let validator = validators
+            .entry(std::ptr::from_ref(schema).addr())
+            .or_insert_with(compile);
+        if let Some(Err(e)) = validator.as_ref().map(|validator| validator.check(&json)) {
+            let why = format!("it breaks its schema: {e}");
+            if self.validates == Some(true) {
+                return Err(format!("{why}; {VALIDATES}=false shows it"));
+            }
+            read.flaw = Some(why);
+        }
+        Ok(read)
     }
 
     /// Strings are easier to read, and to filter, without quotes.
@@ -223,41 +306,8 @@ impl Reader {
         }
     }
 
-    /// Asks the registry once for each id. If it does not answer, gives up.
-    fn look_up_schema(&self, id: &SchemaId) -> Option<Arc<Schema>> {
-        let registry = self.registry.as_ref()?;
-        if self.is_unreachable.load(Ordering::Relaxed) || lock(&self.unknown).contains(id) {
-            return None;
-        }
-        let e = match registry.schema(id) {
-            Ok(schema) => return Some(schema),
-            Err(e) => e,
-        };
-        if !e.is_not_found() {
-            lock(&self.warning).get_or_insert_with(|| format!("showing records without decoding them: {e}"));
-        }
-        let is_unreachable = matches!(e, ClientError::Unreachable { .. });
-        self.is_unreachable.store(is_unreachable, Ordering::Relaxed);
-        lock(&self.unknown).insert(id.clone());
-        None
-    }
-
     /// What to tell the user, once.
     pub fn take_warning(&self) -> Option<String> {
-        lock(&self.warning).take()
+        self.warnings.take()
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-fn schema_of_file(choice: &Choice, path: &str) -> CliResult<FileSchema> {
-    let kind = choice.value.and_then(Format::schema_type).unwrap_or_default();
-    let schema = file::parse(Path::new(path), kind, &[])?;
-    let message = record::message(&schema, choice.message.as_deref());
-    Ok(FileSchema {
-        message: message.map_err(|e| CliError::failed(format!("{path}: {e}")))?,
-        schema,
-    })
 }

@@ -73,6 +73,10 @@ pub mod writer {
             refuse(options, target.class).map(|()| Self)
         }
 
+        pub fn warnings(&self) -> &[String] {
+            &[]
+        }
+
         pub fn takes_json(&self) -> (bool, bool) {
             (false, false)
         }

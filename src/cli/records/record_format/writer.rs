@@ -1,24 +1,27 @@
 //! Encodes keys and values, given as JSON, with their schemas.
 
+use std::io::IsTerminal;
 use std::path::Path;
 
-use super::Target;
-use super::options::{self, Choice, Format};
-use super::properties::Sources;
+use super::options::{self, Choice, Format, Framing};
+use super::properties::{Sources, VALIDATES};
+use super::{Target, schema_file};
 use crate::console_producer::reader::Record;
-use crate::schema::file;
 use crate::{CliError, CliResult, Parsed};
 use kt_schemas::client::{Client, Reference, SchemaText};
 use kt_schemas::framing::SchemaId;
-use kt_schemas::record::{self, Encoder};
+use kt_schemas::record::{self, Dialect, Encoder};
+use kt_schemas::{Schema, SchemaType};
 
 /// Writes keys and values. Those without a schema are written as they are.
 #[derive(Debug, Default)]
 pub struct Writer {
     key: Option<Encoder>,
     value: Option<Encoder>,
+    dialect: Dialect,
     /// Strings must be in quotes, as in Confluent's tools.
     is_strict: bool,
+    warnings: Vec<String>,
 }
 
 impl Writer {
@@ -27,23 +30,30 @@ impl Writer {
     /// # Errors
     /// Invalid options, or the registry refuses or does not answer.
     pub fn new(options: &Parsed, target: Target<'_>) -> CliResult<Self> {
-        let choice = Choice::parse(options)?;
+        let (choice, framing) = (Choice::parse(options)?, Framing::of(options)?);
         let confluent = options::format_of_line_reader(target.class);
-        let default_of = |serializer: &str| confluent.filter(|_| !target.own.contains_key(serializer));
-        let has_keys = target.own.get("parse.key").is_some_and(is_true);
-        let key = choice.key.or(default_of("key.serializer").filter(|_| has_keys));
-        let value = choice.value.or(default_of("value.serializer"));
-        if key.is_none() && value.is_none() {
-            return Ok(Self::default());
-        }
         let sources = Sources {
             options,
             client: target.client,
             own: target.own,
+            is_confluent: confluent.is_some(),
         };
+        let has_other_input = options.given().any(|(o, _)| matches!(o.name, "file" | "input-format"));
+        let dialect = sources.dialect(std::io::stdin().is_terminal() && !has_other_input)?;
+        let default_of = |serializer: &str| confluent.filter(|_| !target.own.contains_key(serializer));
+        let has_keys = target.own.get("parse.key").is_some_and(is_true);
+        let (key_file, key_kind) = sources.key_file(&choice)?.unzip();
+        let key = key_kind.map(Format::of).or(choice.key);
+        let key = key.or(default_of("key.serializer").filter(|_| has_keys));
+        let value = choice.value.or(default_of("value.serializer"));
+        if key.is_none() && value.is_none() {
+            return Ok(Self::default());
+        }
+        let lacks_file = key.is_some() && key_file.is_none() || value.is_some() && choice.file.is_none();
         // Without a registry, records have no schema id before their data.
-        let registry = match &choice.file {
-            Some(_) if key.is_none() => sources.known_registry()?,
+        let registry = match framing {
+            Some(Framing::None) if !lacks_file => None,
+            None if !lacks_file => sources.known_registry()?,
             _ => Some(sources.registry()?),
         };
         let part = |name: &'static str, format: Format, file: Option<&str>| {
@@ -53,15 +63,35 @@ impl Writer {
                 target,
                 message: choice.message.as_deref().filter(|_| name == "value"),
             };
-            part.encoder(registry.as_ref(), file)
+            let is_bare = file.is_some() && framing == Some(Framing::None);
+            let encoder = part.encoder(registry.as_ref().filter(|_| !is_bare), file)?;
+            match (encoder.with_dialect(dialect), sources.flag(VALIDATES)) {
+                (encoder, Some(false)) => Ok(encoder),
+                (encoder, _) => encoder.validating().map_err(|e| {
+                    CliError::failed(format!(
+                        "the schema of the {name}s cannot check records: {e}; '--reader-property {VALIDATES}=false' \
+                         writes them unchecked"
+                    ))
+                }),
+            }
         };
         Ok(Self {
-            key: key.map(|format| part("key", format, None)).transpose()?,
+            key: key.map(|format| part("key", format, key_file)).transpose()?,
             value: value
                 .map(|format| part("value", format, choice.file.as_deref()))
                 .transpose()?,
+            dialect,
             is_strict: confluent.is_some(),
+            warnings: registry
+                .iter()
+                .flat_map(|registry| sources.warnings(registry))
+                .collect(),
         })
+    }
+
+    /// The settings that are not obeyed, as sentences for the user.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
     }
 
     /// Whether keys and values are JSON that a schema describes.
@@ -87,11 +117,19 @@ impl Writer {
     }
 
     fn encode(&self, encoder: &Encoder, json: &[u8]) -> Result<Vec<u8>, String> {
-        let json = String::from_utf8_lossy(json);
-        encoder.encode(&json).or_else(|e| {
-            let quoted = serde_json::Value::String(json.into_owned()).to_string();
-            let as_string = (!self.is_strict).then(|| encoder.encode(&quoted).ok()).flatten();
-            as_string.ok_or_else(|| e.to_string())
+        if self.is_strict {
+            return encoder
+                .encode(&String::from_utf8_lossy(json))
+                .map_err(|e| e.to_string());
+        }
+        let json = std::str::from_utf8(json).map_err(|e| format!("it is not UTF-8: {e}"))?;
+        encoder.encode_line(json).map_err(|e| match encoder.schema() {
+            Schema::Avro(schema)
+                if self.dialect == Dialect::Exact && schema.encode(json, Dialect::Readable).is_ok() =>
+            {
+                format!("{e}; '--avro-json readable' takes it as it is")
+            }
+            _ => e.to_string(),
         })
     }
 }
@@ -119,7 +157,7 @@ impl Part<'_> {
             }
             (None, path) => {
                 let kind = self.format.schema_type().unwrap_or_default();
-                (file::parse(Path::new(path.unwrap_or_default()), kind, &[])?, None)
+                (schema_file::parse(Path::new(path.unwrap_or_default()), kind)?, None)
             }
         };
         Encoder::new(schema, id, self.message)
@@ -131,15 +169,25 @@ impl Part<'_> {
         if let Some(id) = self.property("schema.id") {
             let wrong = || CliError::failed(format!("{}.schema.id={id} is not a number", self.name));
             let id: u32 = id.trim().parse().map_err(|_| wrong())?;
-            return Ok((id, registry.text(&SchemaId::Id(id))?));
+            let subject = self.subject(registry, None).ok();
+            return Ok((id, registry.text_of(&SchemaId::Id(id), subject.as_deref())?));
         }
         let flag = |names: [&str; 2], default: bool| {
             let given = names.iter().find_map(|name| self.target.own.get(name));
             given.map_or(default, is_true)
         };
-        let given = self.text(path)?;
+        let may_register = flag(["auto.register", "auto.register.schemas"], true);
+        let wants_latest = flag(["use.latest.version", "latest"], false);
+        let path = path.or(self.property("schema.file")).map(Path::new);
+        let mut given = self.text(path)?;
+        if let (Some(schema), Some(path), false) = (&mut given, path, wants_latest)
+            && schema.kind == SchemaType::Json
+            && schema.references.is_empty()
+        {
+            schema.references = schema_file::references(registry, path, &schema.text, may_register)?;
+        }
         let subject = self.subject(registry, given.as_ref())?;
-        let Some(schema) = given.filter(|_| !flag(["use.latest.version", "latest"], false)) else {
+        let Some(schema) = given.filter(|_| !wants_latest) else {
             let latest = registry.version(&subject, "latest")?;
             if self.format.schema_type().is_some_and(|kind| kind != latest.schema.kind) {
                 let kind = latest.schema.kind;
@@ -150,7 +198,7 @@ impl Part<'_> {
             return Ok((latest.id, latest.schema));
         };
         let normalize = flag(["normalize", "normalize.schemas"], false);
-        let id = match flag(["auto.register", "auto.register.schemas"], true) {
+        let id = match may_register {
             true => registry.register(&subject, &schema, normalize)?,
             false => registry.look_up(&subject, &schema, normalize)?.id,
         };
@@ -158,9 +206,10 @@ impl Part<'_> {
     }
 
     /// The schema given on the command line, as a file or in full.
-    fn text(&self, path: Option<&str>) -> CliResult<Option<SchemaText>> {
-        let text = match (path.or(self.property("schema.file")), self.property("schema")) {
-            (Some(path), _) => file::read(Path::new(path))?,
+    fn text(&self, path: Option<&Path>) -> CliResult<Option<SchemaText>> {
+        let kind = self.format.schema_type().unwrap_or_default();
+        let text = match (path, self.property("schema")) {
+            (Some(path), _) => schema_file::read(path, kind)?,
             (None, Some(text)) => text.to_owned(),
             (None, None) => return Ok(None),
         };
@@ -178,11 +227,7 @@ impl Part<'_> {
             }
             None => Vec::new(),
         };
-        Ok(Some(SchemaText {
-            kind: self.format.schema_type().unwrap_or_default(),
-            text,
-            references,
-        }))
+        Ok(Some(SchemaText { kind, text, references }))
     }
 
     fn subject(&self, registry: &Client, schema: Option<&SchemaText>) -> CliResult<String> {

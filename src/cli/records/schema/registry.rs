@@ -4,7 +4,7 @@ use crate::connect::{Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Ui};
 use kt_cli_base::contexts_file::{Context, Contexts};
 use kt_client::props::Properties;
-use kt_schemas::client::{Client, Settings};
+use kt_schemas::client::Client;
 
 /// The environment variable with the registry's URL. `kt dev` sets it, and other tools read it.
 pub const URL_VARIABLE: &str = "SCHEMA_REGISTRY_URL";
@@ -43,7 +43,9 @@ impl RegistryArgs {
         if let Some(url) = &self.schema_registry {
             props.set(URL, url);
         }
-        connect_or_default(&mut props)
+        let client = connect_or_default(&mut props)?;
+        client.warnings().iter().try_for_each(|warning| ui.warn(warning))?;
+        Ok(client)
     }
 
     /// Like [`RegistryArgs::client`], but refuses the registry of a protected context.
@@ -81,7 +83,7 @@ pub fn connect_or_default(props: &mut Properties) -> CliResult<Client> {
 /// # Errors
 /// A setting is invalid.
 pub fn connect(props: &Properties) -> CliResult<Client> {
-    Ok(Client::new(Settings::from_properties(|name| props.get(name))?))
+    Ok(Client::from_properties(props)?)
 }
 
 /// Refuses a change to the schema registry of a protected context.
