@@ -49,10 +49,10 @@ fn normalize_message(message: &mut Message, scope: &str, pool: &Pool) {
         normalize_fields(fields, &scope, pool);
         groups
             .iter_mut()
-            .for_each(|group| normalize_fields(&mut group.fields, &scope, pool));
+            .for_each(|group| normalize_message(&mut group.body, &scope, pool));
     }
     for group in &mut message.groups {
-        normalize_fields(&mut group.fields, &joined(&scope, &group.name), pool);
+        normalize_message(&mut group.body, &scope, pool);
     }
     message.groups.sort_by_key(|group| group.number);
     message
@@ -90,6 +90,11 @@ fn normalize_enum(one: &mut Enum) {
 
 fn split_reserved(reserved: &mut Vec<Vec<Range>>) {
     *reserved = reserved.drain(..).flatten().map(|range| vec![range]).collect();
+    // Numbers come before names.
+    reserved.sort_by_cached_key(|ranges| match &ranges[0] {
+        Range::One(start) | Range::Span(start, _) => (None, *start),
+        Range::Name(name) => (Some(name.clone()), 0),
+    });
 }
 
 pub fn full_name(name: &TypeName, scope: &str, pool: &Pool) -> TypeName {
@@ -104,6 +109,35 @@ pub fn full_name(name: &TypeName, scope: &str, pool: &Pool) -> TypeName {
             Box::new(full_name(value, scope, pool)),
         ),
     }
+}
+
+/// Returns the file with `map<..>` in place of the messages that spell out the entries of maps. `None` if it has none.
+#[cfg(feature = "registry")]
+pub fn with_maps(file: &File) -> Option<File> {
+    fn fold(messages: &mut [Message]) -> bool {
+        let mut has_changed = false;
+        for message in messages {
+            has_changed |= fold_maps(message) | fold(&mut message.messages);
+        }
+        has_changed
+    }
+    let mut file = file.clone();
+    fold(&mut file.messages).then_some(file)
+}
+
+/// Does the same for the fields of one message. Returns whether it had such entries.
+pub fn fold_maps(message: &mut Message) -> bool {
+    let (entries, others): (Vec<_>, Vec<_>) = message.messages.drain(..).partition(Message::is_map_entry);
+    message.messages = others;
+    for field in message.fields.iter_mut().filter(|field| field.is_repeated()) {
+        let TypeName::Plain(name) = &field.kind else { continue };
+        let is_its_type = |entry: &&Message| name.rsplit('.').next() == Some(entry.name.as_str());
+        if let Some(entry) = entries.iter().find(is_its_type) {
+            let part = |place: usize| Box::new(entry.fields[place].kind.clone());
+            (field.label, field.kind) = (None, TypeName::Map(part(0), part(1)));
+        }
+    }
+    !entries.is_empty()
 }
 
 /// Removes extensions, and options that are extensions.

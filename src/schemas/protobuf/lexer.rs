@@ -6,19 +6,16 @@ use crate::InvalidSchema;
 pub struct Lexer<'a> {
     text: &'a str,
     at: usize,
-    /// Whether to accept comments where the registry rejects them.
-    pub any_comments: bool,
 }
+
+/// Why the registry refuses some comments that `protoc` accepts.
+pub const AFTER_COMMENT: &str = "no syntax may follow trailing comment";
 
 type Result<T> = std::result::Result<T, InvalidSchema>;
 
 impl<'a> Lexer<'a> {
     pub fn new(text: &'a str) -> Self {
-        Self {
-            text,
-            at: 0,
-            any_comments: false,
-        }
+        Self { text, at: 0 }
     }
 
     pub fn position(&self) -> usize {
@@ -91,7 +88,7 @@ impl<'a> Lexer<'a> {
         };
         blank(self);
         let rest = &self.text[self.at..];
-        if self.any_comments || !rest.starts_with('/') || rest.starts_with("//") {
+        if !rest.starts_with('/') || rest.starts_with("//") {
             return Ok(());
         }
         if !rest.starts_with("/*") {
@@ -101,7 +98,7 @@ impl<'a> Lexer<'a> {
         blank(self);
         match self.byte() {
             None | Some(b'\n') => Ok(()),
-            Some(_) => Err(self.error("no syntax may follow trailing comment")),
+            Some(_) => Err(self.error(AFTER_COMMENT)),
         }
     }
 

@@ -1,10 +1,13 @@
 //! Protobuf: schemas as the registry reads, prints and compares them.
 //!
 //! - [`parser`], [`lexer`], [`options`]: from text to a [`tree`]
+//! - [`protoc`]: the same as `protoc` does it, with all its checks
+//! - [`features`], [`groups`]: what editions and groups mean
 //! - [`print`]: from a tree to the text that is stored
 //! - [`forms`], [`descriptor`]: the other forms that the registry returns
 //! - [`pool`], [`known`]: the types that a schema can name
 //! - [`data`]: the records themselves
+//! - [`indexes`], [`warnings`]: which message a record is, and what is doubtful about it
 //! - [`disk`]: schemas in files that import others
 //! - [`compatibility`]: what one schema cannot read of another's records
 
@@ -16,49 +19,82 @@ mod compatibility;
 mod data;
 mod descriptor;
 mod disk;
+mod features;
 mod forms;
+mod groups;
+mod indexes;
 mod known;
 mod lexer;
 mod options;
 mod parser;
 mod pool;
 mod print;
+mod protoc;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod warnings;
 
 pub use data::Style;
 pub use descriptor::is_descriptor;
+pub use disk::{Source, Sources};
 
 #[derive(Debug, Clone)]
 pub struct Schema {
     file: Arc<tree::File>,
     pool: Arc<pool::Pool>,
+    warnings: Arc<warnings::Warnings>,
+}
+
+/// Reads a text as the registry does, or else as `protoc` does, whose syntax has more: editions, for example.
+fn parse_text(text: &str) -> Result<tree::File, InvalidSchema> {
+    parser::parse(text).or_else(|invalid| match protoc::parse(text) {
+        _ if invalid.0.ends_with(lexer::AFTER_COMMENT) || !invalid.0.contains("Syntax error") => Err(invalid),
+        Ok((file, _)) => Ok(file),
+        Err(why) if invalid.0.ends_with("unexpected label: edition") => Err(InvalidSchema(format!(
+            "Could not parse Protobuf - Syntax error in :{why}"
+        ))),
+        Err(_) => Err(invalid),
+    })
+}
+
+/// Reads a text or a descriptor.
+fn parse_file(text: &str) -> Result<tree::File, InvalidSchema> {
+    parse_text(text).or_else(|invalid| match descriptor::read(text) {
+        // The text of a descriptor is checked like any other.
+        Some(file) => parse_text(&print::print(&file)),
+        None => Err(invalid),
+    })
 }
 
 impl Schema {
     pub fn parse(text: &str, dependencies: &[Dependency]) -> Result<Self, InvalidSchema> {
-        let file = match parser::parse(text) {
-            Ok(file) => file,
-            // The text of a descriptor is checked like any other.
-            Err(invalid) => match descriptor::read(text) {
-                Some(file) => parser::parse(&print::print(&file))?,
-                None => return Err(invalid),
-            },
-        };
+        let file = parse_file(text)?;
         let others = dependencies
             .iter()
-            .map(|Dependency { name, text }| Ok((name.clone(), parser::parse(text)?)));
-        Self::new(file, others.collect::<Result<_, _>>()?)
+            .map(|Dependency { name, text }| Ok((name.clone(), parse_file(text)?)));
+        Self::new(file, others.collect::<Result<_, _>>()?, pool::Resolved::new())
     }
 
     /// `others` are the files that this one refers to, with the names it has for them.
-    fn new(file: tree::File, others: Vec<(String, tree::File)>) -> Result<Self, InvalidSchema> {
-        let pool = pool::Pool::new(&file, others)?;
+    fn new(
+        file: tree::File,
+        others: Vec<(String, tree::File)>,
+        resolved: pool::Resolved,
+    ) -> Result<Self, InvalidSchema> {
+        let pool = pool::Pool::new(&file, others, resolved)?;
         Ok(Self {
             file: Arc::new(file),
             pool: Arc::new(pool),
+            warnings: Arc::default(),
         })
+    }
+
+    /// The same schema with `map<..>` where this one spells out the entries of maps. `None` if it does not.
+    #[cfg(feature = "registry")]
+    pub(crate) fn with_maps(&self) -> Option<Self> {
+        let file = Arc::new(forms::with_maps(&self.file)?);
+        Some(Self { file, ..self.clone() })
     }
 
     pub fn text(&self) -> String {
@@ -84,6 +120,7 @@ impl Schema {
     /// Where the schema declares a message: its place in the file, then in the message there, and so on. `name` may lack
     /// the package.
     pub fn find_message(&self, name: &str) -> Option<Vec<usize>> {
+        let name = name.strip_prefix('.').unwrap_or(name);
         let name = name
             .strip_prefix(self.file.package())
             .and_then(|rest| rest.strip_prefix('.'))
@@ -100,24 +137,8 @@ impl Schema {
 
     /// The index in the pool of a message that [`Schema::find_message`] found.
     fn message(&self, indexes: &[usize]) -> Result<usize, InvalidData> {
-        let mut name = self.file.package().to_owned();
-        let mut messages = &self.file.messages;
-        let mut maps = 0;
-        for index in indexes {
-            // Some serializers count the entries of maps as messages, too.
-            let message = messages
-                .get(*index)
-                .or_else(|| messages.get(index.checked_sub(maps)?))
-                .ok_or_else(|| InvalidData(format!("the schema has no message {indexes:?}")))?;
-            name = pool::joined(&name, &message.name);
-            messages = &message.messages;
-            let is_map = |field: &&tree::Field| matches!(field.kind, tree::TypeName::Map(..));
-            maps = message.fields.iter().filter(is_map).count();
-        }
-        match self.pool.find("", &name) {
-            Some(pool::Kind::Message(place)) => Ok(place),
-            _ => Err(InvalidData("the schema has no message".to_owned())),
-        }
+        let candidates = indexes::candidates(&self.file, &self.pool, indexes);
+        candidates.first().copied().ok_or_else(|| indexes::no_message(indexes))
     }
 
     /// The name of a message with its package.
@@ -128,7 +149,15 @@ impl Schema {
 
     /// Converts a record, without the bytes before it, to JSON.
     pub fn to_json(&self, message: &[usize], record: &[u8], style: Style) -> Result<String, InvalidData> {
-        data::to_json(&self.pool, self.message(message)?, record, style)
+        Ok(self
+            .warnings
+            .note(data::to_json(&self.pool, self.message(message)?, record, style)?))
+    }
+
+    /// What the user should know about the records that were converted to JSON: that they had fields which the schema
+    /// lacks, for example. Each warning is returned once.
+    pub fn take_warning(&self) -> Option<String> {
+        self.warnings.take()
     }
 
     /// Converts JSON to a record. Fields may have the schema's names or JSON's.

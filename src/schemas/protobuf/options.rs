@@ -5,7 +5,7 @@ use super::tree::{Setting, Value};
 use crate::InvalidSchema;
 
 /// Deeper values would exhaust the stack.
-const MAX_DEPTH: usize = 100;
+pub const MAX_DEPTH: usize = 100;
 
 type Result<T> = std::result::Result<T, InvalidSchema>;
 
@@ -46,6 +46,16 @@ pub fn list(lexer: &mut Lexer<'_>) -> Result<Vec<Setting>> {
             return Err(lexer.error("expected ',' or ']'"));
         }
     }
+}
+
+/// The registry keeps two options of a field apart from the others, and writes them last.
+pub fn of_field(mut options: Vec<Setting>) -> Vec<Setting> {
+    options.sort_by_key(|option| match option.name.as_str() {
+        "default" => 1,
+        "json_name" => 2,
+        _ => 0,
+    });
+    options
 }
 
 fn value(lexer: &mut Lexer<'_>, depth: usize) -> Result<Value> {
@@ -93,7 +103,8 @@ fn map(lexer: &mut Lexer<'_>, depth: usize) -> Result<Value> {
     Ok(Value::Map(merge_repeated(entries)))
 }
 
-fn merge_repeated(entries: Vec<(String, Value)>) -> Vec<(String, Value)> {
+/// Gives each name one value: a list, if it has several.
+pub fn merge_repeated(entries: Vec<(String, Value)>) -> Vec<(String, Value)> {
     let mut places = std::collections::HashMap::new();
     let mut values: Vec<(String, Vec<Value>)> = Vec::new();
     for (name, value) in entries {

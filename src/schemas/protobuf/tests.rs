@@ -193,7 +193,7 @@ fn files_import_others() {
     write("shop/parts/line.proto", "import \"gone.proto\"; message Line {}");
     let error = read().unwrap_err().0;
     assert!(
-        error.ends_with("line.proto imports gone.proto, which is in none of its directories"),
+        error.contains("line.proto imports gone.proto, which is in none of its directories"),
         "{error}"
     );
     std::fs::remove_dir_all(&directory).unwrap();

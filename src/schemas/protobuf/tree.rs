@@ -3,10 +3,14 @@
 #[derive(Debug, Clone, Default)]
 pub struct File {
     pub syntax: Option<String>,
+    /// The year. A file has this or a syntax.
+    pub edition: Option<u16>,
     pub package: Option<String>,
     pub imports: Vec<String>,
     pub public_imports: Vec<String>,
     pub weak_imports: Vec<String>,
+    /// Files that only options may use.
+    pub option_imports: Vec<String>,
     pub options: Vec<Setting>,
     pub messages: Vec<Message>,
     pub enums: Vec<Enum>,
@@ -28,12 +32,14 @@ impl File {
             .iter()
             .chain(&self.public_imports)
             .chain(&self.weak_imports)
+            .chain(&self.option_imports)
     }
 }
 
 #[derive(Debug, Clone, Default)]
 pub struct Message {
     pub name: String,
+    pub visibility: Option<Visibility>,
     pub reserved: Vec<Vec<Range>>,
     pub options: Vec<Setting>,
     pub fields: Vec<Field>,
@@ -43,6 +49,30 @@ pub struct Message {
     pub extensions: Vec<Extensions>,
     pub messages: Vec<Message>,
     pub enums: Vec<Enum>,
+    /// The names of the nested messages, groups and map entries as `protoc` lists them. Empty if that is not known,
+    /// because the text was laid out anew.
+    pub order: Vec<String>,
+}
+
+impl Message {
+    /// Whether this spells out the entries of a map, as descriptors do.
+    pub fn is_map_entry(&self) -> bool {
+        let numbers = self.fields.iter().map(|field| field.number);
+        is_set(&self.options, "map_entry") && numbers.eq([1, 2]) && self.oneofs.is_empty()
+    }
+
+    /// The fields, also those in oneofs.
+    pub fn all_fields(&self) -> impl Iterator<Item = &Field> {
+        let members = self.oneofs.iter().flat_map(|oneof| &oneof.fields);
+        self.fields.iter().chain(members)
+    }
+}
+
+/// Whether other files may use a message or an enum.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Visibility {
+    Export,
+    Local,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -76,15 +106,39 @@ pub struct Field {
     pub name: String,
     pub number: i32,
     pub options: Vec<Setting>,
+    /// Whether it was declared as a [`Group`].
+    pub is_group: bool,
+}
+
+impl Field {
+    /// The key or the value of a map.
+    pub fn of_entry(name: &str, number: i32, kind: &TypeName) -> Self {
+        Self {
+            label: None,
+            kind: kind.clone(),
+            name: name.to_owned(),
+            number,
+            options: Vec::new(),
+            is_group: false,
+        }
+    }
+
+    pub fn is_map(&self) -> bool {
+        matches!(self.kind, TypeName::Map(..))
+    }
+
+    pub fn is_repeated(&self) -> bool {
+        self.is_map() || self.label == Some(Label::Repeated)
+    }
 }
 
 /// A field and the message that it holds, in one declaration.
 #[derive(Debug, Clone)]
 pub struct Group {
     pub label: Option<Label>,
-    pub name: String,
     pub number: i32,
-    pub fields: Vec<Field>,
+    pub options: Vec<Setting>,
+    pub body: Message,
 }
 
 #[derive(Debug, Clone)]
@@ -101,9 +155,10 @@ impl Oneof {
     }
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Enum {
     pub name: String,
+    pub visibility: Option<Visibility>,
     pub reserved: Vec<Vec<Range>>,
     pub options: Vec<Setting>,
     pub values: Vec<EnumValue>,
@@ -169,11 +224,27 @@ impl Setting {
     }
 }
 
+/// The value of an option.
+pub fn option<'a>(options: &'a [Setting], name: &str) -> Option<&'a Value> {
+    let found = options.iter().find(|option| option.name == name);
+    found.map(|option| &option.value)
+}
+
+/// Whether an option is `true`.
+pub fn is_set(options: &[Setting], name: &str) -> bool {
+    matches!(option(options, name), Some(Value::Word(word)) if word == "true")
+}
+
+/// The highest number of a field.
+pub const LAST_NUMBER: i32 = 536_870_911;
+
 #[derive(Debug, Clone, PartialEq)]
 pub enum Value {
     /// A number, a boolean or the name of an enum's value.
     Word(String),
     Text(String),
+    /// A string that is not printable text.
+    Bytes(Vec<u8>),
     List(Vec<Value>),
     Map(Vec<(String, Value)>),
 }

@@ -3,7 +3,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 
 use super::Schema;
 use super::pool::{FieldType, Kind, MessageType, Scalar, joined};
@@ -19,7 +19,7 @@ pub fn faults(reader: &Schema, writer: &Schema, direction: Direction) -> Vec<Str
         writer,
         names: (direction.reader(), direction.writer()),
         faults: Vec::new(),
-        imported: Vec::new(),
+        compared: HashMap::new(),
     };
     comparison.run();
     comparison.faults
@@ -31,8 +31,8 @@ struct Comparison<'a> {
     /// What the descriptions of faults call the two: "new" and "old".
     names: (&'static str, &'static str),
     faults: Vec<String>,
-    /// Pairs of messages from other files, still to be compared.
-    imported: Vec<Pair>,
+    /// The pairs of messages that fields have led to, and whether they fit. Those still being compared do.
+    compared: HashMap<(usize, usize), bool>,
 }
 
 /// The messages that a field holds, as indexes in the two pools.
@@ -51,7 +51,7 @@ impl Comparison<'_> {
         if reader_package != writer_package {
             self.fault(
                 "PACKAGE_CHANGED",
-                format!("The package at path '#/' in the {read} schema does not match the {written} schema"),
+                format!("The package at '#/' in the {read} schema does not match the package in the {written} schema"),
             );
         }
         self.messages(
@@ -59,12 +59,6 @@ impl Comparison<'_> {
             (reader_package, &reader.file.messages),
             (writer_package, &writer.file.messages),
         );
-        let mut seen = HashSet::new();
-        while let Some(pair) = self.imported.pop() {
-            if pair.depth <= MAX_DEPTH && seen.insert((pair.reader, pair.writer)) {
-                self.fields(&pair);
-            }
-        }
     }
 
     fn fault(&mut self, kind: &str, description: String) {
@@ -76,7 +70,7 @@ impl Comparison<'_> {
     fn messages(&mut self, path: &str, reader: (&str, &[Message]), writer: (&str, &[Message])) {
         let (read, written) = self.names;
         let readable: HashMap<_, _> = reader.1.iter().map(|message| (&message.name, message)).collect();
-        for message in writer.1 {
+        for message in writer.1.iter().filter(|message| !message.is_map_entry()) {
             let path = format!("{path}/{}", message.name);
             let Some(readable) = readable.get(&message.name) else {
                 let why =
@@ -126,30 +120,30 @@ impl Comparison<'_> {
         }
         for (name, members) in &reader.oneofs {
             let path = format!("{}/{name}", pair.path);
-            let moved: Vec<_> = members
+            let moved = members
                 .keys()
                 .filter(|number| writer.outside_oneofs.contains_key(number))
-                .collect();
-            let Some(known) = writer.oneofs.get(name) else {
-                if moved.len() > 1 {
-                    let why = format!(
-                        "Multiple fields in the oneof at path '{path}' in the {read} schema are outside a oneof in the \
-                         {written} schema"
-                    );
-                    self.fault("MULTIPLE_FIELDS_MOVED_TO_ONEOF", why);
-                }
-                continue;
-            };
-            for number in moved {
+                .count();
+            let was_in_oneof = |number| writer.oneofs.values().any(|members| members.contains_key(number));
+            if moved > 1 {
                 let why = format!(
-                    "The field at path '{path}/{number}' in the {read} schema is outside the existing oneof in the \
+                    "Multiple fields in the oneof at path '{path}' in the {read} schema are outside a oneof in the \
+                     {written} schema"
+                );
+                self.fault("MULTIPLE_FIELDS_MOVED_TO_ONEOF", why);
+            } else if moved == 1 && members.keys().any(was_in_oneof) {
+                let why = format!(
+                    "A field in the oneof at path '{path}' in the {read} schema is outside an existing oneof in the \
                      {written} schema"
                 );
                 self.fault("FIELD_MOVED_TO_EXISTING_ONEOF", why);
             }
+            let Some(known) = writer.oneofs.get(name) else { continue };
             for (number, field) in known {
                 let path = format!("{path}/{number}");
                 if let Some(readable) = members.get(number) {
+                    self.types(&path, pair.depth, readable, field);
+                } else if let Some(readable) = reader.outside_oneofs.get(number) {
                     self.types(&path, pair.depth, readable, field);
                 } else {
                     let why =
@@ -168,24 +162,34 @@ impl Comparison<'_> {
                 let old = &self.writer.pool.messages[known];
                 if new.is_entry && old.is_entry {
                     for (new, old) in new.fields.iter().zip(&old.fields) {
-                        self.types(path, depth, new, old);
+                        // An entry that is spelled out may have labels, which mean nothing.
+                        let plain = |field: &FieldType| FieldType {
+                            label: None,
+                            ..field.clone()
+                        };
+                        if depth <= MAX_DEPTH {
+                            self.types(path, depth + 1, &plain(new), &plain(old));
+                        }
                     }
                 } else if new.is_entry || old.is_entry {
                     self.report_kind_change(path);
-                } else if without_package(&new.name, self.reader) != without_package(&old.name, self.writer) {
+                } else if without_package(&new.name, self.reader) != without_package(&old.name, self.writer)
+                    || self.reader.pool.is_imported(readable) && !self.imported_fits(depth + 1, readable, known)
+                {
                     let why = format!(
                         "The type of a MESSAGE field at path '{path}' in the {read} schema does not match its type in \
                          the {written} schema"
                     );
                     self.fault("FIELD_NAMED_TYPE_CHANGED", why);
-                } else if reader.is_group || self.reader.pool.is_imported(readable) {
-                    let pair = Pair {
+                } else if reader.is_group != writer.is_group {
+                    self.report_kind_change(path);
+                } else if reader.is_group && !self.reader.pool.is_imported(readable) {
+                    self.fits(&Pair {
                         path: path.to_owned(),
                         depth: depth + 1,
                         reader: readable,
                         writer: known,
-                    };
-                    self.imported.push(pair);
+                    });
                 }
             }
             (Kind::Message(_), _) | (_, Kind::Message(_)) => self.report_kind_change(path),
@@ -196,8 +200,46 @@ impl Comparison<'_> {
                 );
                 self.fault("FIELD_SCALAR_KIND_CHANGED", why);
             }
+            // A field without a label fits all. Strings and bytes are encoded alike with each label.
+            (kind, _)
+                if wire_equivalent(kind) != Scalar::String
+                    && reader.label.zip(writer.label).is_some_and(|(new, old)| new != old) =>
+            {
+                let why = format!(
+                    "The label for a NUMERIC field at path '{path}' in the {read} schema does not match its label in \
+                     the {written} schema"
+                );
+                self.fault("FIELD_NUMERIC_LABEL_CHANGED", why);
+            }
             _ => {}
         }
+    }
+
+    /// Compares the two versions of a message from another file. Its faults have its own name as their path.
+    fn imported_fits(&mut self, depth: usize, reader: usize, writer: usize) -> bool {
+        let name = &self.reader.pool.messages[reader].name;
+        let path = format!("#/{}", name.rsplit('.').next().unwrap_or_default());
+        self.fits(&Pair {
+            path,
+            depth,
+            reader,
+            writer,
+        })
+    }
+
+    /// Adds the faults of a pair of messages, the first time only.
+    fn fits(&mut self, pair: &Pair) -> bool {
+        let key = (pair.reader, pair.writer);
+        if let Some(fits) = self.compared.get(&key) {
+            return *fits;
+        }
+        let before = self.faults.len();
+        if pair.depth <= MAX_DEPTH {
+            self.compared.insert(key, true);
+            self.fields(pair);
+            self.compared.insert(key, self.faults.len() == before);
+        }
+        self.faults.len() == before
     }
 
     fn report_kind_change(&mut self, path: &str) {

@@ -25,9 +25,28 @@ fn compatibility_depends_on_the_wire_format() {
     for (old, new, backward, forward) in [
         (
             "optional int32 x = 1;",
-            "repeated uint64 renamed = 1; optional E other = 2;",
+            "optional uint64 renamed = 1; optional E other = 2;",
             &[][..],
             &[][..],
+        ),
+        (
+            "required int32 x = 1;",
+            "optional int32 x = 1;",
+            &["FIELD_NUMERIC_LABEL_CHANGED"],
+            &["FIELD_NUMERIC_LABEL_CHANGED"],
+        ),
+        ("optional string x = 1;", "repeated string x = 1;", &[], &[]),
+        (
+            "map<int32, int32> x = 1;",
+            "repeated XEntry x = 1; message XEntry { option map_entry = true; optional int32 key = 1; optional int32 value = 2; }",
+            &[],
+            &[],
+        ),
+        (
+            "oneof o { B x = 1; } optional B y = 2;",
+            "oneof o { B x = 1; B y = 2; }",
+            &["FIELD_MOVED_TO_EXISTING_ONEOF"],
+            &[],
         ),
         ("optional E x = 1;", "optional bool x = 1;", &[], &[]),
         ("optional bytes x = 1;", "optional string x = 1;", &[], &[]),
@@ -111,6 +130,7 @@ fn imported_messages_are_compared_as_well() {
     };
     assert!(with("int32").faults(&with("int64"), Direction::Backward).is_empty());
     let faults = with("int32").faults(&with("string"), Direction::Backward);
-    assert_eq!(faults.len(), 1);
-    assert!(faults[0].contains("'#/A/7/1'"), "{}", faults[0]);
+    assert_eq!(faults.len(), 2);
+    assert!(faults[0].contains("SCALAR field at path '#/Part/1'"), "{faults:?}");
+    assert!(faults[1].contains("MESSAGE field at path '#/A/7'"), "{faults:?}");
 }

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 
-use super::found::{content, default_of, found, number};
+use super::found::{Unknown, content, default_of, found, number};
 use super::wire::Raw;
 use super::{Fault, MAX_DEPTH, Result, known, message_of_url};
 use crate::protobuf::pool::{FieldType, Kind, MessageType, Pool, Scalar, WellKnown};
@@ -35,6 +35,7 @@ pub struct Decoder<'a> {
     pub pool: &'a Pool,
     pub style: Style,
     pub json: String,
+    pub unknown: Unknown<'a>,
 }
 
 impl<'a> Decoder<'a> {
@@ -55,8 +56,8 @@ impl<'a> Decoder<'a> {
     }
 
     /// The fields of a message in the order of their numbers, without the braces.
-    fn fields(&mut self, message: &MessageType, record: &[u8], depth: usize) -> Result<()> {
-        let found = found(message, record)?;
+    fn fields(&mut self, message: &'a MessageType, record: &[u8], depth: usize) -> Result<()> {
+        let found = found(message, record, &mut self.unknown)?;
         let mut rest = &found[..];
         for (index, field) in message.fields.iter().enumerate() {
             let (values, after) = rest.split_at(rest.partition_point(|(found, _)| *found == index));
@@ -127,7 +128,7 @@ impl<'a> Decoder<'a> {
         let [key, value] = &pool.messages[entry].fields[..] else {
             return Err(Fault::new("the entries of a map have no key and value"));
         };
-        let found = found(&pool.messages[entry], record)?;
+        let found = found(&pool.messages[entry], record, &mut self.unknown)?;
         let last = |index, kind| match found.iter().rfind(|(found, _)| *found == index) {
             Some((_, value)) => *value,
             None => default_of(kind),
@@ -177,7 +178,7 @@ impl<'a> Decoder<'a> {
             }
             Scalar::Int32 | Scalar::Sfixed32 => write!(json, "{}", bits as i32),
             Scalar::Uint32 | Scalar::Fixed32 => write!(json, "{}", bits as u32),
-            Scalar::Sint32 => write!(json, "{}", varint::unzigzag(bits) as i32),
+            Scalar::Sint32 => write!(json, "{}", varint::unzigzag(bits & 0xffff_ffff) as i32),
             // Not every 64-bit integer fits into a JSON number, so these become strings.
             Scalar::Int64 | Scalar::Sfixed64 => write!(json, "\"{}\"", bits as i64),
             Scalar::Uint64 | Scalar::Fixed64 => write!(json, "\"{bits}\""),
@@ -193,8 +194,8 @@ impl<'a> Decoder<'a> {
         Ok(())
     }
 
-    fn well_known(&mut self, known: WellKnown, message: &MessageType, record: &[u8], depth: usize) -> Result<()> {
-        let found = found(message, record)?;
+    fn well_known(&mut self, known: WellKnown, message: &'a MessageType, record: &[u8], depth: usize) -> Result<()> {
+        let found = found(message, record, &mut self.unknown)?;
         let last = |index| {
             found
                 .iter()

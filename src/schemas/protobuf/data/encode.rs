@@ -1,6 +1,6 @@
 //! From JSON to a record's bytes.
 
-use super::scalars::{base64, expected, float, integer};
+use super::scalars::{base64, double, expected, float, integer};
 use super::wire::{push_bytes, push_tag};
 use super::{Fault, Result, known, message_of_url};
 use crate::protobuf::pool::{FieldType, Kind, MessageType, Pool, Scalar, WellKnown};
@@ -34,10 +34,9 @@ impl Encoder<'_> {
         let mut set: Vec<Option<&Value>> = vec![None; message.fields.len()];
         let mut chosen: Vec<Option<&str>> = vec![None; message.oneofs.len()];
         for (name, value) in entries {
-            let index = message
-                .fields
-                .iter()
-                .position(|field| field.json_name == name || field.name == name);
+            let index = message.fields.iter().position(|field| field.name == name);
+            // What is shown has the schema's names, so they come first where two fields compete for one.
+            let index = index.or_else(|| message.fields.iter().position(|field| field.json_name == name));
             let Some(index) = index else {
                 return Err(Fault::new(format!("{} has no such field", message.name)).inside(name));
             };
@@ -164,8 +163,8 @@ impl Encoder<'_> {
             Kind::Message(_) => return Err(Fault::new("a message cannot be here")),
             Kind::Enum(index) => varint::push(out, i64::from(self.enumeration(index, value)?) as u64),
             Kind::Scalar(scalar) => match scalar {
-                Scalar::Double => out.extend(float(value, f64::MAX)?.to_le_bytes()),
-                Scalar::Float => out.extend((float(value, f64::from(f32::MAX))? as f32).to_le_bytes()),
+                Scalar::Double => out.extend(double(value)?.to_le_bytes()),
+                Scalar::Float => out.extend(float(value)?.to_le_bytes()),
                 Scalar::Int32 => varint::push(out, i64::from(integer::<i32>(value, "int32")?) as u64),
                 Scalar::Int64 => varint::push(out, integer::<i64>(value, "int64")? as u64),
                 Scalar::Uint32 => varint::push(out, integer::<u32>(value, "uint32")?.into()),
@@ -207,7 +206,10 @@ impl Encoder<'_> {
         let named = one.values.iter().find(|known| value.as_str() == Some(&known.name));
         match named {
             Some(known) => Ok(known.number),
-            None => integer(value, "value").map_err(|_| expected(&format!("a value of {}", one.name), value)),
+            None => integer(value, "value")
+                .ok()
+                .filter(|number| !one.is_closed || one.value_name(*number).is_some())
+                .ok_or_else(|| expected(&format!("a value of {}", one.name), value)),
         }
     }
 

@@ -1,20 +1,36 @@
 //! Finds the values of a message's fields in a record.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use super::Result;
 use super::wire::{Raw, Reader};
 use crate::protobuf::pool::{Kind, MessageType, Scalar};
 use crate::protobuf::tree::Label;
 
-/// The record's values for the fields of the message, each with the field's index. Unknown fields are left out, and so
-/// are members of a oneof that a later member replaced.
-pub fn found<'r>(message: &MessageType, record: &'r [u8]) -> Result<Vec<(usize, Raw<'r>)>> {
+/// The numbers of fields that are not shown, each after the name of its message.
+pub type Unknown<'a> = BTreeSet<(&'a str, i32)>;
+
+/// How many of them are kept for a warning.
+const MAX_UNKNOWN: usize = 10;
+
+/// The record's values for the fields of the message, each with the field's index. Members of a oneof that a later
+/// member replaced are left out. Fields that the message lacks, or has with another encoding, are added to `unknown`.
+pub fn found<'m, 'r>(
+    message: &'m MessageType,
+    record: &'r [u8],
+    unknown: &mut Unknown<'m>,
+) -> Result<Vec<(usize, Raw<'r>)>> {
     let mut found: Vec<(usize, Raw<'_>)> = Vec::new();
     let mut reader = Reader(record);
+    let mut leave_out = |number| {
+        if unknown.len() < MAX_UNKNOWN {
+            unknown.insert((message.name.as_str(), number));
+        }
+    };
     while !reader.is_empty() {
         let (number, value) = reader.field()?;
         let Ok(index) = message.fields.binary_search_by_key(&number, |field| field.number) else {
+            leave_out(number);
             continue;
         };
         let field = &message.fields[index];
@@ -39,7 +55,7 @@ pub fn found<'r>(message: &MessageType, record: &'r [u8]) -> Result<Vec<(usize, 
                 }
             }
             _ if std::mem::discriminant(&one) == std::mem::discriminant(&value) => found.push((index, value)),
-            _ => {}
+            _ => leave_out(number),
         }
     }
     // The last member of a oneof replaces the others.

@@ -25,7 +25,7 @@ pub fn timestamp(seconds: i64, nanos: i32) -> Result<String> {
 
 pub fn duration(seconds: i64, nanos: i32) -> Result<String> {
     let one_sign = seconds == 0 || nanos == 0 || (seconds < 0) == (nanos < 0);
-    if seconds.abs() > MAX_DURATION_SECONDS || nanos.unsigned_abs() >= 1_000_000_000 || !one_sign {
+    if seconds.saturating_abs() > MAX_DURATION_SECONDS || nanos.unsigned_abs() >= 1_000_000_000 || !one_sign {
         return Err(Fault::new(format!(
             "{seconds} s and {nanos} ns are not a valid duration"
         )));

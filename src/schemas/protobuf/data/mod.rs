@@ -22,15 +22,32 @@ use crate::fault::{Fault, Result};
 /// How deeply messages may be nested. Java has the same limit.
 const MAX_DEPTH: usize = 100;
 
+/// A record as JSON.
+#[derive(Debug)]
+pub struct Shown<'a> {
+    pub json: String,
+    /// What the JSON lacks.
+    pub unknown: found::Unknown<'a>,
+}
+
 /// Converts a record of the message at this index in the pool.
-pub fn to_json(pool: &Pool, message: usize, record: &[u8], style: Style) -> std::result::Result<String, InvalidData> {
+pub fn to_json<'a>(
+    pool: &'a Pool,
+    message: usize,
+    record: &[u8],
+    style: Style,
+) -> std::result::Result<Shown<'a>, InvalidData> {
     let mut decoder = decode::Decoder {
         pool,
         style,
         json: String::new(),
+        unknown: found::Unknown::new(),
     };
     decoder.message(message, record, 0)?;
-    Ok(decoder.json)
+    Ok(Shown {
+        json: decoder.json,
+        unknown: decoder.unknown,
+    })
 }
 
 pub fn from_json(pool: &Pool, message: usize, json: &str) -> std::result::Result<Vec<u8>, InvalidData> {

@@ -134,3 +134,84 @@ fn indexes_may_count_the_entries_of_maps() {
     }
     assert!(schema.to_json(&[0, 2], &[8, 5], Style::CONSOLE).is_err());
 }
+
+fn hex(bytes: &[u8]) -> String {
+    bytes
+        .iter()
+        .fold(String::new(), |text, byte| text + &format!("{byte:02x}"))
+}
+
+/// The bytes are those of protobuf for Python.
+#[test]
+fn editions_choose_the_encoding() {
+    for (text, json, bytes) in [
+        (
+            "message A { int32 a = 1; repeated int32 b = 2; }",
+            r#"{"a":0,"b":[1,2]}"#,
+            "080012020102",
+        ),
+        (
+            "option features = { field_presence: IMPLICIT repeated_field_encoding: EXPANDED };
+             message A { int32 a = 1; repeated int32 b = 2; int32 c = 3 [features.field_presence = EXPLICIT]; }",
+            r#"{"a":0,"b":[1,2],"c":0}"#,
+            "100110021800",
+        ),
+        (
+            "option features.message_encoding = DELIMITED; message A { B a = 1; map<int32, B> b = 2; } message B { int32 c = 1; }",
+            r#"{"a":{"c":1},"b":{"7":{"c":2}}}"#,
+            "0b08010c1206080712020802",
+        ),
+    ] {
+        let schema = Schema::parse(&format!("edition = \"2023\"; {text}"), &[]).unwrap();
+        let record = schema.from_json(&[0], json).unwrap();
+        assert_eq!(hex(&record), bytes, "{text}");
+        assert_eq!(schema.to_json(&[0], &record, Style::CONSOLE).unwrap(), json);
+    }
+    let text = "edition = '2024'; enum E { option features.enum_type = CLOSED; ONE = 1; }
+                message A { E e = 1 [features.field_presence = LEGACY_REQUIRED]; }";
+    let schema = Schema::parse(text, &[]).unwrap();
+    assert_eq!(schema.from_json(&[0], "{}").unwrap_err().0, "e: the field is required");
+    assert_eq!(
+        schema.from_json(&[0], r#"{"e":2}"#).unwrap_err().0,
+        "e: expected a value of E but found 2"
+    );
+}
+
+#[test]
+fn numbers_are_exact_or_refused() {
+    let text = "syntax = 'proto3'; message A { float f = 1; double d = 2; uint64 u = 3; }";
+    let schema = Schema::parse(text, &[]).unwrap();
+    let bytes = |json| schema.from_json(&[0], json).ok().map(|record| hex(&record));
+    for (json, expected) in [
+        (r#"{"f":3.4028235E38}"#, Some("0dffff7f7f")),
+        (r#"{"f":3.5E38}"#, None),
+        (r#"{"f":-0.0}"#, Some("0d00000080")),
+        (r#"{"d":1e400}"#, None),
+        (r#"{"u":9007199254740993.0}"#, Some("188180808080808010")),
+        (r#"{"u":1.8446744073709551615e19}"#, Some("18ffffffffffffffffff01")),
+        (r#"{"u":1.0000000000000000001}"#, None),
+        (r#"{"u":0.0e7}"#, Some("")),
+        (r#"{"u":1e999999999}"#, None),
+    ] {
+        assert_eq!(bytes(json).as_deref(), expected, "{json}");
+    }
+}
+
+#[test]
+fn extensions_are_shown_and_unknown_fields_named() {
+    let text = "package post; message Parcel { optional int32 id = 1; extensions 100 to 199; }
+                extend Parcel { optional string note = 100; repeated int32 stamps = 101; }";
+    let schema = Schema::parse(text, &[]).unwrap();
+    let show = |record: &[u8]| schema.to_json(&[0], record, Style::CONSOLE).unwrap();
+    let (record, json) = ([8, 1, 0xa2, 6, 1, b'x'], r#"{"id":1,"[post.note]":"x"}"#);
+    assert_eq!((show(&record).as_str(), schema.take_warning()), (json, None));
+    assert_eq!(schema.from_json(&[0], json).unwrap(), record);
+    for is_first in [true, false] {
+        // The first field has another encoding than in the schema.
+        assert_eq!(show(&[10, 0, 56, 1]), "{}");
+        let named = schema
+            .take_warning()
+            .map(|text| text.contains("field 1 of post.Parcel, field 7 of post.Parcel"));
+        assert_eq!(named, is_first.then_some(true));
+    }
+}

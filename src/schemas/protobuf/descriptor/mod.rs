@@ -10,9 +10,9 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 
 use super::data::{self, Style};
-use super::pool::{Kind, Pool};
+use super::pool::{Kind, Pool, Resolved};
 use super::tree::File;
-use super::{known, parser};
+use super::{groups, known, parser};
 use crate::value::{Comments, Value};
 
 /// The types of descriptors, and the index of the one for files.
@@ -20,8 +20,9 @@ fn types() -> Option<&'static (Pool, usize)> {
     static TYPES: OnceLock<Option<(Pool, usize)>> = OnceLock::new();
     let read = || {
         let pool = Pool::new(
-            &parser::parse(known::text("google/protobuf/descriptor.proto")?).ok()?,
+            &parser::parse(known::text(known::DESCRIPTOR)?).ok()?,
             Vec::new(),
+            Resolved::new(),
         )
         .ok()?;
         match pool.find("", "google.protobuf.FileDescriptorProto")? {
@@ -40,7 +41,7 @@ pub fn read(text: &str) -> Option<File> {
         schema_names: true,
         defaults: false,
     };
-    let json = data::to_json(pool, *index, &bytes, style).ok()?;
+    let json = data::to_json(pool, *index, &bytes, style).ok()?.json;
     read::file(&crate::value::read(&json, Comments::Refused).ok()?)
 }
 
@@ -52,6 +53,6 @@ pub fn is_descriptor(schema: &str) -> bool {
 /// Returns `None` if an option has an invalid value.
 pub fn write(file: &File, pool: &Pool) -> Option<String> {
     let (types, index) = types()?;
-    let value: Value = write::Writer { pool, types }.file(file);
+    let value: Value = write::Writer { pool, types }.file(&groups::separated(file.clone()));
     Some(BASE64_STANDARD.encode(data::from_value(types, *index, &value).ok()?))
 }

@@ -1,7 +1,8 @@
 //! The parts of a descriptor in its JSON form.
 
+use crate::protobuf::pool::Kind;
 use crate::protobuf::tree::{Setting, Value as Written};
-use crate::value::{Numbers, Value};
+use crate::value::{Numbers, Object, Value};
 
 /// A JSON object with short methods to get its fields.
 pub struct Part<'a>(pub &'a Value);
@@ -46,24 +47,47 @@ impl<'a> Part<'a> {
     }
 
     pub fn options(&self) -> Vec<Setting> {
-        let Some(options) = self.get("options").and_then(Value::as_object) else {
-            return Vec::new();
-        };
-        let one = |(name, value): (&str, &Value)| Setting {
-            name: name.to_owned(),
-            value: option_value(name, value),
-        };
-        options.iter().map(one).collect()
+        let mut settings = Vec::new();
+        let mut add = |name: String, value| settings.push(Setting { name, value });
+        for (name, value) in self
+            .get("options")
+            .and_then(Value::as_object)
+            .into_iter()
+            .flat_map(Object::iter)
+        {
+            match value {
+                _ if name == "uninterpreted_option" => {}
+                Value::Object(features) if name == "features" => {
+                    for (name, value) in features.iter() {
+                        add(format!("features.{name}"), option_value(name, value));
+                    }
+                }
+                Value::Array(values) => values
+                    .iter()
+                    .for_each(|value| add(name.to_owned(), option_value(name, value))),
+                value => add(name.to_owned(), option_value(name, value)),
+            }
+        }
+        settings
     }
 }
 
 fn option_value(name: &str, value: &Value) -> Written {
     match value {
-        // These are names of an enum's values.
-        Value::String(text) if matches!(name, "optimize_for" | "ctype" | "jstype" | "idempotency_level") => {
-            Written::Word(text.clone())
-        }
+        Value::String(text) if is_enum(name) => Written::Word(text.clone()),
         Value::String(text) => Written::Text(text.clone()),
+        Value::Object(fields) => {
+            let field = |(name, value): (&str, &Value)| (name.to_owned(), option_value(name, value));
+            Written::Map(fields.iter().map(field).collect())
+        }
         other => Written::Word(other.text(Numbers::Decimals)),
     }
+}
+
+/// Whether the values of an option, or of a part of one, are those of an enum.
+fn is_enum(name: &str) -> bool {
+    let messages = super::types().into_iter().flat_map(|(pool, _)| &pool.messages);
+    let options = messages.filter(|message| message.name.contains("Options") || message.name.ends_with("FeatureSet"));
+    let mut fields = options.flat_map(|message| &message.fields);
+    fields.any(|field| field.name == name && matches!(field.kind, Kind::Enum(_)))
 }

@@ -1,10 +1,11 @@
 //! From a descriptor, in the JSON form of `google.protobuf.FileDescriptorProto`, to a file.
 
 use super::part::Part;
+use crate::protobuf::forms::fold_maps;
 use crate::protobuf::pool::camel_case;
 use crate::protobuf::tree::{
-    Enum, EnumValue, Extend, Extensions, Field, File, Group, Label, Message, Method, Oneof, Range, Service, Setting,
-    TypeName, Value as Written,
+    Enum, EnumValue, Extend, Extensions, Field, File, Group, LAST_NUMBER, Label, Message, Method, Oneof, Range,
+    Service, Setting, TypeName, Value as Written,
 };
 use crate::value::Value;
 
@@ -22,40 +23,36 @@ pub fn file(descriptor: &Value) -> Option<File> {
     let without_place = |names: Vec<(usize, String)>| names.into_iter().map(|(_, name)| name).collect();
     // Text that is not a descriptor may happen to be valid base64, but it does not name a file.
     part.text("name")?;
-    let syntax = part.text("syntax").unwrap_or("proto2").to_owned();
-    let proto3 = syntax == "proto3";
+    let syntax = part.text("syntax").unwrap_or("proto2");
+    let edition = match syntax {
+        "editions" => Some(part.text("edition")?.strip_prefix("EDITION_")?.parse().ok()?),
+        _ => None,
+    };
+    let proto2 = syntax == "proto2";
+    let mut messages = part
+        .list("message_type")
+        .map(|message| read_message(&message, proto2))
+        .collect();
     Some(File {
-        syntax: Some(syntax),
+        syntax: edition.is_none().then(|| syntax.to_owned()),
+        edition,
         package: part.text("package").map(str::to_owned),
         imports: without_place(imports),
         public_imports: without_place(public),
-        weak_imports: Vec::new(),
         options: part.options(),
-        messages: part
-            .list("message_type")
-            .map(|message| read_message(&message, proto3))
-            .collect(),
+        extends: extends(&part, proto2, &mut messages),
+        messages,
         enums: part.list("enum_type").map(|one| enumeration(&one)).collect(),
-        extends: extends(&part, proto3),
         services: part.list("service").map(|one| service(&one)).collect(),
+        ..File::default()
     })
 }
 
-fn read_message(part: &Part<'_>, proto3: bool) -> Message {
-    let is_entry = |nested: &Part<'_>| {
-        nested
-            .get("options")
-            .is_some_and(|options| Part(options).is("map_entry"))
-    };
-    let (entries, nested): (Vec<_>, Vec<_>) = part.list("nested_type").partition(is_entry);
-    let group_names: Vec<_> = part
-        .list("field")
-        .filter(is_group)
-        .filter_map(|field| last_name(&field))
+fn read_message(part: &Part<'_>, proto2: bool) -> Message {
+    let mut nested = part
+        .list("nested_type")
+        .map(|nested| read_message(&nested, proto2))
         .collect();
-    let (groups, nested): (Vec<_>, Vec<_>) = nested
-        .into_iter()
-        .partition(|nested| nested.text("name").is_some_and(|name| group_names.contains(&name)));
     let mut oneofs: Vec<_> = part
         .list("oneof_decl")
         .map(|oneof| Oneof {
@@ -69,49 +66,53 @@ fn read_message(part: &Part<'_>, proto3: bool) -> Message {
         name: part.name(),
         reserved: reserved(part, 1),
         options: part.options(),
-        extends: extends(part, proto3),
+        extends: extends(part, proto2, &mut nested),
         extensions: extensions(part),
-        messages: nested.iter().map(|nested| read_message(nested, proto3)).collect(),
         enums: part.list("enum_type").map(|one| enumeration(&one)).collect(),
         ..Message::default()
     };
     for one in part.list("field") {
         // A field with `optional` has a oneof of its own, which the text does not show.
         let is_member = one.get("oneof_index").is_some() && !one.is("proto3_optional");
-        let oneof = oneofs.get_mut(one.number("oneof_index") as usize).filter(|_| is_member);
-        let named = |list: &[Part<'_>]| list.iter().position(|nested| nested.text("name") == last_name(&one));
-        if is_group(&one)
-            && let Some(place) = named(&groups)
-        {
-            let fields = groups[place]
-                .list("field")
-                .map(|field| read_field(&field, proto3))
-                .collect();
-            let label = label(&one, proto3).filter(|_| oneof.is_none());
-            let group = Group {
-                label,
-                name: groups[place].name(),
-                number: one.number("number"),
-                fields,
-            };
-            oneof.map_or(&mut message.groups, |oneof| &mut oneof.groups).push(group);
-            continue;
-        }
-        let mut field = read_field(&one, proto3);
-        if let Some(place) = named(&entries) {
-            let mut parts = entries[place].list("field").map(|part| Box::new(type_name(&part)));
-            if let (Some(key), Some(value)) = (parts.next(), parts.next()) {
-                (field.label, field.kind) = (None, TypeName::Map(key, value));
+        let mut field = read_field(&one, proto2);
+        let (fields, groups) = match oneofs.get_mut(one.number("oneof_index") as usize).filter(|_| is_member) {
+            Some(oneof) => {
+                field.label = None;
+                (&mut oneof.fields, &mut oneof.groups)
             }
-        }
-        if oneof.is_some() {
-            field.label = None;
-        }
-        oneof.map_or(&mut message.fields, |oneof| &mut oneof.fields).push(field);
+            None => (&mut message.fields, &mut message.groups),
+        };
+        add_member(&one, field, &mut nested, fields, groups);
     }
     oneofs.retain(|oneof| !oneof.is_empty());
     message.oneofs = oneofs;
+    message.messages = nested;
+    // Clients that register a descriptor count the entries of maps when they say which nested message a record is.
+    // Where that makes a difference, the text keeps the entries in their places.
+    if message.messages.is_sorted_by_key(Message::is_map_entry) {
+        fold_maps(&mut message);
+    }
     message
+}
+
+/// Adds a field to `fields`, or if it is a group, to `groups` with its message, which is taken from `nested`.
+fn add_member(
+    part: &Part<'_>,
+    field: Field,
+    nested: &mut Vec<Message>,
+    fields: &mut Vec<Field>,
+    groups: &mut Vec<Group>,
+) {
+    let name = last_name(part).filter(|_| is_group(part));
+    match name.and_then(|name| nested.iter().position(|message| message.name == name)) {
+        Some(place) => groups.push(Group {
+            label: field.label,
+            number: field.number,
+            options: field.options,
+            body: nested.remove(place),
+        }),
+        None => fields.push(field),
+    }
 }
 
 fn is_group(field: &Part<'_>) -> bool {
@@ -134,16 +135,16 @@ fn type_name(field: &Part<'_>) -> TypeName {
     TypeName::Plain(field.text("type_name").map_or_else(scalar, str::to_owned))
 }
 
-fn label(field: &Part<'_>, proto3: bool) -> Option<Label> {
+fn label(field: &Part<'_>, proto2: bool) -> Option<Label> {
     match field.text("label") {
         Some("LABEL_REPEATED") => Some(Label::Repeated),
         Some("LABEL_REQUIRED") => Some(Label::Required),
-        _ if proto3 && !field.is("proto3_optional") => None,
+        _ if !proto2 && !field.is("proto3_optional") => None,
         _ => Some(Label::Optional),
     }
 }
 
-fn read_field(part: &Part<'_>, proto3: bool) -> Field {
+fn read_field(part: &Part<'_>, proto2: bool) -> Field {
     let (name, mut options) = (part.name(), part.options());
     if let Some(value) = part.text("default_value") {
         let is_text = matches!(part.text("type"), Some("TYPE_STRING" | "TYPE_BYTES"));
@@ -167,28 +168,28 @@ fn read_field(part: &Part<'_>, proto3: bool) -> Field {
         });
     }
     Field {
-        label: label(part, proto3),
+        label: label(part, proto2),
         kind: type_name(part),
         name,
         number: part.number("number"),
         options,
+        is_group: false,
     }
 }
 
 /// Extensions of one type that follow each other are one declaration.
-fn extends(part: &Part<'_>, proto3: bool) -> Vec<Extend> {
+fn extends(part: &Part<'_>, proto2: bool, nested: &mut Vec<Message>) -> Vec<Extend> {
     let mut extends: Vec<Extend> = Vec::new();
     for extension in part.list("extension") {
         let name = extension.text("extendee").unwrap_or_default();
-        let field = read_field(&extension, proto3);
-        match extends.last_mut().filter(|extend| extend.name == name) {
-            Some(extend) => extend.fields.push(field),
-            None => extends.push(Extend {
-                name: name.to_owned(),
-                fields: vec![field],
-                groups: Vec::new(),
-            }),
-        }
+        let mut extend = extends.pop_if(|extend| extend.name == name).unwrap_or_else(|| Extend {
+            name: name.to_owned(),
+            fields: Vec::new(),
+            groups: Vec::new(),
+        });
+        let field = read_field(&extension, proto2);
+        add_member(&extension, field, nested, &mut extend.fields, &mut extend.groups);
+        extends.push(extend);
     }
     extends
 }
@@ -198,7 +199,7 @@ fn range(part: &Part<'_>, beyond: i32) -> Range {
     let (start, end) = (part.number("start"), part.number("end").saturating_sub(beyond));
     match end {
         _ if start == end => Range::One(start),
-        536_870_911 | i32::MAX => Range::Span(start, None),
+        LAST_NUMBER | i32::MAX => Range::Span(start, None),
         _ => Range::Span(start, Some(end)),
     }
 }
@@ -228,6 +229,7 @@ fn enumeration(part: &Part<'_>) -> Enum {
         reserved: reserved(part, 0),
         options: part.options(),
         values: part.list("value").map(value).collect(),
+        visibility: None,
     }
 }
 

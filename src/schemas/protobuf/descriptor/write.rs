@@ -1,14 +1,12 @@
 //! From a file to its descriptor, in the JSON form of `google.protobuf.FileDescriptorProto`.
 
+use crate::protobuf::features;
 use crate::protobuf::forms::full_name;
-use crate::protobuf::pool::{Kind, Pool, Scalar, joined, pascal_case};
+use crate::protobuf::pool::{Kind, Pool, Scalar, entry_name, joined};
 use crate::protobuf::tree::{
-    Enum, Extend, Field, File, Group, Label, Message, Method, Range, Service, Setting, TypeName, Value as Written,
+    Enum, Extend, Field, File, LAST_NUMBER, Label, Message, Method, Range, Service, Setting, TypeName, Value as Written,
 };
 use crate::value::{Object, Value};
-
-/// The number that `max` stands for.
-const LAST_NUMBER: i32 = 536_870_911;
 
 #[derive(Debug, Clone, Copy)]
 pub struct Writer<'a> {
@@ -37,19 +35,30 @@ fn list<T>(items: impl IntoIterator<Item = T>, one: impl FnMut(T) -> Value) -> V
     Value::Array(items.into_iter().map(one).collect())
 }
 
+fn option_value(value: &Written) -> Value {
+    match value {
+        Written::Word(value) | Written::Text(value) => text(value),
+        Written::Bytes(bytes) => text(String::from_utf8_lossy(bytes)),
+        Written::List(values) => list(values, option_value),
+        Written::Map(entries) => {
+            let entry = |(name, value): &(String, Written)| (name.clone(), option_value(value));
+            Value::Object(entries.iter().map(entry).collect())
+        }
+    }
+}
+
 impl Writer<'_> {
+    /// `file` has its groups separated.
     pub fn file(&self, file: &File) -> Value {
         let scope = file.package();
         let (plain, public) = (file.imports.len(), file.public_imports.len());
+        let all = plain + public + file.weak_imports.len();
         let mut entries = vec![("name", text("default"))];
         entries.extend(file.package.as_ref().map(|package| ("package", text(package))));
         entries.extend([
-            ("dependency", list(file.all_imports(), text)),
+            ("dependency", list(file.all_imports().take(all), text)),
             ("public_dependency", list(plain..plain + public, text)),
-            (
-                "weak_dependency",
-                list(plain + public..file.all_imports().count(), text),
-            ),
+            ("weak_dependency", list(plain + public..all, text)),
             (
                 "message_type",
                 list(&file.messages, |message| self.message(message, scope, file.is_proto3())),
@@ -60,6 +69,12 @@ impl Writer<'_> {
         ]);
         entries.extend(self.options("FileOptions", &file.options, None));
         entries.extend(file.syntax.as_ref().map(|syntax| ("syntax", text(syntax))));
+        if let Some(edition) = file.edition {
+            entries.extend([
+                ("syntax", text("editions")),
+                ("edition", text(format!("EDITION_{edition}"))),
+            ]);
+        }
         object(entries)
     }
 
@@ -69,16 +84,25 @@ impl Writer<'_> {
             return None;
         };
         let fields = &self.types.messages[index].fields;
-        let known = options.iter().filter_map(|option| {
-            let known = fields.iter().any(|field| field.name == option.name);
-            match &option.value {
-                Written::Word(value) | Written::Text(value) if known => Some((option.name.clone(), text(value))),
-                _ => None,
-            }
-        });
-        let options: Object = known
-            .chain(more.map(|name| (name.to_owned(), Value::Bool(true))))
-            .collect();
+        let mut known = Vec::new();
+        for field in fields {
+            let given = options.iter().filter(|option| option.name == field.name);
+            let mut values: Vec<_> = given.map(|option| option_value(&option.value)).collect();
+            let value = match field.name.as_str() {
+                "features" => {
+                    let standard = features::given(options)
+                        .into_iter()
+                        .filter(|(name, _)| !name.contains(['(', '[']));
+                    let features: Object = standard.map(|(name, value)| (name.to_owned(), text(value))).collect();
+                    (!features.is_empty()).then_some(Value::Object(features))
+                }
+                _ if field.label == Some(Label::Repeated) => (!values.is_empty()).then_some(Value::Array(values)),
+                _ => values.pop(),
+            };
+            known.extend(value.map(|value| (field.name.clone(), value)));
+        }
+        known.extend(more.map(|name| (name.to_owned(), Value::Bool(true))));
+        let options: Object = known.into_iter().collect();
         (!options.is_empty()).then_some(("options", Value::Object(options)))
     }
 
@@ -98,12 +122,9 @@ impl Writer<'_> {
             }
             fields.push(object(entries));
         }
-        let mut groups: Vec<&Group> = message.groups.iter().collect();
-        fields.extend(message.groups.iter().map(|group| object(self.group(group, scope))));
         for (number, oneof) in message.oneofs.iter().enumerate() {
-            groups.extend(&oneof.groups);
-            let members = oneof.fields.iter().map(|field| self.field(field, scope));
-            for mut entries in members.chain(oneof.groups.iter().map(|group| self.group(group, scope))) {
+            for field in &oneof.fields {
+                let mut entries = self.field(field, scope);
                 entries.push(("oneof_index", text(number)));
                 fields.push(object(entries));
             }
@@ -115,11 +136,6 @@ impl Writer<'_> {
             .map(|message| self.message(message, scope, proto3))
             .collect();
         nested.extend(maps);
-        nested.extend(groups.into_iter().map(|group| {
-            let scope = &joined(scope, &group.name);
-            let fields = list(&group.fields, |field| object(self.field(field, scope)));
-            object(vec![("name", text(&group.name)), ("field", fields)])
-        }));
         let extensions = message.extensions.iter().flat_map(|extensions| &extensions.ranges);
         let mut entries = vec![
             ("name", text(&message.name)),
@@ -145,7 +161,7 @@ impl Writer<'_> {
         entries.extend(label.map(|label| ("label", text(format!("LABEL_{}", label.as_str().to_uppercase())))));
         match &field.kind {
             TypeName::Map(..) => {
-                let entry = format!(".{scope}.{}Entry", pascal_case(&field.name));
+                let entry = format!(".{scope}.{}", entry_name(&field.name));
                 entries.extend([("type", text("TYPE_MESSAGE")), ("type_name", text(entry))]);
             }
             TypeName::Plain(name) if Scalar::from_name(name).is_some() => {
@@ -154,7 +170,12 @@ impl Writer<'_> {
             TypeName::Plain(name) => {
                 let is_enum = matches!(self.pool.find(scope, name), Some(Kind::Enum(_)));
                 let name = full_name(&field.kind, scope, self.pool);
-                entries.push(("type", text(if is_enum { "TYPE_ENUM" } else { "TYPE_MESSAGE" })));
+                let kind = match is_enum {
+                    true => "TYPE_ENUM",
+                    false if field.is_group => "TYPE_GROUP",
+                    false => "TYPE_MESSAGE",
+                };
+                entries.push(("type", text(kind)));
                 entries.push(("type_name", text(name)));
             }
         }
@@ -171,40 +192,14 @@ impl Writer<'_> {
         entries
     }
 
-    fn group(&self, group: &Group, scope: &str) -> Entries {
-        let mut entries = vec![
-            ("name", text(group.name.to_lowercase())),
-            ("number", text(group.number)),
-        ];
-        entries.extend(
-            group
-                .label
-                .map(|label| ("label", text(format!("LABEL_{}", label.as_str().to_uppercase())))),
-        );
-        entries.extend([
-            ("type", text("TYPE_GROUP")),
-            ("type_name", text(format!(".{scope}.{}", group.name))),
-        ]);
-        entries
-    }
-
     /// The message of a map's entries.
     fn entry(&self, field: &Field, scope: &str) -> Option<Value> {
         let TypeName::Map(key, value) = &field.kind else {
             return None;
         };
-        let part = |name: &str, number, kind: &TypeName| {
-            let field = Field {
-                label: None,
-                kind: kind.clone(),
-                name: name.to_owned(),
-                number,
-                options: Vec::new(),
-            };
-            object(self.field(&field, scope))
-        };
+        let part = |name, number, kind| object(self.field(&Field::of_entry(name, number, kind), scope));
         let mut entries = vec![
-            ("name", text(format!("{}Entry", pascal_case(&field.name)))),
+            ("name", text(entry_name(&field.name))),
             (
                 "field",
                 Value::Array(vec![part("key", 1, key), part("value", 2, value)]),

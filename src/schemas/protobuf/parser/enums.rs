@@ -9,9 +9,7 @@ impl Parser<'_> {
         let name = self.lexer.name()?.to_owned();
         let mut one = Enum {
             name,
-            reserved: Vec::new(),
-            options: Vec::new(),
-            values: Vec::new(),
+            ..Enum::default()
         };
         self.lexer.require('{')?;
         while !self.lexer.take('}')? {

@@ -2,7 +2,7 @@
 
 use super::{MAX_DEPTH, Member, Parser, Result};
 use crate::protobuf::options;
-use crate::protobuf::tree::{Field, Group, Label, TypeName};
+use crate::protobuf::tree::{Field, Group, Label, Message, TypeName};
 
 impl Parser<'_> {
     /// A field with a label, or without one in proto3. `word` is its first word, at `start`.
@@ -33,13 +33,7 @@ impl Parser<'_> {
         self.check_name(&name)?;
         self.lexer.require('=')?;
         let number = self.lexer.integer()?;
-        let mut options = options::list(&mut self.lexer)?;
-        // The registry keeps these two apart from the others, and writes them last.
-        options.sort_by_key(|option| match option.name.as_str() {
-            "default" => 1,
-            "json_name" => 2,
-            _ => 0,
-        });
+        let options = options::of_field(options::list(&mut self.lexer)?);
         self.lexer.require(';')?;
         self.lexer.end_of_declaration()?;
         Ok(Field {
@@ -48,6 +42,7 @@ impl Parser<'_> {
             name,
             number,
             options,
+            is_group: false,
         })
     }
 
@@ -74,9 +69,13 @@ impl Parser<'_> {
         }
         Ok(Group {
             label,
-            name,
             number,
-            fields,
+            options: Vec::new(),
+            body: Message {
+                name,
+                fields,
+                ..Message::default()
+            },
         })
     }
 

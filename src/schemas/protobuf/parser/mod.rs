@@ -36,13 +36,6 @@ pub fn parse(text: &str) -> Result<File> {
     .file()
 }
 
-/// Reads a file that the registry might refuse because of its comments.
-pub fn parse_file(text: &str) -> Result<File> {
-    let mut lexer = Lexer::new(text);
-    lexer.any_comments = true;
-    Parser { lexer, proto3: false }.file()
-}
-
 impl<'a> Parser<'a> {
     fn file(&mut self) -> Result<File> {
         let mut file = File::default();

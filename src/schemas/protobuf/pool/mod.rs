@@ -5,11 +5,12 @@ mod types;
 
 use std::collections::{HashMap, HashSet};
 
-pub use names::{camel_case, joined, pascal_case};
+pub use names::{camel_case, entry_name, joined};
 pub use types::{EnumType, FieldType, Kind, MessageType, Scalar, WellKnown};
 
-use super::tree::{Enum, Extend, Field, File, Group, Label, Message, TypeName, Value};
-use super::{known, parser};
+use super::features::{Features, Presence};
+use super::tree::{Enum, Extend, Field, File, Label, Message, TypeName, Value, is_set, option};
+use super::{groups, known, parser};
 use crate::InvalidSchema;
 
 #[derive(Debug, Clone, Default)]
@@ -19,23 +20,27 @@ pub struct Pool {
     names: HashMap<String, Kind>,
     /// How many messages the schema itself declares. They come first.
     own: usize,
+    resolved: Resolved,
 }
+
+/// The full names of types as `protoc` finds them, by the scope and the name that is written there.
+pub type Resolved = HashMap<(String, String), String>;
 
 /// Looking up a type takes longer the longer the names around it are.
 const MAX_NAME: usize = 1000;
 const MAX_NAME_PARTS: usize = 64;
 
-/// A message as it is written, with its index in the pool and the syntax of its file.
+/// A message as it is written, with its index in the pool and its features.
 struct Declared<'a> {
     message: &'a Message,
     index: usize,
-    proto3: bool,
+    features: Features,
 }
 
 impl Pool {
     /// `others` are files with the names that imports have for them. All are visible, imported or not. The files built
     /// into the registry are visible only if a file imports them.
-    pub fn new(file: &File, others: Vec<(String, File)>) -> Result<Self, InvalidSchema> {
+    pub fn new(file: &File, others: Vec<(String, File)>, resolved: Resolved) -> Result<Self, InvalidSchema> {
         let mut wanted: Vec<String> = others
             .iter()
             .flat_map(|(_, other)| other.all_imports())
@@ -52,18 +57,39 @@ impl Pool {
                 files.push(file);
             }
         }
-        let mut pool = Self::default();
-        let mut declared = pool.declare(file.package(), &file.messages, &file.enums, file.is_proto3())?;
-        pool.own = pool.messages.len();
+        let files: Vec<_> = [file.clone()].into_iter().chain(files).map(groups::separated).collect();
+        let mut pool = Self {
+            resolved,
+            ..Self::default()
+        };
+        let mut declared = Vec::new();
+        for (place, file) in files.iter().enumerate() {
+            declared.extend(pool.declare(file.package(), &file.messages, &file.enums, Features::of(file))?);
+            if place == 0 {
+                pool.own = pool.messages.len();
+            }
+        }
+        for one in &declared {
+            pool.fill(one)?;
+        }
         for file in &files {
-            declared.extend(pool.declare(file.package(), &file.messages, &file.enums, file.is_proto3())?);
-        }
-        for Declared { message, index, proto3 } in declared {
-            pool.fill(message, index, proto3)?;
-        }
-        for file in [file].into_iter().chain(&files) {
             pool.services(file)?;
-            pool.extend(file.package(), &file.extends)?;
+            for extend in &file.extends {
+                pool.extend(file.package(), extend, Features::of(file))?;
+            }
+        }
+        for one in &declared {
+            for extend in &one.message.extends {
+                // The registry does not check extensions inside messages. Those it cannot resolve stay unknown fields.
+                let scope = pool.messages[one.index].name.clone();
+                let _ = pool.extend(&scope, extend, one.features);
+            }
+        }
+        for message in &mut pool.messages {
+            message.fields.sort_by_key(|field| field.number);
+            message
+                .fields
+                .dedup_by(|later, first| later.is_extension && later.number == first.number);
         }
         Ok(pool)
     }
@@ -77,25 +103,31 @@ impl Pool {
         scope: &str,
         messages: &'a [Message],
         enums: &'a [Enum],
-        proto3: bool,
+        features: Features,
     ) -> Result<Vec<Declared<'a>>, InvalidSchema> {
         for one in enums {
             let name = checked_name(joined(scope, &one.name))?;
             self.names.entry(name.clone()).or_insert(Kind::Enum(self.enums.len()));
             let mut values = one.values.clone();
             values.sort_by_key(|value| value.number);
-            self.enums.push(EnumType { name, values });
+            let is_closed = features.with(&one.options).is_closed;
+            self.enums.push(EnumType {
+                name,
+                values,
+                is_closed,
+            });
         }
         let mut declared = Vec::new();
         for message in messages {
             let name = checked_name(joined(scope, &message.name))?;
-            let index = self.add(name.clone(), false);
-            let oneofs = message.oneofs.iter().flat_map(|oneof| &oneof.groups);
-            for group in message.groups.iter().chain(oneofs) {
-                self.add(joined(&name, &group.name), false);
-            }
-            declared.push(Declared { message, index, proto3 });
-            declared.extend(self.declare(&name, &message.messages, &message.enums, proto3)?);
+            let index = self.add(name.clone(), message.is_map_entry());
+            let features = features.with(&message.options);
+            declared.push(Declared {
+                message,
+                index,
+                features,
+            });
+            declared.extend(self.declare(&name, &message.messages, &message.enums, features)?);
         }
         Ok(declared)
     }
@@ -133,6 +165,12 @@ impl Pool {
         if let Some(full) = name.strip_prefix('.') {
             return exact(full);
         }
+        if !scope.is_empty()
+            && !self.resolved.is_empty()
+            && let Some(full) = self.resolved.get(&(scope.to_owned(), name.to_owned()))
+        {
+            return exact(full);
+        }
         let mut scope = Some(scope).filter(|scope| !scope.is_empty());
         while let Some(around) = scope {
             if let Some(found) = exact(&joined(around, name)) {
@@ -143,104 +181,80 @@ impl Pool {
         exact(name)
     }
 
-    fn fill(&mut self, message: &Message, index: usize, proto3: bool) -> Result<(), InvalidSchema> {
+    fn fill(
+        &mut self,
+        &Declared {
+            message,
+            index,
+            mut features,
+        }: &Declared<'_>,
+    ) -> Result<(), InvalidSchema> {
         let scope = self.messages[index].name.clone();
-        let mut fields = self.fields(&scope, &message.fields, proto3)?;
-        fields.extend(self.groups(&scope, &message.groups, proto3)?);
+        features.is_delimited &= !self.messages[index].is_entry;
+        let mut fields = self.fields(&scope, &message.fields, features)?;
         for (number, oneof) in message.oneofs.iter().enumerate() {
-            let mut members = self.fields(&scope, &oneof.fields, proto3)?;
-            members.extend(self.groups(&scope, &oneof.groups, proto3)?);
+            let mut members = self.fields(&scope, &oneof.fields, features.with(&oneof.options))?;
             members
                 .iter_mut()
                 .for_each(|field| (field.oneof, field.has_presence) = (Some(number), true));
             fields.extend(members);
         }
-        fields.sort_by_key(|field| field.number);
         self.messages[index].fields = fields;
         self.messages[index].oneofs = message.oneofs.iter().map(|oneof| oneof.name.clone()).collect();
         Ok(())
     }
 
-    fn fields(&mut self, scope: &str, fields: &[Field], proto3: bool) -> Result<Vec<FieldType>, InvalidSchema> {
-        fields.iter().map(|field| self.field(scope, field, proto3)).collect()
+    fn fields(&mut self, scope: &str, fields: &[Field], features: Features) -> Result<Vec<FieldType>, InvalidSchema> {
+        fields
+            .iter()
+            .map(|field| self.field(scope, field, features.with(&field.options)))
+            .collect()
     }
 
-    fn field(&mut self, scope: &str, field: &Field, proto3: bool) -> Result<FieldType, InvalidSchema> {
-        let kind = self.kind(scope, &field.kind, &field.name, proto3)?;
-        let option = |name| {
-            field
-                .options
-                .iter()
-                .find(|option| option.name == name)
-                .map(|option| &option.value)
+    fn field(&mut self, scope: &str, field: &Field, features: Features) -> Result<FieldType, InvalidSchema> {
+        let kind = self.kind(scope, field, features)?;
+        let is_repeated = field.is_repeated();
+        let label = match features.presence {
+            _ if is_repeated => Some(Label::Repeated),
+            Presence::Required => Some(Label::Required),
+            _ => field.label,
         };
-        let is_map = matches!(field.kind, TypeName::Map(..));
-        let label = if is_map { Some(Label::Repeated) } else { field.label };
-        let is_repeated = label == Some(Label::Repeated);
         let can_pack = !matches!(kind, Kind::Message(_) | Kind::Scalar(Scalar::String | Scalar::Bytes));
-        let wants_packed = match option("packed") {
-            Some(value) => *value == Value::Word("true".to_owned()),
-            None => proto3,
+        let wants_packed = match option(&field.options, "packed") {
+            Some(_) => is_set(&field.options, "packed"),
+            None => features.is_packed,
         };
+        let can_delimit = matches!(kind, Kind::Message(index) if !self.messages[index].is_entry);
+        let is_explicit = label.is_some() || features.presence != Presence::Implicit;
         Ok(FieldType {
             name: field.name.clone(),
-            json_name: match option("json_name") {
+            json_name: match option(&field.options, "json_name") {
                 Some(Value::Text(name)) => name.clone(),
                 _ => camel_case(&field.name),
             },
             number: field.number,
             kind,
             label,
-            is_group: false,
+            is_group: can_delimit && (field.is_group || features.is_delimited),
             is_packed: is_repeated && can_pack && wants_packed,
             oneof: None,
-            has_presence: !is_repeated && (field.label.is_some() || !proto3 || matches!(kind, Kind::Message(_))),
+            has_presence: !is_repeated && (is_explicit || matches!(kind, Kind::Message(_))),
+            is_extension: false,
         })
     }
 
-    fn groups(&mut self, scope: &str, groups: &[Group], proto3: bool) -> Result<Vec<FieldType>, InvalidSchema> {
-        let mut found = Vec::new();
-        for group in groups {
-            let name = joined(scope, &group.name);
-            let index = match self.names.get(&name) {
-                Some(Kind::Message(index)) => *index,
-                _ => self.add(name.clone(), false),
-            };
-            let mut fields = self.fields(&name, &group.fields, proto3)?;
-            fields.sort_by_key(|field| field.number);
-            self.messages[index].fields = fields;
-            found.push(FieldType {
-                name: group.name.to_lowercase(),
-                json_name: group.name.to_lowercase(),
-                number: group.number,
-                kind: Kind::Message(index),
-                label: group.label,
-                is_group: true,
-                is_packed: false,
-                oneof: None,
-                has_presence: group.label != Some(Label::Repeated),
-            });
-        }
-        Ok(found)
-    }
-
-    fn kind(&mut self, scope: &str, kind: &TypeName, field: &str, proto3: bool) -> Result<Kind, InvalidSchema> {
-        match kind {
+    fn kind(&mut self, scope: &str, field: &Field, mut features: Features) -> Result<Kind, InvalidSchema> {
+        match &field.kind {
+            TypeName::Plain(name) if field.is_group => self.find("", &joined(scope, name)).ok_or_else(|| unknown(name)),
             TypeName::Plain(name) => match Scalar::from_name(name) {
                 Some(scalar) => Ok(Kind::Scalar(scalar)),
                 None => self.find(scope, name).ok_or_else(|| unknown(name)),
             },
             TypeName::Map(key, value) => {
-                let entry = joined(scope, &format!("{}Entry", pascal_case(field)));
-                let part = |name: &str, number, kind: &TypeName| Field {
-                    label: None,
-                    kind: kind.clone(),
-                    name: name.to_owned(),
-                    number,
-                    options: Vec::new(),
-                };
-                let fields = self.fields(scope, &[part("key", 1, key), part("value", 2, value)], proto3)?;
-                let index = self.add(entry, true);
+                features.is_delimited = false;
+                let parts = [Field::of_entry("key", 1, key), Field::of_entry("value", 2, value)];
+                let fields = self.fields(scope, &parts, features)?;
+                let index = self.add(joined(scope, &entry_name(&field.name)), true);
                 self.messages[index].fields = fields;
                 Ok(Kind::Message(index))
             }
@@ -261,11 +275,21 @@ impl Pool {
         Ok(())
     }
 
-    /// Extensions are checked, but left out when records are shown: JSON has no names for them.
-    fn extend(&mut self, scope: &str, extends: &[Extend]) -> Result<(), InvalidSchema> {
-        for extend in extends {
-            self.find(scope, &extend.name).ok_or_else(|| unknown(&extend.name))?;
-            self.fields(scope, &extend.fields, false)?;
+    /// Adds extensions to the fields of the message that they extend.
+    fn extend(&mut self, scope: &str, extend: &Extend, features: Features) -> Result<(), InvalidSchema> {
+        let extended = self.find(scope, &extend.name).ok_or_else(|| unknown(&extend.name))?;
+        let mut fields = self.fields(scope, &extend.fields, features)?;
+        for field in &mut fields {
+            field.name = format!("[{}]", joined(scope, &field.name));
+            field.json_name.clone_from(&field.name);
+            // Even an empty list is shown only if a record has it.
+            (field.is_extension, field.has_presence) = (true, true);
+        }
+        if let Kind::Message(index) = extended
+            && !self.messages[index].is_entry
+            && self.messages[index].well_known.is_none()
+        {
+            self.messages[index].fields.extend(fields);
         }
         Ok(())
     }

@@ -13,9 +13,9 @@ pub fn camel_case(name: &str) -> String {
     without_underscores(name, false)
 }
 
-/// `some_name` as `SomeName`.
-pub fn pascal_case(name: &str) -> String {
-    without_underscores(name, true)
+/// The message that holds the entries of the map `some_name`: `SomeNameEntry`.
+pub fn entry_name(map: &str) -> String {
+    without_underscores(map, true) + "Entry"
 }
 
 fn without_underscores(name: &str, mut starts: bool) -> String {

@@ -9,7 +9,7 @@ pub struct MessageType {
     /// In the order of their numbers.
     pub fields: Vec<FieldType>,
     pub oneofs: Vec<String>,
-    /// The entry of a map, which no file declares.
+    /// The entry of a map.
     pub is_entry: bool,
     pub well_known: Option<WellKnown>,
 }
@@ -20,6 +20,8 @@ pub struct EnumType {
     pub name: String,
     /// In the order of their numbers.
     pub values: Vec<EnumValue>,
+    /// Whether it has no other numbers than those of its values.
+    pub is_closed: bool,
 }
 
 impl EnumType {
@@ -82,6 +84,8 @@ pub struct FieldType {
     pub oneof: Option<usize>,
     /// Whether a record says if the field was set.
     pub has_presence: bool,
+    /// Whether an `extend` declares it. Both its names are then `[package.name]`.
+    pub is_extension: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

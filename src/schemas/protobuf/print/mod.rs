@@ -6,10 +6,13 @@ use std::fmt::{Display, Write};
 
 use values::{Ranges, quoted};
 
-use super::tree::{Enum, Extend, Extensions, Field, File, Group, Message, Method, Oneof, Range, Service};
+use super::tree::{Enum, Extend, Extensions, Field, File, Group, Message, Method, Oneof, Range, Service, Visibility};
 
 pub fn print(file: &File) -> String {
-    let mut printer = Printer::default();
+    let mut printer = Printer {
+        has_edition: file.edition.is_some(),
+        ..Printer::default()
+    };
     printer.file(file);
     printer.out
 }
@@ -19,12 +22,24 @@ struct Printer {
     out: String,
     /// How many blocks are open.
     depth: usize,
+    has_edition: bool,
+}
+
+fn visibility(visibility: Option<Visibility>) -> &'static str {
+    match visibility {
+        None => "",
+        Some(Visibility::Export) => "export ",
+        Some(Visibility::Local) => "local ",
+    }
 }
 
 impl Printer {
     fn file(&mut self, file: &File) {
         if let Some(syntax) = &file.syntax {
             self.line(format_args!("syntax = {};", quoted(syntax)));
+        }
+        if let Some(edition) = file.edition {
+            self.line(format_args!("edition = \"{edition}\";"));
         }
         if let Some(package) = &file.package {
             self.line(format_args!("package {package};"));
@@ -36,6 +51,7 @@ impl Printer {
             ("", &file.imports),
             ("public ", &file.public_imports),
             ("weak ", &file.weak_imports),
+            ("option ", &file.option_imports),
         ] {
             for name in names {
                 self.line(format_args!("import {kind}{};", quoted(name)));
@@ -70,7 +86,12 @@ impl Printer {
     /// `header { ... }`, on one line if there is nothing inside.
     fn block(&mut self, header: impl Display, end: &str, body: impl FnOnce(&mut Self)) {
         self.indent(self.depth);
-        let _ = write!(self.out, "{header} {{");
+        let _ = write!(self.out, "{header}");
+        self.braces(end, body);
+    }
+
+    fn braces(&mut self, end: &str, body: impl FnOnce(&mut Self)) {
+        self.out.push_str(" {");
         let empty = self.out.len();
         self.out.push('\n');
         self.depth += 1;
@@ -101,7 +122,13 @@ impl Printer {
     }
 
     fn message(&mut self, message: &Message) {
-        self.block(format_args!("message {}", message.name), "", |p| {
+        self.indent(self.depth);
+        let _ = write!(self.out, "{}message {}", visibility(message.visibility), message.name);
+        self.body(message);
+    }
+
+    fn body(&mut self, message: &Message) {
+        self.braces("", |p| {
             p.parts(&message.reserved, |p, ranges| p.reserved(ranges));
             p.parts(&message.options, Self::option);
             p.parts(&message.fields, Self::field);
@@ -125,7 +152,10 @@ impl Printer {
     }
 
     fn reserved(&mut self, ranges: &[Range]) {
-        self.line(format_args!("reserved {};", Ranges(ranges)));
+        let text = Ranges(ranges).to_string();
+        // Editions have no quotes around names.
+        let text = if self.has_edition { text.replace('"', "") } else { text };
+        self.line(format_args!("reserved {text};"));
     }
 
     fn extensions(&mut self, extensions: &Extensions) {
@@ -148,13 +178,10 @@ impl Printer {
             .label
             .map(|label| format!("{} ", label.as_str()))
             .unwrap_or_default();
-        self.block(
-            format_args!("{label}group {} = {}", group.name, group.number),
-            "",
-            |p| {
-                group.fields.iter().for_each(|field| p.field(field));
-            },
-        );
+        self.indent(self.depth);
+        let _ = write!(self.out, "{label}group {} = {}", group.body.name, group.number);
+        self.settings(&group.options);
+        self.body(&group.body);
     }
 
     fn extend(&mut self, extend: &Extend) {
@@ -176,16 +203,20 @@ impl Printer {
     }
 
     fn enumeration(&mut self, one: &Enum) {
-        self.block(format_args!("enum {}", one.name), "", |p| {
-            one.reserved.iter().for_each(|ranges| p.reserved(ranges));
-            one.options.iter().for_each(|option| p.option(option));
-            for value in &one.values {
-                p.indent(p.depth);
-                let _ = write!(p.out, "{} = {}", value.name, value.number);
-                p.settings(&value.options);
-                p.out.push_str(";\n");
-            }
-        });
+        self.block(
+            format_args!("{}enum {}", visibility(one.visibility), one.name),
+            "",
+            |p| {
+                one.reserved.iter().for_each(|ranges| p.reserved(ranges));
+                one.options.iter().for_each(|option| p.option(option));
+                for value in &one.values {
+                    p.indent(p.depth);
+                    let _ = write!(p.out, "{} = {}", value.name, value.number);
+                    p.settings(&value.options);
+                    p.out.push_str(";\n");
+                }
+            },
+        );
     }
 
     fn service(&mut self, service: &Service) {

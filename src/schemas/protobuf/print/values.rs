@@ -38,6 +38,13 @@ impl Printer {
         match value {
             Value::Word(word) => self.out.push_str(word),
             Value::Text(text) => self.out.push_str(&quoted(text)),
+            Value::Bytes(bytes) => {
+                self.out.push('"');
+                for byte in bytes {
+                    let _ = write!(self.out, "\\{byte:03o}");
+                }
+                self.out.push('"');
+            }
             Value::List(values) => self.items('[', values, ']', Self::value),
             Value::Map(entries) => self.items('{', entries, '}', |p, (name, value)| {
                 let _ = write!(p.out, "{name}: ");

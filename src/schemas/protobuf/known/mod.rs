@@ -1,5 +1,8 @@
 //! The files that every schema may import without a reference, as far as records need them.
 
+/// The file that describes schemas and their options.
+pub const DESCRIPTOR: &str = "google/protobuf/descriptor.proto";
+
 /// The text of a file that is built into the registry.
 pub fn text(name: &str) -> Option<&'static str> {
     FILES.iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
@@ -92,100 +95,21 @@ const FILES: &[(&str, &str)] = &[
         import "google/protobuf/source_context.proto"; import "google/protobuf/type.proto";
         message Api {
           string name = 1; repeated Method methods = 2; repeated Option options = 3; string version = 4;
-          SourceContext source_context = 5; repeated Mixin mixins = 6; Syntax syntax = 7;
+          SourceContext source_context = 5; repeated Mixin mixins = 6; Syntax syntax = 7; string edition = 8;
         }
         message Method {
           string name = 1; string request_type_url = 2; bool request_streaming = 3; string response_type_url = 4;
-          bool response_streaming = 5; repeated Option options = 6; Syntax syntax = 7;
+          bool response_streaming = 5; repeated Option options = 6; Syntax syntax = 7; string edition = 8;
         }
         message Mixin { string name = 1; string root = 2; }"#,
     ),
+    (DESCRIPTOR, include_str!("descriptor.proto")),
+    ("google/protobuf/compiler/plugin.proto", include_str!("plugin.proto")),
+    ("google/protobuf/cpp_features.proto", include_str!("cpp_features.proto")),
+    ("google/protobuf/go_features.proto", include_str!("go_features.proto")),
     (
-        "google/protobuf/descriptor.proto",
-        r#"syntax = "proto2"; package google.protobuf;
-        message FileDescriptorSet { repeated FileDescriptorProto file = 1; }
-        message FileDescriptorProto {
-          optional string name = 1; optional string package = 2; repeated string dependency = 3;
-          repeated int32 public_dependency = 10; repeated int32 weak_dependency = 11;
-          repeated DescriptorProto message_type = 4; repeated EnumDescriptorProto enum_type = 5;
-          repeated ServiceDescriptorProto service = 6; repeated FieldDescriptorProto extension = 7;
-          optional FileOptions options = 8; optional SourceCodeInfo source_code_info = 9; optional string syntax = 12;
-          optional Edition edition = 14;
-        }
-        message DescriptorProto {
-          optional string name = 1; repeated FieldDescriptorProto field = 2; repeated FieldDescriptorProto extension = 6;
-          repeated DescriptorProto nested_type = 3; repeated EnumDescriptorProto enum_type = 4;
-          message ExtensionRange {
-            optional int32 start = 1; optional int32 end = 2; optional ExtensionRangeOptions options = 3;
-          }
-          repeated ExtensionRange extension_range = 5; repeated OneofDescriptorProto oneof_decl = 8;
-          optional MessageOptions options = 7;
-          message ReservedRange { optional int32 start = 1; optional int32 end = 2; }
-          repeated ReservedRange reserved_range = 9; repeated string reserved_name = 10;
-        }
-        message FieldDescriptorProto {
-          enum Type {
-            TYPE_DOUBLE = 1; TYPE_FLOAT = 2; TYPE_INT64 = 3; TYPE_UINT64 = 4; TYPE_INT32 = 5; TYPE_FIXED64 = 6;
-            TYPE_FIXED32 = 7; TYPE_BOOL = 8; TYPE_STRING = 9; TYPE_GROUP = 10; TYPE_MESSAGE = 11; TYPE_BYTES = 12;
-            TYPE_UINT32 = 13; TYPE_ENUM = 14; TYPE_SFIXED32 = 15; TYPE_SFIXED64 = 16; TYPE_SINT32 = 17; TYPE_SINT64 = 18;
-          }
-          enum Label { LABEL_OPTIONAL = 1; LABEL_REPEATED = 3; LABEL_REQUIRED = 2; }
-          optional string name = 1; optional int32 number = 3; optional Label label = 4; optional Type type = 5;
-          optional string type_name = 6; optional string extendee = 2; optional string default_value = 7;
-          optional int32 oneof_index = 9; optional string json_name = 10; optional FieldOptions options = 8;
-          optional bool proto3_optional = 17;
-        }
-        message OneofDescriptorProto { optional string name = 1; optional OneofOptions options = 2; }
-        message EnumDescriptorProto {
-          optional string name = 1; repeated EnumValueDescriptorProto value = 2; optional EnumOptions options = 3;
-          message EnumReservedRange { optional int32 start = 1; optional int32 end = 2; }
-          repeated EnumReservedRange reserved_range = 4; repeated string reserved_name = 5;
-        }
-        message EnumValueDescriptorProto {
-          optional string name = 1; optional int32 number = 2; optional EnumValueOptions options = 3;
-        }
-        message ServiceDescriptorProto {
-          optional string name = 1; repeated MethodDescriptorProto method = 2; optional ServiceOptions options = 3;
-        }
-        message MethodDescriptorProto {
-          optional string name = 1; optional string input_type = 2; optional string output_type = 3;
-          optional MethodOptions options = 4; optional bool client_streaming = 5; optional bool server_streaming = 6;
-        }
-        message FileOptions {
-          enum OptimizeMode { SPEED = 1; CODE_SIZE = 2; LITE_RUNTIME = 3; }
-          optional string java_package = 1; optional string java_outer_classname = 8;
-          optional OptimizeMode optimize_for = 9; optional bool java_multiple_files = 10; optional string go_package = 11;
-          optional bool cc_generic_services = 16; optional bool java_generic_services = 17;
-          optional bool py_generic_services = 18; optional bool java_generate_equals_and_hash = 20;
-          optional bool deprecated = 23; optional bool java_string_check_utf8 = 27; optional bool cc_enable_arenas = 31;
-          optional string objc_class_prefix = 36; optional string csharp_namespace = 37; optional string swift_prefix = 39;
-          optional string php_class_prefix = 40; optional string php_namespace = 41;
-          optional string php_metadata_namespace = 44; optional string ruby_package = 45; extensions 1000 to max;
-        }
-        message MessageOptions {
-          optional bool message_set_wire_format = 1; optional bool no_standard_descriptor_accessor = 2;
-          optional bool deprecated = 3; optional bool map_entry = 7; extensions 1000 to max;
-        }
-        message FieldOptions {
-          enum CType { STRING = 0; CORD = 1; STRING_PIECE = 2; }
-          enum JSType { JS_NORMAL = 0; JS_STRING = 1; JS_NUMBER = 2; }
-          optional CType ctype = 1; optional bool packed = 2; optional bool deprecated = 3; optional bool lazy = 5;
-          optional JSType jstype = 6; optional bool weak = 10; optional bool unverified_lazy = 15;
-          optional bool debug_redact = 16; extensions 1000 to max;
-        }
-        message OneofOptions { extensions 1000 to max; }
-        message ExtensionRangeOptions { extensions 1000 to max; }
-        message EnumOptions { optional bool allow_alias = 2; optional bool deprecated = 3; extensions 1000 to max; }
-        message EnumValueOptions {
-          optional bool deprecated = 1; optional bool debug_redact = 3; extensions 1000 to max;
-        }
-        message ServiceOptions { optional bool deprecated = 33; extensions 1000 to max; }
-        message MethodOptions {
-          enum IdempotencyLevel { IDEMPOTENCY_UNKNOWN = 0; NO_SIDE_EFFECTS = 1; IDEMPOTENT = 2; }
-          optional bool deprecated = 33; optional IdempotencyLevel idempotency_level = 34; extensions 1000 to max;
-        }
-        message SourceCodeInfo {}
-        enum Edition { EDITION_UNKNOWN = 0; EDITION_PROTO2 = 998; EDITION_PROTO3 = 999; EDITION_2023 = 1000; }"#,
+        "google/protobuf/java_features.proto",
+        include_str!("java_features.proto"),
     ),
     (
         "google/type/calendar_period.proto",
@@ -243,6 +167,11 @@ const FILES: &[(&str, &str)] = &[
         r#"syntax = "proto3"; package google.type; message LatLng { double latitude = 1; double longitude = 2; }"#,
     ),
     (
+        "google/type/localized_text.proto",
+        r#"syntax = "proto3"; package google.type;
+        message LocalizedText { string text = 1; string language_code = 2; }"#,
+    ),
+    (
         "google/type/money.proto",
         r#"syntax = "proto3"; package google.type;
         message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; }"#,
@@ -285,8 +214,20 @@ const FILES: &[(&str, &str)] = &[
     ),
     (
         "confluent/meta.proto",
-        r#"syntax = "proto3"; package confluent;
-        message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }"#,
+        r#"syntax = "proto3"; package confluent; import "google/protobuf/descriptor.proto";
+        message Meta {
+          string doc = 1; map<string, string> params = 2; repeated string tags = 3; repeated Rule rules = 4;
+        }
+        message Rule { string name = 1; string doc = 2; string expr = 3; string sql = 4; }
+        extend google.protobuf.FileOptions { Meta file_meta = 1088; }
+        extend google.protobuf.MessageOptions { Meta message_meta = 1088; }
+        extend google.protobuf.FieldOptions { Meta field_meta = 1088; }
+        extend google.protobuf.EnumOptions { Meta enum_meta = 1088; }
+        extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }"#,
+    ),
+    (
+        "confluent/type/variant.proto",
+        r#"syntax = "proto3"; package confluent.type; message Variant { bytes metadata = 1; bytes value = 2; }"#,
     ),
     (
         "confluent/type/decimal.proto",
