@@ -127,7 +127,7 @@ impl<'a> Comparison<'a> {
                     let (a, b) = (self.direction.reader(), self.direction.writer());
                     let path = self.path_to("size");
                     let description = format!(
-                        "The size (path '{path}') of a field in the {a} schema does not match with the {b} schema"
+                        "The size of FIXED type field at path '{path}' in the {a} schema does not match with the {b} schema"
                     );
                     let sizes = format!("expected: {}, found: {}", old.size, new.size);
                     faults.push(fault("FIXED_SIZE_MISMATCH", &description, &sizes));

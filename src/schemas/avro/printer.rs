@@ -10,7 +10,7 @@ pub struct Printer<'a> {
     types: &'a Types,
     /// Names that are written without their definitions.
     known: HashSet<String>,
-    /// Whether attributes are sorted by name.
+    /// Whether attributes and aliases are sorted by name.
     sorted: bool,
     /// How many lists and objects are open.
     depth: usize,
@@ -141,7 +141,11 @@ impl<'a> Printer<'a> {
     fn aliases<T>(&mut self, aliases: &[T], name: impl Fn(&T) -> String) {
         if !aliases.is_empty() {
             self.key("aliases");
-            self.list(aliases, |printer, alias| push_string(&mut printer.text, &name(alias)));
+            let mut names: Vec<_> = aliases.iter().map(name).collect();
+            if self.sorted {
+                names.sort();
+            }
+            self.list(&names, |printer, name| push_string(&mut printer.text, name));
         }
     }
 

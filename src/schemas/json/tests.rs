@@ -147,7 +147,7 @@ fn new_schemas_may_not_be_narrower() {
         (
             r#"{"anyOf": [{"type": "string"}, {"type": "null"}, {"type": "object"}]}"#,
             r#"{"anyOf": [{"type": "string"}, {"type": "null"}]}"#,
-            "SUM_TYPE_NARROWED #/anyOf",
+            "SUM_TYPE_NARROWED #/",
         ),
         (
             r#"{"properties": {"a": {}}}"#,

@@ -163,3 +163,69 @@ fn a_command_gets_a_registry_of_its_own() {
     assert!(variable.starts_with("http://127.0.0.1:"), "{output}");
     assert_eq!(line, format!("schema.registry.url={variable}"));
 }
+
+#[test]
+fn odd_requests_get_the_answers_of_confluents_registry() {
+    let Running { url, .. } = &Running::start(&[]);
+    let ask = |request: &str, body: &Value| ask(url, request, body).expect("an answer");
+    let get = |path: &str| ask(&format!("GET {path}"), &Value::Null).1;
+    let int = json!({ "schema": "\"int\"" });
+    let guid = ask("POST /subjects/a;matrix/versions", &int).1["guid"]
+        .as_str()
+        .expect("a GUID")
+        .to_owned();
+    ask("POST /subjects/b/versions", &int);
+    ask("POST /subjects/:.eu/versions", &int);
+    assert_eq!(get("/subjects?limit=0&subjectPrefix="), json!(["a", "b"]));
+    assert_eq!(get("/subjects?subjectPrefix=:.e"), json!([":.eu:"]));
+    assert_eq!(get("/subjects/a/versions/latest%20")["version"], 1);
+    assert_eq!(get("/schemas/ids/1?subject=b")["subject"], "b");
+    assert_eq!(get("/schemas?ruleType=ENCRYPT"), json!([]));
+    assert_eq!(get(&format!("/schemas/guids/{guid}")).get("subject"), None);
+    assert_eq!(
+        ask("DELETE /contexts/.eu", &Value::Null).1["message"],
+        "The specified context ':.eu:' is not empty."
+    );
+
+    ask("PUT /config/a", &json!({ "normalize": true }));
+    assert_eq!(
+        get("/config/a"),
+        json!({ "normalize": true, "compatibilityLevel": "BACKWARD" })
+    );
+    assert_eq!(ask("PUT /mode/a", &json!({ "mode": "FORWARD" })).1["error_code"], 42204);
+    ask("PUT /mode/a", &json!({ "mode": "READWRITE" }));
+    ask("PUT /mode", &json!({ "mode": "READONLY_OVERRIDE" }));
+    assert_eq!(get("/mode")["mode"], "READONLY_OVERRIDE");
+    assert_eq!(ask("DELETE /subjects/a", &Value::Null).1["error_code"], 42205);
+}
+
+#[test]
+fn versions_keep_their_meaning() {
+    let Running { url, .. } = &Running::start(&[]);
+    let ask = |request: &str, body: &Value| ask(url, request, body).expect("an answer");
+    let part = |kind| record("Part", &[("id", kind)]).to_string();
+    let first = json!({ "schema": part("int"), "version": 1, "metadata": { "properties": { "owner": "blue" } } });
+    ask("POST /subjects/part/versions", &first);
+    let (_, second) = ask("POST /subjects/part/versions", &json!({ "schema": part("long") }));
+    assert_eq!(
+        second["metadata"]["properties"],
+        json!({ "confluent:version": "2", "owner": "blue" })
+    );
+    let search = "GET /subjects/part/metadata?key=confluent:version&value=1&key=owner&value=blue";
+    assert_eq!(ask(search, &Value::Null).1["version"], 1);
+
+    let reference = json!({ "name": "Part", "subject": "part", "version": -1 });
+    let whole = json!({ "schema": record("Whole", &[("part", "Part")]).to_string(), "references": [reference] });
+    assert_eq!(
+        ask("POST /subjects/whole/versions", &whole).1["references"][0]["version"],
+        2
+    );
+
+    let jar =
+        |label: &str| json!({ "schemaType": "PROTOBUF", "schema": format!("message Jar {{ {label} int32 a = 1; }}") });
+    ask("POST /subjects/jar/versions", &jar("required"));
+    assert_eq!(
+        ask("POST /subjects/jar/versions", &jar("optional")).1["error_code"],
+        40901
+    );
+}

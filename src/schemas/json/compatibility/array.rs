@@ -19,14 +19,14 @@ impl Comparison<'_> {
                 (None, Some(&item)) => match old.additional {
                     Additional::Anything if allows_anything(self.reader, item) => {}
                     Additional::Anything => self.fault(&path, "ITEM_ADDED_TO_OPEN_CONTENT_MODEL", Change::AddedToOpen),
-                    Additional::Schema(other) if !self.fits(other, item) => {
+                    Additional::Schema(other) if !self.fits_at(&path, other, item) => {
                         let kind = "ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL";
                         self.fault(&path, kind, Change::AddedNotCovered);
                     }
                     _ => {}
                 },
                 (Some(&item), _) => match new.additional {
-                    Additional::Schema(other) if !self.fits(item, other) => {
+                    Additional::Schema(other) if !self.fits_at(&path, item, other) => {
                         let kind = "ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL";
                         self.fault(&path, kind, Change::RemovedNotCovered);
                     }

@@ -27,9 +27,9 @@ impl Comparison<'_> {
             return self.fault("", "COMBINED_TYPE_CHANGED", Change::Type);
         }
         if new == Combination::All && new_parts.len() > old_parts.len() {
-            self.fault(new.keyword(), "PRODUCT_TYPE_EXTENDED", Change::More);
+            self.fault("", "PRODUCT_TYPE_EXTENDED", Change::More);
         } else if old != Combination::All && new_parts.len() < old_parts.len() {
-            self.fault(new.keyword(), "SUM_TYPE_NARROWED", Change::Fewer);
+            self.fault("", "SUM_TYPE_NARROWED", Change::Fewer);
         }
         if self.count_pairs(old_parts, new_parts) < old_parts.len().min(new_parts.len()) {
             self.fault("", "COMBINED_TYPE_SUBSCHEMAS_CHANGED", Change::Type);

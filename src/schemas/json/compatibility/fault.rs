@@ -6,7 +6,6 @@ use super::Comparison;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change {
     Added,
-    Removed,
     Less,
     Greater,
     Value,
@@ -38,9 +37,6 @@ impl Comparison<'_> {
             Change::Added => {
                 format!("The keyword at path '{path}' in the {new} schema is not present in the {old} schema")
             }
-            Change::Removed => {
-                format!("The keyword at path '{path}' in the {old} schema is not present in the {new} schema")
-            }
             Change::Less => {
                 format!("The value at path '{path}' in the {new} schema is less than its value in the {old} schema")
             }
@@ -70,12 +66,12 @@ impl Comparison<'_> {
                  {old} schema"
             ),
             Change::AddedNotCovered => format!(
-                "The {new} schema has a partially open content model and has a property or item at path '{path}' which \
-                 is missing in the {old} schema"
+                "The {new} schema has a property or item at path '{path}' which is missing in the {old} schema and is \
+                 not covered by its partially open content model"
             ),
             Change::RemovedNotCovered => format!(
-                "The {new} has a partially open content model and is missing a property or item present at path \
-                 '{path}' in the {old} schema"
+                "A property or item is missing in the {new} schema but present at path '{path}' in the {old} schema and \
+                 is not covered by its partially open content model"
             ),
         };
         // The mismatched quotes around the description are the registry's.

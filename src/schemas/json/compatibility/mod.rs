@@ -163,6 +163,13 @@ impl<'a> Comparison<'a> {
         fits
     }
 
+    /// Like [`Comparison::fits`], but the faults are kept, at a step from here.
+    fn fits_at(&mut self, step: &str, old: SubschemaId, new: SubschemaId) -> bool {
+        let before = self.faults.len();
+        self.compare_at(step, old, new);
+        self.faults.len() == before
+    }
+
     /// Whether a schema under `not` has become wider: the new one could replace the old one, but not vice versa.
     fn forbids_more(&mut self, old: SubschemaId, new: SubschemaId) -> bool {
         let key = (self.is_swapped, old, new);

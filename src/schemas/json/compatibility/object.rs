@@ -63,7 +63,7 @@ impl Comparison<'_> {
         let path = format!("properties/{name}");
         match self.other_property(name, new) {
             Some(other) => {
-                if !self.fits(id, other) {
+                if !self.fits_at(&path, id, other) {
                     let kind = "PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL";
                     self.fault(&path, kind, Change::RemovedNotCovered);
                 }
@@ -95,7 +95,7 @@ impl Comparison<'_> {
             return;
         }
         if let Some(other) = self.other_property(name, old)
-            && !self.fits(other, id)
+            && !self.fits_at(&path, other, id)
         {
             let kind = "PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL";
             self.fault(&path, kind, Change::AddedNotCovered);
@@ -138,7 +138,7 @@ impl Comparison<'_> {
                 self.fault(keyword, &format!("{kind}_NARROWED"), Change::Fewer);
             }
             (Additional::Anything | Additional::Schema(_), Additional::Nothing) => {
-                self.fault(keyword, &format!("{kind}_REMOVED"), Change::Removed);
+                self.fault(keyword, &format!("{kind}_REMOVED"), Change::Added);
             }
             (Additional::Nothing, _) | (_, Additional::Anything) => {}
         }
@@ -154,7 +154,7 @@ impl Comparison<'_> {
                 Some(old) if names.is_superset(old) => {
                     self.fault(&path, "DEPENDENCY_ARRAY_EXTENDED", Change::More);
                 }
-                Some(_) => self.fault(&path, "DEPENDENCY_ARRAY_CHANGED", Change::Type),
+                Some(_) => self.fault(&path, "DEPENDENCY_ARRAY_CHANGED", Change::Value),
             }
         }
         let olds: HashMap<_, _> = old.dependent_schemas.iter().map(|(name, id)| (name, *id)).collect();

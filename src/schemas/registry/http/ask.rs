@@ -1,7 +1,5 @@
 //! A request: the parts of its path, its parameters and its body.
 
-use std::collections::HashMap;
-
 use bytes::Bytes;
 use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
@@ -15,7 +13,7 @@ pub struct ApiRequest {
     pub context: String,
     /// The variable segments of the path.
     pub captured: Vec<String>,
-    query: HashMap<String, String>,
+    query: Vec<(String, String)>,
     body: Bytes,
 }
 
@@ -72,8 +70,16 @@ impl ApiRequest {
         self.parameter(name).unwrap_or_default()
     }
 
+    /// The first value of a parameter.
     pub fn parameter(&self, name: &str) -> Option<&str> {
-        self.query.get(name).map(String::as_str)
+        let found = self.query.iter().find(|(known, _)| known == name);
+        found.map(|(_, value)| value.as_str())
+    }
+
+    /// All values of a parameter.
+    pub fn parameters<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        let found = self.query.iter().filter(move |(known, _)| known == name);
+        found.map(|(_, value)| value.as_str())
     }
 
     /// Whether a parameter is `true`. Everything else is false.
@@ -105,7 +111,9 @@ impl ApiRequest {
         };
         let (offset, limit) = (number("offset")?, number("limit")?);
         let rest = all.into_iter().skip(offset.unwrap_or(0));
-        Ok(rest.take(limit.unwrap_or(usize::MAX)).collect())
+        Ok(rest
+            .take(limit.filter(|limit| *limit > 0).unwrap_or(usize::MAX))
+            .collect())
     }
 
     /// Reads the body.
@@ -117,13 +125,11 @@ impl ApiRequest {
         if self.body.trim_ascii().is_empty() {
             return Err(Refusal::new(422, "The request needs a body"));
         }
-        // Anything after the first value is ignored, as in Java.
-        let mut values = serde_json::Deserializer::from_slice(&self.body).into_iter();
-        match values.next() {
-            Some(Ok(Value::Object(fields))) => Ok(Fields(fields)),
-            None | Some(Ok(Value::Null)) => Err(Refusal::new(422, "The request needs a body")),
-            Some(Ok(_)) => Err(malformed("The body must be a JSON object".to_owned())),
-            Some(Err(e)) => Err(malformed(e.to_string())),
+        match serde_json::from_slice(&self.body) {
+            Ok(Value::Object(fields)) => Ok(Fields(fields)),
+            Ok(Value::Null) => Err(Refusal::new(422, "The request needs a body")),
+            Ok(_) => Err(malformed("The body must be a JSON object".to_owned())),
+            Err(e) => Err(malformed(e.to_string())),
         }
     }
 }
@@ -280,7 +286,7 @@ mod tests {
         assert_eq!(code("null"), 422);
         assert_eq!(code("[]"), 400);
         assert_eq!(code("{\"mode\""), 400);
-        assert_eq!(fields("{\"a\":1}}").number("a"), Ok(Some(1)));
+        assert_eq!(code("{\"a\":1}}"), 400);
         assert_eq!(code(&"[".repeat(1_000_000)), 400);
     }
 }

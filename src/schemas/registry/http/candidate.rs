@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::ask::{ApiRequest, Fields, text};
@@ -10,6 +9,7 @@ use crate::protobuf::is_descriptor;
 use crate::registry::state::register::Candidate;
 use crate::registry::state::{Metadata, Reference, Refusal, VersionFilter, names};
 use crate::registry::topic::Store;
+use crate::value::{self, Comments};
 use crate::{InvalidSchema, SchemaType};
 
 /// A request without a schema.
@@ -31,8 +31,9 @@ pub fn read(store: &Store, subject: &str, fields: &Fields, normalize: bool) -> R
         return Ok(None);
     }
     let invalid = |e: InvalidSchema| Refusal::invalid_type(kind, &e);
-    let references = references(fields)?.map_err(invalid)?;
+    let mut references = references(fields)?.map_err(invalid)?;
     let (dependencies, config) = store.read(|state| {
+        state.pin_latest(names::context_of(subject), &mut references);
         let dependencies = state.dependencies(names::context_of(subject), &references, VersionFilter::All);
         (dependencies, state.config(subject))
     });
@@ -69,7 +70,7 @@ pub fn format(request: &ApiRequest, fields: &Fields) -> Result<String, Refusal> 
 fn is_well_formed(kind: SchemaType, text: &str, e: &InvalidSchema) -> bool {
     match kind {
         SchemaType::Avro => false,
-        SchemaType::Json => serde_json::from_str::<IgnoredAny>(text).is_ok(),
+        SchemaType::Json => value::read(text, Comments::Refused).is_ok(),
         SchemaType::Protobuf => e.0.starts_with("Could not resolve type"),
     }
 }

@@ -72,8 +72,10 @@ const ROUTES: &[(Method, &str, Endpoint)] = &[
 /// # Errors
 /// There is no such path, or it has other methods.
 pub fn find(method: &Method, path: &str, query: Option<&str>) -> Result<(Endpoint, ApiRequest), Refusal> {
-    // Empty segments do not count.
-    let segments: Vec<&str> = path.split('/').filter(|segment| !segment.is_empty()).collect();
+    // What follows a semicolon is a parameter of its segment. Empty segments do not count, nor does a dot at the end.
+    let segments = path.strip_suffix("/.").unwrap_or(path).split('/');
+    let segments = segments.map(|segment| segment.split_once(';').map_or(segment, |(name, _)| name));
+    let segments: Vec<&str> = segments.filter(|segment| !segment.is_empty()).collect();
     let (context, segments) = match &segments[..] {
         ["contexts", context, rest @ ..] if !rest.is_empty() => (names::context_named(&decoded(context)), rest),
         all => (String::new(), all),
@@ -121,9 +123,7 @@ fn types(_: &Store, _: &ApiRequest) -> Result<Reply, Refusal> {
 
 fn cluster(store: &Store, _: &ApiRequest) -> Result<Reply, Refusal> {
     let clusters = json!({ "kafka-cluster": store.cluster_id, "schema-registry-cluster": "schema-registry" });
-    Ok(Reply::Json(
-        json!({ "scope": { "path": [], "clusters": clusters }, "id": "" }),
-    ))
+    Ok(Reply::Json(json!({ "scope": { "path": [], "clusters": clusters } })))
 }
 
 fn version(_: &Store, _: &ApiRequest) -> Result<Reply, Refusal> {

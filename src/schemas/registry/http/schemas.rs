@@ -7,12 +7,16 @@ use serde_json::{Value, json};
 use super::ask::ApiRequest;
 use super::routes::Reply;
 use super::subjects::prefix;
-use crate::registry::state::{BY_ID, Refusal, STORED, State, Version, describe, names};
+use crate::registry::state::{BY_GUID, BY_ID, Field, Guid, Refusal, STORED, State, Version, describe, names};
 use crate::registry::topic::Store;
 
 type EndpointResult = Result<Reply, Refusal>;
 
 pub fn list(store: &Store, request: &ApiRequest) -> EndpointResult {
+    // Rule sets are not kept, so no schema has a rule.
+    if !request.text("ruleType").is_empty() {
+        return Ok(Reply::Json(json!([])));
+    }
     let version_filter = request.version_filter();
     let versions = store.read(|state| {
         let subjects = state.subjects(&prefix(request), version_filter).into_iter();
@@ -30,10 +34,21 @@ pub fn list(store: &Store, request: &ApiRequest) -> EndpointResult {
         all.collect::<Vec<_>>()
     });
     let page = request.page(versions)?;
-    let entries = page
+    let mut entries: Vec<_> = page
         .iter()
-        .map(|version| describe(version, STORED, &version.content.text));
-    Ok(Reply::Json(entries.collect()))
+        .map(|version| describe(version, STORED, &version.content.text))
+        .collect();
+    if request.flag("aliases") {
+        store.read(|state| {
+            let aliases = state.aliases();
+            for (entry, version) in entries.iter_mut().zip(&page) {
+                if let Some(names) = aliases.get(&*version.subject) {
+                    entry["aliases"] = json!(names);
+                }
+            }
+        });
+    }
+    Ok(Reply::Json(Value::Array(entries)))
 }
 
 /// The context in which to look up an id: the path's, or that of the subject in the query.
@@ -49,8 +64,15 @@ fn context(state: &State, request: &ApiRequest, id: i32) -> String {
     context.to_owned()
 }
 
-fn entry(state: &State, request: &ApiRequest, version: &Version) -> Value {
-    let mut entry = describe(version, BY_ID, &state.text(version, request.text("format")));
+/// The version with an id, of the subject in the query if that has one.
+fn version_of_id<'a>(state: &'a State, request: &ApiRequest, id: i32) -> Result<&'a Version, Refusal> {
+    let context = context(state, request, id);
+    let subject = state.resolve_alias(&names::within(&context, request.text("subject")));
+    Ok(state.by_id(&context, id, &subject)?)
+}
+
+fn entry(state: &State, request: &ApiRequest, version: &Version, fields: &[Field]) -> Value {
+    let mut entry = describe(version, fields, &state.text(version, request.text("format")));
     if request.flag("fetchMaxId")
         && let Some(fields) = entry.as_object_mut()
     {
@@ -65,15 +87,15 @@ fn entry(state: &State, request: &ApiRequest, version: &Version) -> Value {
 pub fn by_id(store: &Store, request: &ApiRequest) -> EndpointResult {
     let id = request.id()?;
     store.read(|state| {
-        let version = state.by_id(&context(state, request, id), id)?;
-        Ok(Reply::Json(entry(state, request, version)))
+        let version = version_of_id(state, request, id)?;
+        Ok(Reply::Json(entry(state, request, version, BY_ID)))
     })
 }
 
 pub fn text_by_id(store: &Store, request: &ApiRequest) -> EndpointResult {
     let id = request.id()?;
     store.read(|state| {
-        let version = state.by_id(&context(state, request, id), id)?;
+        let version = version_of_id(state, request, id)?;
         Ok(Reply::Text(state.text(version, request.text("format")).into_owned()))
     })
 }
@@ -115,10 +137,14 @@ fn guid(request: &ApiRequest) -> &str {
 pub fn by_guid(store: &Store, request: &ApiRequest) -> EndpointResult {
     let guid = guid(request);
     store.read(|state| {
-        let found = state.by_guid(guid);
+        let mut ids = state.by_guid(guid).into_iter();
+        let found = ids.find_map(|(context, id)| {
+            let version = state.by_id(context, id, "").ok()?;
+            // An import can give the id of a deleted schema to another one.
+            (Some(version.content.guid) == Guid::parse(guid)).then_some(version)
+        });
         let missing = || Refusal::new(40403, format!("Schema {guid} not found"));
-        let (context, id) = found.first().ok_or_else(missing)?;
-        Ok(Reply::Json(entry(state, request, state.by_id(context, *id)?)))
+        Ok(Reply::Json(entry(state, request, found.ok_or_else(missing)?, BY_GUID)))
     })
 }
 

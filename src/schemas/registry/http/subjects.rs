@@ -75,11 +75,11 @@ pub fn referenced_by(store: &Store, request: &ApiRequest) -> EndpointResult {
     Ok(Reply::Json(json!(request.page(users)?)))
 }
 
-/// The latest version whose metadata has a property.
+/// The latest version whose metadata has the properties that `key` and `value` name, pair by pair.
 pub fn with_metadata(store: &Store, request: &ApiRequest) -> EndpointResult {
-    let property = (request.text("key").to_owned(), request.text("value").to_owned());
+    let properties: Vec<_> = request.parameters("key").zip(request.parameters("value")).collect();
     store.read(|state| {
-        let version = state.with_property(&subject(state, request), &property, request.version_filter())?;
+        let version = state.with_properties(&subject(state, request), &properties, request.version_filter())?;
         let text = state.text(version, request.text("format"));
         Ok(Reply::Json(describe(version, STORED, &text)))
     })
@@ -96,7 +96,7 @@ pub fn look_up(store: &Store, request: &ApiRequest) -> EndpointResult {
         VersionFilter::Live
     };
     store.read(|state| {
-        let found = candidate.and_then(|candidate| state.find(&subject, &candidate, which));
+        let found = candidate.and_then(|candidate| state.look_up(&subject, &candidate, which));
         match found {
             Some(found) => {
                 let text = state.text(&found.version, &format);

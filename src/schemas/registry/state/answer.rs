@@ -63,6 +63,9 @@ pub const BY_ID: &[Field] = &[
     Deleted,
 ];
 
+/// The fields of a schema that was asked for by its GUID, which belongs to no subject.
+pub const BY_GUID: &[Field] = &[Guid, SchemaType, Schema, References, Metadata, Ts, Deleted];
+
 /// Returns these fields of a version. `text` is the schema in the format that was asked for.
 pub fn describe(version: &Version, fields: &[Field], text: &str) -> Value {
     let content = &version.content;

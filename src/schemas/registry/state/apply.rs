@@ -67,6 +67,7 @@ impl State {
         };
         ids.last = ids.last.max(version.id);
         ids.by_guid.insert(version.content.guid, version.id);
+        ids.assigned.insert(version.content.guid, version.id);
         let uses = ids.uses.entry(version.id).or_default();
         if let Some(content) = find_same_content(&self.subjects, uses, &version.content) {
             version.content = content;

@@ -18,17 +18,14 @@ impl State {
         if scope.is_empty() {
             return Ok(json!(self.global_config()));
         }
-        if is_effective {
-            return Ok(json!(Config {
-                compatibility_level: Some(self.level(scope)),
-                ..self.config(scope)
-            }));
-        }
-        let own = self.configs.get(scope).map(|config| json!(config));
-        own.ok_or_else(|| {
+        if !is_effective && !self.configs.contains_key(scope) {
             let text = format!("Subject '{scope}' does not have subject-level compatibility configured");
-            Refusal::new(40408, text)
-        })
+            return Err(Refusal::new(40408, text));
+        }
+        Ok(json!(Config {
+            compatibility_level: Some(self.level(scope)),
+            ..self.config(scope)
+        }))
     }
 
     /// Plans to change the configuration of a scope.
@@ -110,7 +107,7 @@ impl State {
         is_forced: bool,
     ) -> Result<Planned, Refusal> {
         if mode == Some(Mode::Forward) && !scope.is_empty() {
-            return Err(Refusal::not_permitted("Forward mode only supported on global level"));
+            return Err(Refusal::new(42204, "Forward mode only supported on global level"));
         }
         let begins_import = mode == Some(Mode::Import) && self.mode(scope) != Mode::Import;
         let mut records = Vec::new();

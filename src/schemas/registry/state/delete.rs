@@ -126,7 +126,7 @@ impl State {
     pub fn delete_context(&self, context: &str) -> Result<Planned, Refusal> {
         let name = names::context_name(context);
         if !self.subjects(context, VersionFilter::All).is_empty() {
-            let text = format!("The specified context '{name}' is not empty.");
+            let text = format!("The specified context '{context}' is not empty.");
             return Err(Refusal::new(42211, text));
         }
         let is_known = !context.is_empty() && self.contexts.contains_key(context);

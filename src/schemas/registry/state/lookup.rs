@@ -1,5 +1,6 @@
 //! Finds subjects, versions and schemas.
 
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use super::names::{self, ALL_CONTEXTS};
@@ -11,6 +12,7 @@ impl State {
     pub fn subjects(&self, prefix: &str, which: VersionFilter) -> Vec<&Arc<str>> {
         let matches = |subject: &str| match prefix.strip_prefix(ALL_CONTEXTS) {
             Some(prefix) => subject[names::context_of(subject).len()..].starts_with(prefix),
+            None if names::is_open_context(prefix) => subject.starts_with(prefix),
             None => subject.starts_with(prefix) && names::context_of(subject) == names::context_of(prefix),
         };
         let all = self.subjects.iter().filter(|(subject, _)| matches(subject));
@@ -20,6 +22,18 @@ impl State {
             which => versions.values().any(|version| which.includes(version)),
         });
         seen.map(|(subject, _)| subject).collect()
+    }
+
+    /// The other names of each subject that has some, sorted.
+    pub fn aliases(&self) -> HashMap<String, BTreeSet<&str>> {
+        let mut aliases: HashMap<String, BTreeSet<&str>> = HashMap::new();
+        for name in self.configs.keys() {
+            let subject = self.resolve_alias(name);
+            if subject != *name {
+                aliases.entry(subject).or_default().insert(name);
+            }
+        }
+        aliases
     }
 
     /// The names of the contexts that begin with `prefix`.
@@ -64,36 +78,37 @@ impl State {
         uses.into_iter().flatten().filter_map(latest).collect()
     }
 
-    /// The version that stands for an id: the one written last in the first subject that has it.
+    /// The version that stands for an id: the one written last in `subject`, or else in the first subject that has it.
     ///
     /// # Errors
     /// No version has it.
-    pub fn by_id(&self, context: &str, id: i32) -> Result<&Arc<Version>, Refusal> {
+    pub fn by_id(&self, context: &str, id: i32, subject: &str) -> Result<&Arc<Version>, Refusal> {
         let found = self.ids(context).and_then(|ids| {
-            let (subject, numbers) = ids.uses.get(&id)?.first_key_value()?;
+            let uses = ids.uses.get(&id)?;
+            let (subject, numbers) = uses.get_key_value(subject).or_else(|| uses.first_key_value())?;
             self.subjects.get(subject)?.get(numbers.last()?)
         });
         found.ok_or_else(|| Refusal::new(40403, format!("Schema {id} not found")))
     }
 
-    /// The ids of a schema, with their contexts.
+    /// The ids that a schema has or had, with their contexts.
     pub fn by_guid(&self, guid: &str) -> Vec<(&str, i32)> {
         let Some(guid) = Guid::parse(guid) else {
             return Vec::new();
         };
-        let id = |(context, ids): (_, &Ids)| Some((context, *ids.by_guid.get(&guid)?));
+        let id = |(context, ids): (_, &Ids)| Some((context, *ids.assigned.get(&guid)?));
         let contexts = self.contexts.iter().map(|(context, ids)| (context.as_str(), ids));
         contexts.filter_map(id).collect()
     }
 
-    /// The latest version whose metadata has this property.
+    /// The latest version whose metadata has all these properties.
     ///
     /// # Errors
     /// There is no such subject or version.
-    pub fn with_property(
+    pub fn with_properties(
         &self,
         subject: &str,
-        (name, value): &(String, String),
+        properties: &[(&str, &str)],
         which: VersionFilter,
     ) -> Result<&Arc<Version>, Refusal> {
         if !self.has_subject(subject, which) {
@@ -101,7 +116,10 @@ impl State {
         }
         let matches = |version: &&Arc<Version>| {
             let metadata = version.content.metadata.as_ref();
-            metadata.is_some_and(|metadata| metadata.properties.get(name) == Some(value))
+            metadata.is_some_and(|metadata| {
+                let has = |(name, value): &(&str, &str)| metadata.properties.get(*name).is_some_and(|own| own == value);
+                properties.iter().all(has)
+            })
         };
         let found = self.versions(subject, which).rev().find(matches);
         found.ok_or_else(Refusal::no_schema)

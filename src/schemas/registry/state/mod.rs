@@ -27,7 +27,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-pub use answer::{BY_ID, LOOKED_UP, REGISTERED, STORED, describe};
+pub use answer::{BY_GUID, BY_ID, Field, LOOKED_UP, REGISTERED, STORED, describe};
 pub use parsed::SchemaCache;
 pub use record::{NOOP_KEY, Record};
 pub use refusal::Refusal;
@@ -72,10 +72,10 @@ impl std::str::FromStr for VersionName {
     type Err = Refusal;
 
     fn from_str(text: &str) -> Result<Self, Refusal> {
-        match text.parse::<i32>() {
+        match text.trim().parse::<i32>() {
             Ok(-1) => Ok(Self::Latest),
             Ok(number) if number > 0 => Ok(Self::Number(number)),
-            Err(_) if text.eq_ignore_ascii_case("latest") => Ok(Self::Latest),
+            Err(_) if text.trim().eq_ignore_ascii_case("latest") => Ok(Self::Latest),
             _ => Err(Refusal::new(
                 42202,
                 format!(
@@ -104,6 +104,8 @@ struct Ids {
     last: i32,
     uses: HashMap<i32, Uses>,
     by_guid: HashMap<Guid, i32>,
+    /// The id that each schema got last, even if it was deleted for good since.
+    assigned: HashMap<Guid, i32>,
 }
 
 /// The versions with the same id: numbers by subject, in the order in which they were written.
@@ -167,6 +169,10 @@ impl State {
 
     /// Resolves an alias. Other names stand for themselves.
     pub fn resolve_alias(&self, subject: &str) -> String {
+        // `:.eu` is short for `:.eu:`, unless `_schemas` has a subject of that very name.
+        if names::is_open_context(subject) && !self.subjects.contains_key(subject) {
+            return self.resolve_alias(&names::within("", &format!("{subject}:")));
+        }
         let alias = self.configs.get(subject).and_then(|config| config.alias.as_deref());
         alias.filter(|alias| !alias.is_empty()).map_or_else(
             || subject.to_owned(),
@@ -194,9 +200,10 @@ impl State {
         level.unwrap_or(self.initial_level)
     }
 
-    /// The mode that applies to a subject.
+    /// The mode that applies to a subject: that of the narrowest scope, unless a wider one overrides it.
     pub fn mode(&self, subject: &str) -> Mode {
-        let mode = scopes(subject).chain([""]).find_map(|scope| self.modes.get(scope));
+        let modes = || scopes(subject).chain([""]).filter_map(|scope| self.modes.get(scope));
+        let mode = modes().find(|mode| **mode == Mode::ReadOnlyOverride).or(modes().next());
         mode.copied().unwrap_or_default()
     }
 

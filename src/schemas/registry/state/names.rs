@@ -14,6 +14,11 @@ pub fn context_of(subject: &str) -> &str {
     end.map_or("", |end| &subject[..end + 3])
 }
 
+/// Whether a name begins like a context but lacks the closing colon: `:.eu`.
+pub fn is_open_context(name: &str) -> bool {
+    name.starts_with(":.") && context_of(name).is_empty()
+}
+
 /// Returns the prefix of a context that a URL names as `.eu`, `eu` or `:.eu:`.
 pub fn context_named(name: &str) -> String {
     match name.trim_matches(':').trim_start_matches('.') {

@@ -70,6 +70,16 @@ impl State {
         Ok(())
     }
 
+    /// Replaces the version -1 in references by the number of the latest one, so that a schema keeps its meaning.
+    pub fn pin_latest(&self, context: &str, references: &mut [Reference]) {
+        for reference in references.iter_mut().filter(|reference| reference.version == -1) {
+            let subject = names::within(context, &reference.subject);
+            if let Ok(latest) = self.version(&subject, VersionName::Latest, VersionFilter::Live) {
+                reference.version = latest.version;
+            }
+        }
+    }
+
     /// Stored schemas may refer to soft-deleted ones, but new schemas may not.
     ///
     /// # Errors

@@ -98,6 +98,26 @@ impl State {
         })
     }
 
+    /// Like [`State::find`], for a client that may not register. A Protobuf schema whose maps are spelled out as
+    /// messages, as in a descriptor, also finds the one that was registered with `map<..>`.
+    pub fn look_up(&self, subject: &str, candidate: &Candidate, which: VersionFilter) -> Option<Found> {
+        self.find(subject, candidate, which).or_else(|| {
+            let Schema::Protobuf(schema) = &*candidate.schema else {
+                return None;
+            };
+            let folded = schema.with_maps()?;
+            let text = match candidate.text == schema.text() {
+                true => folded.text(),
+                false => folded.normalized(),
+            };
+            let candidate = Candidate {
+                text,
+                ..candidate.clone()
+            };
+            self.find(subject, &candidate, which)
+        })
+    }
+
     /// Avro's attributes have no order. The other types are compared by their text.
     fn means_the_same(&self, version: &Version, candidate: &Candidate) -> bool {
         let text = &version.content.text;
@@ -226,7 +246,12 @@ impl State {
         let mut metadata = candidate.metadata.clone();
         if mode != Mode::Import {
             let latest = self.versions(&registration.subject, VersionFilter::Live).next_back();
-            metadata = metadata.or_else(|| inherited(latest?.content.metadata.clone()?));
+            let inherited = latest.filter(|_| metadata.is_none());
+            let inherited = inherited.and_then(|latest| latest.content.metadata.clone());
+            let counts_versions = inherited
+                .as_ref()
+                .is_some_and(|metadata| metadata.properties.contains_key(VERSION_PROPERTY));
+            metadata = metadata.or(inherited);
             let config = self.config(&registration.subject);
             if let Some(default) = config.default_metadata {
                 metadata = Some(default.merged(&metadata.unwrap_or_default()));
@@ -234,7 +259,7 @@ impl State {
             if let Some(over) = &config.override_metadata {
                 metadata = Some(metadata.unwrap_or_default().merged(over));
             }
-            if registration.version.is_some() {
+            if registration.version.is_some() || counts_versions {
                 let properties = &mut metadata.get_or_insert_default().properties;
                 properties.insert(VERSION_PROPERTY.to_owned(), version.to_string());
             }
@@ -282,10 +307,4 @@ impl State {
         }
         Ok(id)
     }
-}
-
-/// The metadata that a version inherits from the one before it.
-fn inherited(mut metadata: Metadata) -> Option<Metadata> {
-    let had_version = metadata.properties.remove(VERSION_PROPERTY).is_some();
-    (!had_version || metadata != Metadata::default()).then_some(metadata)
 }

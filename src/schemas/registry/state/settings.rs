@@ -107,8 +107,11 @@ pub enum Mode {
     #[default]
     #[serde(rename = "READWRITE")]
     ReadWrite,
-    #[serde(rename = "READONLY", alias = "READONLY_OVERRIDE")]
+    #[serde(rename = "READONLY")]
     ReadOnly,
+    /// Read-only, whatever the modes of narrower scopes are.
+    #[serde(rename = "READONLY_OVERRIDE")]
+    ReadOnlyOverride,
     /// Schemas bring their ids, and are not checked for compatibility.
     #[serde(rename = "IMPORT")]
     Import,
@@ -118,16 +121,17 @@ pub enum Mode {
 }
 
 impl Mode {
-    const ALL: [(Self, &'static str); 4] = [
+    const ALL: [(Self, &'static str); 5] = [
         (Self::ReadWrite, "READWRITE"),
         (Self::ReadOnly, "READONLY"),
+        (Self::ReadOnlyOverride, "READONLY_OVERRIDE"),
         (Self::Import, "IMPORT"),
         (Self::Forward, "FORWARD"),
     ];
 
     /// Whether nothing may be changed.
     pub fn is_read_only(self) -> bool {
-        matches!(self, Self::ReadOnly | Self::Forward)
+        matches!(self, Self::ReadOnly | Self::ReadOnlyOverride | Self::Forward)
     }
 }
 

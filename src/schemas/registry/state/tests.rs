@@ -133,7 +133,7 @@ fn an_id_is_never_assigned_twice() {
     registry.register("a", A).unwrap();
     registry.delete("a", false).unwrap();
     assert_eq!(registry.delete("a", true), Ok(json!([1])));
-    assert!(registry.0.by_id("", 1).is_err());
+    assert!(registry.0.by_id("", 1, "").is_err());
     assert_eq!(registry.register("a", A), Ok((2, 1)));
 }
 
@@ -281,7 +281,7 @@ fn an_explicit_version_is_the_next_one() {
     let (second, third) = (registration(2), registration(3));
     assert_eq!(registry.put(&third), Err(42201));
     assert_eq!(registry.put(&second), Ok((2, 2)));
-    let metadata = registry.0.by_id("", 2).unwrap().content.metadata.clone().unwrap();
+    let metadata = registry.0.by_id("", 2, "").unwrap().content.metadata.clone().unwrap();
     assert_eq!(metadata.properties["confluent:version"], "2");
 }
 
