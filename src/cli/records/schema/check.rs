@@ -4,12 +4,15 @@ use std::path::{Path, PathBuf};
 
 use serde_json::json;
 
-use super::file::{SchemaArgs, kind_of, parse, read};
+use super::file::{SchemaArgs, kind_of, parse, parse_with, read};
+use super::proto::{self, Imports};
 use super::registry::RegistryArgs;
 use crate::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
-use kt_schemas::Dependency;
+use kt_schemas::client::{Client, Setting};
+use kt_schemas::protobuf::{Sources, is_descriptor};
 use kt_schemas::registry::Level;
+use kt_schemas::{Dependency, Schema, SchemaType};
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -55,17 +58,69 @@ fn level(name: &str) -> CliResult<Level> {
 /// The schemas are not compatible, cannot be read, or the registry does not answer.
 pub fn run(ui: &mut Ui, args: &Args, registry: &RegistryArgs) -> CliResult {
     let found = match &args.subject {
-        Some(subject) => {
-            let schema = args.schema.read()?;
-            let client = registry.client(ui)?;
-            let faults = client.incompatibilities(subject, args.version.as_deref(), &schema)?;
-            faults
-                .map(|messages| registry_faults(subject, messages))
-                .unwrap_or_default()
-        }
+        Some(subject) => against_subject(&registry.client(ui)?, subject, args)?,
         None => against_files(args)?,
     };
     report(ui, &found)
+}
+
+fn against_subject(registry: &Client, subject: &str, args: &Args) -> CliResult<Vec<(String, String)>> {
+    let mut schema = args.schema.read()?;
+    if schema.kind == SchemaType::Protobuf && !is_descriptor(&schema.text) {
+        let sources = checked_proto(args, &[])?;
+        let imports = Imports {
+            registry,
+            subject,
+            given: &[],
+            may_register: false,
+        };
+        schema = match imports.schema(&sources)? {
+            Ok(schema) => schema,
+            // A check changes nothing, and the registry cannot judge a schema whose imports it lacks.
+            Err(_) => {
+                let new = Schema::Protobuf(sources.schema().map_err(proto::failed)?);
+                return against_versions(registry, subject, args.version.as_deref(), &new);
+            }
+        };
+    }
+    let faults = registry.incompatibilities(subject, args.version.as_deref(), &schema)?;
+    Ok(faults
+        .map(|messages| registry_faults(subject, messages))
+        .unwrap_or_default())
+}
+
+/// Compares a schema with the versions of a subject here, by the subject's level.
+fn against_versions(
+    registry: &Client,
+    subject: &str,
+    only: Option<&str>,
+    new: &Schema,
+) -> CliResult<Vec<(String, String)>> {
+    let level = level(&registry.setting(Setting::Compatibility, Some(subject))?)?;
+    let find = |version: &str| match registry.version(subject, version) {
+        Err(e) if e.is_not_found() && only.is_none_or(|only| only == "latest") => Ok(None),
+        found => found.map(Some),
+    };
+    let mut versions = Vec::from_iter(find(only.unwrap_or("latest"))?);
+    if only.is_none() && level.is_transitive() {
+        for number in (1..versions.first().map_or(0, |latest| latest.version)).rev() {
+            versions.extend(find(&number.to_string())?);
+        }
+    }
+    let mut found = Vec::new();
+    for old in versions {
+        let name = format!("{subject} version {}", old.version);
+        let (forward, backward) = level.faults(new, &registry.parse(&name, &old.schema)?);
+        found.extend(forward.into_iter().chain(backward).map(|fault| (name.clone(), fault)));
+    }
+    Ok(found)
+}
+
+/// Reads the new schema, a `.proto` file that must keep all rules of `protoc`.
+fn checked_proto(args: &Args, imports: &[Dependency]) -> CliResult<Sources> {
+    let sources = proto::load(args.schema.path(), &args.schema.directories(), imports)?;
+    sources.check().map_err(proto::failed)?;
+    Ok(sources)
 }
 
 /// Returns the faults that a registry found, each with the version that it compared the schema with.
@@ -91,14 +146,17 @@ fn registry_faults(subject: &str, messages: Vec<String>) -> Vec<(String, String)
 fn against_files(args: &Args) -> CliResult<Vec<(String, String)>> {
     let level = level(&args.level)?;
     let imports = args.imports.iter().map(|i| import(i)).collect::<CliResult<Vec<_>>>()?;
-    let new = parse(args.schema.path(), args.schema.read()?.kind, &imports)?;
+    let new = match args.schema.read()?.kind {
+        SchemaType::Protobuf => Schema::Protobuf(checked_proto(args, &imports)?.schema().map_err(proto::failed)?),
+        kind => parse(args.schema.path(), kind, &imports)?,
+    };
     let skipped = match level.is_transitive() {
         true => 0,
         false => args.against.len().saturating_sub(1),
     };
     let mut found = Vec::new();
     for path in args.against.iter().skip(skipped) {
-        let old = parse(path, kind_of(path, &read(path)?), &imports)?;
+        let old = parse_with(path, kind_of(path, &read(path)?), &imports, &args.schema.directories())?;
         let name = path.display().to_string();
         let (forward, backward) = level.faults(&new, &old);
         found.extend(forward.into_iter().chain(backward).map(|fault| (name.clone(), fault)));

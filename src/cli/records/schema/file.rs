@@ -4,9 +4,10 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
+use super::proto;
 use crate::{CliError, CliResult};
 use kt_schemas::client::{Reference, SchemaText};
-use kt_schemas::{Dependency, Schema, SchemaType, protobuf};
+use kt_schemas::{Dependency, Schema, SchemaType};
 
 #[derive(Debug, clap::Args)]
 pub struct SchemaArgs {
@@ -16,11 +17,20 @@ pub struct SchemaArgs {
     /// Type of the schema: avro, json or protobuf. By default, detected from the file.
     #[arg(long = "type", value_name = "TYPE")]
     kind: Option<String>,
+    /// Directory with files that a .proto file imports. Its own directory and that one's parents are searched after
+    /// it. Repeatable.
+    #[arg(short = 'I', long = "proto-path", value_name = "DIR", value_hint = clap::ValueHint::DirPath)]
+    proto_path: Vec<PathBuf>,
 }
 
 impl SchemaArgs {
     pub fn path(&self) -> &Path {
         &self.file
+    }
+
+    /// Where the imports of `.proto` files are looked for first.
+    pub(super) fn directories(&self) -> Vec<PathBuf> {
+        proto::directories(&self.proto_path)
     }
 
     /// # Errors
@@ -44,19 +54,27 @@ impl SchemaArgs {
 /// # Errors
 /// The file cannot be read.
 pub fn read(path: &Path) -> CliResult<String> {
-    std::fs::read_to_string(path).map_err(|e| CliError::failed(format!("{}: {e}", path.display())))
+    kt_formats::text::read_file(path).map_err(|e| CliError::failed(e.to_string()))
 }
 
-/// Parses the schema in a file. The imports of a `.proto` file are looked for beside it, unless `imports` are given.
+/// Parses the schema in a file. The imports of a `.proto` file are looked for among `imports`, then beside it.
 ///
 /// # Errors
 /// The file cannot be read, or the schema is invalid.
 pub fn parse(path: &Path, kind: SchemaType, imports: &[Dependency]) -> CliResult<Schema> {
-    if kind == SchemaType::Protobuf && imports.is_empty() {
-        let schema = protobuf::Schema::read(path, &[]);
-        return schema
-            .map(Schema::Protobuf)
-            .map_err(|e| CliError::failed(e.to_string()));
+    parse_with(path, kind, imports, &[])
+}
+
+/// Like [`parse`], with more directories for the imports of a `.proto` file.
+pub(crate) fn parse_with(
+    path: &Path,
+    kind: SchemaType,
+    imports: &[Dependency],
+    directories: &[PathBuf],
+) -> CliResult<Schema> {
+    if kind == SchemaType::Protobuf {
+        let schema = proto::load(path, directories, imports)?.schema();
+        return schema.map(Schema::Protobuf).map_err(proto::failed);
     }
     let schema = Schema::parse(kind, &read(path)?, imports);
     schema.map_err(|e| CliError::failed(format!("{}: {e}", path.display())))

@@ -2,6 +2,7 @@
 
 mod check;
 pub mod file;
+pub(crate) mod proto;
 pub mod registry;
 
 use serde_json::json;
@@ -11,8 +12,10 @@ use self::file::SchemaArgs;
 use self::registry::RegistryArgs;
 use super::table::{self, Shape, Sheet};
 use super::{CliResult, Ui};
-use kt_schemas::client::{Client, Setting};
+use kt_schemas::SchemaType;
+use kt_schemas::client::{Client, SchemaText, Setting};
 use kt_schemas::framing::SchemaId;
+use kt_schemas::protobuf::is_descriptor;
 
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
@@ -35,6 +38,8 @@ pub enum Command {
         id: Option<u32>,
     },
     /// Register a schema and print its id
+    ///
+    /// The files that a .proto file imports are registered first, each under the name of its import.
     Register {
         /// Subject to register it for: TOPIC-value or TOPIC-key.
         subject: String,
@@ -50,7 +55,7 @@ pub enum Command {
     /// Check whether a new schema is compatible (exit code 0 or 1)
     ///
     /// Prints a line for each incompatibility. With --against, it needs no registry: 'kt schema check new.avsc
-    /// --against v1.avsc v2.avsc --level FULL_TRANSITIVE'.
+    /// --against v1.avsc v2.avsc --level FULL_TRANSITIVE'. A .proto file that protoc refuses fails, too.
     Check(check::Args),
     /// Delete a subject or a version of it
     Delete {
@@ -162,12 +167,16 @@ pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult 
             references,
             normalize,
         } => {
-            let mut schema = schema.read()?;
+            let (args, mut schema) = (&schema, schema.read()?);
             schema.references = references
                 .iter()
                 .map(|r| file::reference(r))
                 .collect::<CliResult<_>>()?;
-            let id = registry.client_for_change(ui)?.register(&subject, &schema, normalize)?;
+            let client = registry.client_for_change(ui)?;
+            if schema.kind == SchemaType::Protobuf && !is_descriptor(&schema.text) {
+                schema = with_imports(ui, &client, &subject, args, schema)?;
+            }
+            let id = client.register(&subject, &schema, normalize)?;
             print_result(ui, &REGISTERED, vec![json!(subject), json!(id)], &id.to_string())
         }
         Command::Check(args) => check::run(ui, &args, registry),
@@ -198,6 +207,35 @@ pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult 
             sheet.print(ui)
         }
     }
+}
+
+/// Registers the files that a `.proto` file imports. What `protoc` refuses is only a warning: the registry decides.
+fn with_imports(
+    ui: &Ui,
+    registry: &Client,
+    subject: &str,
+    args: &SchemaArgs,
+    schema: SchemaText,
+) -> CliResult<SchemaText> {
+    let given = schema.references.as_slice();
+    let warn = |why: &dyn std::fmt::Display| ui.warn(&format!("warning: protoc refuses this schema: {why}"));
+    let sources = match proto::load(args.path(), &args.directories(), &proto::stand_ins(given)) {
+        Ok(sources) => sources,
+        Err(e) => return warn(&e).map(|()| schema),
+    };
+    // The types of given references are known only to the registry.
+    if given.is_empty()
+        && let Err(e) = sources.check()
+    {
+        warn(&e)?;
+    }
+    let imports = proto::Imports {
+        registry,
+        subject,
+        given,
+        may_register: true,
+    };
+    imports.whole_schema(&sources)
 }
 
 /// Prints a single result: as data if `-o` asks for it, otherwise as a line.
