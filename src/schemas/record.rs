@@ -119,7 +119,7 @@ impl<'a> Framed<'a> {
     pub fn to_json_as(&self, writer: &protobuf::Schema, reader: &protobuf::Schema) -> Result<String, InvalidData> {
         let indexed = read_indexes(self.after_id).filter(|(message, _)| writer.message_name(message).is_some());
         let (message, rest) = indexed.unwrap_or((vec![0], self.after_id));
-        let name = writer.message_name(&message).unwrap_or_default();
+        let name = writer.indexed_name(&message, self.data.unwrap_or(rest))?;
         let short = name.rsplit('.').next().unwrap_or_default();
         let message = reader.find_message(name).or_else(|| reader.find_message(short));
         let message = message.ok_or_else(|| InvalidData(format!("there is no message {name}")))?;
@@ -146,7 +146,7 @@ impl<'a> Framed<'a> {
         };
         let read = read_indexes(self.after_id).map(|(message, rest)| {
             let data = self.data.unwrap_or(rest);
-            protobuf.to_json(&message, data, Style::CONSOLE)
+            protobuf.indexed_to_json(&message, data, Style::CONSOLE)
         });
         match read {
             Some(Ok(json)) => Ok(json),

@@ -157,7 +157,7 @@ fn new_schemas_may_not_be_narrower() {
         (
             r#"{"additionalProperties": {"type": "string"}}"#,
             r#"{"properties": {"a": {"type": "null"}}, "additionalProperties": {"type": "string"}}"#,
-            "PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL #/properties/a",
+            "TYPE_CHANGED #/properties/a, PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL #/properties/a",
         ),
         (
             r#"{"items": [{}], "additionalItems": false}"#,

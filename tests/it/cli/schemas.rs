@@ -350,3 +350,97 @@ fn schemas_are_checked_without_a_registry() {
     assert!(found.starts_with("1.avsc: ") && found.contains("'a'"), "{found}");
     assert_eq!(check("3.avsc --against 1.avsc 2.avsc").0, 0, "new readers need no 'a'");
 }
+
+impl Setup {
+    /// Writes `shop/cart.proto`, which imports two files from `lib`, as an editor on Windows saves them.
+    fn write_cart(&self, cents: &str) {
+        let money = format!("import 'unit.proto';\nmessage Money {{ {cents} cents = 010; Unit unit = 1; }}");
+        for (name, text) in [
+            (
+                "shop/cart.proto",
+                "import 'common/money.proto';\nmessage Cart { Money total = 1; }",
+            ),
+            ("lib/common/money.proto", &money),
+            ("lib/unit.proto", "enum Unit { EUR = 0; }"),
+        ] {
+            let path = self.dir.path().join(name);
+            std::fs::create_dir_all(path.parent().expect("a parent")).expect("a directory");
+            std::fs::write(path, format!("\u{feff}edition = '2023';\n{text}").replace('\n', "\r\n")).expect("a file");
+        }
+    }
+}
+
+#[test]
+fn imported_files_become_references() {
+    let setup = Setup::new();
+    setup.write_cart("int32");
+    let check = [
+        "schema",
+        "check",
+        "shop/cart.proto",
+        "--subject",
+        "carts-value",
+        "-I",
+        "lib",
+    ];
+    assert_eq!(setup.run(kt(), &check, "").exit, 0);
+    assert!(
+        !setup.kt("schema list", "").contains("money"),
+        "a check registers nothing"
+    );
+
+    let json = "{\"total\":{\"cents\":3}}\n";
+    setup.kt(
+        "console-producer --topic carts --proto shop/cart.proto --proto-path lib",
+        json,
+    );
+    let read = "console-consumer --topic carts --from-beginning --max-messages 1";
+    assert_eq!(setup.kt(&format!("{read} --value-format protobuf"), ""), json);
+    assert_eq!(
+        setup.kt(&format!("{read} --proto shop/cart.proto --proto-path lib"), ""),
+        json
+    );
+    assert!(setup.kt("schema get common/money.proto", "").contains("cents = 8;"));
+    assert_eq!(
+        setup.kt("schema register carts-value shop/cart.proto --proto-path lib", ""),
+        "3\n"
+    );
+    assert_eq!(setup.run(kt(), &check, "").exit, 0);
+
+    setup.write_cart("string");
+    let changed = setup.run(kt(), &check, "");
+    assert_eq!(
+        (changed.exit, changed.out().contains("'#/Money/8'")),
+        (1, true),
+        "{}",
+        changed.err()
+    );
+    let missing = setup.run(kt(), &check[..5], "");
+    assert_eq!((missing.exit, missing.err().contains("--proto-path")), (1, true));
+}
+
+#[test]
+fn what_protoc_refuses_fails_a_check_but_can_be_registered() {
+    let setup = Setup::new();
+    let text = PROTO.replace("note = 2", "note = 1");
+    std::fs::write(setup.dir.path().join("twice.proto"), text).expect("a file");
+    let why = "twice.proto:4: shop.Order.note: the number 1 is already used by id";
+    for (words, exit) in [
+        (&["schema", "check", "twice.proto", "--against", "order.proto"][..], 1),
+        (&["schema", "check", "twice.proto", "--subject", "s"], 1),
+        (&["schema", "register", "s", "twice.proto"], 0),
+    ] {
+        let done = setup.run(kt(), words, "");
+        assert_eq!((done.exit, done.err().contains(why)), (exit, true), "{}", done.err());
+    }
+}
+
+#[test]
+fn unknown_fields_are_named() {
+    let setup = Setup::new();
+    setup.kt("console-producer --topic raw", "\u{8}\u{5}\u{38}\u{1}\n");
+    let read = "console-consumer --topic raw --from-beginning --max-messages 1 --proto order.proto --message Order";
+    let done = setup.run(kt(), &read.split(' ').collect::<Vec<_>>(), "");
+    assert_eq!(done.out(), "{\"id\":5,\"note\":\"\"}\n");
+    assert!(done.err().contains("field 7 of shop.Order"), "{}", done.err());
+}

@@ -48,6 +48,7 @@ crate::options! {
     SCHEMA_REGISTRY = *format::SCHEMA_REGISTRY,
     AVSC = *format::AVSC,
     PROTO = *format::PROTO,
+    PROTO_PATH = *format::PROTO_PATH,
     MESSAGE = *format::MESSAGE,
     JSON_SCHEMA = *format::JSON_SCHEMA,
     KEY_SCHEMA = *format::KEY_SCHEMA,

@@ -4,7 +4,7 @@
 //! in the one way that uses all its bytes. If there are two such ways, the user must choose with `--framing`.
 
 use std::collections::HashMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kt_schemas::avro::Resolution;
@@ -48,11 +48,12 @@ impl Given {
     pub fn new(
         path: &str,
         kind: SchemaType,
+        proto_path: &[PathBuf],
         message: Option<&str>,
         framing: Option<Framing>,
         dialect: Dialect,
     ) -> CliResult<Self> {
-        let schema = schema_file::parse(Path::new(path), kind)?;
+        let schema = schema_file::parse(Path::new(path), kind, proto_path)?;
         Ok(Self {
             path: path.to_owned(),
             message: record::message(&schema, message).map_err(|e| CliError::failed(format!("{path}: {e}")))?,
@@ -130,7 +131,7 @@ impl Given {
     ) -> Result<Decoded, String> {
         let (id, path) = (&framed.id, &self.path);
         let missing = match writer {
-            Ok(writer) => return self.resolve(framed, writer),
+            Ok(writer) => return self.resolve(framed, writer).inspect(|_| warnings.pass_on(writer)),
             Err(missing) => missing,
         };
         let why = || match missing {

@@ -86,6 +86,15 @@ impl Warnings {
         }
     }
 
+    /// Adds what a Protobuf schema has to say about the records that were read with it.
+    pub fn pass_on(&self, schema: &Schema) {
+        if let Schema::Protobuf(schema) = schema {
+            while let Some(warning) = schema.take_warning() {
+                self.0.lock().1.push(warning);
+            }
+        }
+    }
+
     pub fn take(&self) -> Option<String> {
         let waiting = std::mem::take(&mut self.0.lock().1);
         (!waiting.is_empty()).then(|| waiting.join("\n"))

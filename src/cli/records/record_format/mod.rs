@@ -10,6 +10,8 @@ mod lookup;
 #[cfg(feature = "schemas")]
 mod properties;
 #[cfg(feature = "schemas")]
+mod proto_files;
+#[cfg(feature = "schemas")]
 pub mod reader;
 #[cfg(feature = "schemas")]
 pub(crate) mod schema_file;

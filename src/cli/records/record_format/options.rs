@@ -20,6 +20,10 @@ pub const AVSC: &Opt = &Opt::value("avsc", "FILE")
 pub const PROTO: &Opt = &Opt::value("proto", "FILE")
     .extension()
     .help("The Protobuf schema of the values.");
+pub const PROTO_PATH: &Opt = &Opt::value("proto-path", "DIR").extension().help(
+    "Directory with files that a .proto file imports. Its own directory and that one's parents are searched after it. \
+     Repeatable.",
+);
 pub const MESSAGE: &Opt = &Opt::value("message", "NAME")
     .extension()
     .help("Name of the values' message type in the Protobuf schema. The default is the first one.");

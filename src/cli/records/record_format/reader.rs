@@ -8,6 +8,7 @@ use super::given::{self, Given, Part};
 use super::lookup::{Lookup, Missing, Warnings};
 use super::options::{self, Choice, Format, Framing};
 use super::properties::{Sources, VALIDATES};
+use super::proto_files;
 use crate::console_consumer::formatter::{Decoded, FormatError, Received};
 use crate::{CliResult, Invocation, Parsed, Ui};
 use kt_client::props::Properties;
@@ -115,6 +116,7 @@ impl Reader {
         let is_automatic = is_on_terminal && formatter == crate::console_consumer::options::DEFAULT_FORMATTER;
         let mut registry = if is_automatic { sources.known_registry()? } else { None };
         let default = confluent.or(registry.is_some().then_some(Format::Auto));
+        let proto_path = proto_files::directories(options);
         let side =
             |name, header, format: Option<Format>, file: Option<(&str, SchemaType)>, message| -> CliResult<Side> {
                 let format = format.or(default.filter(|_| !own.contains_key(&format!("{name}.deserializer"))));
@@ -123,9 +125,14 @@ impl Reader {
                     name,
                     header,
                     source: match (file, format) {
-                        (Some((path, kind)), _) => {
-                            Source::File(Box::new(Given::new(path, kind, message, framing, dialect)?))
-                        }
+                        (Some((path, kind)), _) => Source::File(Box::new(Given::new(
+                            path,
+                            kind,
+                            &proto_path,
+                            message,
+                            framing,
+                            dialect,
+                        )?)),
                         (None, Some(format)) => format.schema_type().map_or(Source::Auto, Source::Registry),
                         (None, None) => Source::AsIs,
                     },
@@ -204,6 +211,7 @@ impl Reader {
         };
         let read = match &side.source {
             Source::File(given) => given.read(part).and_then(|read| {
+                self.warnings.pass_on(&given.schema);
                 let checked = self.check(&given.schema, read, self.validates != Some(false))?;
                 Ok(Some((checked, None)))
             }),
@@ -238,6 +246,7 @@ impl Reader {
             return Err(given::other_type(&framed.id, &schema, kind));
         }
         let read = framed.decode(&schema, self.dialect).map_err(|e| e.to_string())?;
+        self.warnings.pass_on(&schema);
         Ok((
             self.check(&schema, read, self.validates == Some(true))?,
             Some(framed.id),
@@ -249,7 +258,9 @@ impl Reader {
         let framed = Framed::read(part.data, part.header)?;
         let id = &framed.id;
         let read = match self.lookup.schema(id, part.subject) {
-            Ok(schema) => given::whole(framed.decode(&schema, self.dialect)),
+            Ok(schema) => {
+                given::whole(framed.decode(&schema, self.dialect)).inspect(|_| self.warnings.pass_on(&schema))
+            }
             Err(Missing::Failed(why)) => {
                 let text = || format!("showing records without decoding them: {why}");
                 self.warnings.add("undecoded", text);

@@ -1,7 +1,7 @@
 //! The files with the schemas that records are read and written with.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kt_formats::text;
 use kt_schemas::client::{Client, Reference, SchemaText};
@@ -34,9 +34,9 @@ pub(crate) fn read(path: &Path, kind: SchemaType) -> CliResult<String> {
 }
 
 /// Parses the schema in a file as leniently as [`Schema::parse_lenient`], with the files that it refers to.
-pub(super) fn parse(path: &Path, kind: SchemaType) -> CliResult<Schema> {
+pub(super) fn parse(path: &Path, kind: SchemaType, proto_path: &[PathBuf]) -> CliResult<Schema> {
     if kind == SchemaType::Protobuf {
-        return file::parse(path, kind, &[]);
+        return file::parse_with(path, kind, &[], proto_path);
     }
     let text = read(path, kind)?;
     let dependencies = match kind {

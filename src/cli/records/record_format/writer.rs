@@ -1,11 +1,11 @@
 //! Encodes keys and values, given as JSON, with their schemas.
 
 use std::io::IsTerminal;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::options::{self, Choice, Format, Framing};
 use super::properties::{Sources, VALIDATES};
-use super::{Target, schema_file};
+use super::{Target, proto_files, schema_file};
 use crate::console_producer::reader::Record;
 use crate::{CliError, CliResult, Parsed};
 use kt_schemas::client::{Client, Reference, SchemaText};
@@ -62,6 +62,7 @@ impl Writer {
                 format,
                 target,
                 message: choice.message.as_deref().filter(|_| name == "value"),
+                proto_path: proto_files::directories(options),
             };
             let is_bare = file.is_some() && framing == Some(Framing::None);
             let encoder = part.encoder(registry.as_ref().filter(|_| !is_bare), file)?;
@@ -141,6 +142,7 @@ struct Part<'a> {
     format: Format,
     target: Target<'a>,
     message: Option<&'a str>,
+    proto_path: Vec<PathBuf>,
 }
 
 impl Part<'_> {
@@ -157,7 +159,10 @@ impl Part<'_> {
             }
             (None, path) => {
                 let kind = self.format.schema_type().unwrap_or_default();
-                (schema_file::parse(Path::new(path.unwrap_or_default()), kind)?, None)
+                (
+                    schema_file::parse(Path::new(path.unwrap_or_default()), kind, &self.proto_path)?,
+                    None,
+                )
             }
         };
         Encoder::new(schema, id, self.message)
@@ -178,6 +183,8 @@ impl Part<'_> {
         };
         let may_register = flag(["auto.register", "auto.register.schemas"], true);
         let wants_latest = flag(["use.latest.version", "latest"], false);
+        // A file in Confluent's property goes to the registry as it is.
+        let is_proto_file = path.is_some() && self.format == Format::Protobuf;
         let path = path.or(self.property("schema.file")).map(Path::new);
         let mut given = self.text(path)?;
         if let (Some(schema), Some(path), false) = (&mut given, path, wants_latest)
@@ -185,6 +192,9 @@ impl Part<'_> {
             && schema.references.is_empty()
         {
             schema.references = schema_file::references(registry, path, &schema.text, may_register)?;
+        }
+        if let (Some(schema), Some(path), true) = (&mut given, path, is_proto_file && !wants_latest) {
+            *schema = proto_files::for_registry(registry, path, &self.proto_path, &schema.references, may_register)?;
         }
         let subject = self.subject(registry, given.as_ref())?;
         let Some(schema) = given.filter(|_| !wants_latest) else {
