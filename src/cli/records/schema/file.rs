@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use super::proto;
+use crate::record_format::schema_file;
 use crate::{CliError, CliResult};
 use kt_schemas::client::{Reference, SchemaText};
 use kt_schemas::{Dependency, Schema, SchemaType};
@@ -76,7 +77,12 @@ pub(crate) fn parse_with(
         let schema = proto::load(path, directories, imports)?.schema();
         return schema.map(Schema::Protobuf).map_err(proto::failed);
     }
-    let schema = Schema::parse(kind, &read(path)?, imports);
+    let text = schema_file::read(path, kind)?;
+    let mut imports = imports.to_vec();
+    if kind == SchemaType::Json && imports.is_empty() {
+        imports = schema_file::referenced(path, &text)?;
+    }
+    let schema = Schema::parse(kind, &text, &imports);
     schema.map_err(|e| CliError::failed(format!("{}: {e}", path.display())))
 }
 
@@ -102,6 +108,11 @@ pub fn kind_of(path: &Path, text: &str) -> SchemaType {
         _ => {}
     }
     match serde_json::from_str::<Value>(text) {
+        // JSON with a mistake, or with the comments that Avro allows.
+        Err(_) if text.trim_start().starts_with(['{', '[', '"']) => match text.contains("\"fields\"") {
+            true => SchemaType::Avro,
+            false => SchemaType::Json,
+        },
         Err(_) => SchemaType::Protobuf,
         Ok(Value::String(_) | Value::Array(_)) => SchemaType::Avro,
         Ok(json) => match json.get("type").and_then(Value::as_str) {
@@ -142,6 +153,7 @@ mod tests {
             ("a.json", r#"{"type":"record"}"#, SchemaType::Avro),
             ("a.json", r#"{"type":"object"}"#, SchemaType::Json),
             ("a", r#""string""#, SchemaType::Avro),
+            ("a.json", r#"{"type":"object",}"#, SchemaType::Json),
             ("a", "message A {}", SchemaType::Protobuf),
         ] {
             assert_eq!(kind_of(Path::new(path), text), kind, "{path} {text}");
