@@ -11,6 +11,7 @@ use super::{CliError, CliResult, Invocation, properties_file};
 use kt_client::config::{Address, parse_addresses};
 use kt_client::config_def;
 use kt_client::props::Properties;
+use kt_formats::text::{CURLY_QUOTES, is_invisible, read_settings};
 
 /// `$KT_CONFIG`, else `kt/config.toml` in `$XDG_CONFIG_HOME` or `~/.config`.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -70,7 +71,15 @@ impl Contexts {
         toml_edit::de::from_str(text).map_err(|e| {
             let before = e.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
             let line = before.matches('\n').count() + 1;
-            CliError::failed(format!("{}, line {line}: {}", path.display(), e.message()))
+            let faulty = text.lines().nth(line - 1).unwrap_or_default();
+            let cause = if faulty.contains(CURLY_QUOTES) {
+                "; the line has curly quotes"
+            } else if faulty.contains(is_invisible) {
+                "; the line has a no-break space or an invisible character"
+            } else {
+                ""
+            };
+            CliError::failed(format!("{}, line {line}: {}{cause}", path.display(), e.message()))
         })
     }
 
@@ -118,7 +127,7 @@ impl Context {
 }
 
 fn read(path: &Path) -> CliResult<String> {
-    match kt_formats::text::read_settings(path) {
+    match read_settings(path) {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(String::new()),
         read => read.map_err(|e| CliError::failed(format!("{}: {e}", path.display()))),
     }

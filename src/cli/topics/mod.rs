@@ -105,11 +105,15 @@ async fn chosen_topics(admin: &Admin, p: &Parsed) -> CliResult<Vec<String>> {
             Some(TopicFilter::include(pattern).map_err(refused)?)
         }
     };
-    let chosen = |name: &String| match &filter {
-        Some(f) => f.allows(name, exclude_internal),
-        None => !(exclude_internal && is_internal(name)),
-    };
-    Ok(topics.into_iter().map(|t| t.name).filter(chosen).collect())
+    let mut chosen = Vec::new();
+    for topic in topics {
+        let is_chosen = match &filter {
+            Some(f) => f.try_allows(&topic.name, exclude_internal).map_err(CliError::failed)?,
+            None => !(exclude_internal && is_internal(&topic.name)),
+        };
+        chosen.extend(is_chosen.then_some(topic.name));
+    }
+    Ok(chosen)
 }
 
 /// Like [`chosen_topics`], but fails if `--topic` selects none, unless `--if-exists` was given.

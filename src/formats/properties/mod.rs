@@ -6,7 +6,9 @@
 mod encoding;
 
 use std::fmt::Write as _;
+use std::io;
 
+use crate::text;
 pub use encoding::Encoding;
 
 /// Why a file cannot be read.
@@ -33,9 +35,22 @@ pub fn read(bytes: &[u8], encoding: Encoding) -> Result<Entries, PropertiesError
 /// Like [`read`] with [`Encoding::Detected`]. The error also says what a file is that is not text.
 ///
 /// # Errors
-/// As [`read`].
-pub fn read_as_saved(bytes: &[u8]) -> std::io::Result<Entries> {
-    parse(&crate::text::decode_or_windows_1252(bytes)?).map_err(std::io::Error::other)
+/// As [`read`]. Also a key with a character that cannot be seen, which would make it an unknown one.
+pub fn read_as_saved(bytes: &[u8]) -> io::Result<Entries> {
+    let text = text::decode_or_windows_1252(bytes)?;
+    for (number, line) in logical_lines(&text) {
+        let (key, _) = split_key(&line);
+        if let Some(c) = key.chars().find(|&c| text::is_invisible(c))
+            && !key.trim_start_matches(text::is_invisible).starts_with(['#', '!'])
+            && !key.chars().all(text::is_invisible)
+        {
+            return Err(io::Error::other(format!(
+                "line {number}: the key has a no-break space or an invisible character (U+{:04X}); remove it",
+                u32::from(c)
+            )));
+        }
+    }
+    parse(&text).map_err(io::Error::other)
 }
 
 /// Parses the text of a file.
@@ -228,6 +243,19 @@ mod tests {
             assert_eq!(parse(text), Err(PropertiesError::MalformedEscape { line: 3 }));
         }
         assert_eq!(parse_lossy("a=\\u12"), [("a".into(), "\u{fffd}".into())]);
+    }
+
+    #[test]
+    fn every_spelling_gives_the_same_entries() {
+        for (name, bytes) in text::spellings::of("a=ä,\\\n  2\n\u{a0}\n\nb=\u{a0}\n") {
+            let entries = read_as_saved(&bytes).unwrap();
+            assert_eq!(entries[0], ("a".into(), "ä,2".into()), "{name}");
+            assert_eq!(entries.last(), Some(&("b".into(), "\u{a0}".into())), "{name}");
+        }
+        for text in ["\nlog.dirs\u{a0}=/d", "\n\u{200b}log.dirs=/d"] {
+            let error = read_as_saved(text.as_bytes()).unwrap_err().to_string();
+            assert!(error.starts_with("line 2: the key has a no-break space"), "{error}");
+        }
     }
 
     #[test]

@@ -8,12 +8,14 @@ use std::fmt;
 use serde::de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
-use super::CURLY_QUOTES;
+use super::{CURLY_QUOTES, is_invisible};
 
 /// How deep arrays and objects may be nested. It is the limit of `serde_json`.
 pub const MAX_DEPTH: usize = 127;
 /// How many values a document may have. In memory, each takes up to fifty times the size of its text.
 pub const MAX_VALUES: usize = 4_000_000;
+/// How many more values an array or an object counts for, as it takes that much more memory.
+pub const CONTAINER_VALUES: usize = 4;
 
 /// What is wrong with a document. Lines and columns count characters, from 1.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -140,7 +142,7 @@ fn cause(message: &str, before: &str, rest: &str) -> Cow<'static, str> {
         (_, '\\') => "a backslash outside of a string; the quotes are escaped once too often",
         (_, '\u{feff}') => "a byte order mark (BOM)",
         _ if CURLY_QUOTES.contains(&c) => CURLY,
-        _ if c.is_whitespace() || c.is_control() || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2060}') => {
+        _ if is_invisible(c) || c.is_control() => {
             let code = u32::from(c);
             return format!("an invisible character or no-break space (U+{code:04X}); use a plain space").into();
         }
@@ -174,7 +176,7 @@ impl<'de> DeserializeSeed<'de> for Check<'_> {
     type Value = ();
 
     fn deserialize<D: de::Deserializer<'de>>(self, reader: D) -> Result<(), D::Error> {
-        if self.0.replace(self.0.get() + 1) == MAX_VALUES {
+        if self.0.replace(self.0.get() + 1) >= MAX_VALUES {
             let cause = format!("it is too large: kt reads at most {MAX_VALUES} values in a document");
             return Err(de::Error::custom(cause));
         }
@@ -201,11 +203,13 @@ impl<'de> Visitor<'de> for Check<'_> {
     accept! { visit_i128(i128), visit_u128(u128) }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
+        self.0.set(self.0.get() + CONTAINER_VALUES);
         while items.next_element_seed(self)?.is_some() {}
         Ok(())
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
+        self.0.set(self.0.get() + CONTAINER_VALUES);
         let mut seen = HashSet::new();
         while let Some(key) = entries.next_key::<String>()? {
             if let Some(key) = seen.replace(key) {
@@ -267,7 +271,9 @@ mod tests {
             assert_eq!(cause, "it is nested deeper than 127 levels");
         }
         let mut reader = serde_json::Deserializer::from_str("[1, 2]");
-        let error = Check(&Cell::new(MAX_VALUES - 2)).deserialize(&mut reader).unwrap_err();
+        let error = Check(&Cell::new(MAX_VALUES - CONTAINER_VALUES - 2))
+            .deserialize(&mut reader)
+            .unwrap_err();
         assert!(error.to_string().starts_with("it is too large"), "{error}");
     }
 

@@ -22,12 +22,17 @@ pub const MAX_FILE_BYTES: usize = 128 << 20;
 /// The size of a file with the payloads of a performance test.
 pub const MAX_PAYLOAD_BYTES: usize = 256 << 20;
 /// The size of a file with settings or secrets: properties, logins, certificates, tokens.
-pub const MAX_SETTINGS_BYTES: usize = 16 << 20;
+pub const MAX_SETTINGS_BYTES: usize = 4 << 20;
 /// The size of a line of input, unless a setting allows larger records.
 pub const MAX_LINE_BYTES: usize = 64 << 20;
 
 /// What word processors make of quotes.
 pub const CURLY_QUOTES: [char; 8] = ['“', '”', '„', '‘', '’', '‚', '«', '»'];
+
+/// Whether a character looks like a space or like nothing, and is not ASCII. Text from web pages has them.
+pub fn is_invisible(c: char) -> bool {
+    !c.is_ascii() && (c.is_whitespace() || matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}'))
+}
 
 /// Why input is not text. The messages do not name the file; those of [`TextError`] do.
 #[derive(Debug, thiserror::Error)]

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde_json::{Map, Number, Value};
 
-use kt_formats::text::json::MAX_VALUES;
+use kt_formats::text::json::{CONTAINER_VALUES, MAX_VALUES};
 
 /// Jackson's `StreamReadConstraints`.
 const MAX_DEPTH: usize = 1000;
@@ -169,6 +169,7 @@ impl Reader {
     }
 
     fn begin(&mut self, kind: char) -> Read<()> {
+        self.values += CONTAINER_VALUES;
         self.open.push((kind, self.at));
         self.at += 1;
         if self.open.len() <= MAX_DEPTH {

@@ -135,7 +135,11 @@ impl LineReader {
                 self.line_number
             )),
         };
-        self.headers_separator.split(headers).into_iter().map(one).collect()
+        self.headers_separator
+            .try_split(headers)?
+            .into_iter()
+            .map(one)
+            .collect()
     }
 }
 

@@ -265,7 +265,8 @@ fn read_payloads(ui: &mut Ui, file: &str, delimiter: &str) -> CliResult<Vec<Vec<
         Invocation::Kt if delimiter != "\n" => text::decode_keeping_line_ends(&bytes).map_err(refused)?.into(),
         Invocation::Kt => text::decode(&bytes).map_err(refused)?.into(),
     };
-    let payloads: Vec<Vec<u8>> = split.scan(&text).into_iter().map(|p| p.as_bytes().to_vec()).collect();
+    let payloads = split.try_scan(&text).map_err(CliError::failed)?;
+    let payloads: Vec<Vec<u8>> = payloads.into_iter().map(|p| p.as_bytes().to_vec()).collect();
     ui.print_notice(&format!("Number of records read: {}", payloads.len()))?;
     if payloads.is_empty() {
         return Err(CliError::failed(format!(

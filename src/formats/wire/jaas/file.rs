@@ -141,6 +141,24 @@ impl Parser {
 mod tests {
     use super::*;
 
+    #[test]
+    fn every_spelling_gives_the_same_login() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let read = |bytes: &[u8]| {
+            std::fs::write(&file, bytes).unwrap();
+            section(file.path(), "KafkaClient", &SystemProperties::parse(""))
+        };
+        let text = "# a comment\nKafkaClient {\n M required password=\"ä\";\n};\n";
+        for (name, bytes) in crate::text::spellings::of(text) {
+            assert_eq!(read(&bytes).unwrap()[0].option("password"), Some("ä"), "{name}");
+        }
+        let error = read(text.replace('"', "”").as_bytes()).unwrap_err().0;
+        assert!(
+            error.ends_with("line 3: expected straight quotes (\"), not curly ones"),
+            "{error}"
+        );
+    }
+
     fn client(text: &str) -> Result<Vec<JaasEntry>, JaasError> {
         parse(text, "KafkaClient", &SystemProperties::parse("-Duser.home=/home/a"))
     }
