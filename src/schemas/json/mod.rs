@@ -8,6 +8,7 @@ mod keywords;
 mod loader;
 mod model;
 mod pattern;
+mod spelling;
 #[cfg(test)]
 mod tests;
 mod validator;

@@ -231,6 +231,22 @@ fn schemas_of_all_drafts_check_records() {
             "9007199254740992",
             "9007199254740993",
         ),
+        (
+            r#"{"pattern": "^[\\w-.]+\\@\\_\\p{Alpha}{2}\\Z"}"#,
+            r#""a-.@_xy""#,
+            r#""a,@_xy""#,
+        ),
+        (r#"{"pattern": "^{[^]*}[^]]$"}"#, r#""{a}b""#, r#""{a}]""#),
+        (
+            r#"{"patternProperties": {"^[.-\\d]\\é": {"const": {"id": "a b"}}}}"#,
+            r#"{"-é": {"id": "a b"}}"#,
+            r#"{"-é": 1}"#,
+        ),
+        (
+            r##"{"$id": "my list", "items": {"$ref": "#/definitions/A<B>"}, "definitions": {"A<B>": {"type": "null"}}}"##,
+            "[null]",
+            "[1]",
+        ),
         (r#"{"multipleOf": 0.01}"#, "19.99", "19.999"),
         (r#"{"type": "integer"}"#, "123456789012345678901234567890", "1.5"),
         (r#"{"type": "string", "format": "date"}"#, r#""soon""#, "1"),

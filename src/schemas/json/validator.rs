@@ -6,7 +6,7 @@ use std::thread;
 
 use jsonschema::{Draft, Retrieve, Uri, uri};
 
-use super::{Schema, documents};
+use super::{Schema, documents, spelling};
 use crate::record::Dialect;
 use crate::value::{Number, Object, Value};
 use crate::{InvalidData, InvalidSchema};
@@ -78,7 +78,10 @@ impl Validator {
                 steps += IN_PLACE.iter().filter(|key| object.contains(key)).count();
             });
         }
-        let compiled = with_stack(COMPILE_STEPS, || compile(schema, dialect)).map_err(InvalidSchema)?;
+        let compiled = with_stack(COMPILE_STEPS, || {
+            compile(schema, dialect, false).or_else(|why| compile(schema, dialect, true).map_err(|_| why))
+        })
+        .map_err(InvalidSchema)?;
         Ok(Self { compiled, steps })
     }
 
@@ -127,10 +130,10 @@ fn depth(json: &Value) -> usize {
     }
 }
 
-fn compile(schema: &Schema, dialect: Dialect) -> Result<jsonschema::Validator, String> {
+fn compile(schema: &Schema, dialect: Dialect, respells: bool) -> Result<jsonschema::Validator, String> {
     let draft = draft(&schema.json, dialect)?;
     let address = |base: &str, name: &str| {
-        let mut address = uri::resolve_against(&uri::from_str(base).ok()?.borrow(), name).ok()?;
+        let mut address = uri::resolve_against(&uri::from_str(base).ok()?.borrow(), &spelling::address(name)).ok()?;
         address.set_fragment(None);
         Some(address.into_string())
     };
@@ -144,6 +147,9 @@ fn compile(schema: &Schema, dialect: Dialect) -> Result<jsonschema::Validator, S
                 documents.entry(address).or_insert_with(|| document(json, json_draft));
             }
         }
+    }
+    if respells {
+        documents.values_mut().for_each(spelling::schema);
     }
     let mut options = jsonschema::options()
         .with_draft(draft)

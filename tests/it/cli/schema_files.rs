@@ -215,6 +215,28 @@ fn json_is_checked_with_the_files_that_its_schema_refers_to() {
 }
 
 #[test]
+fn every_tool_names_the_registry_settings_that_it_ignores() {
+    let s = Setup::new();
+    s.save(
+        "client.properties",
+        "schema.registry.ssl.cipher.suites=TLS_AES_256_GCM_SHA384",
+    );
+    s.kt("topics create t", "");
+    for tool in [
+        "console-producer t --avsc order.avsc",
+        "console-consumer t --stop-at-end --value-format auto",
+        "schema list",
+    ] {
+        let done = s.attempt(&format!("{tool} --command-config client.properties"), "");
+        let warnings = done
+            .err()
+            .matches("schema.registry.ssl.cipher.suites is ignored")
+            .count();
+        assert_eq!((done.exit, warnings), (0, 1), "{tool}: {}", done.err());
+    }
+}
+
+#[test]
 fn a_schema_is_the_same_however_it_was_saved() {
     let s = Setup::new();
     s.put("t", &[14]);

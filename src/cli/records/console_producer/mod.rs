@@ -82,6 +82,7 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
             class,
         },
     )?;
+    writer.warnings().iter().try_for_each(|line| ui.print_err(line))?;
     let mut sender = Sender::new(&props, topic, opts.has(opt::SYNC))?;
     let is_kt = ui.invocation == Invocation::Kt;
     sender.reports_line_numbers = json || (is_kt && record_format::options::has_format(opts));
