@@ -255,6 +255,11 @@ fn schemas_of_all_drafts_check_records() {
         assert!(check(&parse(text), bad, Dialect::Exact).is_err(), "{text}");
     }
     assert!(check(&parse(r#"{"format": "date"}"#), r#""soon""#, Dialect::Confluent).is_err());
+    let wrong = Schema::parse_lenient(r#"{"minimum": "1"}"#, &[]).unwrap();
+    assert_eq!(
+        check(&wrong, "1", Dialect::Exact).unwrap_err(),
+        "minimum must be a number, not a string"
+    );
     let error = check(&parse(bundled), r#"{"to": [1]}"#, Dialect::Exact).unwrap_err();
     assert_eq!(error, r#"/to/0: 1 is not of type "string""#);
 }

@@ -164,7 +164,14 @@ fn compile(schema: &Schema, dialect: Dialect, respells: bool) -> Result<jsonsche
     // Behind a reference, a schema need not match its meta-schema in what does not affect records. Registries store
     // such schemas.
     let built = options.build(&serde_json::json!({ "$ref": format!("{BASE}{ROOT}") }));
-    built.map_err(|e| format!("{:.500}", e.to_string().replace(BASE, "").replace(ROOT, "")))
+    built.map_err(|e| {
+        let why = e.to_string().replace(BASE, "").replace(ROOT, "");
+        // The library does not say where a keyword is wrong, or which.
+        match schema.load() {
+            Err(own) if !own.0.starts_with("Cannot resolve") => own.0,
+            _ => format!("{why:.500}"),
+        }
+    })
 }
 
 /// The schemas that references may lead to, by address.

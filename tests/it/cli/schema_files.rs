@@ -249,7 +249,7 @@ fn a_schema_is_the_same_however_it_was_saved() {
         s.save("row.avsc", bytes);
         assert_eq!(s.read("t --avsc row.avsc"), "{\"größe\":7}\n");
     }
-    s.save("row.avsc", "{\"type\":\n\"int\",}");
+    s.save("row.avsc", "{\"type\":\n\"int\",\n}");
     let error = s.refused("console-consumer t --stop-at-end --avsc row.avsc", "");
     assert!(error.contains("row.avsc: line 2") && error.contains("comma"), "{error}");
 }

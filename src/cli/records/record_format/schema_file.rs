@@ -24,12 +24,9 @@ pub(crate) fn read(path: &Path, kind: SchemaType) -> CliResult<String> {
     };
     let Err(own) = checked else { return Ok(text) };
     // The common check explains more, but it stops at comments and allows less nesting.
-    let explained = text::json::check(&text)
-        .err()
-        .filter(|e| own.0.contains(&format!("line {},", e.line)));
-    let why = explained
-        .filter(|_| !own.0.contains("nested"))
-        .map_or(own.0, |e| e.to_string());
+    let is_own = |cause: &str| own.0.contains("nested") || kind == SchemaType::Avro && cause.contains("comment");
+    let explained = text::json::check(&text).err().filter(|e| !is_own(&e.cause));
+    let why = explained.map_or(own.0, |e| e.to_string());
     Err(CliError::failed(format!("{}: {why}", path.display())))
 }
 
