@@ -32,7 +32,7 @@ mod txn_index;
 mod verification;
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

@@ -25,7 +25,9 @@ pub struct FileSlice {
 impl FileSlice {
     /// Reads the bytes. Fails if the file was truncated meanwhile.
     pub fn read(&self) -> io::Result<Bytes> {
-        let mut bytes = vec![0; self.len];
+        let mut bytes = Vec::new();
+        bytes.try_reserve_exact(self.len)?;
+        bytes.resize(self.len, 0);
         self.read_part(&mut bytes, 0)?;
         Ok(Bytes::from(bytes))
     }

@@ -110,6 +110,9 @@ impl Window {
                 let read_size = (size.max(READ_AHEAD) as u64)
                     .min(end.saturating_sub(position))
                     .max(size as u64);
+                // A damaged length can claim the rest of the segment.
+                self.bytes
+                    .try_reserve_exact((read_size as usize).saturating_sub(self.bytes.len()))?;
                 self.bytes.resize(read_size as usize, 0);
                 self.at = position;
                 if let Err(e) = file.read_exact_at(&mut self.bytes, position) {

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::batch::{CONTROL_FLAG, DELETE_HORIZON_FLAG, LOG_OVERHEAD, RECORD_BATCH_OVERHEAD, TRANSACTIONAL_FLAG};
 use super::{
     BatchHeader, Compression, NO_PARTITION_LEADER_EPOCH, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, NO_TIMESTAMP,
-    Record, TimestampType, varint,
+    Record, RecordError, TimestampType, varint,
 };
 
 /// The properties of a batch, apart from its records.
@@ -118,6 +118,19 @@ impl RecordBatchBuilder {
             "offsets in a batch must be ascending"
         );
         self.append_record_at(delta as i32, record);
+    }
+
+    /// Makes room for a copy of a record that may be large, so that a lack of memory is an error.
+    pub(crate) fn reserve(&mut self, record: &Record<'_>) -> Result<(), RecordError> {
+        // The offset and the timestamp may take more bytes than before.
+        let bytes = record.size_in_bytes + 32;
+        self.record.clear();
+        let reserved = self
+            .record
+            .try_reserve(bytes)
+            .and_then(|()| self.out.try_reserve(bytes));
+        reserved
+            .map_err(|_| RecordError::Invalid("The batch is too large to be rebuilt with the memory there is".into()))
     }
 
     fn append_record_at(&mut self, delta: i32, record: &Record<'_>) {

@@ -115,13 +115,10 @@ impl Compression {
     /// # Errors
     /// Fails if the stream is malformed or decompresses to more than `limit` bytes.
     pub fn decompress(self, data: &[u8], limit: usize) -> io::Result<Vec<u8>> {
-        let mut out = Vec::new();
-        self.decoder(data)?.take(limit as u64 + 1).read_to_end(&mut out)?;
-        if out.len() > limit {
-            return Err(io::Error::new(
-                io::ErrorKind::InvalidData,
-                format!("decompresses to more than {limit} bytes"),
-            ));
+        let (mut decoder, mut out) = (self.decoder(data)?, Vec::new());
+        (&mut decoder).take(limit as u64).read_to_end(&mut out)?;
+        if !decoder.fill_buf()?.is_empty() {
+            return Err(super::limit::too_large(limit));
         }
         Ok(out)
     }

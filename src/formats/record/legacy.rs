@@ -14,6 +14,7 @@
 //! The value of a compressed message is a sequence of messages.
 
 use super::batch::{LOG_OVERHEAD, MIN_RECORD_SIZE};
+use super::limit::{MAX_DECOMPRESSED_BYTES, too_large};
 use super::{Compression, NO_TIMESTAMP, RecordError, TimestampType};
 
 const CRC_OFFSET: usize = 12;
@@ -205,8 +206,8 @@ impl<'a> LegacyBatch<'a> {
             ));
         };
         let unpacked = match (compression, self.magic()) {
-            (Compression::Lz4, 0) => lz4_without_header_check(packed),
-            _ => compression.decompress(packed, i32::MAX as usize),
+            (Compression::Lz4, 0) => lz4_without_header_check(packed, MAX_DECOMPRESSED_BYTES),
+            _ => compression.decompress(packed, MAX_DECOMPRESSED_BYTES),
         };
         match unpacked {
             Ok(set) => self.inner(set),
@@ -336,7 +337,7 @@ fn sized(bytes: &[u8], at: usize) -> Result<Option<&[u8]>, RecordError> {
 
 /// Decompresses an lz4 frame of magic 0. Its header has a wrong checksum (KAFKA-3160), so standard frame readers reject
 /// it. Blocks are independent, as Kafka requires.
-fn lz4_without_header_check(packed: &[u8]) -> std::io::Result<Vec<u8>> {
+fn lz4_without_header_check(packed: &[u8], limit: usize) -> std::io::Result<Vec<u8>> {
     let bad = |what: &str| std::io::Error::new(std::io::ErrorKind::InvalidData, format!("lz4: {what}"));
     let (Some(b"\x04\x22\x4d\x18"), Some(&flags), Some(&block)) = (packed.get(..4), packed.get(4), packed.get(5))
     else {
@@ -366,13 +367,31 @@ fn lz4_without_header_check(packed: &[u8]) -> std::io::Result<Vec<u8>> {
             return Ok(out);
         }
         let (data, tail) = tail.split_at_checked(length).ok_or_else(|| bad("truncated block"))?;
-        if size >> 31 == 1 {
-            out.extend_from_slice(data);
-        } else {
-            out.extend(lz4_flex::block::decompress(data, max_block).map_err(std::io::Error::other)?);
+        let block = match size >> 31 {
+            1 => data.to_vec(),
+            _ => lz4_flex::block::decompress(data, max_block).map_err(std::io::Error::other)?,
+        };
+        if out.len() + block.len() > limit {
+            return Err(too_large(limit));
         }
+        out.try_reserve(block.len())?;
+        out.extend_from_slice(&block);
         rest = tail
             .get(block_checksum..)
             .ok_or_else(|| bad("truncated block checksum"))?;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lz4_of_magic_0_stops_at_the_limit() {
+        let (data, mut packed) = (vec![7; 200_000], Vec::new());
+        Compression::Lz4.compress(&data, None, &mut packed).unwrap();
+        assert_eq!(lz4_without_header_check(&packed, data.len()).unwrap(), data);
+        let error = lz4_without_header_check(&packed, data.len() - 1).unwrap_err();
+        assert!(error.to_string().ends_with("the limit of 199999 bytes"), "{error}");
     }
 }

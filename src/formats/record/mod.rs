@@ -9,6 +9,7 @@ pub mod control;
 mod error;
 mod gzip;
 pub mod legacy;
+mod limit;
 pub mod reader;
 pub mod validate;
 pub mod varint;
@@ -19,6 +20,7 @@ pub use batch::{Batch, BatchHeader, Batches, TimestampType};
 pub use builder::{BatchOptions, RecordBatchBuilder};
 pub use codec::Compression;
 pub use error::RecordError;
+pub use limit::MAX_DECOMPRESSED_BYTES;
 pub use reader::{Header, Headers, Record, RecordMeta, RecordReader};
 
 /// Producer id of a batch without one (Kafka: `RecordBatch.NO_PRODUCER_ID`).

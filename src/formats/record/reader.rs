@@ -6,6 +6,7 @@ use std::io::{BufRead, Read};
 use std::ops::ControlFlow;
 
 use super::batch::{BatchHeader, TimestampType, increment_sequence};
+use super::limit::{MAX_DECOMPRESSED_BYTES, too_large};
 use super::{Compression, NO_SEQUENCE, RecordError, varint};
 
 /// For longer records of a compressed batch, [`RecordReader::next_meta`] skips the contents instead of buffering them.
@@ -219,11 +220,14 @@ enum Source<'a> {
     },
 }
 
-/// Reads the records of one batch, decompressing them as needed. It ends after the first error.
+/// Reads the records of one batch, decompressing them as needed. It ends after the first error. More than
+/// [`MAX_DECOMPRESSED_BYTES`] are an error.
 pub struct RecordReader<'a> {
     base: Base,
     source: Source<'a>,
     left: i32,
+    /// The lengths of the decompressed records so far.
+    decompressed: usize,
     ended: bool,
 }
 
@@ -267,6 +271,7 @@ impl<'a> RecordReader<'a> {
             base,
             source,
             left: header.record_count,
+            decompressed: 0,
             ended: false,
         })
     }
@@ -320,6 +325,11 @@ impl<'a> RecordReader<'a> {
         }))
     }
 
+    /// Whether the reader has ended at [`MAX_DECOMPRESSED_BYTES`].
+    pub(super) fn is_past_limit(&self) -> bool {
+        self.decompressed > MAX_DECOMPRESSED_BYTES
+    }
+
     /// Reads the length field of the next record, or checks that nothing follows the last one.
     #[inline(always)]
     fn next_length(&mut self) -> Option<Result<i32, RecordError>> {
@@ -354,7 +364,11 @@ impl<'a> RecordReader<'a> {
                 Ok(length) if length.value < 0 => Err(premature_end()),
                 Ok(length) => {
                     (*unconsumed, *buffered) = (length.unconsumed, length.buffered);
-                    Ok(length.value)
+                    self.decompressed += length.value as usize;
+                    match self.decompressed > MAX_DECOMPRESSED_BYTES {
+                        true => Err(stream_error(too_large(MAX_DECOMPRESSED_BYTES))),
+                        false => Ok(length.value),
+                    }
                 }
                 Err(e) => Err(e),
             },

@@ -18,6 +18,9 @@ const MESSAGE_TOO_LARGE: i16 = 10;
 const INVALID_TIMESTAMP: i16 = 32;
 const INVALID_RECORD: i16 = 87;
 
+/// Validation stops after this many invalid records. Each costs a message, and a small batch can hold millions.
+const MAX_RECORD_ERRORS: usize = 100_000;
+
 /// The topic's requirements for a batch, and the offset and leader epoch to assign.
 #[derive(Debug)]
 pub struct Rules<'a> {
@@ -212,7 +215,15 @@ fn scan_records(batch: &Batch<'_>, rules: &Rules<'_>) -> Result<Scan, Rejection>
     let mut has_bad_timestamp = false;
     let mut reader = batch.records()?;
     while let Some(record) = reader.next_meta() {
-        let record = record?;
+        let record = match record {
+            Ok(record) => record,
+            // Producers split such a batch and try again.
+            Err(e) if reader.is_past_limit() => return Err(Rejection::new(MESSAGE_TOO_LARGE, e.to_string())),
+            Err(e) => return Err(e.into()),
+        };
+        if errors.len() == MAX_RECORD_ERRORS {
+            break;
+        }
         if rules.compacted && !record.has_key {
             errors.push((
                 scan.count as i32,
@@ -301,13 +312,9 @@ fn rebuild(batch: &Batch<'_>, target: Compression, rules: &Rules<'_>) -> Result<
     });
     let mut reader = batch.records()?;
     while let Some(record) = reader.next() {
-        builder.append_record(&record?);
-        if builder.estimated_size() > i32::MAX as usize / 2 {
-            return Err(Rejection::new(
-                MESSAGE_TOO_LARGE,
-                "The batch is too large to be recompressed",
-            ));
-        }
+        let record = record?;
+        builder.reserve(&record)?;
+        builder.append_record(&record);
     }
     let records = i64::from(builder.record_count());
     let bytes = builder.build();

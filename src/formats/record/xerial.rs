@@ -2,6 +2,8 @@
 
 use std::io::{self, BufRead, Read};
 
+use super::limit::{MAX_DECOMPRESSED_BYTES, too_large};
+
 /// Magic, version 1, compatible version 1.
 const HEADER: &[u8; 16] = b"\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01";
 const BLOCK_SIZE: usize = 32 * 1024;
@@ -67,6 +69,10 @@ impl<'a> Decoder<'a> {
                 packed.len()
             )));
         }
+        if length > MAX_DECOMPRESSED_BYTES {
+            return Err(too_large(MAX_DECOMPRESSED_BYTES));
+        }
+        self.block.try_reserve_exact(length)?;
         self.block.resize(length, 0);
         self.at = 0;
         snap::raw::Decoder::new()

@@ -242,6 +242,7 @@ impl<'a> Renderer<'a> {
         let header = &batch.header;
         let prefix = self.prefix();
         let out = &mut self.piece.text;
+        reserve(out, self.view, record.offset, record.size_in_bytes)?;
         if self.view.json {
             let start = out.len();
             return json::record_line(out, self.view, header, record, fields).inspect_err(|_| out.truncate(start));
@@ -278,6 +279,8 @@ impl<'a> Renderer<'a> {
             shown = true;
             let prefix = self.prefix();
             let out = &mut self.piece.text;
+            let size = |field: Result<Option<&[u8]>, _>| field.ok().flatten().map_or(0, <[u8]>::len);
+            reserve(out, self.view, record.offset, size(record.key()) + size(record.value()))?;
             if self.view.json {
                 json::line(
                     out,
@@ -324,4 +327,25 @@ fn with_location(e: CliError, file: &str, position: u64) -> CliError {
         },
         other => other,
     }
+}
+
+/// Makes room for the text of a large record, so that a lack of memory is an error and not the end of the process.
+fn reserve(out: &mut Vec<u8>, view: &View, offset: i64, record_bytes: usize) -> CliResult {
+    // JSON has six bytes for a control character, and is copied once more. Text has three for a byte that is not UTF-8.
+    let (text, with_copies) = match (view.json, view.print_data) {
+        (true, _) => (6, 15),
+        (false, true) => (3, 3),
+        (false, false) => (0, 0),
+    };
+    let has_memory = || {
+        std::hint::black_box(&mut Vec::<u8>::new())
+            .try_reserve_exact(record_bytes * with_copies)
+            .is_ok()
+    };
+    if record_bytes <= PIECE_BYTES || has_memory() && out.try_reserve_exact(record_bytes * text + PIECE_BYTES).is_ok() {
+        return Ok(());
+    }
+    Err(CliError::failed(format!(
+        "the record at offset {offset} has {record_bytes} bytes, which is too large to print with the memory there is"
+    )))
 }

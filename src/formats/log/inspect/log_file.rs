@@ -396,7 +396,14 @@ impl BatchCursor<'_> {
         }
         self.window_at = self.position;
         let want = self.limit_to_file(length.max(READ_AHEAD));
-        self.window.reserve_exact(want - self.window.len());
+        // A damaged length can claim the rest of the file.
+        if self.window.try_reserve_exact(want - self.window.len()).is_err() {
+            return Err(InspectError::Corrupt(format!(
+                "{}: the batch at position {} has {want} bytes, which is too large for the memory",
+                self.log.path.display(),
+                self.position
+            )));
+        }
         while self.window.len() < want {
             let at = self.position + self.window.len() as u64;
             match read_spare(&self.log.file, &mut self.window, at) {

@@ -7,7 +7,7 @@ mod fixtures;
 mod fuzz;
 mod lazy;
 mod legacy;
-pub(super) mod memory;
+pub(crate) mod memory;
 mod read;
 mod recovery;
 mod relocate;
