@@ -13,6 +13,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::{Command, ControlError, VOCABULARY, run_text, to_json};
 use crate::cluster::Nodes;
+use kt_formats::wire::http_guard::HttpGuard;
 
 /// Maximum size of a request.
 const LIMIT_BYTES: usize = 16 * 1024;
@@ -27,6 +28,7 @@ pub(crate) async fn start(nodes: &Arc<Nodes>, address: &str) -> io::Result<Socke
     let with_address = |e: io::Error| io::Error::new(e.kind(), format!("cannot listen on {address}: {e}"));
     let listener = TcpListener::bind(address).await.map_err(with_address)?;
     let bound = listener.local_addr()?;
+    let guard = HttpGuard::new(address, bound.ip());
     let (mut end, nodes) = (nodes.end(), Arc::downgrade(nodes));
     kt_formats::spawn(async move {
         loop {
@@ -35,9 +37,9 @@ pub(crate) async fn start(nodes: &Arc<Nodes>, address: &str) -> io::Result<Socke
                 _ = end.wait_for(|end| *end) => return,
             };
             if let Ok((stream, _)) = accepted {
-                let nodes = nodes.clone();
+                let (nodes, guard) = (nodes.clone(), guard.clone());
                 // A client that disconnects early does not want the answer.
-                kt_formats::spawn(async move { drop(serve(&nodes, stream).await) });
+                kt_formats::spawn(async move { drop(serve(&nodes, &guard, stream).await) });
             }
         }
     });
@@ -55,8 +57,8 @@ struct Request {
 /// Why a request cannot be served: status and reason.
 type Refusal = (u16, &'static str);
 
-async fn serve(nodes: &Weak<Nodes>, mut stream: TcpStream) -> io::Result<()> {
-    let request = tokio::time::timeout(TIMEOUT, read(&mut stream)).await;
+async fn serve(nodes: &Weak<Nodes>, guard: &HttpGuard, mut stream: TcpStream) -> io::Result<()> {
+    let request = tokio::time::timeout(TIMEOUT, read(&mut stream, guard)).await;
     let (status, answer) = match request.unwrap_or(Ok(Err((408, "the request is incomplete"))))? {
         Ok(request) => respond(nodes, &request).await,
         Err((status, why)) => (status, json!({"error": why})),
@@ -71,10 +73,10 @@ async fn serve(nodes: &Weak<Nodes>, mut stream: TcpStream) -> io::Result<()> {
     stream.shutdown().await
 }
 
-async fn read(stream: &mut TcpStream) -> io::Result<Result<Request, Refusal>> {
+async fn read(stream: &mut TcpStream, guard: &HttpGuard) -> io::Result<Result<Request, Refusal>> {
     let mut bytes = Vec::new();
     loop {
-        match parse(&bytes) {
+        match parse(&bytes, guard) {
             Ok(None) if bytes.len() < LIMIT_BYTES => {}
             Ok(None) => return Ok(Err((413, "the request is too long"))),
             Ok(Some(request)) => return Ok(Ok(request)),
@@ -87,7 +89,7 @@ async fn read(stream: &mut TcpStream) -> io::Result<Result<Request, Refusal>> {
 }
 
 /// Returns `None` until the request is complete.
-fn parse(bytes: &[u8]) -> Result<Option<Request>, Refusal> {
+fn parse(bytes: &[u8], guard: &HttpGuard) -> Result<Option<Request>, Refusal> {
     let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
     let mut request = httparse::Request::new(&mut headers);
     let status = request.parse(bytes).map_err(|_| (400, "malformed HTTP request"))?;
@@ -95,13 +97,8 @@ fn parse(bytes: &[u8]) -> Result<Option<Request>, Refusal> {
         return Ok(None);
     };
     let header = |name: &str| request.headers.iter().find(|h| h.name.eq_ignore_ascii_case(name));
-    // Browsers add this header to requests from web pages, which must not control a cluster.
-    if header("Origin").is_some() {
-        return Err((
-            403,
-            "requests with an Origin header are refused, because web pages must not control the cluster",
-        ));
-    }
+    let value = |name| header(name).map(|h| h.value);
+    guard.check(value("Host"), value("Origin")).map_err(|why| (403, why))?;
     if header("Transfer-Encoding").is_some() {
         return Err((411, "the request needs a Content-Length"));
     }
@@ -175,6 +172,10 @@ fn reason(status: u16) -> &'static str {
 mod tests {
     use super::*;
 
+    fn parse(bytes: &[u8]) -> Result<Option<Request>, Refusal> {
+        super::parse(bytes, &HttpGuard::new("x", [127, 0, 0, 1].into()))
+    }
+
     #[test]
     fn a_request_is_complete_with_its_body() {
         let text = b"POST / HTTP/1.1\r\nHost: x\r\ncontent-length: 6\r\n\r\nkill 2";
@@ -192,6 +193,7 @@ mod tests {
     fn dangerous_and_damaged_requests_are_refused() {
         for (text, status) in [
             ("POST / HTTP/1.1\r\nOrigin: http://evil.example\r\n\r\n", 403),
+            ("GET /nodes HTTP/1.1\r\nHost: evil.example\r\n\r\n", 403),
             ("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n", 411),
             ("POST / HTTP/1.1\r\nContent-Length: -1\r\n\r\n", 400),
             ("POST / HTTP/1.1\r\nContent-Length: 99999999999\r\n\r\n", 413),

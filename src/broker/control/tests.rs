@@ -248,7 +248,7 @@ async fn commands_work_by_http() {
     let address = cluster.serve_control("127.0.0.1:0").await.unwrap();
     let post = |body: &str| {
         format!(
-            "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: {}\r\n\r\n{body}",
+            "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n{body}",
             body.len()
         )
     };

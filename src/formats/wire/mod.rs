@@ -12,6 +12,7 @@
 //! - [`system_properties`]: the `-D` options in `KAFKA_OPTS`; [`file_url`]: `file:` URLs in settings
 //! - [`oauth`]: tokens for OAUTHBEARER
 //! - [`tls`]: the `ssl.*` settings, and rustls configurations for clients and brokers
+//! - [`http_guard`]: the check of `Host` and `Origin` that all HTTP servers share
 //! - `http` (feature `http`): HTTP clients with that TLS, for schema registries and issuers of tokens
 
 pub mod api;
@@ -20,6 +21,7 @@ pub mod file_url;
 pub mod frame;
 #[cfg(feature = "http")]
 pub mod http;
+pub mod http_guard;
 pub mod jaas;
 pub mod login;
 pub mod messages;

@@ -54,7 +54,7 @@ impl Registry {
             forwarder: http::Forwarder::new(options.tls.as_ref().map(|tls| tls.client.clone()).unwrap_or_default()),
         };
         let mut tasks = server.store.tasks().to_vec();
-        let listener = http::Listener::new(tcp, options.tls.map(|tls| tls.server));
+        let listener = http::Listener::new(tcp, &options.host, options.tls.map(|tls| tls.server))?;
         let server = tokio::spawn(server.serve(listener));
         tasks.push(server.abort_handle());
         Ok(Self { url, tasks })

@@ -3,6 +3,7 @@
 mod cluster;
 mod rest;
 mod sigkill;
+mod web_pages;
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};

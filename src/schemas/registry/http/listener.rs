@@ -4,6 +4,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_formats::wire::http_guard::HttpGuard;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
@@ -25,17 +26,21 @@ type Connection = Pin<Box<dyn Stream>>;
 pub struct Listener {
     tcp: TcpListener,
     tls: Option<TlsAcceptor>,
+    /// Which requests on these connections are answered.
+    pub(super) guard: HttpGuard,
     /// Connections that are not encrypted yet. A slow one does not hold up the others.
     handshakes: JoinSet<Option<Connection>>,
 }
 
 impl Listener {
-    pub fn new(tcp: TcpListener, tls: Option<Arc<ServerConfig>>) -> Self {
-        Self {
+    /// `host` is the name that `tcp` was bound to.
+    pub fn new(tcp: TcpListener, host: &str, tls: Option<Arc<ServerConfig>>) -> std::io::Result<Self> {
+        Ok(Self {
+            guard: HttpGuard::new(host, tcp.local_addr()?.ip()),
             tcp,
             tls: tls.map(TlsAcceptor::from),
             handshakes: JoinSet::new(),
-        }
+        })
     }
 
     /// Returns the next connection that is ready for requests.

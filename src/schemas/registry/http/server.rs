@@ -12,6 +12,7 @@ use hyper::service::service_fn;
 use hyper::{HeaderMap, Method, StatusCode};
 use hyper_util::rt::TokioIo;
 use kt_formats::record::Compression;
+use kt_formats::wire::http_guard::HttpGuard;
 use serde_json::{Value, json};
 
 use super::forward::{self, Forwarder};
@@ -55,9 +56,9 @@ impl Server {
         let server = Arc::new(self);
         loop {
             let stream = listener.accept().await;
-            let server = server.clone();
+            let (server, guard) = (server.clone(), listener.guard.clone());
             kt_formats::spawn(async move {
-                let respond = service_fn(|request| respond(&server, request));
+                let respond = service_fn(|request| respond(&server, &guard, request));
                 // Fails only if the client has left or does not speak HTTP.
                 let _ = http1::Builder::new()
                     .serve_connection(TokioIo::new(stream), respond)
@@ -155,14 +156,18 @@ impl Answer {
 }
 
 /// Answers a request, and adds the headers that all answers have.
-async fn respond(server: &Server, request: Request) -> Result<Response, Infallible> {
+async fn respond(server: &Server, guard: &HttpGuard, request: Request) -> Result<Response, Infallible> {
     let headers = request.headers();
     let accepted = media::answer_type(text(headers, &header::ACCEPT));
     let accepts_gzip = text(headers, &header::ACCEPT_ENCODING).is_some_and(accepts_gzip);
     let is_forwarded = headers.contains_key(forward::FORWARDED);
     let id = headers.get(REQUEST_ID).cloned();
     let id = id.or_else(new_id);
-    let answered = server.answer(request, accepted.is_some()).await;
+    let bytes = |name: HeaderName| headers.get(name).map(HeaderValue::as_bytes);
+    let answered = match guard.check(bytes(header::HOST), bytes(header::ORIGIN)) {
+        Ok(()) => server.answer(request, accepted.is_some()).await,
+        Err(why) => Err(Refusal::new(403, why)),
+    };
     // The router's own errors have no Content-Type.
     let is_typed = answered
         .as_ref()
