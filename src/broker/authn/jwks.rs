@@ -156,7 +156,9 @@ impl Jwks {
             return None;
         }
         let audience = jwt.texts("aud");
-        if !self.audiences.is_empty() && !self.audiences.iter().any(|a| audience.contains(a)) {
+        // A token that names an audience is for nobody else, also if none is expected (RFC 7519, 4.1.3).
+        let needs_audience = !self.audiences.is_empty() || !jwt.claims["aud"].is_null();
+        if needs_audience && !self.audiences.iter().any(|a| audience.contains(a)) {
             return None;
         }
         Some((jwt.text(&self.sub_claim)?, expires))
@@ -332,12 +334,13 @@ mod tests {
         Jwks::load(endpoint(&format!("file://{}", file.path().display())), &config, find).unwrap()
     }
 
+    const AUDIENCE: (&str, &str) = ("expected.audience", "kafka");
     const CLAIMS: &str = "{\"sub\":\"alice\",\"exp\":100,\"iat\":50,\"iss\":\"me\",\"aud\":[\"kafka\",\"x\"]}";
 
     #[test]
     fn only_tokens_signed_with_a_known_key_are_valid() {
         let (issuer, other) = (Issuer::new("a"), Issuer::new("a"));
-        let jwks = jwks(&[issuer.jwk()], &[]);
+        let jwks = jwks(&[issuer.jwk()], &[AUDIENCE]);
         let token = issuer.sign(CLAIMS);
         assert_eq!(jwks.check(&token, 60_000), Some(("alice".to_owned(), 100_000)));
         assert_eq!(
@@ -367,19 +370,38 @@ mod tests {
     fn tokens_need_the_expected_claims() {
         let issuer = Issuer::new("a");
         let settings = |name, value| {
-            jwks(&[issuer.jwk()], &[(name, value)])
+            jwks(&[issuer.jwk()], &[(name, value), AUDIENCE])
                 .check(&issuer.sign(CLAIMS), 60_000)
                 .is_some()
         };
         assert!(settings("expected.audience", "other,kafka") && !settings("expected.audience", "other"));
         assert!(settings("expected.issuer", "me") && !settings("expected.issuer", "you"));
         assert!(settings("sub.claim.name", "iss") && !settings("sub.claim.name", "nobody"));
-        let at = |now_ms| jwks(&[issuer.jwk()], &[]).check(&issuer.sign(CLAIMS), now_ms).is_some();
+        let at = |now_ms| {
+            jwks(&[issuer.jwk()], &[AUDIENCE])
+                .check(&issuer.sign(CLAIMS), now_ms)
+                .is_some()
+        };
         assert!(at(129_999) && !at(130_000), "30 seconds of skew");
         let check = |claims: &str| jwks(&[issuer.jwk()], &[]).check(&issuer.sign(claims), 60_000);
         assert_eq!(check("{\"sub\":\"a\",\"exp\":100}"), None);
         assert_eq!(check("{\"sub\":\"a\",\"iat\":50}"), None);
         assert_eq!(check("{\"sub\":\"a\",\"exp\":100,\"iat\":50,\"nbf\":95}"), None);
+    }
+
+    #[test]
+    fn a_token_with_an_audience_is_only_for_that_audience() {
+        let issuer = Issuer::new("a");
+        let accepts = |settings: &[(&str, &str)], audience: &str| {
+            let token = issuer.sign(&format!(r#"{{"sub":"a","exp":100,"iat":50{audience}}}"#));
+            jwks(&[issuer.jwk()], settings).check(&token, 60_000).is_some()
+        };
+        assert!(accepts(&[], "") && !accepts(&[AUDIENCE], ""));
+        assert!(accepts(&[AUDIENCE], r#","aud":"kafka""#));
+        for other in [r#""other""#, r#"["other"]"#, r#""Kafka""#, r#""""#, "[]", "5"] {
+            let claim = format!(r#","aud":{other}"#);
+            assert!(!accepts(&[], &claim) && !accepts(&[AUDIENCE], &claim), "{other}");
+        }
     }
 
     /// The RS256 example of RFC 7515, appendix A.2.
