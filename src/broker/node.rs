@@ -24,7 +24,7 @@ use super::link::{Link, Peer};
 use super::listener::Connections;
 use super::metadata::image::config_resource;
 use super::metadata::topics::NewTopic;
-use super::metadata::{MetadataImage, RequestError, names};
+use super::metadata::{Delta, MetadataImage, RequestError, names};
 use super::quota::Quotas;
 use super::raft::{Publisher, RaftNode};
 use super::release::Release;
@@ -301,7 +301,8 @@ impl Node {
     /// set.
     pub fn log(&self, text: &str) {
         if self.options.log_to_stderr {
-            eprintln!("[broker {}] {text}", self.id);
+            // The text may contain names that clients chose.
+            eprintln!("[broker {}] {}", self.id, kt_formats::printable::line(text));
         }
     }
 
@@ -524,31 +525,41 @@ impl Node {
 
 impl Publisher for Node {
     fn prepare(&self, old: &MetadataImage, new: &Arc<MetadataImage>) {
-        if self.changes_config(old, new) {
-            self.adopt_config(new);
-        }
-        let problems = self.replicas.apply(&self.config(), old, new, self.now_ms());
-        problems.iter().for_each(|p| self.log(p));
+        self.prepare_delta(old, new, &Delta::between(old, new));
     }
 
     fn publish(&self, old: &MetadataImage, new: &Arc<MetadataImage>) {
-        self.groups.on_metadata_changed(old, new);
+        self.publish_delta(old, new, &Delta::between(old, new));
+    }
+
+    fn prepare_delta(&self, old: &MetadataImage, new: &Arc<MetadataImage>, delta: &Delta) {
+        if self.changes_config(old, new) {
+            self.adopt_config(new);
+        }
+        let problems = self
+            .replicas
+            .apply_delta(&self.config(), (old, new), delta, self.now_ms());
+        problems.iter().for_each(|p| self.log(p));
+    }
+
+    fn publish_delta(&self, old: &MetadataImage, new: &Arc<MetadataImage>, delta: &Delta) {
+        self.groups.on_delta(old, new, delta);
         if old.topic(names::TRANSACTION_STATE) != new.topic(names::TRANSACTION_STATE) {
             self.transactions.on_leadership_changed();
         }
-        self.shares.on_metadata_changed(old, new);
-        if !Arc::ptr_eq(&old.configs, &new.configs) {
-            let broker_changed = self.changes_config(old, new);
-            if broker_changed {
-                self.replicas.notify_dirs_changed();
-            }
-            let is_touched = |topic: &str| {
-                let topic_config = |image: &MetadataImage| image.config(config_resource::TOPIC, topic).cloned();
-                broker_changed || topic_config(old) != topic_config(new)
-            };
-            self.replicas.update_configs(&self.config(), new, is_touched);
-            self.replicas.throttles().configure(&self.config(), new, self.id);
+        self.shares.on_delta(old, new, delta);
+        if Arc::ptr_eq(&old.configs, &new.configs) {
+            return;
         }
+        let config = self.config();
+        if self.changes_config(old, new) {
+            self.replicas.notify_dirs_changed();
+            self.replicas.update_configs(&config, new, |_| true);
+        } else {
+            let topics = delta.topic_configs.iter().filter_map(|name| new.topic(name));
+            topics.for_each(|topic| self.replicas.update_topic_config(&config, new, topic));
+        }
+        self.replicas.throttles().configure(&config, new, self.id);
     }
 }
 

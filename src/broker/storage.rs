@@ -8,11 +8,13 @@ use std::path::{Path, PathBuf};
 use uuid::Uuid;
 
 use super::config::BrokerConfig;
+use super::metadata::names::CLUSTER_METADATA;
 use super::metadata::topics::new_topic_id;
 use super::replica::manager::LogDir;
 use crate::config::key;
 use kt_formats::log::log_dir::{
-    DirLock, MetaProperties, PartitionDir, mark_clean_shutdown, partition_dirs, take_clean_shutdown,
+    DirLock, MetaProperties, PARTITION_METADATA_FILE, PartitionDir, mark_clean_shutdown, partition_dirs,
+    take_clean_shutdown,
 };
 
 #[derive(Debug)]
@@ -55,6 +57,9 @@ impl Storage {
             present.push(opened);
         }
         let known = present.iter().flatten().flatten().next();
+        if known.is_none() && !metadata_dir.join(format!("{CLUSTER_METADATA}-0")).exists() {
+            all.iter().try_for_each(|path| check_no_partitions(path))?;
+        }
         let node_id = if config.is_set("node.id") || config.is_set("broker.id") {
             config.node_id()
         } else {
@@ -136,6 +141,19 @@ fn lock_dir(path: &Path) -> io::Result<(DirLock, Option<MetaProperties>)> {
     fs::create_dir_all(path).map_err(|e| with_path(path, &e))?;
     let lock = DirLock::acquire(path)?;
     Ok((lock, MetaProperties::read(path).map_err(io::Error::other)?))
+}
+
+/// Refuses a directory for a new cluster if it has partitions of another, which would count as those of deleted topics.
+fn check_no_partitions(path: &Path) -> io::Result<()> {
+    let found = partition_dirs(path).unwrap_or_default();
+    let Some((_, first)) = found.iter().find(|(_, dir)| dir.join(PARTITION_METADATA_FILE).exists()) else {
+        return Ok(());
+    };
+    let text = format!(
+        "{} is a partition of another cluster, whose metadata is not here. Move it away, or use another directory",
+        first.display()
+    );
+    Err(io::Error::new(io::ErrorKind::InvalidInput, text))
 }
 
 /// Formats a new directory or checks the owner of an old one, then removes leftovers.

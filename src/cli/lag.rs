@@ -1,6 +1,6 @@
 //! Lag in time: the age of the oldest record that a group has not read yet.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
@@ -13,15 +13,12 @@ pub async fn record_ages(
 ) -> HashMap<(TopicPartition, i64), i64> {
     // A request can look up only one offset per partition, but groups may have committed different ones.
     let mut rounds: Vec<HashMap<TopicPartition, i64>> = Vec::new();
+    let mut offsets: HashMap<TopicPartition, HashSet<i64>> = HashMap::new();
     for (tp, offset) in unread {
-        if rounds.iter().any(|round| round.get(&tp) == Some(&offset)) {
-            continue;
-        }
-        match rounds.iter_mut().find(|round| !round.contains_key(&tp)) {
-            Some(round) => {
-                round.insert(tp, offset);
-            }
-            None => rounds.push(HashMap::from([(tp, offset)])),
+        let known = offsets.entry(tp.clone()).or_default();
+        if known.insert(offset) {
+            rounds.resize_with(rounds.len().max(known.len()), HashMap::new);
+            rounds[known.len() - 1].insert(tp, offset);
         }
     }
     let now_ms = chrono::Utc::now().timestamp_millis();

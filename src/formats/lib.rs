@@ -8,6 +8,7 @@ pub mod internal_topic;
 mod java_duration;
 mod java_hash;
 pub mod log;
+pub mod printable;
 pub mod properties;
 pub mod record;
 mod tasks;

@@ -1,19 +1,22 @@
 //! The ACLs in the cluster metadata, indexed by resource (Kafka: `AclsImage`, `AclCache`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use uuid::Uuid;
 
-use super::binding::{Acl, WILDCARD, pattern_type};
+use super::binding::{Acl, AclFilter, WILDCARD, pattern_type};
+
+/// The ACLs of each resource name, with their ids.
+type ByName = BTreeMap<String, BTreeSet<(Acl, Uuid)>>;
 
 /// All ACLs.
 #[derive(Debug, Clone, Default)]
 pub struct AclsImage {
     by_id: BTreeMap<Uuid, Acl>,
     /// By resource type, then by name.
-    literal: BTreeMap<i8, BTreeMap<String, Vec<Acl>>>,
-    prefixed: BTreeMap<i8, BTreeMap<String, Vec<Acl>>>,
+    literal: BTreeMap<i8, ByName>,
+    prefixed: BTreeMap<i8, ByName>,
 }
 
 impl AclsImage {
@@ -25,6 +28,10 @@ impl AclsImage {
         self.by_id.is_empty()
     }
 
+    pub(crate) fn get(&self, id: Uuid) -> Option<&Acl> {
+        self.by_id.get(&id)
+    }
+
     pub fn contains_id(&self, id: Uuid) -> bool {
         self.by_id.contains_key(&id)
     }
@@ -34,10 +41,11 @@ impl AclsImage {
             .index(acl)
             .get(&acl.resource_type)
             .and_then(|names| names.get(&acl.resource_name));
-        found.is_some_and(|acls| acls.contains(acl))
+        let first = found.and_then(|acls| acls.range((acl.clone(), Uuid::nil())..).next());
+        first.is_some_and(|(first, _)| first == acl)
     }
 
-    fn index(&self, acl: &Acl) -> &BTreeMap<i8, BTreeMap<String, Vec<Acl>>> {
+    fn index(&self, acl: &Acl) -> &BTreeMap<i8, ByName> {
         if acl.pattern_type == pattern_type::PREFIXED {
             &self.prefixed
         } else {
@@ -45,7 +53,7 @@ impl AclsImage {
         }
     }
 
-    fn index_mut(&mut self, acl: &Acl) -> &mut BTreeMap<i8, BTreeMap<String, Vec<Acl>>> {
+    fn index_mut(&mut self, acl: &Acl) -> &mut BTreeMap<i8, ByName> {
         if acl.pattern_type == pattern_type::PREFIXED {
             &mut self.prefixed
         } else {
@@ -56,7 +64,10 @@ impl AclsImage {
     pub fn add(&mut self, id: Uuid, acl: Acl) {
         self.remove(id);
         let names = self.index_mut(&acl).entry(acl.resource_type).or_default();
-        names.entry(acl.resource_name.clone()).or_default().push(acl.clone());
+        names
+            .entry(acl.resource_name.clone())
+            .or_default()
+            .insert((acl.clone(), id));
         self.by_id.insert(id, acl);
     }
 
@@ -66,9 +77,7 @@ impl AclsImage {
             return;
         };
         if let Some(acls) = names.get_mut(&acl.resource_name) {
-            if let Some(at) = acls.iter().position(|a| *a == acl) {
-                acls.swap_remove(at);
-            }
+            acls.remove(&(acl.clone(), id));
             if acls.is_empty() {
                 names.remove(&acl.resource_name);
             }
@@ -82,6 +91,21 @@ impl AclsImage {
             .filter_map(move |index| index.get(&resource_type))
             .flat_map(BTreeMap::values)
             .flatten()
+            .map(|(acl, _)| acl)
+    }
+
+    /// The ACLs that a filter matches, with their ids. A filter that names a resource looks at no others.
+    pub(crate) fn filtered<'a>(&'a self, filter: &'a AclFilter) -> Vec<(Uuid, &'a Acl)> {
+        let name = filter.resource_name.as_ref();
+        let Some(name) = name.filter(|_| filter.pattern_type != pattern_type::MATCH) else {
+            return self.iter().filter(|(_, acl)| filter.matches(acl)).collect();
+        };
+        let all = self.literal.values().chain(self.prefixed.values());
+        let named = all.filter_map(|names| names.get(name)).flatten();
+        named
+            .filter(|(acl, _)| filter.matches(acl))
+            .map(|(acl, id)| (*id, acl))
+            .collect()
     }
 
     /// The ACLs that match a resource by name, by prefix or by wildcard.
@@ -90,13 +114,14 @@ impl AclsImage {
         let named = |name: &str| literal.and_then(|names| names.get(name)).into_iter().flatten();
         let wildcard = (name != WILDCARD).then(|| named(WILDCARD)).into_iter().flatten();
         let prefixed = self.prefixed.get(&resource_type);
-        named(name).chain(wildcard).chain(prefixes_of(prefixed, name))
+        let all = named(name).chain(wildcard).chain(prefixes_of(prefixed, name));
+        all.map(|(acl, _)| acl)
     }
 }
 
 /// Returns the entries whose key is a prefix of `name`. Names sort after their prefixes, so each step jumps to the last
 /// key that can still be one. As in Kafka, this takes about one step per matching prefix.
-fn prefixes_of<'a>(index: Option<&'a BTreeMap<String, Vec<Acl>>>, name: &'a str) -> impl Iterator<Item = &'a Acl> {
+fn prefixes_of<'a>(index: Option<&'a ByName>, name: &'a str) -> impl Iterator<Item = &'a (Acl, Uuid)> {
     let mut upper = Some(Bound::Included(name));
     let next = move || {
         loop {

@@ -1,5 +1,7 @@
 //! Plans the metadata records for ACL changes (Kafka: `AclControlManager`, `AclApis`).
 
+use std::collections::HashSet;
+
 use uuid::Uuid;
 
 use super::authorizer::resource_type_name;
@@ -59,10 +61,11 @@ pub fn validate(acl: &Acl) -> Result<(), RequestError> {
 /// Returns records for the valid ACLs that do not exist yet, and a result for each ACL. Existing ones are not an error.
 pub fn create(image: &AclsImage, acls: &[Acl]) -> (Vec<MetadataRecord>, Vec<Result<(), RequestError>>) {
     let mut fresh: Vec<&Acl> = Vec::new();
+    let mut seen = HashSet::new();
     let mut results = Vec::with_capacity(acls.len());
     for acl in acls {
         let result = validate(acl);
-        if result.is_ok() && !image.contains(acl) && !fresh.contains(&acl) {
+        if result.is_ok() && !image.contains(acl) && seen.insert(acl) {
             fresh.push(acl);
         }
         results.push(result);
@@ -91,7 +94,7 @@ pub fn delete(image: &AclsImage, filters: &[AclFilter]) -> Result<(Vec<MetadataR
     let mut ids = std::collections::BTreeSet::new();
     let mut matched = Vec::with_capacity(filters.len());
     for filter in filters {
-        let found: Vec<_> = image.iter().filter(|(_, acl)| filter.matches(acl)).collect();
+        let found = image.filtered(filter);
         ids.extend(found.iter().map(|(id, _)| *id));
         if ids.len() > MAX_RECORDS {
             return Err(RequestError::new(

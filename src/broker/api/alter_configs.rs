@@ -5,7 +5,7 @@ use kt_formats::wire::messages::alter_configs_request::AlterConfigsResource;
 use kt_formats::wire::messages::alter_configs_response::AlterConfigsResourceResponse;
 use kt_formats::wire::messages::{AlterConfigsRequest, AlterConfigsResponse};
 
-use super::shared::{altered_resource, check_config_keys, error_fields};
+use super::shared::{altered_resource, check_config_keys, count_each, error_fields};
 use crate::collect::CollectMap;
 use crate::config::Props;
 use crate::forwarding::{forward_request, must_forward};
@@ -18,11 +18,9 @@ use kt_formats::wire::ErrorCode;
 pub async fn handle(cx: &RequestContext, req: AlterConfigsRequest) -> AlterConfigsResponse {
     let is_forwarded = must_forward(cx);
     let (mut responses, mut rest) = (Vec::with_capacity(req.resources.len()), Vec::new());
+    let counts = count_each(req.resources.iter().map(|r| (r.resource_type, r.resource_name.clone())));
     for resource in &req.resources {
-        let same = |r: &&AlterConfigsResource| {
-            r.resource_type == resource.resource_type && r.resource_name == resource.resource_name
-        };
-        let result = if req.resources.iter().filter(same).count() > 1 {
+        let result = if counts[&(resource.resource_type, resource.resource_name.clone())] > 1 {
             Err(RequestError::new(
                 ErrorCode::INVALID_REQUEST,
                 "Each resource must appear at most once.",

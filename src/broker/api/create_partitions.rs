@@ -4,7 +4,7 @@ use kt_formats::wire::messages::create_partitions_request::CreatePartitionsTopic
 use kt_formats::wire::messages::create_partitions_response::CreatePartitionsTopicResult;
 use kt_formats::wire::messages::{CreatePartitionsRequest, CreatePartitionsResponse};
 
-use super::shared::{error_fields, raw_ids};
+use super::shared::{count_each, error_fields, raw_ids};
 use crate::metadata::topics::{self, PartitionIncrease};
 use crate::metadata::{MetadataImage, RequestError};
 use crate::request::{Operation, RequestContext, Resource};
@@ -15,11 +15,13 @@ const STRICT_QUOTA_SINCE: i16 = 3;
 
 pub async fn handle(cx: &RequestContext, req: CreatePartitionsRequest) -> CreatePartitionsResponse {
     let mut results: Vec<CreatePartitionsTopicResult> = Vec::with_capacity(req.topics.len());
+    let mut counts = count_each(req.topics.iter().map(|topic| topic.name.as_str()));
     for topic in &req.topics {
-        if results.iter().any(|r| r.name == topic.name) {
+        // A duplicate is answered once.
+        let Some(count) = counts.remove(topic.name.as_str()) else {
             continue;
-        }
-        let result = if req.topics.iter().filter(|t| t.name == topic.name).count() > 1 {
+        };
+        let result = if count > 1 {
             Err(RequestError::new(ErrorCode::INVALID_REQUEST, "Duplicate topic name."))
         } else {
             increase_partitions(cx, topic, req.validate_only).await
@@ -54,6 +56,8 @@ async fn increase_partitions(
         };
         let records = topics::increase_partitions(image, &increase)?;
         cx.node.replicas().check_open_files()?;
+        let added = topic.count - records.len() as i32..topic.count;
+        cx.node.replicas().check_dir_names(&topic.name, added)?;
         cx.record_mutation(records.len(), STRICT_QUOTA_SINCE)?;
         Ok(records)
     };

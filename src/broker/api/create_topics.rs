@@ -1,13 +1,11 @@
 //! CreateTopics (19), v2-7. The new topics have leaders by the time the response is sent. It includes their
 //! configuration (KIP-525).
 
-use std::collections::HashMap;
-
 use kt_formats::wire::messages::create_topics_request::CreatableTopic;
 use kt_formats::wire::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
 use kt_formats::wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
 
-use super::shared::{error_fields, raw_ids, text};
+use super::shared::{count_each, error_fields, raw_ids, text};
 use crate::collect::CollectMap;
 use crate::config::{Props, describe};
 use crate::metadata::topics::{self, NewTopic, PlannedTopic};
@@ -19,16 +17,14 @@ use kt_formats::wire::ErrorCode;
 const STRICT_QUOTA_SINCE: i16 = 6;
 
 pub async fn handle(cx: &RequestContext, req: CreateTopicsRequest) -> CreateTopicsResponse {
-    let mut counts: HashMap<&str, usize> = HashMap::new();
-    for topic in &req.topics {
-        *counts.entry(&topic.name).or_default() += 1;
-    }
+    let mut counts = count_each(req.topics.iter().map(|topic| topic.name.as_str()));
     let mut results = Vec::with_capacity(req.topics.len());
     for topic in &req.topics {
-        let result = if counts.get(topic.name.as_str()).is_some_and(|n| *n > 1) {
-            if results.iter().any(|r: &CreatableTopicResult| r.name == topic.name) {
-                continue;
-            }
+        // A duplicate is answered once.
+        let Some(count) = counts.remove(topic.name.as_str()) else {
+            continue;
+        };
+        let result = if count > 1 {
             Err(RequestError::new(ErrorCode::INVALID_REQUEST, "Duplicate topic name."))
         } else {
             create(cx, topic, req.validate_only).await
@@ -84,6 +80,7 @@ async fn create(
         }
         let planned = topics::create(image, &config, &new)?;
         cx.node.replicas().check_open_files()?;
+        cx.node.replicas().check_dir_names(&new.name, 0..planned.partitions)?;
         Ok(planned)
     };
     let planned = if validate_only {

@@ -1,7 +1,7 @@
 //! DescribeLogDirs (35), v1-5. Returns the replicas in each log directory (KIP-113), the size of its volume (KIP-827)
 //! and whether it is cordoned, that is, gets no new partitions (KIP-1066).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::path::{Path, PathBuf};
 
 use kt_formats::wire::messages::describe_log_dirs_response::{
@@ -26,12 +26,11 @@ pub async fn handle(cx: &RequestContext, req: DescribeLogDirsRequest) -> Describ
             ..DescribeLogDirsResponse::default()
         };
     }
-    let is_wanted = |tp: &TopicPartition| match &req.topics {
-        None => true,
-        Some(topics) => topics
-            .iter()
-            .any(|t| t.topic.as_str() == tp.topic.as_ref() && t.partitions.contains(&tp.partition)),
-    };
+    let named = req.topics.iter().flatten();
+    let named: HashSet<_> = named
+        .flat_map(|t| t.partitions.iter().map(|p| (t.topic.as_str(), *p)))
+        .collect();
+    let is_wanted = |tp: &TopicPartition| req.topics.is_none() || named.contains(&(tp.topic.as_ref(), tp.partition));
     let dirs = cx.replicas().dirs();
     let mut rows: Vec<Rows> = vec![Rows::new(); dirs.len()];
     for partition in cx.replicas().partitions().iter().filter(|p| is_wanted(&p.tp)) {

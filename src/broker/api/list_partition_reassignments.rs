@@ -1,5 +1,7 @@
 //! ListPartitionReassignments (46), v0. Lists ongoing reassignments (KIP-455).
 
+use std::collections::HashSet;
+
 use kt_formats::wire::messages::list_partition_reassignments_response::{
     OngoingPartitionReassignment, OngoingTopicReassignment,
 };
@@ -22,12 +24,11 @@ pub async fn handle(cx: &RequestContext, req: ListPartitionReassignmentsRequest)
             .with_error_code(e.code.code())
             .with_error_message(Some(text(&e.text())));
     }
-    let is_wanted = |topic: &str, partition: i32| match &req.topics {
-        None => true,
-        Some(topics) => topics
-            .iter()
-            .any(|t| t.name.as_str() == topic && t.partition_indexes.contains(&partition)),
-    };
+    let named = req.topics.iter().flatten();
+    let named: HashSet<_> = named
+        .flat_map(|t| t.partition_indexes.iter().map(|p| (t.name.as_str(), *p)))
+        .collect();
+    let is_wanted = |topic: &str, partition: i32| req.topics.is_none() || named.contains(&(topic, partition));
     let image = cx.image();
     let ongoing = image.topics.values().filter_map(|topic| {
         let moves: Vec<_> = (0..)

@@ -1,6 +1,8 @@
 //! Helpers that several APIs share.
 
+use std::collections::HashMap;
 use std::collections::HashSet;
+use std::hash::Hash;
 
 use kt_formats::wire::messages::{BrokerId, TopicName};
 use kt_formats::wire::protocol::StrBytes;
@@ -165,4 +167,11 @@ pub fn check_config_keys(given: &[(&str, bool)]) -> Result<(), RequestError> {
         return refused(format!("Null value not supported for : {}", nulls.join(", ")));
     }
     Ok(())
+}
+
+/// Counts how often a request names each thing.
+pub(super) fn count_each<K: Eq + Hash>(keys: impl Iterator<Item = K>) -> HashMap<K, usize> {
+    let mut counts = HashMap::new();
+    keys.for_each(|key| *counts.entry(key).or_default() += 1);
+    counts
 }

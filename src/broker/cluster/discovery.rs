@@ -38,7 +38,10 @@ pub(super) fn is_sole_controller(config: &BrokerConfig, endpoint: Option<&Endpoi
 /// No controller answers within `initial.broker.registration.timeout.ms`.
 pub(super) async fn cluster_id(bound: &[BoundNode], faults: &Arc<Faults>) -> io::Result<String> {
     let random = || uuid_text(new_topic_id().as_bytes());
-    let [only] = bound else { return Ok(random()) };
+    let [only] = bound else {
+        check_one_cluster(bound)?;
+        return Ok(random());
+    };
     let (config, voters) = (only.config(), only.static_voters());
     if only.is_formatted() {
         return Ok(String::new());
@@ -53,6 +56,28 @@ pub(super) async fn cluster_id(bound: &[BoundNode], faults: &Arc<Faults>) -> io:
         }
     }
     ask(config, faults).await
+}
+
+/// Checks that the nodes of one process are all new, or all of one cluster. An empty node could become the leader of
+/// partitions that it led last, and the others would then drop their records.
+fn check_one_cluster(bound: &[BoundNode]) -> io::Result<()> {
+    let Some((first_dir, id)) = bound.iter().find_map(BoundNode::stored_cluster_id) else {
+        return Ok(());
+    };
+    for node in bound {
+        let why = match node.stored_cluster_id() {
+            Some((dir, other)) if other != id => format!("{dir} belongs to cluster {other}, but {first_dir} to {id}"),
+            None if !node.is_formatted() => {
+                let (node, dirs) = (node.config().node_id(), node.config().log_dirs().join(","));
+                format!("the data of node {node} is missing from {dirs}, but {first_dir} has that of its cluster")
+            }
+            _ => continue,
+        };
+        return Err(super::invalid(format!(
+            "{why}. Put the node's own directory back, or start in another one"
+        )));
+    }
+    Ok(())
 }
 
 async fn ask(config: &BrokerConfig, faults: &Arc<Faults>) -> io::Result<String> {

@@ -27,7 +27,7 @@ use crate::node::{Node, NodeOptions, Parts, Roles};
 use crate::raft::{self, QuorumOptions, RaftNode, Timeouts};
 use crate::replica::{self, ReplicaManager};
 use crate::storage::Storage;
-use kt_formats::log::log_dir::META_PROPERTIES_FILE;
+use kt_formats::log::log_dir::{META_PROPERTIES_FILE, MetaProperties};
 use kt_formats::spawn;
 
 /// How long a stopping controller waits for the brokers that stop with it.
@@ -107,6 +107,13 @@ impl BoundNode {
         let dirs = self.config.log_dirs().iter().map(String::as_str);
         let mut all = dirs.chain(self.config.str(key!("metadata.log.dir")));
         all.any(|dir| Path::new(dir).join(META_PROPERTIES_FILE).exists())
+    }
+
+    /// The first formatted directory of this node, and the cluster that it belongs to.
+    pub(super) fn stored_cluster_id(&self) -> Option<(&str, String)> {
+        let dirs = self.config.log_dirs().iter().map(String::as_str);
+        let mut all = dirs.chain(self.config.str(key!("metadata.log.dir")));
+        all.find_map(|dir| Some((dir, MetaProperties::read(Path::new(dir)).ok()??.cluster_id)))
     }
 
     /// The configuration with the ports that are bound now, to start the node again.

@@ -15,6 +15,7 @@
 mod client;
 #[cfg(test)]
 mod config_tests;
+mod data_dir;
 mod discovery;
 #[cfg(test)]
 mod group_tests;
@@ -67,7 +68,7 @@ pub struct ClusterBuilder {
     topics: Vec<NewTopic>,
     scram_users: Vec<ScramUser>,
     options: NodeOptions,
-    /// 0 means 1.
+    /// 0 means as many as the data directory belongs to, or 1.
     nodes: u16,
     #[cfg(feature = "schema-registry")]
     registry: Option<kt_schemas::registry::RegistryOptions>,
@@ -88,7 +89,7 @@ impl std::fmt::Debug for ScramUser {
 
 impl ClusterBuilder {
     /// Starts this many nodes, each a broker and a controller. Their ids begin at 1, and their ports are consecutive,
-    /// unless the first is 0.
+    /// unless the first is 0. The default is the number that [`Self::data_dir`] has data of, or else 1.
     pub fn nodes(mut self, count: u16) -> Self {
         self.nodes = count;
         self
@@ -167,7 +168,7 @@ impl ClusterBuilder {
     ///
     /// # Errors
     /// Fails on an invalid configuration value, an address that cannot be bound, or a data directory that is in use,
-    /// belongs to another cluster or contains something other than Kafka logs.
+    /// or belongs to another cluster or another number of nodes.
     #[boxed]
     pub async fn start(self) -> io::Result<Cluster> {
         let (configs, temp_dir) = self.effective_configs()?;
@@ -208,7 +209,10 @@ impl ClusterBuilder {
     /// Merges the given properties over the embedded defaults, for each node. Adds a listener and a data directory if
     /// none are set.
     fn effective_configs(&self) -> io::Result<(Vec<BrokerConfig>, Option<tempfile::TempDir>)> {
-        let count = self.nodes.max(1);
+        let count = match (self.nodes, &self.data_dir) {
+            (0, Some(dir)) if !has_other_nodes(&self.props) => data_dir::node_counts(dir).first().copied().unwrap_or(1),
+            (count, _) => count.max(1),
+        };
         let owned = |defaults: &[(&str, &str)]| -> Props {
             let pairs = defaults.iter();
             pairs.map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect_map()
@@ -233,10 +237,23 @@ impl ClusterBuilder {
         if let Some(dir) = &self.data_dir {
             props.insert("log.dirs".to_owned(), path_text(dir)?);
         } else if !props.contains_key("log.dirs") && !props.contains_key("log.dir") {
-            let dir = tempfile::Builder::new().prefix("kt-broker-").tempdir()?;
+            let dir = kt_formats::files::temp_dir("kt-broker-")?;
             props.insert("log.dirs".to_owned(), path_text(dir.path())?);
             temp_dir = Some(dir);
         }
+        let dirs = [
+            "metadata.log.dir",
+            if props.contains_key("log.dirs") {
+                "log.dirs"
+            } else {
+                "log.dir"
+            },
+        ];
+        let dirs = dirs
+            .into_iter()
+            .filter_map(|name| props.get(name))
+            .flat_map(|dirs| dirs.split(','));
+        data_dir::check_node_count(dirs.map(|dir| Path::new(dir.trim())), count)?;
         if count == 1 {
             return Ok((vec![BrokerConfig::new(props).map_err(invalid)?], temp_dir));
         }
@@ -318,7 +335,7 @@ fn props_of_node(shared: &Props, at: u16) -> io::Result<Props> {
         if let Some(dirs) = props.get(name) {
             let own: Vec<String> = dirs
                 .split(',')
-                .map(|dir| format!("{}/node-{}", dir.trim(), at + 1))
+                .map(|dir| format!("{}/{}", dir.trim(), data_dir::node_dir_name(at + 1)))
                 .collect();
             props.insert(name.to_owned(), own.join(","));
         }

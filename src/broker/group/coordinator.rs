@@ -16,7 +16,7 @@ use super::timed_shard::{ClusterSource, Outcome, Shared, TimedShard};
 use super::turn::{Reply, ReplyId, Turn};
 use crate::coordinator::alarm::Alarm;
 use crate::coordinator::{Clock, CoordinatorLog, Runtime, TurnOutcome};
-use crate::metadata::{MetadataImage, names};
+use crate::metadata::{Delta, MetadataImage, names};
 use crate::replica::TxnMarker;
 use crate::shutdown::ShutdownSignal;
 use kt_formats::wire::error::ErrorCode;
@@ -203,13 +203,11 @@ impl GroupCoordinator {
 
     /// Applies a metadata change: loads and drops shards as leadership moves, and removes deleted topics' offsets.
     pub fn on_metadata_changed(&self, old: &MetadataImage, new: &MetadataImage) {
-        // A topic may have been created again since, with another id.
-        let deleted = old
-            .topics
-            .values()
-            .filter(|topic| !new.topic_names.contains_key(&topic.id))
-            .map(|topic| topic.name.to_string());
-        let deleted: Vec<String> = deleted.collect();
+        self.on_delta(old, new, &Delta::between(old, new));
+    }
+
+    pub(crate) fn on_delta(&self, old: &MetadataImage, new: &MetadataImage, delta: &Delta) {
+        let deleted: Vec<String> = delta.deleted(old, new).map(|topic| topic.name.to_string()).collect();
         let leadership_changed = old.topic(names::GROUP_METADATA) != new.topic(names::GROUP_METADATA);
         if !deleted.is_empty() {
             self.on_topics_deleted(deleted);

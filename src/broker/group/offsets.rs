@@ -1,6 +1,6 @@
 //! Committed offsets and their expiry (Kafka: `OffsetMetadataManager`).
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use uuid::Uuid;
 
@@ -13,6 +13,8 @@ pub type TopicOffsets = BTreeMap<String, BTreeMap<i32, OffsetAndMetadata>>;
 #[derive(Debug, Default)]
 pub struct Offsets {
     by_group: HashMap<String, TopicOffsets>,
+    /// The groups that have offsets for each topic.
+    groups_by_topic: HashMap<String, BTreeSet<String>>,
 }
 
 /// An OffsetCommit request. The API has already removed partitions that do not exist.
@@ -61,7 +63,12 @@ impl Offsets {
     pub fn replay(&mut self, group_id: &str, topic: &str, partition: i32, value: Option<OffsetAndMetadata>) {
         if let Some(value) = value {
             let topics = self.by_group.entry(group_id.to_owned()).or_default();
-            topics.entry(topic.to_owned()).or_default().insert(partition, value);
+            let partitions = topics.entry(topic.to_owned()).or_default();
+            if partitions.is_empty() {
+                let groups = self.groups_by_topic.entry(topic.to_owned()).or_default();
+                groups.insert(group_id.to_owned());
+            }
+            partitions.insert(partition, value);
             return;
         }
         let Some(topics) = self.by_group.get_mut(group_id) else {
@@ -71,6 +78,12 @@ impl Offsets {
             partitions.remove(&partition);
             if partitions.is_empty() {
                 topics.remove(topic);
+                if let Some(groups) = self.groups_by_topic.get_mut(topic)
+                    && groups.remove(group_id)
+                    && groups.is_empty()
+                {
+                    self.groups_by_topic.remove(topic);
+                }
             }
         }
         if topics.is_empty() {
@@ -93,6 +106,16 @@ impl Offsets {
             }
         }
         records
+    }
+
+    /// Returns the group, topic and partition of all offsets for a topic.
+    pub(super) fn of_topic<'a>(&'a self, topic: &'a str) -> impl Iterator<Item = (&'a str, &'a str, i32)> {
+        let groups = self.groups_by_topic.get(topic).into_iter().flatten();
+        groups.flat_map(move |group_id| {
+            let partitions = self.by_group.get(group_id).and_then(|topics| topics.get(topic));
+            let indexes = partitions.into_iter().flat_map(BTreeMap::keys);
+            indexes.map(move |partition| (group_id.as_str(), topic, *partition))
+        })
     }
 
     pub fn count(&self, group_id: &str) -> usize {

@@ -681,16 +681,19 @@ impl Shard {
                 group.on_topics_deleted(turn, topics);
             }
         }
-        let group_ids: BTreeSet<String> = self
-            .offsets
-            .group_ids()
-            .chain(self.pending.group_ids())
-            .cloned()
-            .collect();
-        for group_id in group_ids {
-            let records = self.tombstones_with_pending(&group_id, |topic, _| topics.contains(topic));
-            self.write_all(turn, records);
+        let mut offsets: BTreeSet<_> = topics.iter().flat_map(|topic| self.offsets.of_topic(topic)).collect();
+        for group_id in self.pending.group_ids() {
+            let pending = self
+                .pending
+                .of_group(group_id)
+                .filter(|(topic, _)| topics.contains(*topic));
+            offsets.extend(pending.map(|(topic, partition)| (group_id.as_str(), topic, partition)));
         }
+        let records = offsets
+            .into_iter()
+            .map(|(group_id, topic, partition)| tombstone(group_id, topic, partition));
+        let records = records.collect();
+        self.write_all(turn, records);
     }
 
     fn write_all(&mut self, turn: &mut Turn<'_>, records: Vec<Record>) {

@@ -9,7 +9,7 @@ use super::configs::prepare_elr;
 use super::quorum::Quorum;
 use super::record::MetadataRecord;
 use kt_formats::features::{ELR_VERSION, KRAFT_VERSION as KRAFT_VERSION_NAME, METADATA_VERSION};
-use kt_formats::log::checkpoint::replace_file;
+use kt_formats::log::checkpoint::{replace_file, replace_private_file};
 
 /// The features of Kafka 4.3.1: name, lowest and highest supported level, initial level.
 pub const FEATURES: &[(&str, i16, i16, i16)] = &[
@@ -61,6 +61,12 @@ pub(crate) fn load_or_create(log_dir: &Path, now_ms: i64) -> io::Result<Vec<Meta
 /// A value does not fit its field, or the disk fails.
 pub fn write(log_dir: &Path, records: &[MetadataRecord], now_ms: i64) -> io::Result<()> {
     let bytes = super::snapshot::bytes(0, &Quorum::default(), records, now_ms)?;
+    if records
+        .iter()
+        .any(|record| matches!(record, MetadataRecord::UserScramCredential(_)))
+    {
+        return replace_private_file(&log_dir.join(CHECKPOINT), &bytes);
+    }
     replace_file(&log_dir.join(CHECKPOINT), &bytes, true)
 }
 

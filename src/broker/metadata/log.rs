@@ -114,6 +114,8 @@ impl MetadataLog {
     ) -> io::Result<(Self, Contents)> {
         let tp = TopicPartition::new(CLUSTER_METADATA, 0);
         let dir = log_dir.join(tp.to_string());
+        // The metadata has credentials, and passwords among the configs.
+        kt_formats::files::create_dir_for_owner(&dir)?;
         let open = OpenOptions {
             clean_shutdown,
             recovery_point: 0,
@@ -502,6 +504,13 @@ impl MetadataLog {
 fn read_state(dir: &Path) -> Value {
     let text = fs::read(dir.join(QUORUM_STATE)).unwrap_or_default();
     serde_json::from_slice(&text).unwrap_or_default()
+}
+
+/// The ids of the voters in the last run of the node in `log_dir`. Empty unless its quorum is static.
+pub(crate) fn stored_voters(log_dir: &Path) -> Vec<i64> {
+    let state = read_state(&log_dir.join(format!("{CLUSTER_METADATA}-0")));
+    let voters = state["currentVoters"].as_array().into_iter().flatten();
+    voters.filter_map(|voter| voter["voterId"].as_i64()).collect()
 }
 
 /// Reads the `quorum-state` of the last run.

@@ -1,8 +1,10 @@
 //! The cluster's metadata: an immutable [`MetadataImage`], the records that change it, and their log (KIP-500, KIP-631).
 
 pub mod bootstrap;
+pub(crate) mod builder;
 pub mod config_rules;
 pub mod configs;
+mod delta;
 mod error;
 pub mod image;
 pub(crate) mod log;
@@ -13,6 +15,7 @@ pub mod record;
 pub(crate) mod snapshot;
 pub mod topics;
 
+pub use delta::Delta;
 pub use error::RequestError;
 pub use image::{MetadataImage, PartitionImage, TopicImage};
 pub use record::MetadataRecord;

@@ -2,7 +2,6 @@
 //! hold them, and the start of every snapshot repeats them.
 
 use std::fmt;
-use std::fs;
 use std::io;
 use std::path::Path;
 
@@ -194,7 +193,7 @@ impl Quorum {
     /// A name or host is too long, or the disk fails.
     pub fn write(&self, log_dir: &Path, now_ms: i64) -> io::Result<()> {
         let dir = log_dir.join(format!("{CLUSTER_METADATA}-0"));
-        fs::create_dir_all(&dir)?;
+        kt_formats::files::create_dir_for_owner(&dir)?;
         snapshot::write(&dir, (0, 0), self, &[], now_ms)?;
         Ok(())
     }

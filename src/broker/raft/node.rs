@@ -20,9 +20,10 @@ use tokio::sync::watch;
 use super::state::{Call, Election, LogEnd, Progress, Raft, ReplicaKey, Timeouts, VoteRequest, Voters};
 use crate::clock::Clock;
 use crate::collect::CollectMap;
+use crate::metadata::builder::ImageBuilder;
 use crate::metadata::log::{Continuation, Entry, MetadataLog, MetadataLogConfig};
 use crate::metadata::quorum::{ControlRecord, Voter};
-use crate::metadata::{MetadataImage, MetadataRecord, RequestError, bootstrap};
+use crate::metadata::{Delta, MetadataImage, MetadataRecord, RequestError, bootstrap};
 use crate::planted::{Bug, is_planted};
 use kt_formats::internal_topic::control::ControlType;
 use kt_formats::internal_topic::record::control::{LeaderChangeMessage, leader_change_message};
@@ -38,6 +39,16 @@ pub trait Publisher: Send + Sync {
 
     /// Acts on the new image, which everybody sees now.
     fn publish(&self, old: &MetadataImage, new: &Arc<MetadataImage>);
+
+    /// Like [`Self::prepare`], for publishers that want to know what has changed.
+    fn prepare_delta(&self, old: &MetadataImage, new: &Arc<MetadataImage>, _delta: &Delta) {
+        self.prepare(old, new);
+    }
+
+    /// Like [`Self::publish`], for publishers that want to know what has changed.
+    fn publish_delta(&self, old: &MetadataImage, new: &Arc<MetadataImage>, _delta: &Delta) {
+        self.publish(old, new);
+    }
 }
 
 /// What [`RaftNode::open`] needs to know.
@@ -111,7 +122,7 @@ struct Inner {
 /// An image under construction. Records of a metadata transaction (KIP-868) apply when it ends. Without an end they are
 /// dropped.
 struct Loader {
-    image: MetadataImage,
+    builder: ImageBuilder,
     open_transaction: Option<Vec<MetadataRecord>>,
     applied: LogEnd,
 }
@@ -123,10 +134,10 @@ impl Loader {
             (MetadataRecord::AbortTransaction, open) => *open = None,
             (MetadataRecord::EndTransaction, open) => {
                 let records = open.take().unwrap_or_default();
-                records.iter().for_each(|r| self.image.apply(r));
+                records.iter().for_each(|r| self.builder.apply(r));
             }
             (record, Some(open)) => open.push(record.clone()),
-            (record, None) => self.image.apply(record),
+            (record, None) => self.builder.apply(record),
         }
     }
 }
@@ -174,12 +185,12 @@ impl RaftNode {
         let now_ms = options.clock.steady_ms();
         let (log, contents) = MetadataLog::open(options.log_dir, options.log, options.clean_shutdown, now_ms)?;
         let mut loader = Loader {
-            image: MetadataImage {
+            builder: ImageBuilder::new(MetadataImage {
                 cluster_id: options.cluster_id.into(),
                 controller_id: options.me.id,
                 kraft_version: log.quorum().version(),
                 ..MetadataImage::default()
-            },
+            }),
             open_transaction: None,
             applied: LogEnd::default(),
         };
@@ -195,7 +206,7 @@ impl RaftNode {
             now_ms,
         );
         raft.set_voters(voters(&log, &options.voters), log.quorum_offset());
-        let image = Arc::new(loader.image.clone());
+        let (image, _) = loader.builder.build();
         let node = Self {
             me: options.me.key(),
             local_voter: options.me.clone(),
@@ -457,24 +468,25 @@ impl RaftNode {
                 loader.apply(record);
             }
             loader.applied = applied;
-            if has_records || loader.image.kraft_version != kraft_version {
-                loader.image.kraft_version = kraft_version;
-                self.publish(Arc::new(loader.image.clone()));
+            if has_records || loader.builder.image().kraft_version != kraft_version {
+                loader.builder.set_kraft_version(kraft_version);
+                let (next, delta) = loader.builder.build();
+                self.publish(&next, &delta);
             }
             self.status.send_modify(|status| status.applied = applied.offset);
             self.maybe_snapshot(&loader);
         }
     }
 
-    fn publish(&self, next: Arc<MetadataImage>) {
+    fn publish(&self, next: &Arc<MetadataImage>, delta: &Delta) {
         let publishers: Vec<_> = self.publishers.read().iter().filter_map(Weak::upgrade).collect();
         let old = self.image();
         for publisher in &publishers {
-            publisher.prepare(&old, &next);
+            publisher.prepare_delta(&old, next, delta);
         }
         *self.image.write() = next.clone();
         for publisher in publishers {
-            publisher.publish(&old, &next);
+            publisher.publish_delta(&old, next, delta);
         }
     }
 
@@ -482,7 +494,9 @@ impl RaftNode {
         let Ok(mut inner) = self.inner() else { return };
         if inner.log.is_snapshot_due() && loader.open_transaction.is_none() {
             // If the disk fails here, the next change fails too and reports it.
-            let _ = inner.log.snapshot(&loader.image, loader.applied, self.now_ms());
+            let _ = inner
+                .log
+                .snapshot(loader.builder.image(), loader.applied, self.now_ms());
         }
     }
 
@@ -495,7 +509,7 @@ impl RaftNode {
             && loader.applied.offset == high_watermark
             && inner.log.end().offset == high_watermark;
         if is_ready {
-            inner.latest = Some(Arc::new(loader.image.clone()));
+            inner.latest = Some(Arc::new(loader.builder.image().clone()));
             inner.has_open_transaction = loader.open_transaction.is_some();
             self.publish_status(&inner, true);
         }
@@ -531,31 +545,28 @@ impl RaftNode {
     ) -> Result<(T, Option<Position>), RequestError> {
         let (result, position) = {
             let mut inner = self.inner()?;
-            let Some(latest) = inner.latest.clone() else {
+            let Some(latest) = &inner.latest else {
                 return Err(ErrorCode::NOT_CONTROLLER.into());
             };
-            let (records, result) = plan(&latest, inner.log.end().offset)?;
+            let (records, result) = plan(latest, inner.log.end().offset)?;
             if records.is_empty() {
                 return Ok((result, None));
             }
-            (result, self.append_records(&mut inner, &latest, records)?)
+            (result, self.append_records(&mut inner, records)?)
         };
         self.apply_committed();
         Ok((result, Some(position)))
     }
 
-    fn append_records(
-        &self,
-        inner: &mut Inner,
-        latest: &MetadataImage,
-        records: Vec<MetadataRecord>,
-    ) -> Result<Position, RequestError> {
+    fn append_records(&self, inner: &mut Inner, records: Vec<MetadataRecord>) -> Result<Position, RequestError> {
         let epoch = inner.raft.epoch();
         let appended = inner.log.append(&records, epoch, self.now_ms());
         self.check_write(inner, appended)?;
-        let mut next = latest.clone();
-        records.iter().for_each(|record| next.apply(record));
-        inner.latest = Some(Arc::new(next));
+        if let Some(latest) = &mut inner.latest {
+            // Nobody else reads this image, so its maps are copied only at their first change.
+            let latest = Arc::make_mut(latest);
+            records.iter().for_each(|record| latest.apply(record));
+        }
         let position = Position {
             end_offset: inner.log.end().offset,
             epoch,
@@ -813,11 +824,11 @@ impl RaftNode {
             let mut inner = self.inner().map_err(|e| io::Error::other(e.message()))?;
             let installed = inner.log.install_snapshot(id, bytes, now_ms);
             let records = self.check_write(&mut inner, installed)?;
-            loader.image = MetadataImage {
+            loader.builder = ImageBuilder::new(MetadataImage {
                 cluster_id: self.cluster_id.clone(),
                 controller_id: self.me.id,
                 ..MetadataImage::default()
-            };
+            });
             loader.open_transaction = None;
             records.iter().for_each(|record| loader.apply(record));
             inner.pending.clear();
@@ -829,8 +840,9 @@ impl RaftNode {
             inner.log.quorum().version()
         };
         loader.applied = id;
-        loader.image.kraft_version = kraft_version;
-        self.publish(Arc::new(loader.image.clone()));
+        loader.builder.set_kraft_version(kraft_version);
+        let (next, _) = loader.builder.build();
+        self.publish(&next, &Delta::between(&self.image(), &next));
         self.status.send_modify(|status| status.applied = id.offset);
         drop(loader);
         Ok(())

@@ -4,6 +4,7 @@
 use std::fmt::Display;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
 use tokio::sync::Notify;
@@ -22,6 +23,8 @@ pub struct DirHealth {
     failed: Arc<Notify>,
     /// All partitions of the broker.
     partitions: Weak<Partitions>,
+    /// How many of them are in this directory.
+    count: AtomicUsize,
 }
 
 impl DirHealth {
@@ -31,11 +34,25 @@ impl DirHealth {
             failure: OnceLock::new(),
             failed,
             partitions: Arc::downgrade(partitions),
+            count: AtomicUsize::new(0),
         })
     }
 
     pub fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// The number of open partitions in the directory.
+    pub(super) fn partition_count(&self) -> usize {
+        self.count.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn on_partition_added(&self) {
+        self.count.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub(super) fn on_partition_removed(&self) {
+        self.count.fetch_sub(1, Ordering::Relaxed);
     }
 
     /// Takes the directory offline. Only the first reason is kept.
@@ -81,9 +98,9 @@ pub trait DiskFailure {
 }
 
 impl DiskFailure for io::Error {
-    /// Running out of open files says nothing about the disk.
+    /// Running out of open files or of memory says nothing about the disk.
     fn is_disk_failure(&self) -> bool {
-        !files::is_out_of_files(self)
+        !files::is_out_of_files(self) && self.kind() != io::ErrorKind::OutOfMemory
     }
 }
 

@@ -11,6 +11,8 @@ use kt_formats::wire::messages::fetch_response::PartitionData;
 use kt_formats::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kt_formats::wire::messages::{BrokerId, FetchRequest, ListOffsetsRequest, TopicName};
 use kt_formats::wire::protocol::StrBytes;
+use tokio::sync::watch::Receiver;
+use tokio::sync::watch::error::RecvError;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -25,8 +27,15 @@ use kt_formats::wire::ErrorCode;
 /// How long to leave a partition alone after an error. News of its leader ends the wait.
 const BACKOFF: Duration = Duration::from_millis(50);
 
-/// How long to leave a throttled partition alone. Its limit may change.
+/// The longest pause. The limit of a throttled partition may change meanwhile.
 const MAX_PAUSE: Duration = Duration::from_secs(1);
+
+/// A fetch runs this long for each of its partitions before news can end it. Each fetch lists them all, so without this,
+/// creating or deleting many topics would cost the square of their number.
+const MIN_TIME_PER_PARTITION: Duration = Duration::from_micros(500);
+
+/// The same for the search for new leaders, which looks at all partitions.
+const PAUSE_PER_PARTITION: Duration = Duration::from_micros(10);
 
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
@@ -45,11 +54,25 @@ pub(crate) async fn run(node: Arc<Node>) {
                 .entry(leader)
                 .or_insert_with(|| Fetcher::start(node.clone(), leader));
         }
+        let count = node.replicas().partitions.read().len();
         tokio::select! {
-            changed = changes.changed() => if changed.is_err() { return },
+            changed = next_change(&mut changes, time_for(count, PAUSE_PER_PARTITION)) => if changed.is_err() { return },
             () = shutdown.begun() => return,
         }
     }
+}
+
+fn time_for(partitions: usize, each: Duration) -> Duration {
+    each.saturating_mul(u32::try_from(partitions).unwrap_or(u32::MAX))
+        .min(MAX_PAUSE)
+}
+
+/// Waits for a change, but at least this long. Timers cannot wait for less than a millisecond.
+async fn next_change(changes: &mut Receiver<u64>, least: Duration) -> Result<(), RecvError> {
+    if least > Duration::from_millis(1) {
+        tokio::time::sleep(least).await;
+    }
+    changes.changed().await
 }
 
 /// A running fetcher. Dropping it ends it.
@@ -101,13 +124,22 @@ impl Source {
                 }
                 continue;
             }
+            let (started, least) = (Instant::now(), time_for(wanted.len(), MIN_TIME_PER_PARTITION));
             // A partition that appears during a long poll must not wait for the poll to end.
             let fetched = tokio::select! {
                 fetched = self.fetch(&wanted) => fetched,
-                changed = changes.changed() => if changed.is_err() { return } else { continue },
+                changed = next_change(&mut changes, least) => {
+                    if changed.is_err() { return } else { continue }
+                }
             };
             match fetched {
-                Ok(failed) => paused.extend(failed.into_iter().map(|id| (id, Instant::now() + BACKOFF))),
+                Ok(failed) => {
+                    // The leader ends a fetch as soon as one of its partitions is deleted.
+                    if !failed.is_empty() && changes.has_changed().unwrap_or(false) {
+                        tokio::time::sleep_until(started + least).await;
+                    }
+                    paused.extend(failed.into_iter().map(|id| (id, Instant::now() + BACKOFF)));
+                }
                 Err(e) => {
                     self.node
                         .debug(|| format!("cannot fetch from broker {}: {e}", self.leader));

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use indexmap::IndexMap;
 use kt_formats::wire::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use kt_formats::wire::messages::{AlterPartitionRequest, BrokerId};
 use uuid::Uuid;
@@ -46,7 +47,7 @@ pub(crate) async fn run(node: Arc<Node>) {
 
 /// Returns whether the controller has answered.
 async fn submit(node: &Arc<Node>, proposals: &[Proposal]) -> bool {
-    let mut topics: Vec<TopicData> = Vec::new();
+    let mut topics: IndexMap<Uuid, Vec<PartitionData>> = IndexMap::new();
     for (partition, leadership, isr) in proposals {
         let member = |(id, epoch): &(i32, i64)| {
             // The leader knows its own epoch best.
@@ -63,19 +64,13 @@ async fn submit(node: &Arc<Node>, proposals: &[Proposal]) -> bool {
             .with_leader_epoch(leadership.leader_epoch)
             .with_new_isr_with_epochs(isr.iter().map(member).collect())
             .with_partition_epoch(leadership.partition_epoch);
-        match topics.iter_mut().find(|t| t.topic_id == partition.topic_id) {
-            Some(topic) => topic.partitions.push(data),
-            None => topics.push(
-                TopicData::default()
-                    .with_topic_id(partition.topic_id)
-                    .with_partitions(vec![data]),
-            ),
-        }
+        topics.entry(partition.topic_id).or_default().push(data);
     }
+    let topic = |(id, partitions)| TopicData::default().with_topic_id(id).with_partitions(partitions);
     let request = AlterPartitionRequest::default()
         .with_broker_id(BrokerId(node.id()))
         .with_broker_epoch(node.registration().epoch())
-        .with_topics(topics);
+        .with_topics(topics.into_iter().map(topic).collect());
     let response = node.call_controller(&request).await;
     let mut answers: HashMap<(Uuid, i32), IsrOutcome> = HashMap::new();
     let is_answered = match response {

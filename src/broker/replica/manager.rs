@@ -14,7 +14,7 @@ use super::Partition;
 use super::dir_health::DirHealth;
 use super::mover::discard;
 use super::partition::Leadership;
-use super::placement::{Placement, rename_to_stray};
+use super::placement::{Placement, check_not_foreign, rename_to_stray};
 use super::progress::ActiveBrokers;
 use super::throttle::Throttles;
 use crate::clock::Clock;
@@ -23,7 +23,7 @@ use crate::config::BrokerConfig;
 use crate::config::key;
 use crate::config::topic::TopicConfig;
 use crate::metadata::image::{TopicImage, config_resource};
-use crate::metadata::{MetadataImage, PartitionImage, RequestError, names};
+use crate::metadata::{Delta, MetadataImage, PartitionImage, RequestError, names};
 use kt_formats::TopicPartition;
 use kt_formats::log::{LogConfig, LogError, OpenOptions, PartitionLog, checkpoint, log_dir};
 use kt_formats::wire::ErrorCode;
@@ -408,48 +408,52 @@ impl ReplicaManager {
     /// Applies a metadata change: opens, updates and removes replicas. Returns the problems with individual partitions,
     /// which do not affect the others.
     pub fn apply(&self, config: &BrokerConfig, old: &MetadataImage, new: &MetadataImage, now_ms: i64) -> Vec<String> {
+        self.apply_delta(config, (old, new), &Delta::between(old, new), now_ms)
+    }
+
+    /// Like [`Self::apply`], but looks only at the topics in `delta`.
+    pub(crate) fn apply_delta(
+        &self,
+        config: &BrokerConfig,
+        (old, new): (&MetadataImage, &MetadataImage),
+        delta: &Delta,
+        now_ms: i64,
+    ) -> Vec<String> {
         let (mut problems, mut new_replicas) = (Vec::new(), Vec::new());
         *self.producer_rules.write() = ProducerRules::from(config);
         // Each change ends the running fetches, so one that does not concern them must not count.
         let mut has_changed = self.update_active_brokers(new);
         let mut placement = Placement::new(self, config);
-        for (name, topic) in new.topics.iter() {
-            let before = old.topics.get(name);
-            if before.is_some_and(|b| Arc::ptr_eq(b, topic)) {
-                continue;
+        for name in &delta.topics {
+            let (before, after) = (old.topic(name), new.topic(name));
+            has_changed |= !self.leaders_in(before).eq(self.leaders_in(after));
+            if let Some(deleted) = before.filter(|before| after.is_none_or(|after| after.id != before.id)) {
+                partitions_of(deleted).for_each(|tp| self.remove(&tp, &mut problems));
             }
-            has_changed |= !self.leaders_in(before).eq(self.leaders_in(Some(topic)));
-            if before.is_some_and(|b| b.id != topic.id) {
-                self.remove_topic(name, &mut problems);
-            }
-            let props = new.config(config_resource::TOPIC, name);
-            let topic_config = TopicConfig {
-                broker: config,
-                topic: props,
-            };
+            let Some(topic) = after else { continue };
+            let topic_config = topic_config(config, new, topic);
             let settings = (topic_config.log_config(), topic_config.min_insync_replicas());
             new_replicas.extend(self.apply_topic((topic, &settings), &mut placement, &mut problems));
         }
-        for (name, topic) in old.topics.iter().filter(|(name, _)| !new.topics.contains_key(*name)) {
-            has_changed |= self.leaders_in(Some(topic)).next().is_some();
-            self.remove_topic(name, &mut problems);
-        }
         let threads = usize::try_from(config.i64(key!("num.recovery.threads.per.data.dir"))).unwrap_or(1);
         problems.extend(self.open_replicas(&new_replicas, threads.max(1) * self.dirs.len(), now_ms));
-        self.update_isr_rules(config, new, |name| !same_topic(old, new, name));
+        self.max_lag_ms.store(max_lag_ms(config), Ordering::Relaxed);
+        for topic in delta.topics.iter().filter_map(|name| new.topic(name)) {
+            self.update_isr_rules(config, new, topic);
+        }
         // A replica may open at the second attempt, under the same leader.
-        if has_changed || !new_replicas.is_empty() {
+        if has_changed || new_replicas.iter().any(|replica| replica.image.replicas.len() > 1) {
             self.changes.send_modify(|count| *count += 1);
         }
         problems
     }
 
-    /// Returns the partitions of a topic that have a replica here: topic id, index, leader and leader epoch.
+    /// Returns the partitions of a topic that have replicas here and elsewhere: topic id, index, leader and leader epoch.
     fn leaders_in(&self, topic: Option<&Arc<TopicImage>>) -> impl Iterator<Item = (Uuid, usize, i32, i32)> {
         let partitions = topic
             .into_iter()
             .flat_map(|t| t.partitions.iter().enumerate().map(|p| (t.id, p)));
-        let here = partitions.filter(|(_, (_, p))| p.replicas.contains(&self.node_id));
+        let here = partitions.filter(|(_, (_, p))| p.replicas.len() > 1 && p.replicas.contains(&self.node_id));
         here.map(|(id, (index, p))| (id, index, p.leader, p.leader_epoch))
     }
 
@@ -566,6 +570,7 @@ impl ReplicaManager {
         partition.set_active_brokers(self.active_brokers.read().clone());
         let led = become_leader(&partition, self.steady_ms());
         self.partitions.write().insert(tp.clone(), Arc::new(partition));
+        self.health[*dir].on_partition_added();
         // An earlier attempt may have failed.
         self.unopened.write().remove(tp);
         led.err().map(|e| format!("{tp}: {}", e.text()))
@@ -579,7 +584,9 @@ impl ReplicaManager {
         }
         let (dir, checkpoints) = (&self.dirs[dir], &self.checkpoints[dir]);
         let path = dir.path.join(tp.to_string());
-        rename_if_stray(&path, tp, topic_id)?;
+        let health = &self.health[new_replica.dir];
+        health.retry_after_closing_files(|| rename_if_stray(&path, tp, topic_id))?;
+        check_not_foreign(&path, ErrorCode::KAFKA_STORAGE_ERROR)?;
         // A deleted topic of the same name leaves checkpoint entries behind, but no directory.
         let is_known = path.exists();
         let at = |map: &BTreeMap<TopicPartition, i64>| map.get(tp).copied().filter(|_| is_known).unwrap_or(0);
@@ -591,7 +598,6 @@ impl ReplicaManager {
             producer_id_expiration_ms: self.producer_rules.read().expiration_ms,
         };
         let open = || PartitionLog::open(&path, tp.clone(), topic_id, new_replica.config.clone(), options);
-        let health = &self.health[new_replica.dir];
         let opened = health.retry_after_closing_files(open);
         // If the files of one old partition are damaged, the others in the directory may still be fine.
         let mut log = if is_known { opened? } else { health.check(opened)? };
@@ -600,15 +606,6 @@ impl ReplicaManager {
         log.set_high_watermark(high_watermark.max(log.log_start_offset()));
         self.producer_rules.read().apply_to(&mut log);
         Ok(log)
-    }
-
-    fn remove_topic(&self, name: &str, problems: &mut Vec<String>) {
-        let matches_topic = |tp: &&TopicPartition| tp.topic.as_ref() == name;
-        let mut tps: Vec<_> = self.partitions.read().keys().filter(matches_topic).cloned().collect();
-        tps.extend(self.unopened.read().keys().filter(matches_topic).cloned());
-        for tp in tps {
-            self.remove(&tp, problems);
-        }
     }
 
     /// Removes a partition. Its directory is renamed immediately, which frees the name for a new topic, and deleted in
@@ -620,6 +617,7 @@ impl ReplicaManager {
         };
         // No move can begin without the log.
         let log = removed.take_log();
+        removed.health().on_partition_removed();
         if let Some(future) = removed.future().take() {
             discard(future.log);
         }
@@ -633,9 +631,12 @@ impl ReplicaManager {
     }
 
     /// Renames the directories of partitions that have no replica here according to the metadata, as Kafka does at
-    /// startup. They belong to topics that were deleted while the broker was down. Returns messages for the log.
+    /// startup. They belong to topics that were deleted while the broker was down. Directories that no broker has
+    /// made are left alone. Returns messages for the log.
     pub fn rename_stray_dirs(&self) -> Vec<String> {
         let mut messages = Vec::new();
+        let partitions = self.partitions();
+        let live: HashMap<Uuid, &str> = partitions.iter().map(|p| (p.topic_id, p.tp.topic.as_ref())).collect();
         for (_, dir) in self.online_dirs() {
             let found = log_dir::partition_dirs(&dir.path).unwrap_or_default();
             for (kind, path) in found {
@@ -643,6 +644,15 @@ impl ReplicaManager {
                     continue;
                 };
                 if self.may_contain(&tp, &path) || tp.topic.as_ref() == names::CLUSTER_METADATA {
+                    continue;
+                }
+                // The id of a topic with another name means that somebody has copied a partition.
+                let id = log_dir::read_partition_metadata(&path).ok().flatten();
+                let is_copy = id
+                    .and_then(|id| live.get(&id))
+                    .is_some_and(|name| *name != tp.topic.as_ref());
+                let is_empty = std::fs::read_dir(&path).is_ok_and(|mut entries| entries.next().is_none());
+                if is_copy || is_empty || log_dir::is_foreign(&path) {
                     continue;
                 }
                 messages.push(match rename_to_stray(&path, &tp) {
@@ -671,35 +681,40 @@ impl ReplicaManager {
 
     /// Applies the current settings to the logs of all topics that `is_touched` selects.
     pub fn update_configs(&self, config: &BrokerConfig, image: &MetadataImage, is_touched: impl Fn(&str) -> bool) {
-        let mut by_topic: HashMap<Arc<str>, Arc<LogConfig>> = HashMap::new();
-        for partition in self.partitions().iter().filter(|p| is_touched(&p.tp.topic)) {
-            let topic = &partition.tp.topic;
-            let log_config = by_topic.entry(topic.clone()).or_insert_with(|| {
-                TopicConfig {
-                    broker: config,
-                    topic: image.config(config_resource::TOPIC, topic),
-                }
-                .log_config()
-            });
+        self.max_lag_ms.store(max_lag_ms(config), Ordering::Relaxed);
+        for topic in image.topics.values().filter(|topic| is_touched(&topic.name)) {
+            self.update_topic_config(config, image, topic);
+        }
+    }
+
+    /// Applies the current settings to the logs of a topic.
+    pub(crate) fn update_topic_config(&self, config: &BrokerConfig, image: &MetadataImage, topic: &TopicImage) {
+        let log_config = topic_config(config, image, topic).log_config();
+        for partition in self.open_partitions_of(topic) {
             if let Ok(mut log) = partition.log() {
                 log.set_config(log_config.clone());
                 ProducerRules::from(config).apply_to(&mut log);
             }
         }
-        self.update_isr_rules(config, image, is_touched);
+        self.update_isr_rules(config, image, topic);
     }
 
     /// Applies the settings that decide who is in sync, and how many have to be.
-    fn update_isr_rules(&self, config: &BrokerConfig, image: &MetadataImage, is_touched: impl Fn(&str) -> bool) {
-        let max_lag_ms = config.i64(key!("replica.lag.time.max.ms"));
-        self.max_lag_ms.store(max_lag_ms, Ordering::Relaxed);
-        for partition in self.partitions().iter().filter(|p| is_touched(&p.tp.topic)) {
-            let topic = TopicConfig {
-                broker: config,
-                topic: image.config(config_resource::TOPIC, &partition.tp.topic),
-            };
-            partition.set_rules(max_lag_ms, topic.min_insync_replicas());
+    fn update_isr_rules(&self, config: &BrokerConfig, image: &MetadataImage, topic: &TopicImage) {
+        let (max_lag_ms, min_isr) = (
+            max_lag_ms(config),
+            topic_config(config, image, topic).min_insync_replicas(),
+        );
+        for partition in self.open_partitions_of(topic) {
+            partition.set_rules(max_lag_ms, min_isr);
         }
+    }
+
+    fn open_partitions_of(&self, topic: &TopicImage) -> Vec<Arc<Partition>> {
+        let partitions = self.partitions.read();
+        partitions_of(topic)
+            .filter_map(|tp| partitions.get(&tp).cloned())
+            .collect()
     }
 
     /// Closes all partitions. `clean` means that the next start need not check the logs.
@@ -749,11 +764,18 @@ fn become_leader(partition: &Partition, now_ms: i64) -> Result<(), RequestError>
     Ok(())
 }
 
-fn same_topic(old: &MetadataImage, new: &MetadataImage, name: &str) -> bool {
-    match (old.topic(name), new.topic(name)) {
-        (Some(old), Some(new)) => Arc::ptr_eq(old, new),
-        _ => false,
-    }
+fn partitions_of(topic: &TopicImage) -> impl Iterator<Item = TopicPartition> {
+    let indexes = (0..).take(topic.partitions.len());
+    indexes.map(|index| TopicPartition::new(topic.name.clone(), index))
+}
+
+fn topic_config<'a>(broker: &'a BrokerConfig, image: &'a MetadataImage, topic: &TopicImage) -> TopicConfig<'a> {
+    let topic = image.config(config_resource::TOPIC, &topic.name);
+    TopicConfig { broker, topic }
+}
+
+fn max_lag_ms(config: &BrokerConfig) -> i64 {
+    config.i64(key!("replica.lag.time.max.ms"))
 }
 
 /// Renames a directory that belongs to a deleted topic of the same name (Kafka: stray partitions).

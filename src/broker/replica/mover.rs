@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::checkpoints::{self, CheckpointKind};
 use super::partition::{COPY_BYTES, FutureLog};
-use super::placement::{discard_dir, rename_to_stray};
+use super::placement::{check_not_foreign, discard_dir, rename_to_stray};
 use super::{Partition, ReplicaManager};
 use crate::metadata::image::config_resource;
 use crate::node::Node;
@@ -98,6 +98,7 @@ impl ReplicaManager {
         // not to a new one.
         let log = partition.log()?;
         let stale = self.dirs()[at].path.join(tp.to_string());
+        check_not_foreign(&stale, ErrorCode::KAFKA_STORAGE_ERROR).map_err(|e| e.code)?;
         if stale.exists() {
             health
                 .check(rename_to_stray(&stale, tp))

@@ -185,7 +185,8 @@ impl Partition {
         };
         while future.log.copy_batches(log, COPY_BYTES, now_ms)? > 0 {}
         let replaced = log.replace_with(future.log, now_ms)?;
-        *self.health.write() = future.health;
+        future.health.on_partition_added();
+        std::mem::replace(&mut *self.health.write(), future.health).on_partition_removed();
         Ok(replaced)
     }
 

@@ -1,6 +1,7 @@
 //! Chooses the log directories of replicas (Kafka: `LogManager.getOrCreateLog`, `nextLogDirs`, KIP-858).
 
 use std::io;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -8,8 +9,10 @@ use uuid::Uuid;
 
 use super::{Partition, ReplicaManager};
 use crate::config::BrokerConfig;
+use crate::metadata::RequestError;
 use kt_formats::TopicPartition;
 use kt_formats::log::log_dir;
+use kt_formats::wire::ErrorCode;
 
 /// Chooses directories for the replicas of one metadata change.
 #[derive(Debug)]
@@ -41,7 +44,8 @@ impl<'a> Placement<'a> {
         let path = |at: usize| dirs[at].path.join(tp.to_string());
         let has_files = |at: &usize| {
             let id = log_dir::read_partition_metadata(&path(*at));
-            path(*at).is_dir() && id.is_ok_and(|id| id.is_none_or(|id| id == topic_id))
+            let is_own = path(*at).is_dir() && !log_dir::is_foreign(&path(*at));
+            is_own && id.is_ok_and(|id| id.is_none_or(|id| id == topic_id))
         };
         let found: Vec<usize> = (0..dirs.len())
             .filter(|at| self.manager.is_online(*at))
@@ -61,16 +65,8 @@ impl<'a> Placement<'a> {
 
     fn emptiest(&mut self) -> usize {
         let manager = self.manager;
-        let counts = self.counts.get_or_insert_with(|| {
-            let count = |at: usize| {
-                manager
-                    .partitions()
-                    .iter()
-                    .filter(|p| manager.dir_index(p) == Some(at))
-                    .count()
-            };
-            (0..manager.dirs().len()).map(count).collect()
-        });
+        let count = || manager.health().iter().map(|dir| dir.partition_count()).collect();
+        let counts = self.counts.get_or_insert_with(count);
         let is_online = |at: &usize| manager.is_online(*at);
         let accepts_more = |at: &usize| is_online(at) && !self.config.is_cordoned(&manager.dirs()[*at].path);
         let all = 0..counts.len();
@@ -78,6 +74,18 @@ impl<'a> Placement<'a> {
         pick.or_else(|| all.filter(is_online).min_by_key(|at| counts[*at]))
             .unwrap_or(0)
     }
+}
+
+/// Refuses to use a directory with other people's files for a partition, because deleting the topic would delete them.
+pub(super) fn check_not_foreign(path: &Path, code: ErrorCode) -> Result<(), RequestError> {
+    if !log_dir::is_foreign(path) {
+        return Ok(());
+    }
+    let why = "contains files that are not those of a partition. Move it, or choose another name for the topic.";
+    Err(RequestError::new(
+        code,
+        format!("The directory {} {why}", path.display()),
+    ))
 }
 
 /// Renames a directory to mark it as belonging to no topic (Kafka: stray partitions), and returns the new path.
@@ -96,6 +104,19 @@ pub(super) fn discard_dir(path: PathBuf, tp: &TopicPartition) {
 }
 
 impl ReplicaManager {
+    /// Refuses new partitions whose directories here would be other people's.
+    pub(crate) fn check_dir_names(&self, topic: &str, partitions: Range<i32>) -> Result<(), RequestError> {
+        for partition in partitions {
+            for dir in self.dirs() {
+                check_not_foreign(
+                    &dir.path.join(format!("{topic}-{partition}")),
+                    ErrorCode::POLICY_VIOLATION,
+                )?;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the index in `dirs` of a partition's directory.
     pub(super) fn dir_index(&self, partition: &Partition) -> Option<usize> {
         let health = partition.health();

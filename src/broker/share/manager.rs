@@ -16,7 +16,7 @@ use super::session::{IdPartition, SessionKey, ShareSessions};
 use super::settings::{GroupSettings, OffsetReset};
 use crate::coordinator::alarm::Alarm;
 use crate::group::share::NamedAssignment;
-use crate::metadata::{MetadataImage, names};
+use crate::metadata::{Delta, MetadataImage, names};
 use crate::node::Node;
 use crate::replica::{Partition, fetch::Isolation};
 use crate::shutdown::ShutdownSignal;
@@ -305,11 +305,16 @@ impl SharePartitionManager {
     /// Unloads the share partitions that this broker no longer leads. The states of deleted topics are deleted soon
     /// after.
     pub fn on_metadata_changed(&self, old: &MetadataImage, new: &MetadataImage) {
-        if Arc::ptr_eq(&old.topics, &new.topics) {
+        self.on_delta(old, new, &Delta::between(old, new));
+    }
+
+    pub(crate) fn on_delta(&self, old: &MetadataImage, new: &MetadataImage, delta: &Delta) {
+        // New topics have no share partitions yet.
+        let is_new = |name: &Arc<str>| old.topic(name).is_none() && name.as_ref() != names::SHARE_GROUP_STATE;
+        if delta.topics.iter().all(is_new) {
             return;
         }
-        let ids = old.topics.values().map(|topic| topic.id);
-        let deleted: Vec<Uuid> = ids.filter(|id| new.topic_by_id(*id).is_none()).collect();
+        let deleted: Vec<Uuid> = delta.deleted(old, new).map(|topic| topic.id).collect();
         if !deleted.is_empty() {
             self.deleted_topics.lock().extend(deleted);
             self.alarm.wake();

@@ -1,7 +1,7 @@
-use std::fs::{DirBuilder, File};
+use std::fs::{DirBuilder, File, Permissions};
 use std::io;
 use std::os::fd::AsRawFd;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 /// Reads and writes at a position of a file.
@@ -80,4 +80,32 @@ pub fn create_private_dir() -> io::Result<PathBuf> {
         "{}: not a directory that only you can access; remove it, or set TMPDIR",
         dir.display()
     )))
+}
+
+/// The permissions of a directory that only its owner can enter.
+pub(super) fn owner_only() -> Option<Permissions> {
+    Some(Permissions::from_mode(0o700))
+}
+
+/// Creates a directory that only its owner can enter, and its parents as usual. An existing one stays as it is.
+pub fn create_dir_for_owner(dir: &Path) -> io::Result<()> {
+    dir.parent().map_or(Ok(()), std::fs::create_dir_all)?;
+    DirBuilder::new().recursive(true).mode(0o700).create(dir)
+}
+
+/// Opens an empty file that only its owner can read, also if it existed.
+pub fn create_file_for_owner(path: &Path) -> io::Result<File> {
+    let file = File::options()
+        .create(true)
+        .write(true)
+        .truncate(true)
+        .mode(0o600)
+        .open(path)?;
+    let found = file.metadata()?;
+    // Only the owner may change the mode. Whoever lets others write a file has chosen to share it.
+    // SAFETY: `geteuid` takes nothing and cannot fail.
+    if found.is_file() && found.mode() & 0o077 != 0 && found.uid() == unsafe { libc::geteuid() } {
+        file.set_permissions(Permissions::from_mode(0o600))?;
+    }
+    Ok(file)
 }

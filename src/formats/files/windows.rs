@@ -69,3 +69,16 @@ pub fn create_private_dir() -> io::Result<PathBuf> {
     std::fs::create_dir_all(&dir)?;
     Ok(dir)
 }
+
+/// New files and directories get the permissions of their parent.
+pub(super) fn owner_only() -> Option<std::fs::Permissions> {
+    None
+}
+
+pub fn create_dir_for_owner(dir: &Path) -> io::Result<()> {
+    std::fs::create_dir_all(dir)
+}
+
+pub fn create_file_for_owner(path: &Path) -> io::Result<File> {
+    File::create(path)
+}

@@ -24,11 +24,21 @@ pub const LEADER_EPOCH_FILE: &str = "leader-epoch-checkpoint";
 
 /// Writes `bytes` to a temporary file and renames it to `path`. With `sync`, flushes the file before renaming it.
 pub fn replace_file(path: &Path, bytes: &[u8], sync: bool) -> io::Result<()> {
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(".tmp");
-    let tmp = path.with_file_name(name);
+    let tmp = temporary_name(path);
     disk::write_file(&tmp, bytes, sync)?;
     disk::rename(&tmp, path)
+}
+
+/// Like [`replace_file`] with `sync`, for a file that only its owner may read.
+pub fn replace_private_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    crate::files::create_file_for_owner(&temporary_name(path))?;
+    replace_file(path, bytes, true)
+}
+
+fn temporary_name(path: &Path) -> std::path::PathBuf {
+    let mut name = path.file_name().unwrap_or_default().to_owned();
+    name.push(".tmp");
+    path.with_file_name(name)
 }
 
 /// Reads a small text file. Returns `None` if it does not exist.

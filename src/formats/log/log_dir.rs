@@ -10,7 +10,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use uuid::Uuid;
 
 use super::LogError;
-use super::checkpoint::{read_text, replace_file};
+use super::checkpoint::{LEADER_EPOCH_FILE, read_text, replace_file};
 use crate::{TopicPartition, files, properties};
 
 /// Identifies the cluster and the node that own the directory.
@@ -167,6 +167,7 @@ impl PartitionDir {
         for (suffix, make) in kinds {
             if let Some((live, id)) = name.strip_suffix(suffix).and_then(|rest| rest.rsplit_once('.'))
                 && id.len() == 32
+                && id.bytes().all(|b| b.is_ascii_hexdigit())
             {
                 return parse_live(live).map(make);
             }
@@ -196,6 +197,23 @@ pub fn partition_dirs(log_dir: &Path) -> io::Result<Vec<(PartitionDir, PathBuf)>
     }
     found.sort_by(|a, b| a.1.cmp(&b.1));
     Ok(found)
+}
+
+/// Whether a directory has no topic id, and contains something that no broker writes. Names like `backup-2024` are also
+/// those of partitions.
+pub fn is_foreign(dir: &Path) -> bool {
+    let is_of_partition = |name: &str| {
+        let name = name.strip_suffix(".tmp").unwrap_or(name);
+        let is_offset = |stem: &str| stem.len() == 20 && stem.bytes().all(|b| b.is_ascii_digit());
+        [PARTITION_METADATA_FILE, LEADER_EPOCH_FILE].contains(&name)
+            || name.split_once('.').is_some_and(|(stem, _)| is_offset(stem))
+    };
+    let has_others = |entries: fs::ReadDir| {
+        entries
+            .flatten()
+            .any(|e| !e.file_name().to_str().is_some_and(is_of_partition))
+    };
+    !dir.join(PARTITION_METADATA_FILE).exists() && fs::read_dir(dir).is_ok_and(has_others)
 }
 
 /// Returns a unique name for a partition directory to be deleted, within the length limit of file names.

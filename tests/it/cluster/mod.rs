@@ -2,6 +2,7 @@
 
 mod bad_bytes;
 mod churn;
+mod data_dir;
 mod durability;
 mod failed_dir;
 mod flush;

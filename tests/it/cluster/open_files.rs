@@ -42,6 +42,17 @@ fn more_partitions_than_open_files_can_be_written() {
 }
 
 #[test]
+fn more_partitions_than_open_files_open_after_a_restart() {
+    let work = tempfile::tempdir().expect("a temp dir");
+    let start = || Broker::with_open_files_limit(&work.path().join("data"), LIMIT).expect("a broker");
+    let broker = start();
+    client::create_topic(broker.bootstrap(), "wide", 300);
+    assert_eq!(broker.stop(), Some(0));
+    let log = start().stop_and_read_stderr();
+    assert!(!log.contains("offline"), "{log}");
+}
+
+#[test]
 fn a_topic_whose_files_could_not_be_opened_is_refused() {
     let work = tempfile::tempdir().expect("a temp dir");
     let broker = Broker::with_open_files_limit(&work.path().join("data"), LIMIT).expect("a broker");

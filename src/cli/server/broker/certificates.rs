@@ -10,8 +10,6 @@ use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
 };
 
-use crate::system;
-
 /// The password of the PKCS12 files. Java requires one, but only the file permissions protect the keys.
 pub const STORE_PASSWORD: &str = "changeit";
 
@@ -98,7 +96,7 @@ impl Certificates {
 
     /// Writes a file that only its owner can read. Only keys need this, but one mode for all files is simpler.
     fn write(&self, name: &str, content: &[u8]) -> io::Result<()> {
-        system::private_file(&self.path(name))?.write_all(content)
+        kt_formats::files::create_file_for_owner(&self.path(name))?.write_all(content)
     }
 }
 

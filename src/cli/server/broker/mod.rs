@@ -82,9 +82,9 @@ pub struct ClusterArgs {
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
     /// Start this many brokers, which replicate data and take over from each other. Their ports are consecutive, unless
-    /// --port is 0.
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=99))]
-    nodes: u16,
+    /// --port is 0. By default as many as --data-dir has data of, or else 1.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=99))]
+    nodes: Option<u16>,
     /// Act as a broker of this Kafka release (2.1 to 4.3): newer API versions are neither advertised nor accepted.
     #[arg(long, value_name = "RELEASE")]
     as_version: Option<Release>,
@@ -103,7 +103,7 @@ impl ClusterArgs {
     }
 
     pub fn with_nodes(mut self, nodes: u16) -> Self {
-        self.nodes = nodes;
+        self.nodes = Some(nodes);
         self
     }
 
@@ -124,7 +124,9 @@ impl ClusterArgs {
         if let Some(dir) = &self.data_dir {
             builder = builder.data_dir(dir);
         }
-        builder = builder.nodes(self.nodes);
+        if let Some(count) = self.nodes {
+            builder = builder.nodes(count);
+        }
         if let Some(release) = self.as_version {
             builder = builder.as_version(release);
         }

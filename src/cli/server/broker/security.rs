@@ -147,7 +147,7 @@ impl Security {
         let dir: PathBuf = match data_dir {
             Some(dir) => dir.to_owned(),
             None => {
-                let temporary = tempfile::Builder::new().prefix("kt-broker-tls-").tempdir()?;
+                let temporary = kt_formats::files::temp_dir("kt-broker-tls-")?;
                 let path = temporary.path().to_owned();
                 self._temporary = Some(temporary);
                 path

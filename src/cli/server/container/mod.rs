@@ -3,12 +3,16 @@
 
 mod settings;
 
+use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use settings::Container;
 
 use super::{CliError, CliResult};
 use kt_formats::{properties, text};
+
+/// Parts of the names of settings with secrets. A file without them stays open to any user that the container runs as.
+const SECRET_KEYS: [&str; 4] = ["password", "jaas.config", "secret", "ssl.keystore.key"];
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -42,5 +46,11 @@ pub fn run(args: &Args) -> CliResult {
     };
     let text = container.server_properties()?;
     // The scripts read it as Latin-1.
-    std::fs::write(&args.file, properties::to_ascii(&text)).map_err(|e| failed(&args.file, &e))
+    let ascii = properties::to_ascii(&text);
+    let file = match SECRET_KEYS.iter().any(|part| text.contains(part)) {
+        true => kt_formats::files::create_file_for_owner(&args.file),
+        false => std::fs::File::create(&args.file),
+    };
+    file.and_then(|mut file| file.write_all(ascii.as_ref()))
+        .map_err(|e| failed(&args.file, &e))
 }

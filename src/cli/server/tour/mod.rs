@@ -65,7 +65,7 @@ pub struct Args {
 /// The broker does not start, or a command exits non-zero.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let (steps, nodes) = args.subject.plan();
-    let data = tempfile::Builder::new().prefix("kt-tour-").tempdir()?;
+    let data = kt_formats::files::temp_dir("kt-tour-")?;
     let cluster = start(&ClusterArgs::in_dir(data.path()).with_nodes(nodes)).await?;
     let servers = cluster.bootstrap_servers().to_owned();
     let what = match nodes {

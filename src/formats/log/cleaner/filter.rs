@@ -214,6 +214,7 @@ impl<'r, 'a> BatchFilter<'r, 'a> {
         while let Some(record) = records.next() {
             let record = record?;
             if self.retains(header, record.key, record.value, record.offset) {
+                builder.reserve(&record)?;
                 builder.append_record_with_offset(&record);
             }
         }
