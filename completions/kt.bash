@@ -1,32 +1,16 @@
-_clap_complete_kt() {
-    local IFS=$'\013'
-    local _CLAP_COMPLETE_INDEX=${COMP_CWORD}
-    local _CLAP_COMPLETE_COMP_TYPE=${COMP_TYPE}
-    if compopt +o nospace 2> /dev/null; then
-        local _CLAP_COMPLETE_SPACE=false
-    else
-        local _CLAP_COMPLETE_SPACE=true
+_kt_complete() {
+    local reply
+    COMPREPLY=()
+    # kt quotes each candidate for its place in the line.
+    while IFS= read -r reply; do
+        COMPREPLY+=("$reply")
+    done <<< "$(KT_COMPLETE=bash KT_COMPLETE_LINE="${COMP_LINE:0:COMP_POINT}" KT_COMPLETE_WORD="$2" kt -- kt 2> /dev/null)"
+    if [[ -z ${COMPREPLY[0]} ]]; then
+        COMPREPLY=()
+    elif [[ ${COMPREPLY[0]} != *[=/:] ]]; then
+        compopt +o nospace 2> /dev/null
     fi
-    local words=("${COMP_WORDS[@]}")
-    if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
-        words[COMP_CWORD]="$2"
-    fi
-    COMPREPLY=( $( \
-        _CLAP_IFS="$IFS" \
-        _CLAP_COMPLETE_INDEX="$_CLAP_COMPLETE_INDEX" \
-        _CLAP_COMPLETE_COMP_TYPE="$_CLAP_COMPLETE_COMP_TYPE" \
-        _CLAP_COMPLETE_SPACE="$_CLAP_COMPLETE_SPACE" \
-        KT_COMPLETE="bash" \
-        "kt" -- "${words[@]}" \
-    ) )
-    if [[ $? != 0 ]]; then
-        unset COMPREPLY
-    elif [[ $_CLAP_COMPLETE_SPACE == false ]] && [[ "${COMPREPLY-}" =~ [=/:]$ ]]; then
-        compopt -o nospace
-    fi
+    return 0
 }
-if [[ "${BASH_VERSINFO[0]}" -eq 4 && "${BASH_VERSINFO[1]}" -ge 4 || "${BASH_VERSINFO[0]}" -gt 4 ]]; then
-    complete -o nospace -o bashdefault -o nosort -F _clap_complete_kt kt
-else
-    complete -o nospace -o bashdefault -F _clap_complete_kt kt
-fi
+complete -o nospace -o bashdefault -o nosort -F _kt_complete kt 2> /dev/null ||
+    complete -o nospace -o bashdefault -F _kt_complete kt

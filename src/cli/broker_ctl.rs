@@ -225,10 +225,13 @@ fn send_to_stand_in(servers: &str, command: &Command) -> Option<CliResult<Value>
     })
 }
 
+/// Longer answers come from some other program. A partition takes about 200 bytes.
+const MAX_ANSWER_BYTES: u64 = 64 << 20;
+
 fn exchange(mut socket: impl Read + Write, command: &Command) -> std::io::Result<Value> {
     socket.write_all(format!("{command}\n").as_bytes())?;
     let mut line = String::new();
-    BufReader::new(socket).read_line(&mut line)?;
+    BufReader::new(socket.take(MAX_ANSWER_BYTES)).read_line(&mut line)?;
     Ok(serde_json::from_str(&line)?)
 }
 
@@ -243,7 +246,10 @@ fn send_by_http(address: &str, command: &Command) -> CliResult<Value> {
     let mut stream = TcpStream::connect(address).map_err(failed)?;
     stream.write_all(format!("{head}{body}").as_bytes()).map_err(failed)?;
     let mut answer = String::new();
-    stream.read_to_string(&mut answer).map_err(failed)?;
+    stream
+        .take(MAX_ANSWER_BYTES)
+        .read_to_string(&mut answer)
+        .map_err(failed)?;
     let json = answer
         .split_once("\r\n\r\n")
         .and_then(|(_, body)| serde_json::from_str(body).ok());

@@ -132,7 +132,8 @@ fn act(ui: &mut Ui, command: Command) -> CliResult {
         Command::Add { name, settings } => {
             contexts_file::edit(|all, file| {
                 if all.contexts.contains_key(&name) {
-                    let text = format!("context '{name}' already exists; change it with 'kt context edit {name}'");
+                    let word = super::terminal::shell_word(&name);
+                    let text = format!("context '{name}' already exists; change it with 'kt context edit {word}'");
                     return Err(CliError::failed(text));
                 }
                 settings.apply(contexts_file::table(contexts_file::contexts_table(file), &name))?;

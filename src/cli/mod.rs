@@ -60,6 +60,6 @@ pub use kt_cli_server::{broker, container, metadata_shell, server_start, server_
 pub use kt_cli_base::{
     CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui, argv, compat, connect, contexts_file, error, extensions,
     feature_levels, files, layout, patience, properties_file, protection, runtime, shutdown, spelling, system, table,
-    tool, ui,
+    terminal, tool, ui,
 };
 pub use multicall::main;

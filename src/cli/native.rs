@@ -209,7 +209,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
                 true => text.ansi().to_string(),
                 false => text.to_string(),
             };
-            return ui.paged(|ui| Ok(write!(ui.out(), "{text}")?));
+            return ui.paged(|ui| Ok(ui.write_styled(&text)?));
         }
     };
     let kt = <Kt as clap::FromArgMatches>::from_arg_matches(&matches).map_err(|e| CliError::usage(e.to_string()))?;

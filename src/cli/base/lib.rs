@@ -19,6 +19,7 @@ pub mod shutdown;
 pub mod spelling;
 pub mod system;
 pub mod table;
+pub mod terminal;
 pub mod tool;
 pub mod ui;
 

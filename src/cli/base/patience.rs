@@ -256,7 +256,8 @@ async fn report_waits(servers: &Servers, suspicion: &Notify) {
 }
 
 fn print_lines(lines: &[String]) {
-    let mut err = std::io::stderr().lock();
+    let _together = std::io::stderr().lock();
+    let mut err = crate::terminal::stderr();
     for line in lines {
         // There is no better place to report that stderr is closed.
         let _ = writeln!(err, "{line}");

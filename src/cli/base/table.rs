@@ -1,5 +1,6 @@
 //! Prints rows of named fields as a table, JSON, JSON lines or CSV.
 
+use std::borrow::Cow;
 use std::sync::OnceLock;
 
 use serde_json::{Map, Value};
@@ -143,7 +144,13 @@ impl Column {
             (_, v) => cell(v),
         };
         // Names and values come from other clients. They must not control the terminal.
-        let shown = |c: char| if c.is_control() && c != '\n' { ' ' } else { c };
+        let shown = |c: char| {
+            if kt_formats::printable::is_control(c) && c != '\n' {
+                ' '
+            } else {
+                c
+            }
+        };
         Some(text.chars().map(shown).collect())
     }
 }
@@ -268,7 +275,10 @@ impl Sheet {
                 lines.collect::<String>().into_bytes()
             }
             Format::Csv => self.csv()?,
-            Format::Table | Format::Kafka => self.table().text(ui.screen_width(), ui.out_has_colour()).into_bytes(),
+            Format::Table | Format::Kafka => {
+                let text = self.table().text(ui.screen_width(), ui.out_has_colour());
+                return ui.paged(|ui| Ok(ui.write_styled(&text)?));
+            }
         };
         ui.paged(|ui| Ok(ui.out().write_all(&text)?))
     }
@@ -308,7 +318,8 @@ impl Sheet {
         let io = |e: csv::Error| CliError::Io(std::io::Error::other(e));
         w.write_record(self.columns.iter().map(|c| c.name)).map_err(io)?;
         for row in &self.rows {
-            w.write_record(row.iter().map(cell)).map_err(io)?;
+            w.write_record(row.iter().map(|value| csv_cell(&cell(value)).into_owned()))
+                .map_err(io)?;
         }
         w.into_inner()
             .map_err(|e| CliError::Io(std::io::Error::other(e.to_string())))
@@ -341,6 +352,19 @@ fn cell(v: &Value) -> String {
         Value::String(s) => s.clone(),
         Value::Array(items) => items.iter().map(cell).collect::<Vec<_>>().join(","),
         other => other.to_string(),
+    }
+}
+
+/// Puts `'` before text that a spreadsheet would run as a formula. Numbers, lists of numbers and a lone `-` stay as they
+/// are.
+pub fn csv_cell(text: &str) -> Cow<'_, str> {
+    // Spreadsheets skip spaces, and read the wide forms of East Asian scripts like the others.
+    let start = text.trim_start();
+    let is_formula = start.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']) || text.starts_with(['\t', '\r']);
+    let is_number = |part: &str| part.ends_with(|c: char| c.is_ascii_digit()) && part.parse::<f64>().is_ok();
+    match is_formula && text != "-" && !text.split(',').all(is_number) {
+        true => Cow::Owned(format!("'{text}")),
+        false => Cow::Borrowed(text),
     }
 }
 
@@ -395,5 +419,26 @@ mod tests {
             SHAPE.check(&json!({"partition": "1"})),
             Err("partition is Number, not \"1\"".into())
         );
+    }
+
+    #[test]
+    fn csv_cells_are_no_formulas_and_numbers_stay_numbers() {
+        for text in [
+            "=SUM(1+1)",
+            "+a",
+            "-1+1",
+            "@x",
+            "\t1",
+            "\r=1",
+            " =1",
+            "＝1",
+            "-inf",
+            "--",
+        ] {
+            assert_eq!(csv_cell(text), format!("'{text}"));
+        }
+        for text in ["", "-", "-1", "+5", "-1.5e-3", "-1,2", "a=b", "orders"] {
+            assert_eq!(csv_cell(text), text);
+        }
     }
 }

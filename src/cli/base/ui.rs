@@ -1,4 +1,7 @@
 //! All output of commands: data on stdout, everything else on stderr.
+//!
+//! Names and messages come from other clients, so control characters are escaped on their way to a terminal. Only a
+//! script's stdout stays as Kafka's. What `kt` draws itself goes through [`Ui::write_styled`].
 
 use std::fmt;
 use std::fs::File;
@@ -6,6 +9,7 @@ use std::io::{self, BufWriter, IsTerminal, Write};
 
 use super::compat::opts::Parsed;
 use super::pager::{Output, Pager};
+use super::terminal::{self, Escaping};
 use super::{CliError, CliResult, system};
 use kt_client::ApiError;
 
@@ -47,7 +51,7 @@ pub struct Ui {
     pub invocation: Invocation,
     /// The options that every `kt TOOL` has: `--context`, `--yes` and `--wait`.
     pub common: Parsed,
-    out: Output,
+    out: Escaping<Output>,
     err: Box<dyn Write + Send>,
     out_is_stdout: bool,
     /// The size of the terminal that `out` writes to. `None` if it is not a terminal.
@@ -72,13 +76,15 @@ impl fmt::Debug for Ui {
 impl Ui {
     /// Uses the process's stdout (buffered until [`Ui::flush`]) and stderr.
     pub fn stdio(invocation: Invocation) -> Self {
+        let screen = Screen::of_stdout();
+        let out = Output::new(Box::new(BufWriter::with_capacity(64 * 1024, io::stdout())));
         Self {
             invocation,
             common: Parsed::default(),
-            out: Output::new(Box::new(BufWriter::with_capacity(64 * 1024, io::stdout()))),
-            err: Box::new(io::stderr()),
+            out: Escaping::new(out, screen.is_some() && invocation == Invocation::Kt),
+            err: Box::new(terminal::stderr()),
             out_is_stdout: true,
-            screen: Screen::of_stdout(),
+            screen,
             err_is_terminal: io::stderr().is_terminal(),
             pager: match invocation {
                 Invocation::Script => None,
@@ -94,7 +100,7 @@ impl Ui {
         Self {
             invocation,
             common: Parsed::default(),
-            out: Output::new(out),
+            out: Escaping::new(Output::new(out), false),
             err,
             out_is_stdout: false,
             screen: None,
@@ -108,11 +114,25 @@ impl Ui {
     /// Treats stdout as a terminal of this size, for tests.
     pub fn set_screen(&mut self, screen: Screen) {
         self.screen = Some(screen);
+        self.out.is_on = self.invocation == Invocation::Kt;
     }
 
     /// The stream for data.
     pub fn out(&mut self) -> &mut (dyn Write + Send) {
         &mut self.out
+    }
+
+    /// Prints text with `kt`'s own escape sequences, such as colours. Users' text in it must be escaped already.
+    ///
+    /// # Errors
+    /// Writing failed.
+    pub fn write_styled(&mut self, text: &str) -> io::Result<()> {
+        self.out.inner.write_all(text.as_bytes())
+    }
+
+    /// Lets escape sequences through [`Ui::out`] from now on, for a command that colours records and escapes them itself.
+    pub fn allow_styles(&mut self) {
+        self.out.is_on = false;
     }
 
     /// Runs `print`, and shows its output in a pager if that is longer than the screen. For commands that print and
@@ -124,12 +144,12 @@ impl Ui {
         let (Some(screen), Some(pager)) = (self.screen, &self.pager) else {
             return print(self);
         };
-        if self.out.is_in_page() {
+        if self.out.inner.is_in_page() {
             return print(self);
         }
-        self.out.begin_page(pager.clone(), screen.height);
+        self.out.inner.begin_page(pager.clone(), screen.height);
         let end = print(self);
-        let shown = self.out.end_page();
+        let shown = self.out.inner.end_page();
         end?;
         Ok(shown?)
     }
@@ -218,7 +238,7 @@ impl Ui {
     /// Prints a line to stderr. Flushes stdout first to keep the output in order.
     pub fn print_err(&mut self, line: &str) -> CliResult {
         // Text on stderr would garble the pager's screen.
-        if self.err_is_terminal && self.out.is_in_page() {
+        if self.err_is_terminal && self.out.inner.is_in_page() {
             return Ok(writeln!(self.out, "{line}")?);
         }
         self.out.flush()?;
@@ -229,7 +249,7 @@ impl Ui {
     /// Prints a line to stderr without flushing stdout. Does nothing with streams other than the process's.
     pub fn warn(&self, line: &str) -> CliResult {
         if self.out_is_stdout {
-            writeln!(io::stderr(), "{line}")?;
+            writeln!(terminal::stderr(), "{line}")?;
         }
         Ok(())
     }

@@ -46,7 +46,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         let problems = report::problems(&status);
         if args.watch.is_some() && ui.out_is_terminal() {
             // Move to the top left and clear the screen.
-            write!(ui.out(), "\x1b[H\x1b[2J")?;
+            ui.write_styled("\x1b[H\x1b[2J")?;
         }
         report::print(ui, &status, &problems)?;
         let Some(interval) = args.watch else {

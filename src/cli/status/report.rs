@@ -181,7 +181,7 @@ fn print_text(ui: &mut Ui, s: &Status, problems: &[Problem]) -> CliResult {
         writeln!(
             ui.out(),
             "  {} ({}): {} unread{age}",
-            g.group,
+            kt_formats::printable::line(&g.group),
             g.state,
             count_records(g.lag)
         )?;

@@ -24,3 +24,4 @@ mod terminal;
 mod testing_kits;
 mod unreachable;
 mod user_files;
+mod users_text;

@@ -10,6 +10,7 @@ use crate::system::TerminalMode;
 use crate::{CliResult, Ui};
 use kt_broker::Cluster;
 use kt_broker::control::{ClusterState, GroupState, NodeState, PartitionState};
+use kt_formats::printable;
 
 /// How often the screen is drawn.
 const INTERVAL: Duration = Duration::from_millis(200);
@@ -26,9 +27,9 @@ pub(super) async fn run(ui: &mut Ui, cluster: &Cluster, stop: impl Future<Output
     // The thread that reads the keyboard may still be waiting for a key when the process ends, with the terminal in
     // raw mode.
     let _mode = TerminalMode::keep();
-    write!(ui.out(), "{OPEN}")?;
+    ui.write_styled(OPEN)?;
     let shown = show(ui, cluster, stop).await;
-    write!(ui.out(), "{CLOSE}")?;
+    ui.write_styled(CLOSE)?;
     ui.flush()?;
     shown
 }
@@ -47,7 +48,7 @@ async fn show(ui: &mut Ui, cluster: &Cluster, stop: impl Future<Output = ()>) ->
         let last_row = view.partitions().count().saturating_sub(1);
         let (height, width) = terminal.size();
         let frame = frame(&view.screen(height.into()), width.into(), ui.out_has_colour());
-        write!(ui.out(), "{frame}")?;
+        ui.write_styled(&frame)?;
         ui.flush()?;
         let key = tokio::select! {
             () = &mut stop => return Ok(()),
@@ -108,7 +109,7 @@ struct Line {
 
 impl Line {
     fn new(style: Style, text: impl Into<String>) -> Self {
-        let text = text.into();
+        let text = printable::line(&text.into()).into_owned();
         Self { style, text }
     }
 }
@@ -226,7 +227,7 @@ fn partition(p: &PartitionState) -> (Style, [String; 7]) {
 
 fn group(g: &GroupState) -> (Style, [String; 4]) {
     let cells = [
-        g.group.clone(),
+        printable::line(&g.group).into_owned(),
         g.state.to_owned(),
         g.members.to_string(),
         number(g.lag),

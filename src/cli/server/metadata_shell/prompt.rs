@@ -159,7 +159,9 @@ impl Completer for Completion<'_> {
         let pair = |child: super::paths::Found<'_>| {
             let name = child.name();
             let end = if child.entry.is_directory() { '/' } else { ' ' };
-            name.starts_with(beginning).then(|| Pair {
+            // The editor writes to the terminal by itself.
+            let is_printable = !name.contains(kt_formats::printable::is_control);
+            (is_printable && name.starts_with(beginning)).then(|| Pair {
                 display: format!("{name}{end}"),
                 replacement: format!("{name}{end}"),
             })

@@ -1,23 +1,33 @@
 //! Shell completion: `kt completions SHELL` prints a small script that asks `kt` itself for candidates, so they include
 //! the topics, groups, brokers and contexts that exist.
 
+mod quoting;
+
 use std::ffi::{OsStr, OsString};
-use std::path::PathBuf;
+use std::io::Write;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use clap::builder::PossibleValue;
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate};
 use clap_complete::env::{CompleteEnv, Shells};
 use kt_client::admin::{DescribeClusterOptions, ListGroupsOptions};
+use kt_formats::printable;
+use quoting::Line;
 
 use super::configs::{self, EntityType};
 use super::connect::{Access, Choice, ConnectionOptions, Target};
 use super::contexts_file::Contexts;
+use super::files::write_atomically;
 use super::tool::Tool;
 use super::{CliError, CliResult, Invocation, Opt, Ui, native, runtime};
 
 /// The variable with which the scripts ask for candidates.
 const VARIABLE: &str = "KT_COMPLETE";
+
+/// From bash: the line up to the cursor, and the end of it that a candidate replaces.
+const LINE_VARIABLE: &str = "KT_COMPLETE_LINE";
+const WORD_VARIABLE: &str = "KT_COMPLETE_WORD";
 
 /// The longest that the shell waits for the cluster.
 const LOOKUP_TIMEOUT: Duration = Duration::from_millis(250);
@@ -42,6 +52,9 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
 /// # Errors
 /// The shell is unknown.
 pub fn script(shell: &str) -> CliResult<Vec<u8>> {
+    if shell == "bash" {
+        return Ok(include_bytes!("kt.bash").to_vec());
+    }
     let shells = Shells::builtins();
     let completer = shells
         .completer(shell)
@@ -54,15 +67,67 @@ pub fn script(shell: &str) -> CliResult<Vec<u8>> {
 
 /// Answers a completion script. Returns false if this is an ordinary call.
 pub fn answer(argv: &[OsString]) -> bool {
-    if std::env::var_os(VARIABLE).is_none() {
+    let Some(shell) = std::env::var_os(VARIABLE) else {
         return false;
-    }
+    };
     let here = std::env::current_dir().ok();
+    let words = words();
     // A shell would not show an error, so `kt` drops it.
+    if shell == "bash" && !words.is_empty() {
+        let _ = answer_bash(&words, here.as_deref());
+        return true;
+    }
+    let program = argv.iter().take(1).cloned().chain(["--".into()]);
     let done = CompleteEnv::with_factory(native::command)
         .var(VARIABLE)
-        .try_complete(argv.iter().cloned(), here.as_deref());
+        .try_complete(program.chain(words.into_iter().map(OsString::from)), here.as_deref());
     done.unwrap_or(true)
+}
+
+/// The words of the command line that is being completed, without quotes.
+fn words() -> Vec<String> {
+    if let Ok(text) = std::env::var(LINE_VARIABLE) {
+        let Line { mut finished, last, .. } = Line::parse(&text);
+        finished.push(last);
+        return finished;
+    }
+    let given = std::env::args_os().skip_while(|word| word != "--").skip(1);
+    let unquoted = |word: OsString| {
+        let (word, line) = (word.to_string_lossy(), Line::parse(&word.to_string_lossy()));
+        // Fish has removed the quotes of all but the last word.
+        if line.finished.is_empty() {
+            line.last
+        } else {
+            word.into_owned()
+        }
+    };
+    given.map(unquoted).collect()
+}
+
+fn answer_bash(words: &[String], here: Option<&Path>) -> std::io::Result<()> {
+    let variable = |name: &str| std::env::var(name).ok();
+    let (line, replaced) = (variable(LINE_VARIABLE), variable(WORD_VARIABLE));
+    let kept = line
+        .as_deref()
+        .zip(replaced)
+        .and_then(|(line, replaced)| line.strip_suffix(&replaced));
+    let kept = Line::parse(kept.unwrap_or_default());
+    // The script that clap writes for bash, which users may have installed, passes these instead.
+    let index = variable("_CLAP_COMPLETE_INDEX").and_then(|index| index.parse().ok());
+    let separator = variable("_CLAP_IFS").unwrap_or_else(|| "\n".to_owned());
+    let mut command = native::command();
+    command.build();
+    let args = words.iter().map(OsString::from).collect();
+    let found = clap_complete::engine::complete(&mut command, args, index.unwrap_or(words.len() - 1), here)?;
+    let values = found.iter().filter_map(|candidate| candidate.get_value().to_str());
+    let printable = values.filter(|value| !value.contains(printable::is_control));
+    let replies: Vec<String> = printable.filter_map(|value| kept.continuation(value)).collect();
+    std::io::stdout().write_all(replies.join(&separator).as_bytes())
+}
+
+/// Whether a name is safe to offer. One with a dash in front would be an option, and one with a tilde a path.
+fn is_offered(name: &str) -> bool {
+    !name.is_empty() && !name.starts_with(['-', '~']) && !name.contains(printable::is_control)
 }
 
 /// What the values of an option are.
@@ -105,10 +170,12 @@ pub fn of_words(tool: &'static Tool) -> Option<ArgValueCompleter> {
         return None;
     }
     Some(ArgValueCompleter::new(move |prefix: &OsStr| {
-        let has_action = tool
-            .verbs
-            .iter()
-            .any(|verb| std::env::args().any(|word| word == verb.name || word.trim_start_matches('-') == verb.name));
+        let words = words();
+        let has_action = tool.verbs.iter().any(|verb| {
+            words
+                .iter()
+                .any(|word| word == verb.name || word.trim_start_matches('-') == verb.name)
+        });
         if has_action || tool.verbs.is_empty() {
             let values = tool.subject.and_then(|subject| values_of(subject.name));
             return values.map_or_else(Vec::new, |values| candidates(values, prefix));
@@ -120,7 +187,8 @@ pub fn of_words(tool: &'static Tool) -> Option<ArgValueCompleter> {
 /// Completes the commands of `kt broker-ctl`, and the names in them.
 pub fn of_control_commands() -> ArgValueCompleter {
     ArgValueCompleter::new(|prefix: &OsStr| {
-        let words: Vec<String> = std::env::args()
+        let words: Vec<String> = words()
+            .into_iter()
             .skip_while(|word| word != "broker-ctl")
             .skip(1)
             .collect();
@@ -155,7 +223,7 @@ pub fn of_control_commands() -> ArgValueCompleter {
 
 fn matching(all: impl Iterator<Item = String>, prefix: &OsStr) -> Vec<CompletionCandidate> {
     let prefix = prefix.to_string_lossy();
-    all.filter(|word| word.starts_with(&*prefix))
+    all.filter(|word| word.starts_with(&*prefix) && is_offered(word))
         .map(CompletionCandidate::new)
         .collect()
 }
@@ -165,7 +233,7 @@ fn candidates(values: Values, prefix: &OsStr) -> Vec<CompletionCandidate> {
         Values::Words(words) => words.iter().map(ToString::to_string).collect(),
         Values::EntityTypes => EntityType::ALL.map(|t| t.name().to_owned()).into(),
         Values::Configs => {
-            let words: Vec<String> = std::env::args().collect();
+            let words = words();
             configs::names_for(EntityType::selected_by(&words))
                 .map(str::to_owned)
                 .collect()
@@ -193,13 +261,15 @@ fn cached(values: Values) -> Option<Vec<String>> {
             .await
             .ok()?
     });
-    let Some(names) = names.ok()? else { return read() };
+    let Some(mut names) = names.ok()? else { return read() };
+    // The cache has one name on each line.
+    names.retain(|name| is_offered(name));
     if let Some(file) = &file
         && let Some(dir) = file.parent()
-        && std::fs::create_dir_all(dir).is_ok()
+        && kt_formats::files::create_dir_for_owner(dir).is_ok()
     {
         // Without a cache, the next completion asks again.
-        let _ = std::fs::write(file, names.join("\n"));
+        let _ = write_atomically(file, &names.join("\n"));
     }
     Some(names)
 }
@@ -233,7 +303,7 @@ async fn names(values: Values, target: &Target) -> Option<Vec<String>> {
 
 /// The cluster that the unfinished command line addresses.
 fn target() -> Option<Target> {
-    let words: Vec<String> = std::env::args().collect();
+    let words = words();
     let value = |name: &str| {
         let long = format!("--{name}");
         words

@@ -1,0 +1,102 @@
+//! Keeps users' text from controlling a terminal or a shell.
+
+use std::borrow::Cow;
+use std::io::{self, IsTerminal, Write};
+
+use kt_formats::printable;
+
+/// A stream that can escape control characters, and bytes that are not UTF-8 (`\xff`).
+#[derive(Debug)]
+pub struct Escaping<W> {
+    /// For what needs no escaping.
+    pub(crate) inner: W,
+    pub(crate) is_on: bool,
+    /// The start of a character that the next write completes.
+    partial: Vec<u8>,
+}
+
+impl<W> Escaping<W> {
+    pub(crate) fn new(inner: W, is_on: bool) -> Self {
+        Self {
+            inner,
+            is_on,
+            partial: Vec::new(),
+        }
+    }
+}
+
+impl<W: Write> Write for Escaping<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if !self.is_on {
+            return self.inner.write(bytes);
+        }
+        let bytes = &bytes[..bytes.len().min(64 << 10)];
+        let all = [&std::mem::take(&mut self.partial), bytes].concat();
+        let mut out = Vec::with_capacity(all.len());
+        let mut chunks = all.utf8_chunks().peekable();
+        while let Some(chunk) = chunks.next() {
+            out.extend_from_slice(printable::text(chunk.valid()).as_bytes());
+            let is_cut = std::str::from_utf8(chunk.invalid()).is_err_and(|e| e.error_len().is_none());
+            if is_cut && chunks.peek().is_none() {
+                self.partial = chunk.invalid().to_vec();
+            } else {
+                chunk
+                    .invalid()
+                    .iter()
+                    .try_for_each(|byte| write!(out, "\\x{byte:02x}"))?;
+            }
+        }
+        self.inner.write_all(&out)?;
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.inner.flush()
+    }
+}
+
+/// The process's stderr, which escapes if it is a terminal. For threads that have no `Ui`.
+pub fn stderr() -> Escaping<io::Stderr> {
+    Escaping::new(io::stderr(), io::stderr().is_terminal())
+}
+
+/// Quotes a word of a command that a message suggests, so that a shell passes it on as it is.
+pub fn shell_word(word: &str) -> Cow<'_, str> {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:,@+".contains(c);
+    if !word.is_empty() && word.chars().all(is_plain) {
+        return Cow::Borrowed(word);
+    }
+    let mut quoted = String::from("'");
+    for c in word.chars() {
+        match c {
+            // Outside the quotes, because fish reads backslashes inside them, too.
+            '\'' | '\\' => quoted.extend(['\'', '\\', c, '\'']),
+            _ => quoted.push(c),
+        }
+    }
+    Cow::Owned(quoted + "'")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_result_does_not_depend_on_how_the_bytes_are_split() {
+        let bytes = ["a\x1b[2J € \u{9b}1m ".as_bytes(), b"\x9b\xe2\x82 \n"].concat();
+        for size in 1..=bytes.len() {
+            let mut stream = Escaping::new(Vec::new(), true);
+            bytes.chunks(size).for_each(|part| stream.write_all(part).unwrap());
+            let seen = String::from_utf8(stream.inner).unwrap();
+            assert_eq!(seen, "a\\u001b[2J € \\u009b1m \\x9b\\xe2\\x82 \n", "{size}");
+        }
+    }
+
+    #[test]
+    fn words_are_quoted_if_a_shell_would_read_them() {
+        assert_eq!(shell_word("orders.v1"), "orders.v1");
+        assert_eq!(shell_word("x$(id) y"), "'x$(id) y'");
+        assert_eq!(shell_word("it's"), r"'it'\''s'");
+        assert_eq!(shell_word(""), "''");
+    }
+}
