@@ -197,8 +197,12 @@ fn partitions_of_a_deleted_topic_are_set_aside_when_their_directory_returns() {
     assert_eq!(in_b.len(), lost.len());
     let one = *lost.first().expect("a partition");
     let mut wire = Wire::connect(broker.bootstrap());
-    // Files that were put there by hand do not prevent the move.
-    fs::create_dir_all(dirs.b.join(format!("{TOPIC}-{one}/foreign"))).expect("a directory");
+    // Files that were put there by hand stay, and prevent the move. A partition's files are set aside.
+    let by_hand = dirs.b.join(format!("{TOPIC}-{one}/foreign"));
+    fs::create_dir_all(&by_hand).expect("a directory");
+    assert_eq!(move_partition(&mut wire, TOPIC, one, &dirs.b), 56);
+    fs::remove_dir(&by_hand).expect("it is still there");
+    fs::write(by_hand.with_file_name("00000000000000000007.log"), "").expect("a segment");
     assert_eq!(move_partition(&mut wire, TOPIC, one, &dirs.b), 0);
     until("the partition is in the restored directory", || {
         let log = |dir: &std::path::Path| dir.join(format!("{TOPIC}-{one}/00000000000000000000.log")).exists();

@@ -232,6 +232,7 @@ fn an_issuer_may_have_a_private_ca() {
     let trust = format!(r#"ssl.truststore.type="PEM" ssl.truststore.location="{truststore}""#);
     let broker = broker(&[
         ("sasl.oauthbearer.jwks.endpoint.url", &keys_url),
+        ("sasl.oauthbearer.expected.audience", "kafka"),
         (
             "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config",
             &format!("{LOGIN_MODULE} required {trust};"),
@@ -252,7 +253,10 @@ fn changed_keys_are_fetched_again() {
     let (old, new) = (Issuer::new("old"), Issuer::new("new"));
     let served = Arc::new(Mutex::new(old.key_set()));
     let url = format!("http://127.0.0.1:{}/keys", serve(served.clone(), None));
-    let broker = broker(&[("sasl.oauthbearer.jwks.endpoint.url", &url)]);
+    let broker = broker(&[
+        ("sasl.oauthbearer.jwks.endpoint.url", &url),
+        ("sasl.oauthbearer.expected.audience", "x"),
+    ]);
     let (exit, output) = create_topic(&broker, &old.token("carol", "x"), "first");
     assert_eq!(exit, 0, "{output}");
     *served.lock().expect("a lock") = new.key_set();
