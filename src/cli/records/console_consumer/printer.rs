@@ -10,6 +10,7 @@ use super::options::{self, opt};
 use super::safe_text;
 use super::template::Template;
 use super::terminal::{Screen, TerminalFormatter};
+use crate::compat::windowed::{Configured, Unusable};
 use crate::record_format::{self, Reader};
 use crate::ui::Format;
 use crate::{CliError, CliResult, Invocation, Parsed, Ui, json_writer};
@@ -231,13 +232,18 @@ fn chooses_columns(ui: &Ui, opts: &Parsed, props: &Properties) -> bool {
 }
 
 fn default_formatter(ui: &mut Ui, props: &Properties) -> CliResult<DefaultFormatter> {
-    let formatter = DefaultFormatter::new(props);
-    for unknown in &formatter.unknown_classes {
-        let text = format!("Unable to instantiate a deserializer from {unknown}");
+    for name in ["key.deserializer", "value.deserializer", "headers.deserializer"] {
+        let exception = match Configured::of(props, name) {
+            Ok(_) => continue,
+            Err(Unusable::UnknownClass(class)) => format!("java.lang.ClassNotFoundException: {class}"),
+            Err(Unusable::Setting(text)) => format!("java.lang.IllegalArgumentException: {text}"),
+        };
+        let class = props.get(name).unwrap_or_default();
+        let text = format!("Unable to instantiate a deserializer from {class}");
         ui.log("ERROR", &text, options::DEFAULT_FORMATTER)?;
-        ui.print_err(&format!("java.lang.ClassNotFoundException: {unknown}"))?;
+        ui.print_err(&exception)?;
     }
-    Ok(formatter)
+    Ok(DefaultFormatter::new(props))
 }
 
 fn is_binary(bytes: &[u8]) -> bool {
