@@ -393,7 +393,10 @@ impl Member {
 
     fn leave(&mut self) {
         self.stop.store(true, Ordering::Release);
-        self.consumer.unsubscribe();
+        // This wakes the thread. But it would also take a static member out of its group, which closing does not.
+        if !self.props.contains_key("group.instance.id") {
+            self.consumer.unsubscribe();
+        }
         if let Some(poller) = self.poller.take() {
             // A panic has already been printed.
             let _ = poller.join();

@@ -129,3 +129,17 @@ fn a_reset_is_told() {
         done.err()
     );
 }
+
+#[test]
+fn a_static_member_stays_in_its_group() {
+    let b = Setup::new();
+    b.ok("console-producer t", "1\n");
+    b.ok(
+        "console-consumer t --from-beginning --group g --max-messages 1 --command-property group.instance.id=i",
+        "",
+    );
+    assert!(
+        b.ok("consumer-groups --describe --group g --state", "")
+            .contains("Stable")
+    );
+}
