@@ -11,7 +11,6 @@ pub mod reader;
 use std::io::IsTerminal;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
 
 use self::input::Input;
 use self::reader::LineReader;
@@ -22,7 +21,7 @@ use super::shutdown::{self, ShutdownSignal};
 use super::tool::{Line, Purpose, Tool};
 use super::{CliError, CliResult, Invocation, Parsed, Ui, ui};
 use crate::runs;
-use kt_client::produce::{FailedRecord, OutgoingRecord, Producer, max_block, wait_on_metadata};
+use kt_client::produce::{Destination, FailedRecord, OutgoingRecord, Producer};
 use kt_client::props::Properties;
 use kt_client::{ApiError, java_class, waits};
 use options::opt;
@@ -171,6 +170,13 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     } else if is_kt && let failed @ [_, ..] = &sender.producer.failed_partitions()[..] {
         ui.print_err(&format!("records are missing in {}", waits::list("partition", failed)))?;
     }
+    if let reordered @ [_, ..] = &sender.producer.reordered_partitions()[..] {
+        ui.print_err(&format!(
+            "records in {} are out of order: their batches were too large for the topic and had to be sent again; set \
+             batch.size below the topic's max.message.bytes",
+            waits::list("partition", reordered)
+        ))?;
+    }
     let sent = sender.sent.load(Ordering::Relaxed);
     sender.producer.abandon();
     end.map_err(|e| match e {
@@ -206,7 +212,6 @@ struct Sender {
     props: Properties,
     topic: String,
     sync: bool,
-    max_block: Duration,
     topic_is_known: bool,
     any_failed: bool,
     in_transaction: bool,
@@ -227,7 +232,6 @@ impl Sender {
             props: props.clone(),
             topic,
             sync,
-            max_block: max_block(props),
             topic_is_known: false,
             any_failed: false,
             in_transaction: false,
@@ -294,7 +298,8 @@ impl Sender {
             )));
         }
         if !self.topic_is_known {
-            if let Err(error) = wait_on_metadata(&self.props, &self.topic, self.max_block).await {
+            let destination = Destination::find(&self.props, &self.topic).await;
+            if let Err(error) = destination.map(|found| self.producer.fit_batches(found)) {
                 let failed = FailedRecord {
                     topic: self.topic.clone(),
                     key_len: record.key.as_ref().map(Vec::len),
