@@ -28,6 +28,7 @@ impl Filters {
         texts.map_or(Ok(true), |texts| Filter::test_all(&self.all, &texts.replace_in(r)))
     }
 
+    #[deprecated = "use `test`, which tells a regular expression that gives up from one that does not match"]
     pub fn pass(&self, r: &Received<'_>) -> bool {
         self.test(r).unwrap_or(false)
     }

@@ -185,7 +185,7 @@ impl<'a> Renderer<'a> {
                     return Err(e.into());
                 }
             };
-            let is_selected = self.view.selection.includes_record(&record);
+            let is_selected = self.view.selection.includes_record(&record)?;
             if is_selected && self.piece.text.len() > flush_above {
                 self.flush()?;
             }
@@ -270,7 +270,7 @@ impl<'a> Renderer<'a> {
         let kind = batch.timestamp_type();
         batch.records()?.for_each(|record| -> CliResult {
             self.piece.offsets.note(record.offset);
-            if !self.view.selection.includes_legacy_record(&record) {
+            if !self.view.selection.includes_legacy_record(&record)? {
                 return Ok(());
             }
             if self.piece.text.len() > PIECE_BYTES {

@@ -10,6 +10,7 @@ use crate::console_consumer::filter::{Filter, Filters};
 use crate::console_consumer::formatter::Received;
 use crate::record_format::Reader;
 use crate::{CliError, CliResult, Parsed};
+use kt_formats::record::legacy::LegacyRecord;
 use kt_formats::record::{BatchHeader, Header, Record};
 
 /// Bounds and filters. A record must match all of them.
@@ -70,10 +71,17 @@ impl Selection {
             || header.max_timestamp < self.times.0
     }
 
-    pub(super) fn includes_record(&self, record: &Record<'_>) -> bool {
-        self.everything
-            || self.in_bounds(record.offset, record.timestamp)
-                && (self.filters.all.is_empty() || self.filters.pass(&received(record)))
+    /// # Errors
+    /// A filter gave up.
+    pub(super) fn includes_record(&self, record: &Record<'_>) -> CliResult<bool> {
+        self.includes(record.offset, record.timestamp, || received(record))
+    }
+
+    fn includes<'a>(&self, offset: i64, timestamp: i64, record: impl FnOnce() -> Received<'a>) -> CliResult<bool> {
+        match self.everything || self.in_bounds(offset, timestamp) {
+            true if !self.filters.all.is_empty() => self.filters.test(&record()).map_err(CliError::failed),
+            is_included => Ok(is_included),
+        }
     }
 
     /// What reads keys and values before they are shown.
@@ -82,15 +90,13 @@ impl Selection {
     }
 
     /// Like [`Selection::includes_record`], for records of magic 0 and 1, which have no headers.
-    pub(super) fn includes_legacy_record(&self, record: &kt_formats::record::legacy::LegacyRecord<'_>) -> bool {
-        self.everything
-            || self.in_bounds(record.offset, record.timestamp)
-                && (self.filters.all.is_empty()
-                    || self.filters.pass(&Received {
-                        key: record.key().unwrap_or_default(),
-                        value: record.value().unwrap_or_default(),
-                        ..Received::default()
-                    }))
+    pub(super) fn includes_legacy_record(&self, record: &LegacyRecord<'_>) -> CliResult<bool> {
+        self.includes(record.offset, record.timestamp, || Received {
+            offset: record.offset,
+            key: record.key().unwrap_or_default(),
+            value: record.value().unwrap_or_default(),
+            ..Received::default()
+        })
     }
 
     /// Whether to show an index entry. Filters do not apply: an entry has no key, value or headers.

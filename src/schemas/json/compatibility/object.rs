@@ -117,11 +117,11 @@ impl Comparison<'_> {
                 .patterns
                 .entry(pattern.clone())
                 .or_insert_with(|| Regex::new(pattern).ok());
-            if regex
-                .as_ref()
-                .is_some_and(|regex| regex.is_match(name).unwrap_or(false))
-            {
-                return Some(*id);
+            match regex.as_ref().map(|regex| regex.is_match(name)) {
+                Some(Ok(true)) => return Some(*id),
+                Some(Ok(false)) | None => {}
+                // No verdict is better than one that ignores the pattern.
+                Some(Err(_)) => self.steps += super::MAX_STEPS,
             }
         }
         match rules.additional {
