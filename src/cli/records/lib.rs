@@ -7,7 +7,6 @@ pub mod console_producer;
 pub mod console_share_consumer;
 pub mod dump_log;
 pub mod json_record;
-mod json_writer;
 pub mod perf_test;
 pub mod record_format;
 #[cfg(feature = "schemas")]

@@ -13,7 +13,7 @@ use super::terminal::{Screen, TerminalFormatter};
 use crate::compat::windowed::{Configured, Unusable};
 use crate::record_format::{self, Reader};
 use crate::ui::Format;
-use crate::{CliError, CliResult, Invocation, Parsed, Ui, json_writer};
+use crate::{CliError, CliResult, Invocation, Parsed, Ui, json_record};
 use kt_client::java_class;
 use kt_client::props::Properties;
 use kt_ops::records::{Filter, Record, Selection, SelectionError};
@@ -204,10 +204,10 @@ impl Layout {
             Self::Template(t) => t.write(raw, r, out)?,
             Self::Json => {
                 out.extend_from_slice(if first { b"[\n" } else { b",\n" });
-                json_writer::write(raw, r, out);
+                json_record::write(raw, r, out);
             }
             Self::JsonLines => {
-                json_writer::write(raw, r, out);
+                json_record::write(raw, r, out);
                 out.push(b'\n');
             }
             Self::Csv => write_csv(r, first, out)?,

@@ -9,14 +9,11 @@
 //! fields. [`parse_line`] reads them back, and also the records of `kt dump-log` and `kcat -J`.
 
 mod input;
+mod output;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use serde_json::{Map, Value, json};
-
-use crate::console_consumer::formatter::{Decoded, Received, Timestamp};
 use crate::table::{self, Shape};
 pub use input::{ByteHeaders, JsonRecord, parse, parse_line};
+pub use output::write;
 
 pub static RECORD: Shape = Shape {
     action: "",
@@ -43,63 +40,17 @@ pub static RECORD: Shape = Shape {
     ],
 };
 
-/// Converts a record to a JSON object.
-pub fn to_json(r: &Received<'_>) -> Value {
-    let mut o = Map::new();
-    o.insert("topic".into(), json!(r.topic));
-    o.insert("partition".into(), json!(r.partition));
-    o.insert("offset".into(), json!(r.offset));
-    if let Timestamp::Create(ms) | Timestamp::LogAppend(ms) = r.timestamp {
-        o.insert("timestamp".into(), json!(ms));
-        let kind = if matches!(r.timestamp, Timestamp::Create(_)) {
-            "create"
-        } else {
-            "log_append"
-        };
-        o.insert("timestamp_type".into(), json!(kind));
-    }
-    if let Some(count) = r.delivery_count {
-        o.insert("delivery_count".into(), json!(count));
-    }
-    put_field(&mut o, "key", r.key, r.key_decoded);
-    put_field(&mut o, "value", r.value, r.value_decoded);
-    let header = |(key, value): &(&str, Option<&[u8]>)| {
-        let mut h = Map::new();
-        h.insert("key".into(), json!(key));
-        put(&mut h, "value", *value);
-        Value::Object(h)
-    };
-    o.insert("headers".into(), Value::Array(r.headers.iter().map(header).collect()));
-    Value::Object(o)
-}
-
-/// Adds a key or value, and the id of its schema.
-fn put_field(o: &mut Map<String, Value>, name: &str, bytes: Option<&[u8]>, decoded: Decoded<'_>) {
-    match bytes
-        .filter(|_| decoded.is_json)
-        .and_then(|b| serde_json::from_slice(b).ok())
-    {
-        Some(json) => drop(o.insert(name.into(), json)),
-        None => put(o, name, bytes),
-    }
-    if let Some(id) = decoded.schema {
-        let id = id.to_string();
-        let id = id.parse::<u32>().map_or_else(|_| json!(id), |number| json!(number));
-        o.insert(format!("{name}_schema_id"), id);
-    }
-}
-
-fn put(o: &mut Map<String, Value>, name: &str, bytes: Option<&[u8]>) {
-    match bytes.map(|b| (b, std::str::from_utf8(b))) {
-        None => o.insert(name.into(), Value::Null),
-        Some((_, Ok(text))) => o.insert(name.into(), json!(text)),
-        Some((b, Err(_))) => o.insert(format!("{name}_base64"), json!(STANDARD.encode(b))),
-    };
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use kt_ops::records::{Decoded, Received, Timestamp};
+    use serde_json::{Value, json};
+
+    fn to_json(r: &Received<'_>) -> Value {
+        let mut line = Vec::new();
+        write(&r.clone().into(), r, &mut line);
+        serde_json::from_slice(&line).unwrap()
+    }
 
     #[test]
     fn a_record_survives_a_round_trip() {
@@ -165,9 +116,7 @@ mod tests {
             };
             let borrowed = headers.iter().map(|(name, value)| (&name[..], value.as_deref()));
             let (mut line, timestamp) = (Vec::new(), received.timestamp.ms());
-            kt_ops::records::Record::with_headers(received, borrowed, |r| {
-                crate::json_writer::write(&r, &r.received, &mut line)
-            });
+            kt_ops::records::Record::with_headers(received, borrowed, |r| write(&r, &r.received, &mut line));
             let line = String::from_utf8(line).unwrap();
             let back = parse_line(&line, (false, false)).unwrap().unwrap();
             assert_eq!(back.record.timestamp, timestamp, "{line}");

@@ -1,4 +1,4 @@
-//! Writes a record as the JSON object that [`json_record`](crate::json_record) describes and reads back.
+//! Writes a record as a JSON object.
 
 use std::io::Write;
 
