@@ -8,6 +8,8 @@ mod decode;
 mod encode;
 mod found;
 mod known;
+#[cfg(test)]
+mod oracle;
 mod scalars;
 #[cfg(test)]
 mod tests;
