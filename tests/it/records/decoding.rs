@@ -117,3 +117,13 @@ fn csv_says_that_it_escapes_bytes() {
         done.err()
     );
 }
+
+#[test]
+fn a_record_is_no_formula_in_csv() {
+    let b = Setup::new();
+    b.ok("console-producer t --reader-property parse.key=true", "-1\t=1+1\n");
+    assert!(
+        b.ok("console-consumer t --stop-at-end -o csv", "")
+            .ends_with(",-1,'=1+1\n")
+    );
+}

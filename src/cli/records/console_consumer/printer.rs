@@ -12,6 +12,7 @@ use super::template::Template;
 use super::terminal::{Screen, TerminalFormatter};
 use crate::compat::windowed::{Configured, Unusable};
 use crate::record_format::{self, Reader};
+use crate::table::csv_cell;
 use crate::ui::Format;
 use crate::{CliError, CliResult, Invocation, Parsed, Ui, json_record};
 use kt_client::java_class;
@@ -51,8 +52,6 @@ pub struct Printer {
     pub selection: Selection,
     schemas: Arc<Reader>,
     layout: Layout,
-    /// Whether to escape what could control a terminal. Layouts made for terminals do it themselves.
-    escapes: bool,
     started: bool,
     /// For the record that is being printed.
     buffer: Vec<u8>,
@@ -93,11 +92,13 @@ impl Printer {
         {
             selection.decoders.push(Box::new(coordinator));
         }
-        let is_terminal = ui.invocation == Invocation::Kt && ui.out_is_terminal();
+        // These two escape records themselves, and may add colours.
+        if matches!(layout, Layout::Terminal(_) | Layout::Template(_)) {
+            ui.allow_styles();
+        }
         Ok(Self {
             selection,
             schemas,
-            escapes: is_terminal && !matches!(layout, Layout::Terminal(_) | Layout::Template(_)),
             layout,
             started: false,
             buffer: Vec::new(),
@@ -139,11 +140,7 @@ impl Printer {
         if has_binary_cell && !std::mem::replace(&mut self.has_warned, true) {
             ui.print_err(r"bytes that are not UTF-8 are written as \xHH; '-o jsonl' keeps records exactly")?;
         }
-        match self.escapes {
-            true => ui.out().write_all(safe_text::escape(&self.buffer).as_bytes())?,
-            false => ui.out().write_all(&self.buffer)?,
-        }
-        Ok(())
+        Ok(ui.out().write_all(&self.buffer)?)
     }
 
     /// Ends the JSON array.
@@ -255,9 +252,9 @@ fn write_csv(r: &Received<'_>, header: bool, out: &mut Vec<u8>) -> io::Result<()
     if header {
         w.write_record(["topic", "partition", "offset", "timestamp", "key", "value"])?;
     }
-    let text = |bytes: Option<&[u8]>| safe_text::escape_invalid(bytes.unwrap_or_default());
+    let text = |bytes: Option<&[u8]>| csv_cell(&safe_text::escape_invalid(bytes.unwrap_or_default())).into_owned();
     w.write_record([
-        r.topic,
+        &*csv_cell(r.topic),
         &r.partition.to_string(),
         &r.offset.to_string(),
         &r.timestamp.ms().map(|ms| ms.to_string()).unwrap_or_default(),

@@ -2,26 +2,14 @@
 
 use std::fmt::Write;
 
+use kt_formats::printable;
+
 /// Binary data is cut after this many bytes.
 const BINARY_LIMIT: usize = 64;
 
 /// Escapes control characters, as in JSON, and bytes that are not UTF-8 (`\xff`). Keeps line breaks and tabs.
 pub fn escape(bytes: &[u8]) -> String {
-    let mut out = String::with_capacity(bytes.len());
-    for chunk in bytes.utf8_chunks() {
-        for c in chunk.valid().chars() {
-            match c {
-                '\n' | '\t' => out.push(c),
-                '\r' => out.push_str("\\r"),
-                c if c.is_control() => push(&mut out, format_args!("\\u{:04x}", u32::from(c))),
-                c => out.push(c),
-            }
-        }
-        for byte in chunk.invalid() {
-            push(&mut out, format_args!("\\x{byte:02x}"));
-        }
-    }
-    out
+    printable::text(&escape_invalid(bytes)).into_owned()
 }
 
 /// Escapes only the bytes that are not UTF-8.
