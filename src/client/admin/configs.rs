@@ -1,6 +1,6 @@
 //! Configurations of topics, brokers, groups and other resources (KIP-226, KIP-339, KIP-1142).
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 use kt_formats::wire::messages::describe_configs_request::DescribeConfigsResource;
 use kt_formats::wire::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsSynonym};
 use kt_formats::wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
@@ -267,8 +267,9 @@ impl Admin {
         };
         let mut items: Items<_, _> = answer.results.iter().filter_map(item).collect();
         // Old brokers answer for another type if they do not know this one.
+        let answered: IndexSet<ConfigResource> = items.iter().map(|(resource, _)| resource.clone()).collect();
         for resource in resources {
-            if !items.iter().any(|(answered, _)| *answered == resource) {
+            if !answered.contains(&resource) {
                 let text = format!("The node response did not contain a result for config resource {resource}");
                 let error = ApiError::with_class("org.apache.kafka.common.errors.ApiException", text);
                 items.push((resource, Err(error)));
@@ -291,7 +292,8 @@ impl Admin {
             _ => r.node(),
         });
         let asks = groups.into_iter().map(|(target, group)| async move {
-            let mine: Vec<_> = changes.iter().filter(|(r, _)| group.contains(r)).collect();
+            let wanted: IndexSet<&ConfigResource> = group.iter().collect();
+            let mine: Vec<_> = changes.iter().filter(|(r, _)| wanted.contains(r)).collect();
             let make = |_| {
                 IncrementalAlterConfigsRequest::default()
                     .with_resources(mine.iter().map(|(r, ops)| alter_resource(r, ops)).collect())
@@ -350,9 +352,10 @@ impl Admin {
     async fn in_order<V>(
         &self,
         resources: &[ConfigResource],
-        mut answers: Items<ConfigResource, V>,
+        answers: Items<ConfigResource, V>,
     ) -> Items<ConfigResource, V> {
-        let items: Items<_, _> = resources.iter().map(|r| take(&mut answers, r)).collect();
+        let mut answers = Answers::new(answers);
+        let items: Items<_, _> = resources.iter().map(|r| answers.take(r)).collect();
         let failed = items.iter().filter(|(_, result)| result.is_err());
         let novelties = failed.filter_map(|(r, _)| r.resource_type.novelty()).collect();
         self.note_rejected(novelties).await;
@@ -366,11 +369,8 @@ impl Admin {
         node: impl Fn(&ConfigResource) -> Option<i32>,
     ) -> Vec<(Target, Vec<ConfigResource>)> {
         let mut groups: IndexMap<Option<i32>, Vec<ConfigResource>> = IndexMap::new();
-        for resource in resources {
-            let group = groups.entry(node(resource)).or_default();
-            if !group.contains(resource) {
-                group.push(resource.clone());
-            }
+        for resource in resources.iter().collect::<IndexSet<_>>() {
+            groups.entry(node(resource)).or_default().push(resource.clone());
         }
         let target = |id: Option<i32>| id.map_or(self.any_or_controller(), Target::Node);
         groups.into_iter().map(|(id, group)| (target(id), group)).collect()

@@ -1,7 +1,7 @@
 //! Lists, alters and deletes the committed offsets of groups (KIP-88, KIP-396, KIP-496, KIP-709).
 
 use futures_util::FutureExt;
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 use kt_formats::wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use kt_formats::wire::messages::offset_delete_request::{OffsetDeleteRequestPartition, OffsetDeleteRequestTopic};
 use kt_formats::wire::messages::offset_fetch_request::{
@@ -60,7 +60,8 @@ impl Admin {
         };
         self.drive_groups(names, &keys, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
-                let mine: Vec<_> = groups.iter().filter(|(g, _)| keys.contains(g)).collect();
+                let wanted: IndexSet<&String> = keys.iter().collect();
+                let mine: Vec<_> = groups.iter().filter(|(g, _)| wanted.contains(g)).collect();
                 // Newer versions identify topics only by id.
                 let batched = CallSpec {
                     versions: VersionRange { min: 8, max: 9 },
@@ -173,12 +174,13 @@ impl Admin {
             }
             .boxed()
         };
-        let mut items = self
+        let items = self
             .drive_groups(names, &[group.to_string()], commit)
             .await
             .remove(0)
             .1?;
-        Ok(offsets.iter().map(|(tp, _)| take(&mut items, tp)).collect())
+        let mut items = Answers::new(items);
+        Ok(offsets.iter().map(|(tp, _)| items.take(tp)).collect())
     }
 
     /// Kafka: `deleteConsumerGroupOffsets`.
@@ -225,12 +227,13 @@ impl Admin {
             }
             .boxed()
         };
-        let mut items = self
+        let items = self
             .drive_groups(names, &[group.to_string()], delete)
             .await
             .remove(0)
             .1?;
-        Ok(partitions.iter().map(|tp| take(&mut items, tp)).collect())
+        let mut items = Answers::new(items);
+        Ok(partitions.iter().map(|tp| items.take(tp)).collect())
     }
 }
 

@@ -255,20 +255,17 @@ impl Admin {
                     Err(e) => return Err(e),
                 };
                 // Like Kafka, try the classic API for groups that the new one does not know.
-                let mut not_found = Vec::new();
+                let mut not_found = HashMap::new();
                 out.retain(|(id, o)| match o {
                     Outcome::Done(Err(e)) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => {
-                        not_found.push((id.clone(), e.clone()));
+                        not_found.insert(id.clone(), e.clone());
                         false
                     }
                     Outcome::Done(Err(e)) => e.code != ErrorCode::UNSUPPORTED_VERSION,
                     _ => true,
                 });
-                let rest: Vec<String> = keys
-                    .iter()
-                    .filter(|k| !out.iter().any(|(o, _)| o == *k))
-                    .cloned()
-                    .collect();
+                let answered: indexmap::IndexSet<&String> = out.iter().map(|(id, _)| id).collect();
+                let rest: Vec<String> = keys.iter().filter(|k| !answered.contains(k)).cloned().collect();
                 if !rest.is_empty() {
                     let spec = CallSpec {
                         name: "describeConsumerGroups(api=DESCRIBE_GROUPS)",
@@ -278,7 +275,7 @@ impl Admin {
                         // If the group is not a classic one either, the first message says more.
                         if let Outcome::Done(Err(e)) = &mut outcome
                             && e.code == ErrorCode::GROUP_ID_NOT_FOUND
-                            && let Some((_, first)) = not_found.iter().find(|(known, _)| *known == id)
+                            && let Some(first) = not_found.get(&id)
                         {
                             *e = first.clone();
                         }

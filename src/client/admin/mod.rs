@@ -28,6 +28,8 @@ mod topics;
 mod transactions;
 mod versions;
 
+use std::collections::HashMap;
+use std::hash::Hash;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -275,19 +277,23 @@ impl Admin {
     }
 }
 
-/// Removes and returns the result for `key`, or the error of Kafka's Admin if the response has none.
-fn take<K, V>(answers: &mut Vec<(K, Result<V, ApiError>)>, key: &K) -> (K, Result<V, ApiError>)
-where
-    K: PartialEq + Clone + std::fmt::Display,
-{
-    match answers.iter().position(|(k, _)| k == key) {
-        Some(i) => answers.swap_remove(i),
-        None => (
-            key.clone(),
-            Err(ApiError::kafka(format!(
-                "The server response did not contain a result for {key}"
-            ))),
-        ),
+/// The results in a response, to be handed out in the order of the request.
+struct Answers<K, V>(HashMap<K, Vec<Result<V, ApiError>>>);
+
+impl<K: Eq + Hash + Clone + std::fmt::Display, V> Answers<K, V> {
+    fn new(items: Items<K, V>) -> Self {
+        let mut all = HashMap::<K, Vec<_>>::with_capacity(items.len());
+        for (key, result) in items.into_iter().rev() {
+            all.entry(key).or_default().push(result);
+        }
+        Self(all)
+    }
+
+    /// Removes and returns the result for `key`, or the error of Kafka's Admin if the response has none.
+    fn take(&mut self, key: &K) -> (K, Result<V, ApiError>) {
+        let missing = || ApiError::kafka(format!("The server response did not contain a result for {key}"));
+        let result = self.0.get_mut(key).and_then(Vec::pop);
+        (key.clone(), result.unwrap_or_else(|| Err(missing())))
     }
 }
 

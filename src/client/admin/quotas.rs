@@ -143,10 +143,11 @@ impl Admin {
             e.0.sort();
             e
         };
-        let mut items: Items<QuotaEntity, ()> = items.into_iter().map(|(e, r)| (sorted(&e), r)).collect();
+        let items: Items<QuotaEntity, ()> = items.into_iter().map(|(e, r)| (sorted(&e), r)).collect();
+        let mut items = Answers::new(items);
         Ok(alterations
             .iter()
-            .map(|a| (a.entity.clone(), take(&mut items, &sorted(&a.entity)).1))
+            .map(|a| (a.entity.clone(), items.take(&sorted(&a.entity)).1))
             .collect())
     }
 }

@@ -100,7 +100,8 @@ impl Admin {
                 items.push((tp, ApiError::check(p.error_code, p.error_message.as_deref())));
             }
         }
-        Ok(targets.iter().map(|(tp, _)| take(&mut items, tp)).collect())
+        let mut items = Answers::new(items);
+        Ok(targets.iter().map(|(tp, _)| items.take(tp)).collect())
     }
 
     /// Kafka: `listPartitionReassignments`, for the given partitions or all. Sorted by partition.

@@ -124,11 +124,12 @@ impl Admin {
                 .collect();
         }
         let users: indexmap::IndexSet<String> = alterations.iter().map(|a| a.user().to_string()).collect();
+        let mut answers = Answers::new(answers);
         Ok(users
             .into_iter()
             .map(|user| match rejection(&user) {
                 Some(e) => (user, Err(e)),
-                None => take(&mut answers, &user),
+                None => answers.take(&user),
             })
             .collect())
     }

@@ -126,8 +126,9 @@ impl Admin {
             .boxed()
         };
         let keys = [group.to_string()];
-        let mut items = self.drive_groups(names, &keys, alter).await.remove(0).1?;
-        Ok(offsets.iter().map(|(tp, _)| take(&mut items, tp)).collect())
+        let items = self.drive_groups(names, &keys, alter).await.remove(0).1?;
+        let mut items = Answers::new(items);
+        Ok(offsets.iter().map(|(tp, _)| items.take(tp)).collect())
     }
 
     /// Kafka: `deleteShareGroupOffsets`, for whole topics.
@@ -165,8 +166,9 @@ impl Admin {
             .boxed()
         };
         let keys = [group.to_string()];
-        let mut items = self.drive_groups(names, &keys, delete).await.remove(0).1?;
-        Ok(topics.iter().map(|t| take(&mut items, t)).collect())
+        let items = self.drive_groups(names, &keys, delete).await.remove(0).1?;
+        let mut items = Answers::new(items);
+        Ok(topics.iter().map(|t| items.take(t)).collect())
     }
 }
 

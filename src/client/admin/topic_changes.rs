@@ -1,6 +1,6 @@
 //! Creates and deletes topics, and adds partitions (KIP-4, KIP-195, KIP-599).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
@@ -75,6 +75,7 @@ impl Admin {
         };
         let ask = |spec: CallSpec, pending: Vec<String>| {
             async move {
+                let pending: BTreeSet<String> = pending.into_iter().collect();
                 let make = |_| {
                     let pending = topics.iter().filter(|t| pending.contains(&t.name));
                     CreateTopicsRequest::default()
@@ -140,6 +141,7 @@ impl Admin {
         let names: Vec<String> = topics.iter().map(|(name, _)| name.clone()).collect();
         let ask = |spec: CallSpec, pending: Vec<String>| {
             async move {
+                let pending: BTreeSet<String> = pending.into_iter().collect();
                 let make = |_| {
                     let pending = topics.iter().filter(|(name, _)| pending.contains(name));
                     CreatePartitionsRequest::default()
@@ -173,7 +175,7 @@ impl Admin {
         let mut done: Items<String, V> = Items::new();
         let mut pending: Vec<String> = names.iter().filter(|n| !n.is_empty()).cloned().collect();
         while !pending.is_empty() {
-            let (mut answers, throttle_ms) = match ask(spec, pending.clone()).await {
+            let (answers, throttle_ms) = match ask(spec, pending.clone()).await {
                 Ok(answered) => answered,
                 Err(e) => {
                     done.extend(pending.into_iter().map(|n| (n, Err(e.clone()))));
@@ -181,9 +183,10 @@ impl Admin {
                 }
             };
             let retry_at = Instant::now() + Duration::from_millis(u64::try_from(throttle_ms).unwrap_or(0).max(1));
+            let mut answers = Answers::new(answers);
             let mut throttled = Vec::new();
             for topic in pending {
-                match take(&mut answers, &topic) {
+                match answers.take(&topic) {
                     (_, Err(e)) if e.code == ErrorCode::THROTTLING_QUOTA_EXCEEDED && retry_at < spec.deadline => {
                         throttled.push(topic);
                     }
@@ -195,9 +198,10 @@ impl Admin {
                 tokio::time::sleep_until(retry_at).await;
             }
         }
+        let mut done = Answers::new(done);
         let outcome = |n: &String| match empty_name_error(n) {
             Some(e) => (n.clone(), Err(e)),
-            None => take(&mut done, n),
+            None => done.take(n),
         };
         names.iter().map(outcome).collect()
     }

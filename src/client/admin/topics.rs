@@ -227,6 +227,11 @@ impl Admin {
             .request("describeTopics", Target::Any, make, |_| Verdict::Done)
             .await?;
         let view = view_of(&answer);
+        let named = answer
+            .topics
+            .iter()
+            .filter_map(|t| Some((t.name.as_ref()?.as_str(), t)));
+        let by_name: HashMap<&str, &MetadataResponseTopic> = named.collect();
         let item = |name: &String| {
             let not_found = || {
                 ApiError::with_text(
@@ -234,8 +239,7 @@ impl Admin {
                     format!("Topic {name} not found."),
                 )
             };
-            let has_name = |t: &&MetadataResponseTopic| t.name.as_ref().is_some_and(|n| **n == **name);
-            let topic = answer.topics.iter().find(has_name).ok_or_else(not_found)?;
+            let topic = by_name.get(name.as_str()).ok_or_else(not_found)?;
             ApiError::check(topic.error_code, None)?;
             Ok(description_of_metadata(topic, &view))
         };
@@ -249,7 +253,7 @@ fn in_request_order<A, V>(
     answer: Result<A, ApiError>,
     items: impl FnOnce(A) -> Items<String, V>,
 ) -> Items<String, V> {
-    let mut answers = match answer {
+    let answers = match answer {
         Ok(answer) => items(answer),
         Err(e) => {
             return names
@@ -258,11 +262,12 @@ fn in_request_order<A, V>(
                 .collect();
         }
     };
+    let mut answers = Answers::new(answers);
     names
         .iter()
         .map(|n| match empty_name_error(n) {
             Some(e) => (n.clone(), Err(e)),
-            None => take(&mut answers, n),
+            None => answers.take(n),
         })
         .collect()
 }
