@@ -2,6 +2,7 @@
 //!
 //! To start a broker in a test, see [`broker`]. The package `kt-broker` contains only that part.
 
+#[cfg(feature = "cli")]
 pub mod cli;
 
 pub use kt_broker as broker;

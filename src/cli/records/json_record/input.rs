@@ -7,10 +7,10 @@ use chrono::Utc;
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value};
 
-use crate::compat::time::{parse_time, record_timestamp};
-use crate::console_producer::reader::Record;
-use crate::dump_log;
-use kt_cli_base::spelling::closest;
+use crate::args::spelling::closest;
+use crate::args::time::{parse_time, record_timestamp};
+use crate::scripts::console_producer::reader::Record;
+use crate::scripts::dump_log;
 use kt_formats::text::json;
 
 type Object = Map<String, Value>;

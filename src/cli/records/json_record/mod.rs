@@ -11,7 +11,7 @@
 mod input;
 mod output;
 
-use crate::table::{self, Shape};
+use crate::ui::table::{self, Shape};
 pub use input::{ByteHeaders, JsonRecord, parse, parse_line};
 pub use output::write;
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::options::{self, Choice, Format};
-use crate::schema::{file, registry};
+use crate::commands::schema::{file, registry};
 use crate::{CliResult, Parsed};
 use kt_client::props::Properties;
 use kt_schemas::SchemaType;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use kt_schemas::client::{Client, Reference, SchemaText};
 
 use super::options::PROTO_PATH;
-use crate::schema::proto::{self, Imports};
+use crate::commands::schema::proto::{self, Imports};
 use crate::{CliResult, Parsed};
 
 /// Where imports are looked for first.

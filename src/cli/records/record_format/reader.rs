@@ -9,7 +9,7 @@ use super::lookup::{Lookup, Missing, Warnings};
 use super::options::{self, Choice, Format, Framing};
 use super::properties::{Sources, VALIDATES};
 use super::proto_files;
-use crate::console_consumer::formatter::{Decoded, FormatError, Received};
+use crate::scripts::console_consumer::formatter::{Decoded, FormatError, Received};
 use crate::{CliResult, Invocation, Parsed, Ui};
 use kt_client::props::Properties;
 use kt_schemas::framing::{self, SchemaId};
@@ -113,7 +113,7 @@ impl Reader {
         let (choice, framing) = (Choice::parse(options)?, Framing::of(options)?);
         let is_on_terminal = ui.invocation == Invocation::Kt && ui.out_is_terminal();
         let dialect = sources.dialect(is_on_terminal && !ui.wants_data())?;
-        let is_automatic = is_on_terminal && formatter == crate::console_consumer::options::DEFAULT_FORMATTER;
+        let is_automatic = is_on_terminal && formatter == crate::scripts::console_consumer::options::DEFAULT_FORMATTER;
         let mut registry = if is_automatic { sources.known_registry()? } else { None };
         let default = confluent.or(registry.is_some().then_some(Format::Auto));
         let proto_path = proto_files::directories(options);

@@ -8,7 +8,7 @@ use kt_schemas::client::{Client, Reference, SchemaText};
 use kt_schemas::value::{self, Comments};
 use kt_schemas::{Dependency, Schema, SchemaType, json};
 
-use crate::schema::file;
+use crate::commands::schema::file;
 use crate::{CliError, CliResult};
 
 /// How many files a JSON Schema may refer to, directly or not.

@@ -18,7 +18,7 @@ pub mod reader {
     use std::borrow::Cow;
 
     use super::refuse;
-    use crate::console_consumer::formatter::{FormatError, Received};
+    use crate::scripts::console_consumer::formatter::{FormatError, Received};
     use crate::{CliResult, Parsed, Ui};
     use kt_client::props::Properties;
 
@@ -59,8 +59,8 @@ pub mod reader {
 
 pub mod writer {
     use super::refuse;
-    use crate::console_producer::reader::Record;
-    use crate::record_format::Target;
+    use crate::records::record_format::Target;
+    use crate::scripts::console_producer::reader::Record;
     use crate::{CliResult, Parsed};
 
     #[derive(Debug)]

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use super::options::{self, Choice, Format, Framing};
 use super::properties::{Sources, VALIDATES};
 use super::{Target, proto_files, schema_file};
-use crate::console_producer::reader::Record;
+use crate::scripts::console_producer::reader::Record;
 use crate::{CliError, CliResult, Parsed};
 use kt_schemas::client::{Client, Reference, SchemaText};
 use kt_schemas::framing::SchemaId;

@@ -1,0 +1,46 @@
+//! The command line. [`main`] runs it.
+//!
+//! The hidden items are its internals, at the paths that releases have had.
+
+pub use kt_cli::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui, main};
+
+#[doc(hidden)]
+pub use kt_cli::args::{argv, extensions, spelling};
+#[doc(hidden)]
+pub use kt_cli::commands::{broker, broker_ctl, container, context, dev, install_links, ready, status, tour};
+#[cfg(feature = "schemas")]
+#[doc(hidden)]
+pub use kt_cli::commands::{schema, schema_registry};
+#[doc(hidden)]
+pub use kt_cli::connect::{contexts_file, patience, properties_file, protection};
+#[doc(hidden)]
+pub use kt_cli::dispatch::{
+    completions, generate, lookup as commands, multicall, native, old_options, overview, reference, tool,
+};
+#[doc(hidden)]
+pub use kt_cli::process::{files, runtime, shutdown, system};
+#[doc(hidden)]
+pub use kt_cli::scripts::{
+    acls, broker_api_versions, client_metrics, cluster, configs, console_consumer, console_producer,
+    console_share_consumer, consumer_groups, delegation_tokens, delete_records, dump_log, features, get_offsets,
+    groups, jvm_scripts, leader_election, log_dirs, metadata_quorum, metadata_shell, perf_test, reassign_partitions,
+    replica_verification, run_class, schema_console, server_start, server_stop, share_groups, storage,
+    streams_application_reset, streams_groups, topics, transactions, verifiable_consumer, verifiable_producer,
+    verifiable_share_consumer,
+};
+#[doc(hidden)]
+pub use kt_cli::shared::{feature_levels, group_tools, lag, verifiable_events};
+#[doc(hidden)]
+pub use kt_cli::ui::{error, layout, table, terminal};
+#[doc(hidden)]
+pub use kt_cli::{connect, ui};
+
+#[doc(hidden)]
+pub mod compat {
+    pub use kt_cli::args::{argparse, common, help, key_values, opts, time};
+    pub use kt_cli::java::{
+        date_format, deserialize, hash as java_hash, jackson, json_value, lang as java, pattern as java_pattern, re2,
+        regex as java_regex, windowed,
+    };
+    pub use kt_cli::ui::tabbed;
+}

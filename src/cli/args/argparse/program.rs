@@ -1,0 +1,177 @@
+//! A tool with sub-commands.
+
+use super::parse::{Parser, Scope, Stop};
+use super::{Command, HELP, Namespace, Spec, UsageError, script_opts};
+use crate::args::opts::{self, Parsed};
+use crate::args::{common, help};
+use crate::dispatch::tool::Line;
+use crate::{CliError, CliResult, Invocation, Opt, Tool, Ui};
+
+#[derive(Debug)]
+pub struct Program {
+    /// Options that stand before the command. `kt TOOL` also accepts them after it.
+    pub global: Spec,
+    pub commands: &'static [Command],
+    /// The script's exit code after `--help`.
+    pub help_exit: u8,
+    /// Whether `@FILE` stands for the lines of a file.
+    pub expand_files: bool,
+    /// Whether the script reports a wrong command line in one line, without the usage.
+    pub terse_errors: bool,
+}
+
+/// A command that was called, with its options.
+#[derive(Debug)]
+pub struct Invoked {
+    pub global: Namespace,
+    pub command: &'static str,
+    pub options: Namespace,
+    /// The options that choose a cluster, for [`Target::open`](crate::connect::Target::open).
+    pub connection: Parsed,
+}
+
+/// Options of `kt TOOL` that choose a cluster. They may stand anywhere.
+const CONNECTION: [&Opt; 3] = [opts::BOOTSTRAP_SERVER, opts::BOOTSTRAP_CONTROLLER, opts::COMMAND_CONFIG];
+
+impl Program {
+    /// Parses the command line. Prints help and errors as the script does.
+    ///
+    /// # Errors
+    /// The command line is invalid, or asks for help and not for a command.
+    pub fn read(&self, ui: &mut Ui, line: &Line) -> CliResult<Invoked> {
+        let invocation = ui.invocation;
+        match self.parse(invocation, &line.words) {
+            Ok(invoked) => {
+                if let Some(format) = invoked.connection.value(opts::OUTPUT)? {
+                    ui.set_format(format)?;
+                }
+                // Only this parser finds them if they are abbreviated, or in an @FILE.
+                common::add(&mut ui.common, &invoked.connection);
+                Ok(invoked)
+            }
+            Err(Stop::Help(command)) => {
+                self.print_help(ui, line.tool, command)?;
+                Err(CliError::Exit(if invocation == Invocation::Script {
+                    self.help_exit
+                } else {
+                    0
+                }))
+            }
+            Err(Stop::Version) => {
+                writeln!(ui.out(), "{KAFKA_BUILD}")?;
+                Err(CliError::Exit(0))
+            }
+            Err(Stop::Error(e)) => Err(self.error(ui, e)?),
+        }
+    }
+
+    /// Reports an error about the command line that the tool itself has found.
+    pub fn refuse(&self, ui: &mut Ui, text: &str) -> CliResult<CliError> {
+        self.error(ui, self.global.refuse(text))
+    }
+
+    fn error(&self, ui: &mut Ui, e: UsageError) -> CliResult<CliError> {
+        if ui.invocation == Invocation::Kt {
+            return Ok(CliError::usage(e.to_string()));
+        }
+        if !self.terse_errors {
+            return Ok(e.into());
+        }
+        write!(ui.err(), "Command line error: {}. Type --help for help.", e.text)?;
+        Ok(CliError::reported())
+    }
+
+    pub(super) fn parse(&self, invocation: Invocation, words: &[String]) -> Result<Invoked, Stop> {
+        let is_kt = invocation == Invocation::Kt;
+        let mut parser = Parser::new(words, self.expand_files);
+        if invocation == Invocation::Kt {
+            parser.read_files_as_saved();
+        }
+        let Some(command) = parser.read(&self.scope(None, is_kt))? else {
+            let names: Vec<&str> = self.commands.iter().map(|c| c.name).collect();
+            let text = if is_kt {
+                opts::choose(&names)
+            } else {
+                "too few arguments".to_owned()
+            };
+            return Err(Stop::Error(self.global.refuse(text)));
+        };
+        parser.read(&self.scope(Some(command), is_kt))?;
+        // `kt TOOL` finds a cluster without these options.
+        let is_optional = |o: &Opt| is_kt && CONNECTION.contains(&o);
+        let missing = [&self.global, &command.spec]
+            .into_iter()
+            .find_map(|spec| parser.missing(spec, is_optional));
+        if let Some(e) = missing {
+            return Err(Stop::Error(e));
+        }
+        let mut connection = Parsed::default();
+        for opt in CONNECTION.into_iter().chain(opts::COMMON) {
+            if let Some((opt, values)) = parser.given.iter().rfind(|(o, _)| *o == opt) {
+                connection.set(opt, values.last().cloned());
+            }
+        }
+        let (global, own) = parser
+            .given
+            .into_iter()
+            .partition(|(o, _)| self.global.opts.contains(o));
+        Ok(Invoked {
+            global: Namespace {
+                given: global,
+                words: Vec::new(),
+            },
+            command: command.name,
+            options: Namespace {
+                given: own,
+                words: parser.positional,
+            },
+            connection,
+        })
+    }
+
+    /// What is valid after `command`, or before any command.
+    fn scope(&self, command: Option<&'static Command>, is_kt: bool) -> Scope<'_> {
+        let spec = command.map_or(&self.global, |c| &c.spec);
+        let mut opts: Vec<&'static Opt> = script_opts(spec.opts).chain([HELP]).collect();
+        if is_kt {
+            let connects = self
+                .commands
+                .iter()
+                .any(|c| c.spec.opts.contains(opts::BOOTSTRAP_SERVER));
+            let connection = CONNECTION.into_iter().filter(|_| connects);
+            let others = spec
+                .opts
+                .iter()
+                .chain(self.global.opts)
+                .chain(opts::COMMON)
+                .chain(connection);
+            for opt in others {
+                if !opts.contains(&opt) {
+                    opts.push(opt);
+                }
+            }
+        }
+        Scope {
+            spec,
+            opts,
+            command,
+            commands: if command.is_none() { self.commands } else { &[] },
+        }
+    }
+
+    fn print_help(&self, ui: &mut Ui, tool: &'static Tool, command: Option<&'static Command>) -> CliResult {
+        let invocation = ui.invocation;
+        let spec = command.map_or(&self.global, |c| &c.spec);
+        if invocation == Invocation::Script {
+            writeln!(ui.out(), "{}\n", spec.usage_text())?;
+        }
+        match command {
+            None => help::program(ui.out(), tool, invocation)?,
+            Some(command) => help::command(ui.out(), tool, command, invocation)?,
+        }
+        Ok(())
+    }
+}
+
+/// What `--version` prints where argparse4j handles it.
+const KAFKA_BUILD: &str = "4.3.1 (Commit:26b251a451ce941d)";

@@ -1,0 +1,196 @@
+//! Prints help in jopt-simple's layout: names on the left, descriptions on the right, 80 columns.
+
+use std::io::{self, Write};
+
+use super::argparse::Command;
+use super::opts::{Arity, COMMON, Opt};
+use crate::dispatch::tool::Grammar;
+use crate::{Invocation, Tool};
+
+const WIDTH: usize = 80;
+const LEFT_MAX: usize = 39;
+
+/// Writes a tool's full help.
+pub fn write(out: &mut dyn Write, tool: &Tool, invocation: Invocation) -> io::Result<()> {
+    match invocation {
+        Invocation::Script => {
+            if matches!(tool.grammar, Grammar::Own) {
+                writeln!(out, "usage: {} [options]\n", tool.script)?;
+            }
+            writeln!(out, "{}", tool.about)?;
+        }
+        Invocation::Kt => {
+            let verbs: Vec<&str> = tool.verbs.iter().map(|verb| verb.name).collect();
+            let verbs = match verbs.as_slice() {
+                [] | [_] => String::new(),
+                several => format!(" [{}]", several.join(" | ")),
+            };
+            let subject = tool.subject.map(|s| format!(" [{}]", s.name.to_uppercase()));
+            let words = if tool.reads_words { " FILE..." } else { "" };
+            usage(out, tool, &format!("{verbs}{}{words}", subject.unwrap_or_default()))?;
+        }
+    }
+    options(out, tool, invocation)?;
+    if invocation == Invocation::Kt && !tool.examples.is_empty() {
+        writeln!(out, "\nExamples")?;
+        for (line, what) in tool.examples {
+            writeln!(out, "  {what}:\n    $ {line}")?;
+        }
+    }
+    Ok(())
+}
+
+/// Writes what a tool does and how to call it as `kt TOOL`.
+fn usage(out: &mut dyn Write, tool: &Tool, words: &str) -> io::Result<()> {
+    let name = tool.names[0];
+    writeln!(out, "{}\n\nUsage: kt {name}{words} [OPTIONS]\n", tool.summary)
+}
+
+/// Writes a tool's sub-commands and the options that they share.
+pub fn program(out: &mut dyn Write, tool: &Tool, invocation: Invocation) -> io::Result<()> {
+    match invocation {
+        Invocation::Script => writeln!(out, "{}", tool.about)?,
+        Invocation::Kt => usage(out, tool, " COMMAND")?,
+    }
+    let commands = tool.commands.iter().map(|c| (c.name.to_owned(), c.about.to_owned()));
+    table(out, "Command", &commands.collect::<Vec<_>>())?;
+    writeln!(out)?;
+    options(out, tool, invocation)
+}
+
+/// Writes the help of a sub-command.
+pub fn command(out: &mut dyn Write, tool: &Tool, command: &Command, invocation: Invocation) -> io::Result<()> {
+    writeln!(out, "{}", command.about)?;
+    if invocation == Invocation::Kt {
+        writeln!(out, "\nUsage: kt {} {} [OPTIONS]\n", tool.names[0], command.name)?;
+    }
+    let shared: &[Opt] = if invocation == Invocation::Kt { tool.opts } else { &[] };
+    option_tables(out, command.spec.opts.iter().chain(shared), invocation)
+}
+
+/// Writes a tool's options, which some tools also print after an error.
+pub fn options(out: &mut dyn Write, tool: &Tool, invocation: Invocation) -> io::Result<()> {
+    option_tables(out, tool.opts.iter(), invocation)
+}
+
+fn option_tables<'o>(
+    out: &mut dyn Write,
+    opts: impl Iterator<Item = &'o Opt>,
+    invocation: Invocation,
+) -> io::Result<()> {
+    let rows = |mut opts: Vec<&Opt>| {
+        opts.sort_by_key(|o| o.name);
+        opts.into_iter()
+            .map(|o| (label(o, invocation), description(o, invocation)))
+            .collect::<Vec<_>>()
+    };
+    let (script_opts, extensions): (Vec<&Opt>, Vec<&Opt>) = opts.partition(|o| !o.extension);
+    let has_script_opts = !script_opts.is_empty();
+    table(out, "Option", &rows(script_opts))?;
+    if invocation == Invocation::Kt {
+        if has_script_opts {
+            writeln!(out)?;
+        }
+        table(
+            out,
+            "kt extensions",
+            &rows(extensions.into_iter().chain(COMMON).collect()),
+        )?;
+    }
+    Ok(())
+}
+
+/// A value's name without its Java type: `topic` from `String: topic`.
+pub fn plain_value_name(name: &str) -> &str {
+    name.split_once(": ").map_or(name, |(_, name)| name)
+}
+
+fn label(o: &Opt, invocation: Invocation) -> String {
+    let mut s = String::new();
+    let mut value_name = o.value_name;
+    match invocation {
+        Invocation::Script if o.required => s.push_str("* "),
+        Invocation::Script => {}
+        Invocation::Kt => value_name = plain_value_name(value_name),
+    }
+    if let Some(c) = o.short {
+        s.push_str(&format!("-{c}, "));
+    }
+    s.push_str("--");
+    s.push_str(o.name);
+    match o.arity {
+        Arity::Flag => {}
+        Arity::Required => s.push_str(&format!(" <{value_name}>")),
+        Arity::Optional => s.push_str(&format!(" [{value_name}]")),
+    }
+    s
+}
+
+fn description(o: &Opt, invocation: Invocation) -> String {
+    // `kt TOOL` finds a cluster without the first, and takes files as positional arguments.
+    let is_optional = invocation == Invocation::Kt && ["bootstrap-server", "files"].contains(&o.name);
+    let mut text = match o.help.strip_prefix("REQUIRED: ") {
+        Some(help) if is_optional => capitalized(help),
+        _ => o.help.to_string(),
+    };
+    if o.deprecated {
+        text.insert_str(0, "(DEPRECATED) ");
+    }
+    if let Some(d) = o.default {
+        text.push_str(&format!(" (default: {d})"));
+    }
+    text
+}
+
+fn capitalized(text: &str) -> String {
+    let (first, rest) = text.split_at(text.chars().next().map_or(0, char::len_utf8));
+    format!("{}{rest}", first.to_uppercase())
+}
+
+fn table(out: &mut dyn Write, title: &str, rows: &[(String, String)]) -> io::Result<()> {
+    if rows.is_empty() {
+        return Ok(());
+    }
+    let widest = rows.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
+    let left = widest.clamp(title.len(), LEFT_MAX);
+    let right = WIDTH - left - 2;
+    writeln!(out, "{title:left$}  Description")?;
+    writeln!(
+        out,
+        "{:left$}  {}",
+        "-".repeat(title.len()),
+        "-".repeat("Description".len())
+    )?;
+    for (name, text) in rows {
+        let (names, texts) = (wrap(name, left), wrap(text, right));
+        for i in 0..names.len().max(texts.len()) {
+            let (name, text) = (
+                names.get(i).map_or("", String::as_str),
+                texts.get(i).map_or("", String::as_str),
+            );
+            writeln!(out, "{}", format!("{name:left$}  {text}").trim_end())?;
+        }
+    }
+    Ok(())
+}
+
+/// Breaks text into lines of at most `width` columns. Continuation lines are indented by two.
+fn wrap(text: &str, width: usize) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for part in text.split('\n') {
+        let mut line = String::new();
+        for word in part.split(' ') {
+            if !line.trim().is_empty() && line.len() + 1 + word.len() > width {
+                lines.push(std::mem::replace(&mut line, "  ".to_string()));
+                line.push_str(word);
+            } else {
+                if !line.trim().is_empty() {
+                    line.push(' ');
+                }
+                line.push_str(word);
+            }
+        }
+        lines.push(line);
+    }
+    lines
+}

@@ -1,0 +1,11 @@
+//! Command lines: Java's option parsers, and the values that many options take.
+
+pub mod argparse;
+pub mod argv;
+pub mod common;
+pub mod extensions;
+pub mod help;
+pub mod key_values;
+pub mod opts;
+pub mod spelling;
+pub mod time;

@@ -1,0 +1,487 @@
+//! `kt broker`: runs the embedded cluster in the foreground.
+
+mod certificates;
+mod leases;
+mod security;
+mod shared;
+mod started;
+mod watch;
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+use leases::Leases;
+use security::{Security, SecurityArgs};
+pub use started::STARTED;
+use started::Started;
+
+#[cfg(feature = "schemas")]
+use super::schema_registry;
+use crate::args::argv;
+use crate::process::files::write_atomically;
+use crate::process::{runtime, system};
+use crate::scripts::server_start;
+use crate::{CliError, CliResult, Ui};
+use kt_broker::config::{BROKER_CONFIGS, ConfigKey};
+use kt_broker::{Cluster, ClusterBuilder, NewTopic, Release};
+use kt_formats::{properties, text};
+
+/// The `kt broker` command line. The doc comments are help text for users, so they name no Rust types.
+#[derive(Debug, clap::Args)]
+#[group(skip)]
+pub struct Args {
+    /// The port to listen on, or 0 for any free port. By default 9092; for 'kt dev', any free port.
+    #[arg(long, overrides_with = "port")]
+    port: Option<u16>,
+    /// The address to listen on and to advertise to clients. By default 127.0.0.1.
+    #[arg(long, overrides_with = "host")]
+    host: Option<String>,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    #[command(flatten)]
+    security: SecurityArgs,
+    /// Write a properties file with which any tool or Java client can connect. It is deleted when the broker stops.
+    #[arg(long, value_name = "FILE")]
+    client_config: Option<PathBuf>,
+    /// Let tests in any language observe, break and repair the cluster by HTTP at this address. 'kt broker-ctl --help'
+    /// lists the commands: curl -d 'kill 2' http://HOST:PORT
+    #[arg(long, value_name = "HOST:PORT")]
+    control: Option<String>,
+    /// Also run a schema registry, as 'kt schema-registry' does. By default on port 8081; for 'kt dev', on any free one.
+    /// It uses the certificate of --tls, and admits the users of --sasl.
+    #[cfg(feature = "schemas")]
+    #[arg(long, value_name = "PORT", num_args = 0..=1, require_equals = true)]
+    schema_registry: Option<Option<u16>>,
+}
+
+/// How `kt broker` runs, and when it ends.
+#[derive(Debug, Default, clap::Args)]
+pub struct RunArgs {
+    /// Show nodes, leaders, in-sync replicas, groups and their lag until you press q.
+    #[arg(long, conflicts_with_all = ["until_eof", "shared"])]
+    watch: bool,
+    /// Also stop when standard input ends. If a program starts the broker with a pipe, the broker cannot outlive it.
+    #[arg(long)]
+    until_eof: bool,
+    /// Share a broker with everybody who gives the same name and options, until standard input ends. The first one
+    /// starts it, and it stops soon after the last one has left.
+    #[arg(long, value_name = "NAME")]
+    shared: Option<String>,
+    /// The session file of a shared broker, which this process is to run.
+    #[arg(long, value_name = "FILE", hide = true)]
+    leases: Option<PathBuf>,
+}
+
+/// Cluster options, shared by `kt broker`, `kt dev` and `kt tour`.
+#[derive(Debug, Default, clap::Args)]
+pub struct ClusterArgs {
+    /// Read this server.properties. Its listeners apply unless a port, a host, --tls or --sasl is given.
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Set a key of server.properties. Repeatable.
+    #[arg(long = "override", value_name = "KEY=VALUE")]
+    overrides: Vec<String>,
+    /// Keep the data in this directory. The default is a temporary one that is deleted on exit.
+    #[arg(long, value_name = "DIR")]
+    data_dir: Option<PathBuf>,
+    /// Start this many brokers, which replicate data and take over from each other. Their ports are consecutive, unless
+    /// --port is 0. By default as many as --data-dir has data of, or else 1.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=99))]
+    nodes: Option<u16>,
+    /// Act as a broker of this Kafka release (2.1 to 4.3): newer API versions are neither advertised nor accepted.
+    #[arg(long, value_name = "RELEASE")]
+    as_version: Option<Release>,
+    /// Create a topic. Repeatable.
+    #[arg(long = "topic", value_name = "NAME[:PARTITIONS[:RF]]")]
+    topics: Vec<String>,
+}
+
+impl ClusterArgs {
+    /// Returns options for a cluster that keeps its data in `dir`, with defaults for the rest.
+    pub fn in_dir(dir: &Path) -> Self {
+        Self {
+            data_dir: Some(dir.to_path_buf()),
+            ..Self::default()
+        }
+    }
+
+    pub fn with_nodes(mut self, nodes: u16) -> Self {
+        self.nodes = Some(nodes);
+        self
+    }
+
+    /// Configures the cluster. It listens on `listener` if that `is_given` or if the configuration has no listeners.
+    fn builder(&self, listener: &str, is_given: bool, settings: &[(String, String)]) -> CliResult<ClusterBuilder> {
+        let mut builder = Cluster::builder();
+        let mut has_listeners = false;
+        if let Some(path) = &self.config {
+            let props = read_properties(path)?;
+            has_listeners = props.contains_key("listeners");
+            builder = builder.configs(props);
+        }
+        if !has_listeners || is_given {
+            builder = builder.config("listeners", listener);
+        }
+        builder = builder.configs(settings.iter().cloned());
+        builder = builder.configs(parse_overrides(&self.overrides)?);
+        if let Some(dir) = &self.data_dir {
+            builder = builder.data_dir(dir);
+        }
+        if let Some(count) = self.nodes {
+            builder = builder.nodes(count);
+        }
+        if let Some(release) = self.as_version {
+            builder = builder.as_version(release);
+        }
+        for topic in &self.topics {
+            builder = builder.topic_with(parse_topic(topic)?);
+        }
+        Ok(builder)
+    }
+}
+
+/// Runs the broker until SIGINT or SIGTERM, or as long as `how` says.
+pub fn run(ui: &mut Ui, args: &Args, how: &RunArgs) -> CliResult {
+    if let Some(name) = &how.shared {
+        return shared::run(ui, name);
+    }
+    if how.watch && !ui.out_is_terminal() {
+        return Err(CliError::usage(
+            "--watch needs a terminal; 'kt broker-ctl show' prints the same",
+        ));
+    }
+    let (builder, mut client_config) = args.prepare(9092)?;
+    // The log would garble the screen.
+    let builder = if how.watch { builder } else { builder.log_to_stderr() };
+    let shared_config = how.leases.as_ref().map(|file| file.with_extension("properties"));
+    client_config.path = client_config.path.or(shared_config.as_deref());
+    let service = Service {
+        client_config,
+        control: args.control.as_deref(),
+        is_watched: how.watch,
+        until_eof: how.until_eof,
+        leases: how.leases.as_deref(),
+        logs_start: false,
+    };
+    serve(ui, builder, &service)
+}
+
+/// What `kt broker` does for its users besides running the cluster.
+#[derive(Debug, Default)]
+pub struct Service<'a> {
+    client_config: ClientConfigFile<'a>,
+    /// The address of the HTTP endpoint.
+    control: Option<&'a str>,
+    is_watched: bool,
+    until_eof: bool,
+    /// The session file, if the broker is shared.
+    leases: Option<&'a Path>,
+    /// Whether to log the start as Kafka does.
+    logs_start: bool,
+}
+
+impl Service<'_> {
+    /// For `kafka-server-start.sh`.
+    pub fn as_server() -> Self {
+        Self {
+            logs_start: true,
+            ..Self::default()
+        }
+    }
+}
+
+impl Args {
+    /// The address for the HTTP endpoint.
+    pub fn control(&self) -> Option<&str> {
+        self.control.as_deref()
+    }
+
+    /// Configures the cluster, and what clients need to connect to it.
+    ///
+    /// # Errors
+    /// An option or a configuration is invalid.
+    pub fn prepare(&self, default_port: u16) -> CliResult<(ClusterBuilder, ClientConfigFile<'_>)> {
+        let host = self.host.as_deref().unwrap_or("127.0.0.1");
+        #[cfg_attr(not(feature = "schemas"), allow(unused_mut))]
+        let mut security = self.security.prepare(host, self.cluster.data_dir.as_deref())?;
+        let is_given = self.port.is_some() || self.host.is_some() || self.security.changes_listener();
+        let port = self.port.unwrap_or(default_port);
+        let listener = match host.contains(':') {
+            true => format!("{}://[{host}]:{port}", security.protocol),
+            false => format!("{}://{host}:{port}", security.protocol),
+        };
+        let mut builder = self.cluster.builder(&listener, is_given, &security.settings)?;
+        for (mechanism, user, password) in &security.scram_users {
+            builder = builder.scram_user(*mechanism, user.as_str(), password.as_str());
+        }
+        #[cfg(feature = "schemas")]
+        if let Some(port) = self.schema_registry {
+            let default = if default_port == 0 {
+                0
+            } else {
+                schema_registry::DEFAULT_PORT
+            };
+            builder = builder.schema_registry_with(security.schema_registry(host, port.unwrap_or(default))?);
+        }
+        let path = self.client_config.as_deref();
+        Ok((builder, ClientConfigFile { path, security }))
+    }
+}
+
+/// The client.properties file to write.
+#[derive(Default)]
+pub struct ClientConfigFile<'a> {
+    path: Option<&'a Path>,
+    security: Security,
+}
+
+impl std::fmt::Debug for ClientConfigFile<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        // The rest contains passwords.
+        f.debug_struct("ClientConfigFile")
+            .field("path", &self.path)
+            .finish_non_exhaustive()
+    }
+}
+
+impl ClientConfigFile<'_> {
+    /// The contents of the file, for this cluster.
+    pub fn text(&self, cluster: &Cluster) -> String {
+        let servers = properties::line("bootstrap.servers", cluster.bootstrap_servers());
+        let registry = schema_registry_url(cluster).map(|url| properties::line("schema.registry.url", url));
+        let lines = std::iter::once(&servers)
+            .chain(&registry)
+            .chain(&self.security.client_lines);
+        lines.map(|line| format!("{line}\n")).collect()
+    }
+
+    /// Writes the file to the requested path, or else next to the certificates, if any. Returns its path.
+    fn write(&self, cluster: &Cluster) -> CliResult<Option<PathBuf>> {
+        let default_path = || Some(self.security.certificates_dir()?.join("client.properties"));
+        let Some(path) = self.path.map(Path::to_owned).or_else(default_path) else {
+            return Ok(None);
+        };
+        write_atomically(&path, &self.text(cluster))
+            .map_err(|e| CliError::failed(format!("{}: {e}", path.display())))?;
+        Ok(Some(path))
+    }
+
+    /// Writes the file. Returns what clients need to know.
+    fn started(&self, cluster: &Cluster, control: Option<SocketAddr>) -> CliResult<Started> {
+        let text = |path: &Path| path.display().to_string();
+        Ok(Started {
+            bootstrap_servers: cluster.bootstrap_servers().to_owned(),
+            schema_registry: schema_registry_url(cluster).map(str::to_owned),
+            client_config: self.write(cluster)?.as_deref().map(text),
+            tls_dir: self.security.certificates_dir().map(text),
+            control: control.map(|address| address.to_string()),
+            log: None,
+        })
+    }
+}
+
+/// The URL of the cluster's schema registry, if it has one.
+#[cfg_attr(not(feature = "schemas"), allow(unused_variables))]
+pub fn schema_registry_url(cluster: &Cluster) -> Option<&str> {
+    #[cfg(feature = "schemas")]
+    return cluster.schema_registry_url();
+    #[cfg(not(feature = "schemas"))]
+    None
+}
+
+/// Starts a cluster on a free port of 127.0.0.1, for commands that run in the same process.
+pub async fn start(args: &ClusterArgs) -> CliResult<Cluster> {
+    start_cluster(args.builder("PLAINTEXT://127.0.0.1:0", false, &[])?).await
+}
+
+/// Starts a cluster for commands that run in the same process.
+pub async fn start_cluster(builder: ClusterBuilder) -> CliResult<Cluster> {
+    argv::hide_secrets(secret_at);
+    system::raise_open_files_limit();
+    builder.start().await.map_err(|e| CliError::failed(e.to_string()))
+}
+
+/// Starts the HTTP endpoint of a cluster, if it has an address.
+pub async fn serve_control(cluster: &Cluster, address: Option<&str>) -> CliResult<Option<SocketAddr>> {
+    let Some(address) = address else { return Ok(None) };
+    let served = cluster.serve_control(address).await;
+    served
+        .map(Some)
+        .map_err(|e| CliError::failed(format!("--control: {e}")))
+}
+
+/// Starts the cluster, prints its address, and shuts it down cleanly on SIGINT or SIGTERM.
+pub fn serve(ui: &mut Ui, builder: ClusterBuilder, service: &Service<'_>) -> CliResult {
+    argv::hide_secrets(secret_at);
+    system::raise_open_files_limit();
+    runtime::block_on_all(async {
+        let mut stop_condition = StopCondition::new(service.until_eof)?;
+        // The start may take long: a broker waits for its controllers.
+        let cluster = tokio::select! {
+            started = builder.start() => started.map_err(|e| CliError::failed(e.to_string()))?,
+            () = stop_condition.wait() => return Ok(()),
+        };
+        for (kind, names) in cluster.ignored_configs() {
+            ui.print_err(&format!("{kind}: {}", names.join(", ")))?;
+        }
+        let control = serve_control(&cluster, service.control).await?;
+        let mut started = service.client_config.started(&cluster, control)?;
+        let leases = match service.leases {
+            Some(file) => Some(Leases::open(file).await?),
+            None => None,
+        };
+        if let Some(leases) = &leases {
+            started.log = Some(leases.log().display().to_string());
+            leases.publish(&started)?;
+        }
+        started.print(ui)?;
+        if service.logs_start && !ui.wants_data() {
+            server_start::log_start(ui, &cluster)?;
+        }
+        // All at once: whoever waits for the first line may close the pipe after it.
+        ui.flush()?;
+        let ended = match (service.is_watched, &leases) {
+            (true, _) => watch::run(ui, &cluster, stop_condition.wait()).await,
+            (false, Some(leases)) => {
+                tokio::select! {
+                    () = stop_condition.wait() => {}
+                    () = leases.wait_until_unused() => {}
+                }
+                Ok(())
+            }
+            (false, None) => {
+                stop_condition.wait().await;
+                Ok(())
+            }
+        };
+        if let Some(path) = service.client_config.path {
+            // Nobody can connect with it any more. It may be gone already.
+            let _ = std::fs::remove_file(path);
+        }
+        cluster.stop().await;
+        ended
+    })?
+}
+
+/// Returns where the secret starts in the value of `--sasl` or `--override`. A setting is secret if DescribeConfigs
+/// hides its value, or if it is unknown, because it may be a password.
+fn secret_at(option: &str, value: &str) -> Option<usize> {
+    match option {
+        "sasl" => value.match_indices(':').nth(1).map(|(at, _)| at + 1),
+        "override" => {
+            let (key, _) = value.split_once('=')?;
+            let bare = key.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.'));
+            let known = BROKER_CONFIGS.get(bare.map_or(key, |(_, bare)| bare));
+            known.is_none_or(ConfigKey::is_sensitive).then_some(key.len() + 1)
+        }
+        _ => None,
+    }
+}
+
+/// What ends a broker: SIGINT, SIGTERM and, if asked for, the end of standard input. Signals are caught from the moment
+/// this is created.
+#[derive(Debug)]
+pub struct StopCondition {
+    ignores_interrupt: bool,
+    interrupt: system::Interrupt,
+    terminate: system::Terminate,
+    /// Closes when standard input ends.
+    eof: Option<tokio::sync::mpsc::Receiver<()>>,
+}
+
+impl StopCondition {
+    /// # Errors
+    /// Signals cannot be caught.
+    pub fn new(until_eof: bool) -> std::io::Result<Self> {
+        Ok(Self {
+            ignores_interrupt: false,
+            interrupt: system::interrupt()?,
+            terminate: system::terminate()?,
+            eof: until_eof.then(|| {
+                let (open, ended) = tokio::sync::mpsc::channel(1);
+                // The runtime would wait for one of its own threads, and thus for input, before the process could end.
+                std::thread::spawn(move || {
+                    let _ = std::io::copy(&mut std::io::stdin().lock(), &mut std::io::sink());
+                    drop(open);
+                });
+                ended
+            }),
+        })
+    }
+
+    pub async fn wait(&mut self) {
+        let interrupt = async { while self.interrupt.recv().await.is_some() && self.ignores_interrupt {} };
+        let eof = async {
+            match &mut self.eof {
+                Some(ended) => drop(ended.recv().await),
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            () = interrupt => {}
+            _ = self.terminate.recv() => {}
+            () = eof => {}
+        }
+    }
+}
+
+/// Reads a server.properties file in the encoding that it was saved in, by a script's name too: a broker that misread
+/// `log.dirs` would not find its data.
+pub fn read_properties(path: &Path) -> Result<std::collections::BTreeMap<String, String>, CliError> {
+    let failed = |e: &dyn std::fmt::Display| CliError::failed(format!("{}: {e}", path.display()));
+    let bytes = text::read_bytes(path, text::MAX_SETTINGS_BYTES).map_err(|e| failed(&e))?;
+    let entries = properties::read_as_saved(&bytes).map_err(|e| failed(&e))?;
+    Ok(entries.into_iter().collect())
+}
+
+/// Parses `KEY=VALUE` words.
+pub fn parse_overrides(words: &[String]) -> Result<Vec<(String, String)>, CliError> {
+    let pair = |word: &String| match word.split_once('=') {
+        Some((key, value)) => Ok((key.trim().to_owned(), value.trim().to_owned())),
+        None => Err(CliError::usage(format!("--override {word}: expected KEY=VALUE"))),
+    };
+    words.iter().map(pair).collect()
+}
+
+fn parse_topic(word: &str) -> Result<NewTopic, CliError> {
+    let bad = || CliError::usage(format!("--topic {word}: expected NAME[:PARTITIONS[:RF]]"));
+    let mut parts = word.split(':');
+    let name = parts.next().filter(|n| !n.is_empty()).ok_or_else(bad)?.to_owned();
+    let partitions = parts.next().map_or(Ok(-1), |n| n.parse()).map_err(|_| bad())?;
+    let replication_factor = parts.next().map_or(Ok(-1), |n| n.parse()).map_err(|_| bad())?;
+    if parts.next().is_some() {
+        return Err(bad());
+    }
+    Ok(NewTopic {
+        name,
+        partitions,
+        replication_factor,
+        ..NewTopic::default()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn secrets_on_the_command_line_are_found() {
+        assert_eq!(secret_at("sasl", "plain:alice:pw:2"), Some(12));
+        assert_eq!(secret_at("sasl", "plain"), None);
+        assert_eq!(secret_at("override", "ssl.key.password=abc"), Some(17));
+        assert_eq!(secret_at("override", "listener.name.a.ssl.key.password=abc"), Some(33));
+        assert_eq!(secret_at("override", "my.plugin=abc"), Some(10));
+        assert_eq!(secret_at("override", "num.partitions=3"), None);
+        assert_eq!(secret_at("port", "ssl.key.password=abc"), None);
+    }
+
+    #[test]
+    fn topics_on_the_command_line_are_parsed() {
+        let t = parse_topic("orders:3:1").unwrap_or_else(|e| panic!("{e}"));
+        assert_eq!((t.name.as_str(), t.partitions, t.replication_factor), ("orders", 3, 1));
+        assert_eq!(parse_topic("orders").map(|t| t.partitions).ok(), Some(-1));
+        for bad in ["", ":3", "a:x", "a:1:1:1"] {
+            assert!(parse_topic(bad).is_err(), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! `kt broker --shared NAME`: one broker for several processes, such as the parallel workers of a test run.
+//!
+//! The first process starts the broker in the background. Each process, the first included, then holds a lease: a
+//! connection that ends with the process, however that ends. The broker stops when there are no more leases.
+
+use std::ffi::OsString;
+use std::fs::File;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::io::{BufRead as _, BufReader, IsTerminal as _, Read as _};
+use std::net::TcpStream;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use super::leases::Session;
+use super::{StopCondition, secret_at};
+use crate::args::argv;
+use crate::process::{runtime, system};
+use crate::{CliError, CliResult, Ui};
+
+/// Whoever starts, joins or ends a shared broker locks this file.
+pub const LOCK: &str = "lock";
+
+/// Starts or joins the broker, prints its address, and uses it until standard input ends.
+pub fn run(ui: &mut Ui, name: &str) -> CliResult {
+    let words = broker_words(std::env::args_os().skip(1));
+    argv::hide_secrets(secret_at);
+    let dir = system::create_private_dir().map_err(|e| CliError::failed(e.to_string()))?;
+    let file = dir.join(format!("{:016x}.json", key(name, &words)));
+    let lock = File::create(dir.join(LOCK))?;
+    lock.lock()?;
+    let (session, lease) = match join(&file) {
+        Some(joined) => joined,
+        None => {
+            start(ui, &words, &file)?;
+            join(&file).ok_or_else(|| CliError::failed("the shared broker stopped right after it started"))?
+        }
+    };
+    drop(lock);
+    session.started.print(ui)?;
+    ui.flush()?;
+    runtime::block_on(async {
+        let mut stop_condition = StopCondition::new(true)?;
+        // Ctrl-C reaches this process, too, but the tests may need the broker until they have cleaned up.
+        stop_condition.ignores_interrupt = !std::io::stdin().is_terminal();
+        lease.set_nonblocking(true)?;
+        let lease = tokio::net::TcpStream::from_std(lease)?;
+        tokio::select! {
+            () = stop_condition.wait() => Ok(()),
+            _ = lease.readable() => Err(CliError::failed("the shared broker has ended")),
+        }
+    })?
+}
+
+/// The command line for the broker itself.
+fn broker_words(words: impl Iterator<Item = OsString>) -> Vec<OsString> {
+    let mut kept = Vec::new();
+    let mut is_name = false;
+    for word in words {
+        let text = word.to_string_lossy();
+        match text.as_ref() {
+            _ if is_name => is_name = false,
+            "--shared" => is_name = true,
+            "--until-eof" => {}
+            _ if text.starts_with("--shared=") => {}
+            _ => kept.push(word),
+        }
+    }
+    kept
+}
+
+/// Names the session. A different `kt` or different options mean a different broker.
+fn key(name: &str, words: &[OsString]) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    (name, words, std::env::current_exe().ok()).hash(&mut hasher);
+    hasher.finish()
+}
+
+/// Takes a lease on the broker that the file describes, if it still runs.
+fn join(file: &Path) -> Option<(Session, TcpStream)> {
+    let session: Session = serde_json::from_slice(&std::fs::read(file).ok()?).ok()?;
+    let mut lease = TcpStream::connect(&session.leases).ok()?;
+    let mut greeting = vec![0; session.token.len()];
+    lease.set_read_timeout(Some(std::time::Duration::from_secs(5))).ok()?;
+    lease.read_exact(&mut greeting).ok()?;
+    (greeting == session.token.as_bytes()).then_some((session, lease))
+}
+
+/// Starts the broker in the background, and waits until it is ready.
+fn start(ui: &mut Ui, words: &[OsString], file: &Path) -> CliResult {
+    let log = file.with_extension("log");
+    let mut command = Command::new(std::env::current_exe()?);
+    command
+        .args(words)
+        .arg("--leases")
+        .arg(file)
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(File::create(&log)?);
+    // Ctrl-C must not reach it either.
+    system::detach(&mut command);
+    let mut broker = command.spawn()?;
+    let mut line = String::new();
+    if let Some(output) = broker.stdout.take() {
+        BufReader::new(output).read_line(&mut line)?;
+    }
+    if !line.is_empty() {
+        return Ok(());
+    }
+    let status = broker.wait()?;
+    ui.print_err(std::fs::read_to_string(&log)?.trim_end())?;
+    let _ = std::fs::remove_file(&log);
+    let code = status.code().and_then(|code| u8::try_from(code).ok());
+    Err(CliError::Exit(code.filter(|code| *code != 0).unwrap_or(1)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_broker_gets_the_command_line_without_the_sharing() {
+        let words = |text: &str| text.split(' ').map(OsString::from).collect::<Vec<_>>();
+        let given = words("broker --port 0 --shared tests --tls --until-eof --shared=more --nodes 3");
+        assert_eq!(
+            broker_words(given.into_iter()),
+            words("broker --port 0 --tls --nodes 3")
+        );
+    }
+}

@@ -1,0 +1,69 @@
+//! What `kt broker` prints once it is ready.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliResult, Ui};
+
+pub static STARTED: Shape = Shape {
+    action: "",
+    columns: &[
+        table::text("bootstrap_servers", "address of the broker"),
+        table::text("tls_dir", "directory of the certificates that --tls creates"),
+        table::text("client_config", "properties file for clients"),
+        table::text("control", "address of the HTTP endpoint of --control"),
+        table::text("schema_registry", "URL of the registry of --schema-registry"),
+        table::text("log", "file with the log of a --shared broker"),
+    ],
+};
+
+/// Everything that clients need to know about a running broker.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Started {
+    pub bootstrap_servers: String,
+    pub tls_dir: Option<String>,
+    pub client_config: Option<String>,
+    pub control: Option<String>,
+    pub schema_registry: Option<String>,
+    pub log: Option<String>,
+}
+
+impl Started {
+    /// Prints it, as lines of `key=value` unless `-o` asks for another format.
+    pub fn print(&self, ui: &mut Ui) -> CliResult {
+        let Self {
+            bootstrap_servers: servers,
+            tls_dir,
+            client_config,
+            control,
+            schema_registry,
+            log,
+        } = self.clone();
+        if ui.wants_data() {
+            let mut sheet = Sheet::new(&STARTED);
+            sheet.push(vec![
+                servers.into(),
+                tls_dir.into(),
+                client_config.into(),
+                control.into(),
+                schema_registry.into(),
+                log.into(),
+            ]);
+            return sheet.print(ui);
+        }
+        let lines = [
+            ("bootstrap.servers", Some(servers)),
+            ("tls.dir", tls_dir),
+            ("client.config", client_config),
+            ("control", control),
+            ("schema.registry.url", schema_registry),
+            ("log", log),
+        ];
+        for (key, value) in lines {
+            if let Some(value) = value {
+                writeln!(ui.out(), "{key}={value}")?;
+            }
+        }
+        Ok(())
+    }
+}

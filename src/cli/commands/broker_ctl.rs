@@ -1,0 +1,288 @@
+//! `kt broker-ctl`: observes, breaks and repairs a cluster of `kt broker`. Asks the brokers for their log directories,
+//! then connects to a socket in one of them, so it must run on the same machine. With `--control`, it uses the
+//! cluster's HTTP endpoint.
+
+use std::collections::HashSet;
+use std::fmt::Write as _;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::path::Path;
+
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use serde_json::{Value, json};
+
+use crate::connect::{Access, ServerArgs};
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Ui};
+use kt_broker::control::{self, CLIENT_ID, Command, OPTIONS, VOCABULARY};
+use kt_client::admin::DescribeClusterOptions;
+use kt_client::config::parse_addresses;
+use kt_client::config_def;
+
+/// The address of `--control`, in the environment of `kt dev`.
+pub const CONTROL_VARIABLE: &str = "KT_CONTROL";
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// What to do, see below.
+    #[arg(required = true, value_name = "COMMAND", add = crate::dispatch::completions::of_control_commands())]
+    command: Vec<String>,
+    #[command(flatten)]
+    server: ServerArgs,
+    /// Use the address of 'kt broker --control' instead, which also works from other machines and if no broker runs.
+    /// By default $KT_CONTROL, which 'kt dev --control' sets.
+    #[arg(long, value_name = "HOST:PORT", conflicts_with_all = ["bootstrap_server", "command_config", "context"])]
+    control: Option<String>,
+}
+
+/// The part of the help that explains the commands.
+pub fn commands_help() -> String {
+    let width = VOCABULARY.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
+    let mut text = String::new();
+    for (heading, rows) in [("Commands", VOCABULARY), ("Options of commands", OPTIONS)] {
+        // Writing to a string cannot fail.
+        let _ = writeln!(text, "{heading}:");
+        for (form, what) in rows {
+            let _ = writeln!(text, "  {form:width$}  {what}");
+        }
+        text.push('\n');
+    }
+    text + "Examples:
+  kt broker-ctl kill 2                   (then 'restart 2', and 'wait in-sync')
+  kt broker-ctl fail Produce NOT_ENOUGH_REPLICAS times=3 client=billing
+  kt broker-ctl slow 1 3 200ms
+  kt broker-ctl wait consumed billing orders timeout=5s"
+}
+
+pub static DONE: Shape = Shape {
+    action: "all other commands",
+    columns: &[table::text("command", "what was done"), table::ERROR],
+};
+
+pub static LOGS: Shape = Shape {
+    action: "compact or retain",
+    columns: &[
+        table::text("topic", "name of the topic"),
+        table::number(
+            "partition",
+            "number of the partition, null if the topic failed as a whole",
+        ),
+        table::number("node", "id of the node with this replica"),
+        table::number("bytes_before", "size before the command"),
+        table::number("bytes_after", "size after it"),
+        table::number("segments_before", "number of segments before it"),
+        table::number("segments_after", "number of segments after it"),
+        table::number("log_start_offset", "first offset that is left"),
+        table::ERROR,
+    ],
+};
+
+pub static NODES: Shape = Shape {
+    action: "show nodes",
+    columns: &[
+        table::number("node", "id of the node"),
+        table::boolean("running", "whether it runs"),
+        table::boolean("controller", "whether it is the active controller"),
+        table::number("leaders", "number of partitions that it leads"),
+        table::text("address", "where clients reach it"),
+    ],
+};
+
+pub static PARTITIONS: Shape = Shape {
+    action: "show partitions",
+    columns: &[
+        table::text("topic", "name of the topic").above(),
+        table::number("partition", "number of the partition"),
+        table::number("leader", "id of the leader"),
+        table::number("leader_epoch", "number of changes of the leader").headed("EPOCH"),
+        table::list("replicas", "ids of the nodes with a replica"),
+        table::list("isr", "ids of those in sync"),
+        table::number("log_start_offset", "first offset").headed("START"),
+        table::number("high_watermark", "offset after the last committed record").headed("END"),
+    ],
+};
+
+pub static GROUPS: Shape = Shape {
+    action: "show groups",
+    columns: &[
+        table::text("group", "name of the group"),
+        table::text("type", "classic, consumer, share or streams"),
+        table::text("state", "Kafka's name for its state"),
+        table::number("coordinator", "id of the node that coordinates it"),
+        table::number("members", "number of members"),
+        table::number("lag", "number of committed records that it has not consumed"),
+    ],
+};
+
+pub static FAULTS: Shape = Shape {
+    action: "show faults",
+    columns: &[table::text("command", "the command that sets the fault")],
+};
+
+/// The fields of answers, and what is in them.
+const RESPONSE_FIELDS: &[(&str, &Shape)] = &[
+    ("logs", &LOGS),
+    ("nodes", &NODES),
+    ("partitions", &PARTITIONS),
+    ("groups", &GROUPS),
+    ("faults", &FAULTS),
+];
+
+/// Sends the command, and prints the answer.
+///
+/// # Errors
+/// The address is not that of a `kt broker` on this machine, or the broker rejects the command.
+pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+    let command = match args.command.as_slice() {
+        // As in the body of an HTTP request.
+        [line] => line.parse(),
+        words => Command::from_words(words.iter().cloned()),
+    };
+    let command = command.map_err(|e| CliError::usage(e.to_string()))?;
+    let default = || std::env::var(CONTROL_VARIABLE).ok().filter(|_| !args.server.is_given());
+    let answer = match args.control.clone().or_else(default) {
+        Some(address) => send_by_http(&address, &command)?,
+        None => send_to_cluster(ui, &args, &command).await?,
+    };
+    print(ui, &command, &answer)
+}
+
+async fn send_to_cluster(ui: &mut Ui, args: &Args, command: &Command) -> CliResult<Value> {
+    let access = Access::change_if(!matches!(command, Command::Show(_) | Command::Wait(..)));
+    let mut target = args.server.choose(ui)?.open(ui, access)?;
+    // Faults do not affect this client.
+    target.connect.props.set("client.id", CLIENT_ID);
+    if let Some(answer) = send_to_stand_in(target.bootstrap_servers(), command) {
+        return answer;
+    }
+    let admin = target.admin_without_warnings().await?;
+    let nodes = admin.describe_cluster(DescribeClusterOptions::default()).await?.nodes;
+    // Whoever answers first will do: a broker that was just killed does not answer at all.
+    let ask = |id: i32| {
+        let admin = &admin;
+        async move { admin.describe_log_dirs(&[id]).await }
+    };
+    let mut asked: FuturesUnordered<_> = nodes.iter().map(|node| ask(node.id)).collect();
+    let mut failure = CliError::failed("the brokers report no log directory");
+    let mut logs = Vec::new();
+    while let Some(answer) = asked.next().await {
+        let Some((_, dirs)) = answer.into_iter().next() else {
+            continue;
+        };
+        let dir = match dirs {
+            Ok(dirs) => dirs.into_iter().next(),
+            Err(e) => {
+                failure = e.into();
+                continue;
+            }
+        };
+        match dir.map(|dir| send(Path::new(&dir.log_dir), command)) {
+            // Brokers that run in processes of their own compact their own logs.
+            Some(Ok(answer)) if matches!(command, Command::Maintain(..)) => logs.push(answer),
+            Some(Ok(answer)) => return Ok(answer),
+            Some(Err(e)) => failure = e,
+            None => {}
+        }
+    }
+    merge(&logs).ok_or(failure)
+}
+
+/// Joins the answers of all brokers. Brokers in one process give the same answer.
+fn merge(answers: &[Value]) -> Option<Value> {
+    let mut seen = HashSet::new();
+    let rows = answers.iter().filter_map(|answer| answer["logs"].as_array()).flatten();
+    let is_new = |row: &&Value| seen.insert((row["node"].to_string(), row["partition"].to_string()));
+    let rows: Vec<&Value> = rows.filter(is_new).collect();
+    match rows.is_empty() {
+        true => answers.first().cloned(),
+        false => Some(json!({"logs": rows})),
+    }
+}
+
+fn send(dir: &Path, command: &Command) -> CliResult<Value> {
+    let failed = |e: std::io::Error| {
+        CliError::failed(format!(
+            "{}: {e} (kt broker-ctl needs a kt broker on this machine)",
+            dir.display()
+        ))
+    };
+    control::connect(dir)
+        .and_then(|socket| exchange(socket, command))
+        .map_err(failed)
+}
+
+/// Sends the command to the cluster that has one of the servers as a node that is down. Returns `None` if there is no
+/// such cluster on this machine.
+fn send_to_stand_in(servers: &str, command: &Command) -> Option<CliResult<Value>> {
+    let addresses = parse_addresses(&config_def::list(servers)).ok()?;
+    addresses.iter().find_map(|address| {
+        let socket = control::connect_to_stand_in(&address.host, address.port).ok()?;
+        // Another cluster may have taken the free port.
+        let is_taken = TcpStream::connect((address.host.as_str(), address.port)).is_ok();
+        let failed = |e| CliError::failed(format!("the cluster of {address}: {e}"));
+        (!is_taken).then(|| exchange(socket, command).map_err(failed))
+    })
+}
+
+/// Longer answers come from some other program. A partition takes about 200 bytes.
+const MAX_ANSWER_BYTES: u64 = 64 << 20;
+
+fn exchange(mut socket: impl Read + Write, command: &Command) -> std::io::Result<Value> {
+    socket.write_all(format!("{command}\n").as_bytes())?;
+    let mut line = String::new();
+    BufReader::new(socket.take(MAX_ANSWER_BYTES)).read_line(&mut line)?;
+    Ok(serde_json::from_str(&line)?)
+}
+
+fn send_by_http(address: &str, command: &Command) -> CliResult<Value> {
+    let address = address.strip_prefix("http://").unwrap_or(address).trim_end_matches('/');
+    let failed = |e: std::io::Error| CliError::failed(format!("{address}: {e}"));
+    let body = command.to_string();
+    let head = format!(
+        "POST / HTTP/1.1\r\nHost: {address}\r\nContent-Length: {}\r\n\r\n",
+        body.len()
+    );
+    let mut stream = TcpStream::connect(address).map_err(failed)?;
+    stream.write_all(format!("{head}{body}").as_bytes()).map_err(failed)?;
+    let mut answer = String::new();
+    stream
+        .take(MAX_ANSWER_BYTES)
+        .read_to_string(&mut answer)
+        .map_err(failed)?;
+    let json = answer
+        .split_once("\r\n\r\n")
+        .and_then(|(_, body)| serde_json::from_str(body).ok());
+    json.ok_or_else(|| CliError::failed(format!("{address} is not the address of 'kt broker --control'")))
+}
+
+fn print(ui: &mut Ui, command: &Command, answer: &Value) -> CliResult {
+    let error = answer["error"].as_str();
+    for (field, shape) in RESPONSE_FIELDS {
+        let Some(rows) = answer[*field].as_array() else {
+            continue;
+        };
+        let mut sheet = Sheet::new(shape);
+        for row in rows {
+            sheet.push(shape.columns.iter().map(|c| row[c.name].clone()).collect());
+        }
+        return sheet.print(ui);
+    }
+    match (command, error) {
+        (Command::Maintain(_, topic), Some(error)) => {
+            let mut row = vec![json!(topic)];
+            row.resize(LOGS.columns.len() - 1, Value::Null);
+            row.push(json!(error));
+            let mut sheet = Sheet::new(&LOGS);
+            sheet.push(row);
+            sheet.print_changes(ui)
+        }
+        (_, Some(error)) if !ui.wants_data() => Err(CliError::failed(error)),
+        (_, None) if !ui.wants_data() => Ok(()),
+        _ => {
+            let mut sheet = Sheet::new(&DONE);
+            sheet.push(vec![json!(command.to_string()), json!(error)]);
+            sheet.print_changes(ui)
+        }
+    }
+}

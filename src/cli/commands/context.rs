@@ -1,0 +1,293 @@
+//! `kt context`: lists, selects and changes contexts (named clusters).
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde_json::json;
+use toml_edit::Table;
+
+use crate::connect::contexts_file::{self, Contexts};
+use crate::connect::{Choice, ConnectionOptions, Source};
+use crate::process::runtime;
+use crate::ui::Format;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Ui};
+use kt_client::config_def;
+use kt_client::probe::Finding;
+
+/// Shown in place of a password (Kafka: `Password.HIDDEN`).
+const HIDDEN: &str = "[hidden]";
+/// How long to look for the id of a protected cluster.
+const IDENTIFY_LIMIT: Duration = Duration::from_secs(2);
+
+#[derive(Debug, clap::Subcommand)]
+pub enum Command {
+    /// List the contexts and mark the one in use
+    List,
+    /// Switch to a context
+    Use {
+        /// Name of the context.
+        name: String,
+    },
+    /// Show a context, by default the current one
+    Show {
+        /// Name of the context.
+        name: Option<String>,
+    },
+    /// Add a context
+    Add {
+        /// Name of the context.
+        name: String,
+        #[command(flatten)]
+        settings: Settings,
+    },
+    /// Change settings of a context
+    Edit {
+        /// Name of the context.
+        name: String,
+        #[command(flatten)]
+        settings: Settings,
+    },
+    /// Remove a context
+    Remove {
+        /// Name of the context.
+        name: String,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Settings {
+    /// Brokers to connect to, HOST:PORT, comma-separated.
+    #[arg(long, value_name = "SERVERS")]
+    bootstrap_server: Option<String>,
+    /// Client properties file.
+    #[arg(long, value_name = "FILE")]
+    command_config: Option<PathBuf>,
+    /// Client property, overriding the file. KEY= removes it. Repeatable.
+    #[arg(long = "property", value_name = "KEY=VALUE")]
+    properties: Vec<String>,
+    /// Refuse changes to this cluster without --yes, even if it is not addressed by the context. --protected=false
+    /// allows them again.
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true", value_name = "BOOL")]
+    protected: Option<bool>,
+}
+
+pub static CONTEXTS: Shape = Shape {
+    action: "",
+    columns: &[
+        table::text(
+            "current",
+            "* for the context that commands use; none if a variable names the cluster",
+        ),
+        table::text("name", "name of the context"),
+        table::text("bootstrap_server", "its brokers"),
+        table::boolean("protected", "whether changes need --yes"),
+        table::text("cluster_id", "id of the cluster, if protected"),
+    ],
+};
+
+pub static CONTEXT: Shape = Shape {
+    action: "",
+    columns: &[
+        table::text("name", "name of the context"),
+        table::text("bootstrap_server", "its brokers"),
+        table::text("command_config", "file with client properties"),
+        table::boolean("protected", "whether changes need --yes"),
+        table::object("properties", "client properties, without passwords"),
+    ],
+};
+
+pub static CHANGED: Shape = Shape {
+    action: "",
+    columns: &[table::text("name", "name of the context"), table::ERROR],
+};
+
+/// # Errors
+/// The contexts file cannot be read or written, the context does not exist, or a setting is invalid.
+pub fn run(ui: &mut Ui, command: Command) -> CliResult {
+    let changed = match &command {
+        Command::List | Command::Show { .. } => None,
+        Command::Use { name } | Command::Add { name, .. } | Command::Edit { name, .. } | Command::Remove { name } => {
+            Some(name.clone())
+        }
+    };
+    act(ui, command)?;
+    if let Some(name) = changed.filter(|_| ui.wants_data()) {
+        let mut sheet = Sheet::new(&CHANGED);
+        sheet.push(vec![json!(name), json!(null)]);
+        sheet.print(ui)?;
+    }
+    Ok(())
+}
+
+fn act(ui: &mut Ui, command: Command) -> CliResult {
+    match command {
+        Command::List => list(ui),
+        Command::Use { name } => contexts_file::edit(|all, file| {
+            all.pick(Some(&name))?;
+            contexts_file::set(file, "current", &name);
+            Ok(())
+        }),
+        Command::Show { name } => show(ui, name.as_deref()),
+        Command::Add { name, settings } => {
+            contexts_file::edit(|all, file| {
+                if all.contexts.contains_key(&name) {
+                    let word = crate::ui::terminal::shell_word(&name);
+                    let text = format!("context '{name}' already exists; change it with 'kt context edit {word}'");
+                    return Err(CliError::failed(text));
+                }
+                settings.apply(contexts_file::table(contexts_file::contexts_table(file), &name))?;
+                settings.require_servers()
+            })?;
+            identify(ui, &name)
+        }
+        Command::Edit { name, settings } => {
+            contexts_file::edit(|all, file| {
+                all.pick(Some(&name))?;
+                settings.apply(contexts_file::table(contexts_file::contexts_table(file), &name))
+            })?;
+            identify(ui, &name)
+        }
+        Command::Remove { name } => contexts_file::edit(|all, file| {
+            all.pick(Some(&name))?;
+            contexts_file::contexts_table(file).remove(&name);
+            if all.current.as_ref() == Some(&name) {
+                file.remove("current");
+            }
+            Ok(())
+        }),
+    }
+}
+
+impl Settings {
+    fn require_servers(&self) -> CliResult {
+        let in_property = self.properties.iter().any(|p| p.starts_with("bootstrap.servers="));
+        if self.bootstrap_server.is_some() || self.command_config.is_some() || in_property {
+            return Ok(());
+        }
+        Err(CliError::usage(
+            "a context needs --bootstrap-server, or --command-config with bootstrap.servers",
+        ))
+    }
+
+    /// Writes the given settings to a context's table.
+    fn apply(&self, context: &mut Table) -> CliResult {
+        if let Some(servers) = &self.bootstrap_server {
+            kt_client::config::parse_addresses(&config_def::list(servers)).map_err(|_| {
+                CliError::usage(format!(
+                    "--bootstrap-server {servers}: expected HOST:PORT, comma-separated"
+                ))
+            })?;
+            contexts_file::set(context, "bootstrap-server", servers);
+            // It may be another cluster.
+            context.remove("cluster-id");
+        }
+        if let Some(file) = &self.command_config {
+            let full = file
+                .canonicalize()
+                .map_err(|e| CliError::failed(format!("{}: {e}", file.display())))?;
+            contexts_file::set(context, "command-config", full.to_string_lossy().into_owned());
+        }
+        if let Some(protected) = self.protected {
+            contexts_file::set(context, "protected", protected);
+        }
+        for property in &self.properties {
+            let expected = || CliError::usage(format!("--property {property}: expected KEY=VALUE"));
+            let (key, value) = property.split_once('=').ok_or_else(expected)?;
+            let properties = contexts_file::table(context, "properties");
+            match value {
+                "" => drop(properties.remove(key)),
+                _ => contexts_file::set(properties, key, value),
+            }
+            if properties.is_empty() {
+                context.remove("properties");
+            }
+        }
+        Ok(())
+    }
+}
+
+/// If the context is protected, asks the cluster for its id. Without it, only the addresses could be recognized.
+fn identify(ui: &mut Ui, name: &str) -> CliResult {
+    let Some((_, context)) = Contexts::load()?.pick(Some(name))? else {
+        return Ok(());
+    };
+    if !context.protected || context.cluster_id.is_some() {
+        return Ok(());
+    }
+    let servers = Choice::with_context(ui.invocation, Some(name), ConnectionOptions::default())?.servers()?;
+    let finding = runtime::block_on(async { servers.survey(tokio::time::Instant::now() + IDENTIFY_LIMIT).await })?;
+    let why = match finding {
+        Finding::Up(view) | Finding::BrokersUnreachable { view, .. } => match view.cluster_id {
+            Some(id) => return contexts_file::set_cluster_id(name, &id),
+            None => "the cluster has no id".to_owned(),
+        },
+        Finding::Down(_) => finding.lines().join("; "),
+    };
+    ui.print_err(&format!(
+        "saved, but cannot identify the cluster ({why}); until the first connection with --context {name}, only its \
+         addresses are protected"
+    ))
+}
+
+fn list(ui: &mut Ui) -> CliResult {
+    let all = Contexts::load()?;
+    if all.contexts.is_empty() && matches!(ui.format(), Format::Kafka | Format::Table) {
+        let file = Contexts::path().map_or("the contexts file".into(), |p| p.display().to_string());
+        return ui.print_err(&format!("no contexts in {file}; add one with 'kt context add'"));
+    }
+    let choose = |name| Choice::with_context(ui.invocation, name, ConnectionOptions::default()).ok();
+    let by_variable = choose(None).filter(|choice| matches!(choice.source(), Source::Variable(_)));
+    let mut sheet = Sheet::new(&CONTEXTS);
+    for (name, c) in &all.contexts {
+        let current = all.current.as_ref() == Some(name) && by_variable.is_none();
+        let chosen = choose(Some(name)).filter(|choice| matches!(choice.source(), Source::Context(_)));
+        let servers = chosen.as_ref().map(Choice::bootstrap_servers);
+        sheet.push(vec![
+            json!(if current { "*" } else { "" }),
+            json!(name),
+            json!(servers.or(c.bootstrap_server.as_deref())),
+            json!(c.protected),
+            json!(c.cluster_id),
+        ]);
+    }
+    sheet.print(ui)?;
+    match by_variable {
+        Some(choice) => ui.print_err(&format!(
+            "{} is set, so commands without --context connect to {}",
+            choice.source(),
+            choice.bootstrap_servers()
+        )),
+        None => Ok(()),
+    }
+}
+
+fn show(ui: &mut Ui, name: Option<&str>) -> CliResult {
+    let Some((name, mut context)) = Contexts::load()?.pick(name)? else {
+        return Err(CliError::failed("no current context; choose one with 'kt context use'"));
+    };
+    let secrets = context
+        .properties
+        .iter_mut()
+        .filter(|(key, _)| config_def::is_password(key));
+    secrets.for_each(|(_, value)| HIDDEN.clone_into(value));
+    if ui.wants_data() {
+        let mut sheet = Sheet::new(&CONTEXT);
+        sheet.push(vec![
+            json!(name),
+            json!(context.bootstrap_server),
+            json!(context.command_config),
+            json!(context.protected),
+            json!(context.properties),
+        ]);
+        return sheet.print(ui);
+    }
+    let one = Contexts {
+        current: None,
+        contexts: BTreeMap::from([(name, context)]),
+    };
+    let text = toml_edit::ser::to_string_pretty(&one).map_err(|e| CliError::failed(e.to_string()))?;
+    write!(ui.out(), "{text}")?;
+    Ok(())
+}

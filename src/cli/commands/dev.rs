@@ -1,0 +1,90 @@
+//! `kt dev -- COMMAND`: starts a broker, runs a command against it, and returns the command's exit code.
+
+use std::io::Write as _;
+use std::process::ExitStatus;
+
+use tokio::process::Command;
+
+use super::broker;
+use super::broker_ctl::CONTROL_VARIABLE;
+use crate::connect::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
+use crate::process::system;
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    #[command(flatten)]
+    broker: broker::Args,
+    /// Command to run, with its arguments. KT_BOOTSTRAP_SERVER and BOOTSTRAP_SERVERS contain the broker's address,
+    /// KT_CLIENT_CONFIG the path of a properties file with which clients can connect, and KT_CONTROL the address of
+    /// --control. SCHEMA_REGISTRY_URL contains that of --schema-registry.
+    #[arg(last = true, required = true)]
+    command: Vec<String>,
+}
+
+/// Starts the broker, runs the command, stops the broker.
+///
+/// # Errors
+/// The broker or the command cannot be started. If the command fails, [`CliError::Exit`] with its exit code (128 + N if
+/// signal N killed it).
+pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+    let (builder, client_config) = args.broker.prepare(0)?;
+    let cluster = broker::start_cluster(builder).await?;
+    let servers = cluster.bootstrap_servers().to_string();
+    let control = broker::serve_control(&cluster, args.broker.control()).await?;
+    let mut config_file = tempfile::Builder::new()
+        .prefix("kt-client-")
+        .suffix(".properties")
+        .tempfile()?;
+    config_file.write_all(client_config.text(&cluster).as_bytes())?;
+    let (program, rest) = args
+        .command
+        .split_first()
+        .ok_or_else(|| CliError::usage("no command given after --"))?;
+    let mut command = Command::new(program);
+    command
+        .args(rest)
+        .env(BOOTSTRAP_VARIABLE, &servers)
+        .env("BOOTSTRAP_SERVERS", &servers)
+        .env(CONFIG_VARIABLE, config_file.path())
+        .kill_on_drop(true);
+    if let Some(address) = control {
+        command.env(CONTROL_VARIABLE, address.to_string());
+    }
+    if let Some(url) = broker::schema_registry_url(&cluster) {
+        command.env("SCHEMA_REGISTRY_URL", url);
+    }
+    system::terminate_with_parent(&mut command);
+    let child = command.spawn();
+    let ended = match child {
+        Ok(child) => wait(child).await,
+        Err(e) => Err(e),
+    };
+    cluster.stop().await;
+    match ended {
+        Ok(status) => match system::exit_code(status) {
+            0 => Ok(()),
+            code => Err(CliError::Exit(code)),
+        },
+        Err(e) => {
+            ui.print_err(&format!("{program}: {e}"))?;
+            Err(CliError::Exit(127))
+        }
+    }
+}
+
+/// Waits for the child and forwards SIGTERM to it. (SIGINT from the terminal reaches both.)
+async fn wait(mut child: tokio::process::Child) -> std::io::Result<ExitStatus> {
+    let mut terminate = system::terminate()?;
+    let mut interrupt = system::interrupt()?;
+    loop {
+        tokio::select! {
+            status = child.wait() => return status,
+            _ = terminate.recv() => if let Some(pid) = child.id().and_then(|p| i32::try_from(p).ok()) {
+                // The child has not been reaped yet, so the pid is still its own.
+                let _ = system::send_signal(pid, libc::SIGTERM);
+            },
+            _ = interrupt.recv() => {}
+        }
+    }
+}

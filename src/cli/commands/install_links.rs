@@ -1,0 +1,70 @@
+//! `kt install-links DIR`: creates links to this binary, named like Kafka's scripts.
+
+use std::env::consts::EXE_SUFFIX;
+use std::path::{Path, PathBuf};
+
+use serde_json::json;
+
+use crate::dispatch::multicall::all_scripts;
+use crate::process::system;
+use crate::ui::OutputArgs;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Directory for the links. Created if missing.
+    dir: PathBuf,
+    /// Replace existing files.
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+pub static LINKS: Shape = Shape {
+    action: "",
+    columns: &[table::text("link", "path of the link"), table::ERROR],
+};
+
+/// Links every script's name, with and without `.sh`. If a name is taken, creates no links unless `--force` is given.
+pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
+    args.output.apply(ui)?;
+    let binary = std::env::current_exe()?;
+    std::fs::create_dir_all(&args.dir).map_err(|e| CliError::failed(format!("{}: {e}", args.dir.display())))?;
+    let links: Vec<PathBuf> = all_scripts()
+        .flat_map(|t| [format!("{}.sh", t.script), t.script.to_string()])
+        .map(|name| args.dir.join(name + EXE_SUFFIX))
+        .collect();
+    if let Some(taken) = links.iter().find(|l| !args.force && taken(l, &binary)) {
+        return Err(CliError::failed(format!(
+            "{} already exists; use --force to replace it",
+            taken.display()
+        )));
+    }
+    let mut sheet = Sheet::new(&LINKS);
+    for link in &links {
+        let error = replace(&binary, link).err().map(|e| e.to_string());
+        sheet.push(vec![json!(link.display().to_string()), json!(error)]);
+        if error.is_some() {
+            break;
+        }
+    }
+    if ui.wants_data() {
+        return sheet.print_changes(ui);
+    }
+    sheet.outcome()?;
+    writeln!(ui.out(), "created {} links in {}", links.len(), args.dir.display())?;
+    Ok(())
+}
+
+fn taken(link: &Path, binary: &Path) -> bool {
+    link.symlink_metadata().is_ok() && std::fs::read_link(link).ok().as_deref() != Some(binary)
+}
+
+fn replace(binary: &Path, link: &Path) -> std::io::Result<()> {
+    if link.symlink_metadata().is_ok() {
+        std::fs::remove_file(link)?;
+    }
+    system::link(binary, link)
+}

@@ -1,0 +1,15 @@
+//! `kt`'s own commands, which clap parses.
+
+pub mod broker;
+pub mod broker_ctl;
+pub mod container;
+pub mod context;
+pub mod dev;
+pub mod install_links;
+pub mod ready;
+#[cfg(feature = "schemas")]
+pub mod schema;
+#[cfg(feature = "schemas")]
+pub mod schema_registry;
+pub mod status;
+pub mod tour;

@@ -1,0 +1,266 @@
+//! `kt schema check`: whether a new schema can replace older ones.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::json;
+
+use super::file::{SchemaArgs, kind_of, parse, parse_with, read};
+use super::proto::{self, Imports};
+use super::registry::RegistryArgs;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Ui};
+use kt_schemas::client::{Client, Setting};
+use kt_schemas::protobuf::{Sources, is_descriptor};
+use kt_schemas::registry::Level;
+use kt_schemas::{Dependency, Schema, SchemaType};
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    #[command(flatten)]
+    schema: SchemaArgs,
+    /// Files with the older schemas, the newest last. Needs no registry.
+    #[arg(long, value_name = "FILE", num_args = 1.., required_unless_present = "subject")]
+    against: Vec<PathBuf>,
+    /// BACKWARD: the new schema reads old records. FORWARD: the old schemas read new records. FULL: both. These levels
+    /// compare with the newest old schema. Add `_TRANSITIVE` to compare with all.
+    #[arg(long, default_value = "BACKWARD", conflicts_with = "subject")]
+    level: String,
+    /// File that the schemas refer to, with the name they use for it if that differs. Imports of .proto files are
+    /// found without it. Repeatable.
+    #[arg(long = "import", value_name = "[NAME=]FILE", conflicts_with = "subject")]
+    imports: Vec<String>,
+    /// Ask the registry whether the schema is compatible with this subject.
+    #[arg(long, conflicts_with = "against")]
+    subject: Option<String>,
+    /// Compare it only with this version of the subject.
+    #[arg(long, requires = "subject")]
+    version: Option<String>,
+}
+
+pub static FAULTS: Shape = Shape {
+    action: "",
+    columns: &[
+        table::text("against", "the older schema: a file, or a subject"),
+        table::text("error", "why the new schema is not compatible with it"),
+    ],
+};
+
+fn level(name: &str) -> CliResult<Level> {
+    name.parse().map_err(|_| {
+        CliError::usage(format!(
+            "there is no level '{name}': use NONE, BACKWARD, FORWARD, FULL, BACKWARD_TRANSITIVE, FORWARD_TRANSITIVE or \
+             FULL_TRANSITIVE"
+        ))
+    })
+}
+
+/// # Errors
+/// The schemas are not compatible, cannot be read, or the registry does not answer.
+pub fn run(ui: &mut Ui, args: &Args, registry: &RegistryArgs) -> CliResult {
+    let found = match &args.subject {
+        Some(subject) => against_subject(&registry.client(ui)?, subject, args)?,
+        None => against_files(args)?,
+    };
+    report(ui, &found)
+}
+
+fn against_subject(registry: &Client, subject: &str, args: &Args) -> CliResult<Vec<(String, String)>> {
+    let mut schema = args.schema.read()?;
+    if schema.kind == SchemaType::Protobuf && !is_descriptor(&schema.text) {
+        let sources = checked_proto(args, &[])?;
+        let imports = Imports {
+            registry,
+            subject,
+            given: &[],
+            may_register: false,
+        };
+        schema = match imports.schema(&sources)? {
+            Ok(schema) => schema,
+            // A check changes nothing, and the registry cannot judge a schema whose imports it lacks.
+            Err(_) => {
+                let new = Schema::Protobuf(sources.schema().map_err(proto::failed)?);
+                return against_versions(registry, subject, args.version.as_deref(), &new);
+            }
+        };
+    }
+    let faults = registry.incompatibilities(subject, args.version.as_deref(), &schema)?;
+    Ok(faults
+        .map(|messages| registry_faults(subject, messages))
+        .unwrap_or_default())
+}
+
+/// Compares a schema with the versions of a subject here, by the subject's level.
+fn against_versions(
+    registry: &Client,
+    subject: &str,
+    only: Option<&str>,
+    new: &Schema,
+) -> CliResult<Vec<(String, String)>> {
+    let level = level(&registry.setting(Setting::Compatibility, Some(subject))?)?;
+    let find = |version: &str| match registry.version(subject, version) {
+        Err(e) if e.is_not_found() && only.is_none_or(|only| only == "latest") => Ok(None),
+        found => found.map(Some),
+    };
+    let mut versions = Vec::from_iter(find(only.unwrap_or("latest"))?);
+    if only.is_none() && level.is_transitive() {
+        for number in (1..versions.first().map_or(0, |latest| latest.version)).rev() {
+            versions.extend(find(&number.to_string())?);
+        }
+    }
+    let mut found = Vec::new();
+    for old in versions {
+        let name = format!("{subject} version {}", old.version);
+        let (forward, backward) = level.faults(new, &registry.parse(&name, &old.schema)?);
+        found.extend(forward.into_iter().chain(backward).map(|fault| (name.clone(), fault)));
+    }
+    Ok(found)
+}
+
+/// Reads the new schema, a `.proto` file that must keep all rules of `protoc`.
+fn checked_proto(args: &Args, imports: &[Dependency]) -> CliResult<Sources> {
+    let sources = proto::load(args.schema.path(), &args.schema.directories(), imports)?;
+    sources.check().map_err(proto::failed)?;
+    Ok(sources)
+}
+
+/// Returns the faults that a registry found, each with the version that it compared the schema with.
+fn registry_faults(subject: &str, messages: Vec<String>) -> Vec<(String, String)> {
+    let version = messages
+        .iter()
+        .find_map(|message| message.strip_prefix("{oldSchemaVersion: ")?.strip_suffix('}'));
+    let against = version.map_or_else(|| subject.to_owned(), |version| format!("{subject} version {version}"));
+    let about = [
+        "{oldSchemaVersion:",
+        "{oldSchema:",
+        "{validateFields:",
+        "{compatibility:",
+    ];
+    let is_fault = |message: &String| !about.iter().any(|start| message.starts_with(start));
+    let mut faults: Vec<String> = messages.into_iter().filter(is_fault).collect();
+    if faults.is_empty() {
+        faults.push("not compatible".to_owned());
+    }
+    faults.into_iter().map(|fault| (against.clone(), fault)).collect()
+}
+
+fn against_files(args: &Args) -> CliResult<Vec<(String, String)>> {
+    let level = level(&args.level)?;
+    let imports = args.imports.iter().map(|i| import(i)).collect::<CliResult<Vec<_>>>()?;
+    let new = match args.schema.read()?.kind {
+        SchemaType::Protobuf => Schema::Protobuf(checked_proto(args, &imports)?.schema().map_err(proto::failed)?),
+        kind => parse(args.schema.path(), kind, &imports)?,
+    };
+    let skipped = match level.is_transitive() {
+        true => 0,
+        false => args.against.len().saturating_sub(1),
+    };
+    let mut found = Vec::new();
+    for path in args.against.iter().skip(skipped) {
+        let old = parse_with(path, kind_of(path, &read(path)?), &imports, &args.schema.directories())?;
+        let name = path.display().to_string();
+        let (forward, backward) = level.faults(&new, &old);
+        found.extend(forward.into_iter().chain(backward).map(|fault| (name.clone(), fault)));
+    }
+    Ok(found)
+}
+
+/// Reads `NAME=FILE` or `FILE`.
+fn import(text: &str) -> CliResult<Dependency> {
+    let (name, file) = text.split_once('=').unwrap_or((text, text));
+    Ok(Dependency {
+        name: name.to_owned(),
+        text: read(Path::new(file))?,
+    })
+}
+
+fn report(ui: &mut Ui, found: &[(String, String)]) -> CliResult {
+    if ui.wants_data() {
+        let mut sheet = Sheet::new(&FAULTS);
+        for (against, fault) in found {
+            sheet.push(vec![json!(against), json!(fault)]);
+        }
+        sheet.print(ui)?;
+    } else {
+        for (against, fault) in found {
+            writeln!(ui.out(), "{against}: {}", plain(fault))?;
+        }
+    }
+    match found.is_empty() {
+        true => Ok(()),
+        false => Err(CliError::reported()),
+    }
+}
+
+/// The registry's messages look like objects: `{errorType:'T', description:'D', additionalInfo:'I'}`. Returns the
+/// parts meant for people, on one line.
+fn plain(fault: &str) -> String {
+    let part = |name: &str| {
+        let (_, rest) = fault.split_once(&format!("{name}:"))?;
+        let quote = rest.chars().next().filter(|c| matches!(c, '\'' | '"'))?;
+        let rest = &rest[1..];
+        let ends = [format!("{quote}, additionalInfo:"), format!("{quote}, description:")];
+        let end = ends.iter().filter_map(|end| rest.find(end.as_str())).min();
+        Some(match end {
+            Some(end) => &rest[..end],
+            None => {
+                let text = rest.strip_suffix('}').unwrap_or(rest);
+                text.strip_suffix(['\'', '"']).unwrap_or(text)
+            }
+        })
+    };
+    let text = match (
+        part("description"),
+        part("additionalInfo").filter(|info| !info.is_empty()),
+    ) {
+        (Some(description), Some(info)) => format!("{description} ({info})"),
+        (Some(description), None) => description.to_owned(),
+        (None, _) => fault.to_owned(),
+    };
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn levels_have_the_registrys_names() {
+        let parsed = |name| {
+            let level = level(name).unwrap();
+            (level.is_backward(), level.is_forward(), level.is_transitive())
+        };
+        assert_eq!(parsed("backward"), (true, false, false));
+        assert_eq!(parsed("FORWARD_TRANSITIVE"), (false, true, true));
+        assert_eq!(parsed("FULL"), (true, true, false));
+        assert!(level("NONE_TRANSITIVE").is_err() && level("").is_err());
+    }
+
+    #[test]
+    fn a_registry_tells_the_version() {
+        let messages = [
+            "{errorType:'A'}",
+            "{oldSchemaVersion: 3}",
+            "{oldSchema: '\"int\"'}",
+            "{validateFields: 'false'}",
+        ];
+        let faults = registry_faults("s", messages.map(str::to_owned).to_vec());
+        assert_eq!(faults, [("s version 3".to_owned(), "{errorType:'A'}".to_owned())]);
+        assert_eq!(registry_faults("s", Vec::new()).len(), 1);
+    }
+
+    #[test]
+    fn a_fault_is_one_plain_line() {
+        let avro = "{errorType:'TYPE_MISMATCH', description:'The type (path '/fields/0') of a field\nchanged', \
+                    additionalInfo:'reader type: INT'}";
+        assert_eq!(
+            plain(avro),
+            "The type (path '/fields/0') of a field changed (reader type: INT)"
+        );
+        let json = r#"{errorType:"PROPERTY_ADDED", description:"The new schema has 'a'"#.to_owned() + "'}";
+        assert_eq!(plain(&json), "The new schema has 'a'");
+        assert_eq!(
+            plain("Incompatible because of different schema type"),
+            "Incompatible because of different schema type"
+        );
+    }
+}

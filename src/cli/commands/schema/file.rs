@@ -1,0 +1,172 @@
+//! Schemas in files.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use super::proto;
+use crate::records::record_format::schema_file;
+use crate::{CliError, CliResult};
+use kt_schemas::client::{Reference, SchemaText};
+use kt_schemas::{Dependency, Schema, SchemaType};
+
+#[derive(Debug, clap::Args)]
+pub struct SchemaArgs {
+    /// File with the schema.
+    #[arg(value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    file: PathBuf,
+    /// Type of the schema: avro, json or protobuf. By default, detected from the file.
+    #[arg(long = "type", value_name = "TYPE")]
+    kind: Option<String>,
+    /// Directory with files that a .proto file imports. Its own directory and that one's parents are searched after
+    /// it. Repeatable.
+    #[arg(short = 'I', long = "proto-path", value_name = "DIR", value_hint = clap::ValueHint::DirPath)]
+    proto_path: Vec<PathBuf>,
+}
+
+impl SchemaArgs {
+    pub fn path(&self) -> &Path {
+        &self.file
+    }
+
+    /// Where the imports of `.proto` files are looked for first.
+    pub(super) fn directories(&self) -> Vec<PathBuf> {
+        proto::directories(&self.proto_path)
+    }
+
+    /// # Errors
+    /// The file cannot be read, or there is no such type.
+    pub fn read(&self) -> CliResult<SchemaText> {
+        let text = read(&self.file)?;
+        let kind = match &self.kind {
+            Some(name) => kind_by_name(name)?,
+            None => kind_of(&self.file, &text),
+        };
+        Ok(SchemaText {
+            kind,
+            text,
+            references: Vec::new(),
+        })
+    }
+}
+
+/// Reads a file, with its name in the error.
+///
+/// # Errors
+/// The file cannot be read.
+pub fn read(path: &Path) -> CliResult<String> {
+    kt_formats::text::read_file(path).map_err(|e| CliError::failed(e.to_string()))
+}
+
+/// Parses the schema in a file. The imports of a `.proto` file are looked for among `imports`, then beside it.
+///
+/// # Errors
+/// The file cannot be read, or the schema is invalid.
+pub fn parse(path: &Path, kind: SchemaType, imports: &[Dependency]) -> CliResult<Schema> {
+    parse_with(path, kind, imports, &[])
+}
+
+/// Like [`parse`], with more directories for the imports of a `.proto` file.
+pub(crate) fn parse_with(
+    path: &Path,
+    kind: SchemaType,
+    imports: &[Dependency],
+    directories: &[PathBuf],
+) -> CliResult<Schema> {
+    if kind == SchemaType::Protobuf {
+        let schema = proto::load(path, directories, imports)?.schema();
+        return schema.map(Schema::Protobuf).map_err(proto::failed);
+    }
+    let text = schema_file::read(path, kind)?;
+    let mut imports = imports.to_vec();
+    if kind == SchemaType::Json && imports.is_empty() {
+        imports = schema_file::referenced(path, &text)?;
+    }
+    let schema = Schema::parse(kind, &text, &imports);
+    schema.map_err(|e| CliError::failed(format!("{}: {e}", path.display())))
+}
+
+/// # Errors
+/// There is no such type.
+pub fn kind_by_name(name: &str) -> CliResult<SchemaType> {
+    match name.to_ascii_lowercase().as_str() {
+        "avro" => Ok(SchemaType::Avro),
+        "json" | "json-schema" | "jsonschema" => Ok(SchemaType::Json),
+        "protobuf" | "proto" => Ok(SchemaType::Protobuf),
+        _ => Err(CliError::usage(format!(
+            "there is no schema type '{name}': use avro, json or protobuf"
+        ))),
+    }
+}
+
+/// The schema type, from the file's extension or else its text. Avro and JSON Schema are both JSON, but have different
+/// values of `type`.
+pub fn kind_of(path: &Path, text: &str) -> SchemaType {
+    match path.extension().and_then(|e| e.to_str()) {
+        Some("avsc") => return SchemaType::Avro,
+        Some("proto") => return SchemaType::Protobuf,
+        _ => {}
+    }
+    match serde_json::from_str::<Value>(text) {
+        // JSON with a mistake, or with the comments that Avro allows.
+        Err(_) if text.trim_start().starts_with(['{', '[', '"']) => match text.contains("\"fields\"") {
+            true => SchemaType::Avro,
+            false => SchemaType::Json,
+        },
+        Err(_) => SchemaType::Protobuf,
+        Ok(Value::String(_) | Value::Array(_)) => SchemaType::Avro,
+        Ok(json) => match json.get("type").and_then(Value::as_str) {
+            Some("record" | "enum" | "fixed" | "map" | "int" | "long" | "float" | "double" | "bytes") => {
+                SchemaType::Avro
+            }
+            _ => SchemaType::Json,
+        },
+    }
+}
+
+/// Reads `NAME=SUBJECT:VERSION`. Subjects may contain colons.
+///
+/// # Errors
+/// The text has another form.
+pub fn reference(text: &str) -> CliResult<Reference> {
+    let read = || {
+        let (name, place) = text.split_once('=')?;
+        let (subject, version) = place.rsplit_once(':')?;
+        Some(Reference {
+            name: name.to_owned(),
+            subject: subject.to_owned(),
+            version: version.parse().ok()?,
+        })
+    };
+    read().ok_or_else(|| CliError::usage(format!("--reference '{text}': expected NAME=SUBJECT:VERSION")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_type_is_clear_from_the_file() {
+        for (path, text, kind) in [
+            ("a.avsc", "{}", SchemaType::Avro),
+            ("a.proto", "", SchemaType::Protobuf),
+            ("a.json", r#"{"type":"record"}"#, SchemaType::Avro),
+            ("a.json", r#"{"type":"object"}"#, SchemaType::Json),
+            ("a", r#""string""#, SchemaType::Avro),
+            ("a.json", r#"{"type":"object",}"#, SchemaType::Json),
+            ("a", "message A {}", SchemaType::Protobuf),
+        ] {
+            assert_eq!(kind_of(Path::new(path), text), kind, "{path} {text}");
+        }
+    }
+
+    #[test]
+    fn references_name_a_version() {
+        let r = reference("a.proto=:.c:x:3").unwrap();
+        assert_eq!(
+            (r.name.as_str(), r.subject.as_str(), r.version),
+            ("a.proto", ":.c:x", 3)
+        );
+        assert!(reference("a.proto=x").is_err());
+    }
+}

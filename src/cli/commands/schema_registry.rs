@@ -1,0 +1,53 @@
+//! `kt schema-registry`: a schema registry in front of any Kafka cluster.
+
+use super::broker::StopCondition;
+use crate::args::opts::WAIT;
+use crate::connect::{Access, ServerArgs};
+use crate::{CliError, CliResult, Ui};
+use kt_schemas::registry::{Level, Registry, RegistryOptions};
+
+/// The port of schema registries.
+pub const DEFAULT_PORT: u16 = 8081;
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// The port to listen on, or 0 for any free port.
+    #[arg(long, default_value_t = DEFAULT_PORT)]
+    port: u16,
+    /// The address to listen on. Other registries of the cluster reach this one there.
+    #[arg(long, default_value = "127.0.0.1")]
+    host: String,
+    /// The compatibility level of subjects that have no other: NONE, BACKWARD, FORWARD, FULL, or one of the last three with
+    /// _TRANSITIVE.
+    #[arg(long, value_name = "LEVEL", default_value = "BACKWARD")]
+    level: Level,
+    #[command(flatten)]
+    server: ServerArgs,
+}
+
+/// Runs the registry until SIGINT or SIGTERM.
+///
+/// # Errors
+/// The address is taken, the cluster does not answer, or its topic would lose schemas.
+pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+    let mut stop_condition = StopCondition::new(false)?;
+    let mut choice = args.server.choose(ui)?;
+    if !ui.common.has(WAIT) {
+        choice = choice.waiting_by_itself();
+    }
+    let target = choice.open(ui, Access::Change)?;
+    let options = RegistryOptions {
+        host: args.host,
+        port: args.port,
+        level: args.level,
+        ..RegistryOptions::new(target.connect)?
+    };
+    let registry = tokio::select! {
+        started = Registry::start(options) => started.map_err(|e| CliError::failed(e.to_string()))?,
+        () = stop_condition.wait() => return Ok(()),
+    };
+    writeln!(ui.out(), "schema.registry.url={}", registry.url())?;
+    ui.flush()?;
+    stop_condition.wait().await;
+    Ok(())
+}

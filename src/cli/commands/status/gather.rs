@@ -1,0 +1,302 @@
+//! Asks the cluster for everything that `kt status` reports. Independent questions are asked at the same time.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::time::Duration;
+
+use super::disks::{self, Disks};
+use crate::CliResult;
+use crate::shared::health::{self, Quorum};
+use crate::shared::lag::record_ages;
+use kt_client::ApiError;
+use kt_client::admin::{
+    Admin, ConfigResource, ConfigSource, DescribeClusterOptions, DescribeConfigsOptions, GroupState, GroupType,
+    IsolationLevel, Items, ListGroupsOptions, ListTransactionsOptions, NodeInfo, OffsetSpec, ResourceType,
+    TopicDescription, TransactionListing,
+};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+/// The lag in time is looked up only for this many groups, those with the most unread records.
+const MAX_GROUPS_WITH_TIME_LAG: usize = 20;
+
+/// Transactions that run longer than this are hanging, as brokers abort them after at most 15 minutes by default.
+const HANGING_MS: i64 = 15 * 60 * 1000;
+
+/// How long each question may take in a cluster that is known to be sick, where some get no answer.
+const SICK_LIMIT: Duration = Duration::from_secs(2);
+
+/// Dynamic configurations that slow replication down, and that are easily left behind after a move.
+const THROTTLES: [&str; 3] = [
+    "leader.replication.throttled.rate",
+    "follower.replication.throttled.rate",
+    "replica.alter.log.dirs.io.max.bytes.per.second",
+];
+
+/// The state of a cluster.
+#[derive(Debug, Default)]
+pub struct Status {
+    /// The bootstrap servers, and what named them.
+    pub servers: String,
+    pub chosen_by: String,
+    pub cluster_id: Option<String>,
+    pub brokers: Vec<NodeInfo>,
+    pub controller: Option<i32>,
+    pub quorum: Quorum,
+    /// Brokers that the cluster counts as running, but that do not answer, and why.
+    pub silent_brokers: Vec<(NodeInfo, String)>,
+    /// Brokers that should have replicas but are down.
+    pub missing_brokers: Vec<i32>,
+    pub topics: usize,
+    pub partitions: usize,
+    pub offline: Vec<TopicPartition>,
+    pub under_replicated: Vec<TopicPartition>,
+    /// Partitions that are moving.
+    pub moving: Vec<TopicPartition>,
+    /// Replication throttles: broker and configuration.
+    pub throttles: Vec<(String, String)>,
+    pub groups: Vec<GroupLag>,
+    pub disks: Disks,
+    /// Transactional ids of transactions that run for too long.
+    pub hanging: Vec<String>,
+    /// Parts that could not be determined, and why.
+    pub unknown: Vec<(&'static str, ApiError)>,
+}
+
+/// How far a group is behind.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GroupLag {
+    pub group: String,
+    pub state: String,
+    pub lag: i64,
+    /// The age of its oldest unread record.
+    pub lag_ms: Option<i64>,
+}
+
+/// `wait` replaces the short timeouts that keep a sick cluster from delaying its status.
+///
+/// # Errors
+/// The cluster or its topics cannot be described. Other failures leave out a part of the status.
+pub async fn status(admin: &Admin, wait: Option<Duration>) -> CliResult<Status> {
+    let (cluster, topics) = tokio::join!(
+        admin.describe_cluster(DescribeClusterOptions::default()),
+        describe_all(admin)
+    );
+    let (cluster, topics) = (cluster?, topics?);
+    let mut status = Status {
+        cluster_id: cluster.cluster_id,
+        controller: cluster.controller.map(|n| n.id),
+        ..Status::default()
+    };
+    status.add_topics(&topics, &cluster.nodes.iter().map(|n| n.id).collect());
+    let prompt = admin.with_timeout(wait.unwrap_or(health::ANSWER_LIMIT));
+    status.silent_brokers = health::silent_brokers(&prompt, &cluster.nodes).await;
+    let is_silent = |id: &i32| status.silent_brokers.iter().any(|(node, _)| node.id == *id);
+    let answering: Vec<i32> = cluster.nodes.iter().map(|n| n.id).filter(|id| !is_silent(id)).collect();
+    status.brokers = cluster.nodes;
+    status.disks = disks::describe(admin, &answering).await;
+    // Managed clusters do not show their disks, which is no problem.
+    let disk_error = status.disks.error.clone().filter(ApiError::is_retriable);
+    status.unknown.extend(disk_error.map(|e| ("disks", e)));
+    // Alone, because a broker that waits for the controller answers nothing else on that connection.
+    status.quorum = health::quorum(&prompt).await;
+    match status.quorum {
+        Quorum::Led { leader, .. } => status.controller = Some(leader),
+        Quorum::Lost => status.controller = None,
+        Quorum::Unknown => {}
+    }
+    let admin = &match status.is_sick() {
+        true => admin.with_timeout(wait.unwrap_or(SICK_LIMIT)),
+        false => admin.clone(),
+    };
+    let transactions = ListTransactionsOptions {
+        running_longer_than_ms: Some(HANGING_MS),
+        ..ListTransactionsOptions::default()
+    };
+    let moving = async {
+        match status.controller {
+            Some(_) => admin.list_partition_reassignments(None).await,
+            None => Ok(Vec::new()),
+        }
+    };
+    let readable = led_by(&topics, &answering);
+    let (moving, throttles, groups, hanging) = tokio::join!(
+        moving,
+        throttles(admin, &answering),
+        group_lags(admin, &readable),
+        admin.list_transactions(&transactions),
+    );
+    status.throttles = throttles;
+    match moving {
+        Ok(moving) => status.moving = moving.into_iter().map(|(tp, _)| tp).collect(),
+        // Brokers before Kafka 2.4 cannot say.
+        Err(e) if kt_client::too_old::tolerate(&e) => {}
+        Err(e) => status.unknown.push(("reassignments", e)),
+    }
+    match groups {
+        Ok((groups, failed)) => {
+            status.groups = groups;
+            status.unknown.extend(failed.map(|e| ("groups", e)));
+        }
+        Err(e) => status.unknown.push(("groups", e)),
+    }
+    match hanging {
+        Ok(listed) => status.add_transactions(listed),
+        Err(e) => status.unknown.push(("transactions", e)),
+    }
+    Ok(status)
+}
+
+/// The partitions whose leader is one of these brokers.
+fn led_by(topics: &[TopicDescription], brokers: &[i32]) -> HashSet<TopicPartition> {
+    let partitions = topics.iter().flat_map(|t| t.partitions.iter().map(move |p| (t, p)));
+    let led = partitions.filter(|(_, p)| p.leader.as_ref().is_some_and(|leader| brokers.contains(&leader.id)));
+    led.map(|(t, p)| TopicPartition::new(t.name.as_str(), p.partition))
+        .collect()
+}
+
+async fn describe_all(admin: &Admin) -> Result<Vec<TopicDescription>, ApiError> {
+    let names: Vec<String> = admin.list_topics(true).await?.into_iter().map(|t| t.name).collect();
+    let described = admin.describe_topics(&names, false).await.into_iter();
+    // A topic may have been deleted since it was listed.
+    let is_deleted = |e: &ApiError| e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+    described
+        .map(|(_, topic)| topic)
+        .filter(|topic| !topic.as_ref().is_err_and(is_deleted))
+        .collect()
+}
+
+impl Status {
+    /// Whether some questions may get no answer.
+    fn is_sick(&self) -> bool {
+        let has_offline_disk = self.disks.all.iter().any(|disk| disk.is_offline);
+        self.controller.is_none() || has_offline_disk || !self.silent_brokers.is_empty() || !self.offline.is_empty()
+    }
+
+    fn add_topics(&mut self, topics: &[TopicDescription], live: &BTreeSet<i32>) {
+        let mut missing = BTreeSet::new();
+        self.topics = topics.len();
+        for topic in topics {
+            for p in &topic.partitions {
+                self.partitions += 1;
+                missing.extend(p.replicas.iter().map(|n| n.id).filter(|id| !live.contains(id)));
+                let tp = || TopicPartition::new(topic.name.as_str(), p.partition);
+                if p.leader.is_none() {
+                    self.offline.push(tp());
+                } else if p.isr.len() < p.replicas.len() {
+                    self.under_replicated.push(tp());
+                }
+            }
+        }
+        self.missing_brokers = missing.into_iter().collect();
+    }
+
+    /// Adds the ongoing transactions, and the error of the first broker that failed.
+    fn add_transactions(&mut self, listed: Items<i32, Vec<TransactionListing>>) {
+        let mut failed = None;
+        for (_, listed) in listed {
+            match listed {
+                Ok(found) => {
+                    let ongoing = found.into_iter().filter(|t| t.state == "Ongoing");
+                    self.hanging.extend(ongoing.map(|t| t.transactional_id));
+                }
+                // Brokers before Kafka 3.8 cannot say which transactions run for long.
+                Err(e) if kt_client::too_old::tolerate(&e) => {}
+                Err(e) => failed = failed.or(Some(e)),
+            }
+        }
+        self.unknown.extend(failed.map(|e| ("transactions", e)));
+    }
+}
+
+/// The replication throttles that are set on brokers.
+async fn throttles(admin: &Admin, brokers: &[i32]) -> Vec<(String, String)> {
+    let all = brokers.iter().map(ToString::to_string);
+    let resources: Vec<_> = all.map(|id| ConfigResource::new(ResourceType::Broker, id)).collect();
+    let described = admin
+        .describe_configs(&resources, DescribeConfigsOptions::default())
+        .await;
+    let mut found = Vec::new();
+    for (resource, entries) in described {
+        for entry in entries.into_iter().flatten() {
+            let is_dynamic = !matches!(
+                entry.source,
+                ConfigSource::DefaultConfig | ConfigSource::StaticBrokerConfig
+            );
+            if is_dynamic && THROTTLES.contains(&entry.name.as_str()) {
+                found.push((resource.name.clone(), entry.name));
+            }
+        }
+    }
+    found
+}
+
+/// The lag of every consumer group, those furthest behind in time first, in the partitions that are `readable`. Also
+/// returns an error if groups or offsets are missing because a broker did not answer.
+async fn group_lags(
+    admin: &Admin,
+    readable: &HashSet<TopicPartition>,
+) -> Result<(Vec<GroupLag>, Option<ApiError>), ApiError> {
+    let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
+    let consumers = listed.groups.into_iter().filter(|g| {
+        let is_consumer = matches!(g.group_type, None | Some(GroupType::Classic | GroupType::Consumer));
+        is_consumer && g.state != Some(GroupState::Dead)
+    });
+    let states: BTreeMap<String, String> = consumers
+        .map(|g| (g.group_id, g.state.map_or("Unknown", |s| s.name()).to_owned()))
+        .collect();
+    let requests: Vec<_> = states.keys().map(|group| (group.clone(), None)).collect();
+    let committed = admin.list_group_offsets(&requests, false).await;
+    let failed = listed.errors.into_iter().next().or_else(|| timeout_in(&committed));
+    let committed: Vec<(String, Vec<(TopicPartition, i64)>)> = committed
+        .into_iter()
+        .filter_map(|(group, offsets)| {
+            let offsets = offsets.ok()?.into_iter();
+            Some((group, offsets.filter_map(|(tp, o)| Some((tp, o?.offset))).collect()))
+        })
+        .collect();
+    let partitions: BTreeSet<TopicPartition> = committed
+        .iter()
+        .flat_map(|(_, o)| o.iter().map(|(tp, _)| tp.clone()))
+        .collect();
+    let partitions = partitions.into_iter().filter(|tp| readable.contains(tp));
+    let lookups: Vec<_> = partitions.map(|tp| (tp, OffsetSpec::Latest)).collect();
+    let ends = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+    let failed = failed.or_else(|| timeout_in(&ends));
+    let ends: HashMap<TopicPartition, i64> = ends
+        .into_iter()
+        .filter_map(|(tp, end)| Some((tp, end.ok()?.offset)))
+        .collect();
+    let lag_of = |(tp, offset): &(TopicPartition, i64)| ends.get(tp).map_or(0, |end| (end - offset).max(0));
+    let mut groups: Vec<(GroupLag, Vec<(TopicPartition, i64)>)> = committed
+        .into_iter()
+        .map(|(group, offsets)| {
+            let lag = GroupLag {
+                state: states.get(&group).cloned().unwrap_or_default(),
+                group,
+                lag: offsets.iter().map(lag_of).sum(),
+                lag_ms: None,
+            };
+            (lag, offsets.into_iter().filter(|o| lag_of(o) > 0).collect())
+        })
+        .collect();
+    groups.sort_by_key(|(g, _)| std::cmp::Reverse(g.lag));
+    let worst = groups
+        .iter()
+        .take(MAX_GROUPS_WITH_TIME_LAG)
+        .flat_map(|(_, unread)| unread.iter().cloned());
+    let ages = record_ages(admin, worst).await;
+    let mut lags: Vec<GroupLag> = groups
+        .into_iter()
+        .map(|(lag, unread)| GroupLag {
+            lag_ms: unread.iter().filter_map(|o| ages.get(o).copied()).max(),
+            ..lag
+        })
+        .collect();
+    lags.sort_by_key(|g| std::cmp::Reverse((g.lag_ms, g.lag)));
+    Ok((lags, failed))
+}
+
+fn timeout_in<K, V>(items: &Items<K, V>) -> Option<ApiError> {
+    let mut errors = items.iter().filter_map(|(_, item)| item.as_ref().err());
+    errors.find(|e| e.code == ErrorCode::REQUEST_TIMED_OUT).cloned()
+}

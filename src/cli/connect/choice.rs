@@ -1,0 +1,235 @@
+//! Which cluster a command means: by its options, a context, or the environment.
+
+use std::fmt;
+
+use super::{Access, ConnectionOptions, Target, servers_of};
+use crate::args::opts::{self, Parsed};
+use crate::connect::contexts_file::Contexts;
+use crate::connect::{patience, properties_file, protection};
+use crate::process::shutdown;
+use crate::{CliError, CliResult, Invocation, Ui};
+use kt_client::probe::Servers;
+use kt_client::props::Properties;
+use kt_client::{ApiError, Bootstrap, ConnectConfig, java_class};
+
+/// The server that `kt TOOL` connects to by default.
+pub const DEFAULT_BOOTSTRAP_SERVER: &str = "localhost:9092";
+/// The environment variable with the default servers of every `kt` tool.
+pub const BOOTSTRAP_VARIABLE: &str = "KT_BOOTSTRAP_SERVER";
+/// The environment variable with the default properties file of every `kt TOOL`.
+pub const CONFIG_VARIABLE: &str = "KT_CLIENT_CONFIG";
+
+const SERVERS: &str = "bootstrap.servers";
+const CONTROLLERS: &str = "bootstrap.controllers";
+
+/// Where the servers come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// An option, or the properties that options name.
+    CommandLine,
+    Context(String),
+    Variable(&'static str),
+    Default,
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::CommandLine => f.write_str("the command line"),
+            Self::Context(name) => write!(f, "context '{name}'"),
+            Self::Variable(name) => f.write_str(name),
+            Self::Default => f.write_str("the default"),
+        }
+    }
+}
+
+/// The cluster that a command means, and its client properties. Nothing has been connected yet.
+#[derive(Clone, Debug)]
+pub struct Choice {
+    connect: ConnectConfig,
+    source: Source,
+    /// The protected context that it comes from, if the id of its cluster is not known yet.
+    unidentified_context: Option<String>,
+    /// Whether the command has its own rules for how long it waits.
+    waits_by_itself: bool,
+}
+
+impl Choice {
+    /// Determines servers and properties. `kt TOOL` takes the servers from the first of: the option, the properties
+    /// that options name, `--context`, `KT_BOOTSTRAP_SERVER`, the file in `KT_CLIENT_CONFIG`, the current context (unless
+    /// there is a properties file), `localhost:9092`. Scripts know neither contexts nor `KT_CLIENT_CONFIG`.
+    ///
+    /// # Errors
+    /// The properties file cannot be read, or the context does not exist.
+    pub fn new(ui: &Ui, given: ConnectionOptions<'_>) -> CliResult<Self> {
+        Self::with_context(ui.invocation, ui.common.value(opts::CONTEXT)?, given)
+    }
+
+    /// Like [`Choice::new`], with the value of `--context`.
+    ///
+    /// # Errors
+    /// See [`Choice::new`].
+    pub fn with_context(invocation: Invocation, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
+        let load = |file: &str| properties_file::load(invocation, file);
+        let mut own = given.config_file.map(load).transpose()?.unwrap_or_default();
+        own.override_with(&given.overrides);
+        let by_option = match (given.servers, given.controllers) {
+            (Some(list), _) => Some(Bootstrap::Servers(list.to_owned())),
+            (None, Some(list)) => Some(Bootstrap::Controllers(list.to_owned())),
+            (None, None) => bootstrap_in(&own),
+        };
+        let mut found = by_option.map(|bootstrap| (bootstrap, Source::CommandLine));
+        let by_variable = variable(BOOTSTRAP_VARIABLE);
+        let by_variable = by_variable.map(|list| (Bootstrap::Servers(list), Source::Variable(BOOTSTRAP_VARIABLE)));
+
+        let is_kt = invocation == Invocation::Kt;
+        let has_file = given.config_file.is_some();
+        let default_file = variable(CONFIG_VARIABLE).filter(|_| is_kt && !has_file && name.is_none());
+        let is_chosen = found.is_some() || by_variable.is_some() || has_file || default_file.is_some();
+        let context = match is_kt && (name.is_some() || !is_chosen) {
+            true => Contexts::load()?.pick(name)?,
+            false => None,
+        };
+
+        let (mut props, mut unidentified_context) = (Properties::new(), None);
+        if let Some((name, context)) = context {
+            props = context.client_properties()?;
+            let bootstrap = context.bootstrap_server.map(Bootstrap::Servers);
+            if let (None, Some(bootstrap)) = (&found, bootstrap.or_else(|| bootstrap_in(&props))) {
+                found = Some((bootstrap, Source::Context(name.clone())));
+                unidentified_context = (context.protected && context.cluster_id.is_none()).then_some(name);
+            }
+        }
+        found = found.or(by_variable);
+        if let Some(file) = default_file {
+            let unreadable =
+                |e: ApiError| CliError::failed(format!("{CONFIG_VARIABLE}: cannot read {file}: {}", e.text()));
+            let defaults = properties_file::effective(load(&file).map_err(unreadable)?);
+            if found.as_ref().is_none_or(|(chosen, _)| is_meant_for(&defaults, chosen)) {
+                let source = Source::Variable(CONFIG_VARIABLE);
+                found = found.or_else(|| Some((bootstrap_in(&defaults)?, source)));
+                props = defaults;
+            }
+        }
+        props.override_with(&own);
+        let default = || (Bootstrap::Servers(DEFAULT_BOOTSTRAP_SERVER.to_owned()), Source::Default);
+        let (bootstrap, source) = found.unwrap_or_else(default);
+        Ok(Self {
+            connect: effective(bootstrap, props),
+            source,
+            unidentified_context,
+            waits_by_itself: false,
+        })
+    }
+
+    /// See [`Target::open_over_controllers`].
+    pub(super) fn over_controllers(ui: &Ui, options: &Parsed) -> CliResult<Self> {
+        let mut choice = Self::new(ui, ConnectionOptions::of(options)?)?;
+        if options.has(opts::BOOTSTRAP_SERVER) {
+            choice.connect.props.remove(CONTROLLERS);
+        }
+        Ok(choice)
+    }
+
+    /// Lets clients fail by their own timeouts if the cluster does not answer, for commands that must not be ended.
+    #[must_use]
+    pub fn waiting_by_itself(self) -> Self {
+        Self {
+            waits_by_itself: true,
+            ..self
+        }
+    }
+
+    /// Lets the command connect. As `kt TOOL`, it then waits for the cluster as long as `--wait` says, and tells the
+    /// user what it waits for.
+    ///
+    /// # Errors
+    /// The command would change a protected cluster, and `--yes` is missing.
+    pub fn open(self, ui: &Ui, access: Access) -> CliResult<Target> {
+        java_class::left_out(self.props())
+            .iter()
+            .try_for_each(|line| ui.warn(line))?;
+        if ui.invocation == Invocation::Kt {
+            let limit = patience::limit(&ui.common, self.props())?;
+            if !self.waits_by_itself {
+                patience::watch(limit);
+            }
+            shutdown::report_progress(|| "nothing was changed".to_owned());
+            shutdown::catch_if_interruptible()?;
+            if access == Access::Change && !ui.common.has(opts::YES) {
+                protection::check(&self.connect)?;
+            }
+            if access == Access::Change {
+                shutdown::report_progress(|| "a part of the work may be done".to_owned());
+            }
+        }
+        Ok(self.into_target(ui.invocation, access))
+    }
+
+    pub(super) fn into_target(self, invocation: Invocation, access: Access) -> Target {
+        Target {
+            connect: self.connect,
+            source: self.source,
+            unidentified_context: self.unidentified_context,
+            invocation,
+            access,
+        }
+    }
+
+    pub fn props(&self) -> &Properties {
+        &self.connect.props
+    }
+
+    pub fn source(&self) -> &Source {
+        &self.source
+    }
+
+    /// The servers, comma-separated as in the client property.
+    pub fn bootstrap_servers(&self) -> &str {
+        servers_of(&self.connect)
+    }
+
+    /// The servers, to ask whether they are up.
+    ///
+    /// # Errors
+    /// The properties are invalid.
+    pub fn servers(&self) -> Result<Servers, ApiError> {
+        Servers::from_connect(&self.connect)
+    }
+
+    /// The configuration that a client would have, for messages about it.
+    pub fn connect_config(&self) -> &ConnectConfig {
+        &self.connect
+    }
+}
+
+/// Resolves and trims the properties, and the servers as one of them.
+fn effective(mut bootstrap: Bootstrap, props: Properties) -> ConnectConfig {
+    if let Bootstrap::Servers(list) | Bootstrap::Controllers(list) = &mut bootstrap {
+        let mut with_list = props.clone();
+        with_list.set(SERVERS, list.as_str());
+        *list = properties_file::effective(with_list)
+            .remove(SERVERS)
+            .unwrap_or_default();
+    }
+    let props = properties_file::effective(props);
+    ConnectConfig { bootstrap, props }
+}
+
+/// An environment variable. An empty one counts as not set.
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.trim().is_empty())
+}
+
+fn bootstrap_in(props: &Properties) -> Option<Bootstrap> {
+    let servers = props.get(SERVERS).map(|list| Bootstrap::Servers(list.to_owned()));
+    servers.or_else(|| Some(Bootstrap::Controllers(props.get(CONTROLLERS)?.to_owned())))
+}
+
+/// Whether properties from the environment apply to the chosen servers. A login must not go to another cluster.
+fn is_meant_for(defaults: &Properties, chosen: &Bootstrap) -> bool {
+    match (defaults.get(SERVERS), chosen) {
+        (Some(own), Bootstrap::Servers(chosen)) => own == chosen || protection::share_a_server(own, chosen),
+        (own, _) => own.is_none(),
+    }
+}

@@ -1,0 +1,73 @@
+//! Earlier ways to a [`Target`], for programs that use `kt` as a library. They leave the protection to the caller.
+
+use super::{Access, Choice, ConnectionOptions, ServerArgs, Target};
+use crate::args::opts::{self, Parsed};
+use crate::connect::{patience, protection};
+use crate::{CliResult, Invocation, Ui};
+
+fn unprotected(ui: &Ui, choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {
+    if let (Invocation::Kt, Some(options)) = (ui.invocation, wait_in) {
+        patience::watch(patience::limit(options, choice.props())?);
+    }
+    Ok(choice.into_target(ui.invocation, Access::Change))
+}
+
+#[allow(deprecated, reason = "they call each other")]
+impl ServerArgs {
+    #[deprecated(note = "use `ServerArgs::choose` and `Choice::open`")]
+    pub fn target(&self, ui: &Ui) -> CliResult<Target> {
+        Target::resolve_named(ui, self.context.as_deref(), self.given())
+    }
+
+    #[deprecated(note = "use `ServerArgs::choose` and `Choice::waiting_by_itself`")]
+    pub fn target_without_wait(&self, ui: &Ui) -> CliResult<Target> {
+        Target::resolve_without_wait(ui, self.context.as_deref(), self.given())
+    }
+}
+
+#[allow(deprecated, reason = "they call each other")]
+impl Target {
+    #[deprecated(note = "use `Target::open`")]
+    pub fn from_options(ui: &Ui, options: &Parsed) -> CliResult<Self> {
+        Self::resolve(ui, options, ConnectionOptions::of(options)?)
+    }
+
+    #[deprecated(note = "use `Target::open_over_controllers`")]
+    pub fn from_options_over_controllers(ui: &Ui, options: &Parsed) -> CliResult<Self> {
+        let mut target = Self::from_options(ui, options)?;
+        if options.has(opts::BOOTSTRAP_SERVER) {
+            target.connect.props.remove("bootstrap.controllers");
+        }
+        Ok(target)
+    }
+
+    #[deprecated(note = "use `Choice::new` and `Choice::open`")]
+    pub fn resolve(ui: &Ui, options: &Parsed, given: ConnectionOptions<'_>) -> CliResult<Self> {
+        let choice = Choice::with_context(ui.invocation, options.value(opts::CONTEXT)?, given)?;
+        unprotected(ui, choice, Some(options))
+    }
+
+    #[deprecated(note = "use `Choice::with_context` and `Choice::open`")]
+    pub fn resolve_named(ui: &Ui, context_name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
+        let name = context_name.or(ui.common.value(opts::CONTEXT)?);
+        unprotected(ui, Choice::with_context(ui.invocation, name, given)?, Some(&ui.common))
+    }
+
+    #[deprecated(note = "use `Choice::with_context` and `Choice::waiting_by_itself`")]
+    pub fn resolve_without_wait(ui: &Ui, context_name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
+        unprotected(ui, Choice::with_context(ui.invocation, context_name, given)?, None)
+    }
+
+    #[deprecated(note = "open the target with `Access::Change`")]
+    pub fn check_protection(&self, options: &Parsed) -> CliResult {
+        self.check_protection_unless(options.has(opts::YES))
+    }
+
+    #[deprecated(note = "open the target with `Access::Change`")]
+    pub fn check_protection_unless(&self, yes: bool) -> CliResult {
+        match self.invocation == Invocation::Kt && !yes {
+            true => protection::check(&self.connect),
+            false => Ok(()),
+        }
+    }
+}

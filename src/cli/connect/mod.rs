@@ -1,0 +1,236 @@
+//! The one way from a command to its cluster.
+//!
+//! A [`Choice`] says which cluster is meant. Opening it, with the [`Access`] that the command needs, gives the
+//! [`Target`] that clients connect to. `--context`, `--yes` and `--wait` are read here, from [`Ui::common`], so no
+//! command has to know them.
+
+mod choice;
+mod client_log;
+pub mod contexts_file;
+mod deprecated;
+pub mod patience;
+pub mod properties_file;
+pub mod protection;
+
+use std::time::Duration;
+
+use super::ui::count;
+use super::{CliResult, Invocation, Ui};
+use crate::args::opts::{self, Parsed};
+use crate::process::shutdown;
+use kt_client::admin::Admin;
+use kt_client::changes::Changes;
+use kt_client::props::Properties;
+use kt_client::{AdminError, Bootstrap, ConnectConfig};
+
+pub use choice::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, Choice, DEFAULT_BOOTSTRAP_SERVER, Source};
+pub use client_log::{
+    log_client_error, log_failed_login, log_invalid_topic, log_producer_error, report_request, warn_unused,
+};
+
+/// How long `kt TOOL` waits for a topic that the cluster does not know.
+const UNKNOWN_TOPIC_LIMIT: Duration = Duration::from_secs(1);
+
+/// What a command will do to its cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Access {
+    /// Nothing changes. As `kt TOOL`, the Admin client refuses requests that would change anything.
+    Read,
+    /// Anything else, also writing records, committing offsets and acknowledging records. A protected cluster needs
+    /// `--yes`.
+    Change,
+}
+
+impl Access {
+    pub fn change_if(is_change: bool) -> Self {
+        if is_change { Self::Change } else { Self::Read }
+    }
+
+    /// What a consumer with these properties does: unless told otherwise, it commits its group's offsets.
+    pub fn of_consumer(props: &Properties) -> Self {
+        let commits = props.get("enable.auto.commit");
+        Self::change_if(!commits.is_some_and(|value| value.trim().eq_ignore_ascii_case("false")))
+    }
+}
+
+/// A cluster that the command may connect to.
+#[derive(Clone, Debug)]
+pub struct Target {
+    pub connect: ConnectConfig,
+    source: Source,
+    /// The protected context that it comes from, if the id of its cluster is not known yet.
+    unidentified_context: Option<String>,
+    invocation: Invocation,
+    access: Access,
+}
+
+/// A tool's connection options. Each tool sets those it has.
+#[derive(Clone, Debug, Default)]
+pub struct ConnectionOptions<'a> {
+    /// `--bootstrap-server`
+    pub servers: Option<&'a str>,
+    /// `--bootstrap-controller`
+    pub controllers: Option<&'a str>,
+    /// `--command-config`, or an older name of that option.
+    pub config_file: Option<&'a str>,
+    /// `--command-property`, or an older name of that option: `key=value`, overriding the file.
+    pub overrides: Properties,
+}
+
+impl<'a> ConnectionOptions<'a> {
+    /// Reads `--bootstrap-server`, `--bootstrap-controller` and `--command-config`.
+    ///
+    /// # Errors
+    /// An option was given twice.
+    pub fn of(options: &'a Parsed) -> CliResult<Self> {
+        Ok(Self {
+            servers: options.value(opts::BOOTSTRAP_SERVER)?,
+            controllers: options.value(opts::BOOTSTRAP_CONTROLLER)?,
+            config_file: options.value(opts::COMMAND_CONFIG)?,
+            overrides: Properties::new(),
+        })
+    }
+}
+
+/// The connection options of `kt`'s own commands.
+#[derive(Debug, clap::Args)]
+pub struct ServerArgs {
+    /// Brokers to connect to, HOST:PORT, comma-separated.
+    #[arg(long, value_name = "SERVERS")]
+    bootstrap_server: Option<String>,
+    /// Client properties file.
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    command_config: Option<String>,
+    /// Context to use.
+    #[arg(long, value_name = "NAME")]
+    context: Option<String>,
+    /// Allow changes to a cluster whose context is protected.
+    #[arg(long)]
+    yes: bool,
+    /// How long to wait for a cluster that does not answer, e.g. 60s or 5m.
+    #[arg(long, value_name = "DURATION")]
+    wait: Option<String>,
+}
+
+impl ServerArgs {
+    /// Whether the command line names a cluster.
+    pub fn is_given(&self) -> bool {
+        self.bootstrap_server.is_some() || self.command_config.is_some() || self.context.is_some()
+    }
+
+    /// Makes these the common options of the command, and chooses the cluster.
+    ///
+    /// # Errors
+    /// See [`Choice::new`].
+    pub fn choose(&self, ui: &mut Ui) -> CliResult<Choice> {
+        for (option, value) in [(opts::CONTEXT, &self.context), (opts::WAIT, &self.wait)] {
+            if value.is_some() {
+                ui.common.set(option, value.clone());
+            }
+        }
+        if self.yes {
+            ui.common.set(opts::YES, None);
+        }
+        Choice::new(ui, self.given())
+    }
+
+    fn given(&self) -> ConnectionOptions<'_> {
+        ConnectionOptions {
+            servers: self.bootstrap_server.as_deref(),
+            config_file: self.command_config.as_deref(),
+            ..ConnectionOptions::default()
+        }
+    }
+}
+
+impl Target {
+    /// Chooses and opens the cluster of a tool whose connection options have the usual names.
+    ///
+    /// # Errors
+    /// See [`ConnectionOptions::of`], [`Choice::new`] and [`Choice::open`].
+    pub fn open(ui: &Ui, options: &Parsed, access: Access) -> CliResult<Self> {
+        Choice::new(ui, ConnectionOptions::of(options)?)?.open(ui, access)
+    }
+
+    /// Like [`Target::open`], for tools whose `--bootstrap-server` also replaces `bootstrap.controllers` in the
+    /// properties (Kafka: `CommandLineUtils.initializeBootstrapProperties`). Others refuse such properties.
+    ///
+    /// # Errors
+    /// See [`Target::open`].
+    pub fn open_over_controllers(ui: &Ui, options: &Parsed, access: Access) -> CliResult<Self> {
+        Choice::over_controllers(ui, options)?.open(ui, access)
+    }
+
+    /// Creates an Admin client, and logs the warnings that Java's client logs.
+    ///
+    /// # Errors
+    /// The properties are invalid.
+    pub async fn admin(&self, ui: &mut Ui) -> CliResult<Admin> {
+        shutdown::report_progress(|| describe(&Changes::default()));
+        let mut admin = self.admin_without_warnings().await?;
+        let changes = admin.changes();
+        shutdown::report_progress(move || describe(&changes));
+        if ui.invocation == Invocation::Kt {
+            admin = admin.with_unknown_topic_limit(UNKNOWN_TOPIC_LIMIT);
+        }
+        for warning in admin.warnings() {
+            ui.log("WARN", warning, "org.apache.kafka.clients.ClientUtils")?;
+        }
+        warn_unused(
+            ui,
+            admin.unknown_keys(),
+            "org.apache.kafka.clients.admin.AdminClientConfig",
+        )?;
+        Ok(admin)
+    }
+
+    /// Creates an Admin client for a command that has none in Kafka.
+    ///
+    /// # Errors
+    /// The properties are invalid.
+    pub async fn admin_without_warnings(&self) -> Result<Admin, AdminError> {
+        let admin = Admin::connect(&self.connect).await?;
+        if let Some(context) = &self.unidentified_context
+            && let Some(id) = &admin.cluster().await?.cluster_id
+        {
+            // If the file cannot be written, the context's addresses are still protected.
+            let _ = contexts_file::set_cluster_id(context, id);
+        }
+        Ok(match (self.invocation, self.access) {
+            (Invocation::Kt, Access::Read) => admin.read_only(),
+            _ => admin,
+        })
+    }
+
+    /// The servers, comma-separated as in the client property.
+    pub fn bootstrap_servers(&self) -> &str {
+        servers_of(&self.connect)
+    }
+
+    /// What chose this cluster.
+    pub fn source(&self) -> &Source {
+        &self.source
+    }
+}
+
+/// Says what an Admin client has changed so far.
+fn describe(changes: &Changes) -> String {
+    let requests = |n: u64| count(usize::try_from(n).unwrap_or(usize::MAX), "request");
+    match (changes.answered(), changes.unanswered()) {
+        (0, 0) => "nothing was changed".to_owned(),
+        (done, 0) => format!("the cluster has answered {} for changes", requests(done)),
+        (done, open) => format!(
+            "the cluster has answered {} for changes; {} without an answer may still take effect",
+            requests(done),
+            requests(open)
+        ),
+    }
+}
+
+/// The servers or controllers, comma-separated.
+pub(crate) fn servers_of(connect: &ConnectConfig) -> &str {
+    match &connect.bootstrap {
+        Bootstrap::Servers(list) | Bootstrap::Controllers(list) => list,
+        Bootstrap::FromProps => connect.props.get("bootstrap.servers").unwrap_or_default(),
+    }
+}

@@ -1,0 +1,71 @@
+//! Reads the `.properties` files that a command line names. Scripts read them as Java does, even where it misreads a
+//! file. `kt TOOL` reads them as they were saved.
+
+use std::path::Path;
+
+use crate::Invocation;
+use kt_client::props::{Encoding, Properties};
+use kt_client::{ApiError, config_def};
+use kt_formats::text::CURLY_QUOTES;
+
+/// Reads the settings of a client, a formatter or a line reader.
+///
+/// # Errors
+/// See [`Properties::load_as`].
+pub fn load(invocation: Invocation, path: impl AsRef<Path>) -> Result<Properties, ApiError> {
+    let encoding = match invocation {
+        Invocation::Script => Encoding::Latin1,
+        Invocation::Kt => Encoding::Detected,
+    };
+    let props = Properties::load_as(&path, encoding)?;
+    let mistake = props.iter().find_map(|(key, value)| Some((key, mistake(key, value)?)));
+    match mistake.filter(|_| invocation == Invocation::Kt) {
+        Some((key, why)) => Err(ApiError::config(format!("{}: {key} {why}", path.as_ref().display()))),
+        None => Ok(props),
+    }
+}
+
+/// Finds a value that Java takes literally although nobody means it so.
+fn mistake(key: &str, value: &str) -> Option<&'static str> {
+    if key == "sasl.jaas.config" {
+        let outside_quotes = value.split('"').step_by(2);
+        let mut values = outside_quotes.flat_map(|part| part.split('='));
+        let is_curly = values.any(|value| value.trim_start().starts_with(CURLY_QUOTES));
+        return is_curly.then_some("has curly quotes, as word processors write them; use straight ones (\")");
+    }
+    // For formatters and line readers, whatever is not `true` is false.
+    let is_switch = key.starts_with("print.") || key.starts_with("parse.") || key == "ignore.error";
+    let is_true = |text: &str| text.eq_ignore_ascii_case("true");
+    let first_word = value.split(|c: char| !c.is_alphabetic()).find(|word| !word.is_empty());
+    (is_switch && !is_true(value.trim()) && first_word.is_some_and(is_true))
+        .then_some("would be false; write true without quotes, and put comments on lines of their own")
+}
+
+/// Returns client properties as the client will use them, for what a tool decides by them. If a config provider fails,
+/// they stay as they are, and the client reports that where Kafka's does.
+pub fn effective(props: Properties) -> Properties {
+    config_def::effective(&props).unwrap_or(props)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_scripts_take_mistakes_literally() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (text, why) in [
+            ("parse.key=\"true\"", Some("parse.key would be false")),
+            ("print.key=true # keys, too", Some("print.key would be false")),
+            ("sasl.jaas.config=M required password=“x”;", Some("curly quotes")),
+            ("sasl.jaas.config=M required password=\"=“x”\";\nprint.key=True ", None),
+        ] {
+            std::fs::write(&file, text).unwrap();
+            assert!(load(Invocation::Script, &file).is_ok());
+            match (load(Invocation::Kt, &file), why) {
+                (Err(e), Some(why)) => assert!(e.text().contains(why), "{e}"),
+                (loaded, _) => assert!(loaded.is_ok() && why.is_none(), "{text}"),
+            }
+        }
+    }
+}

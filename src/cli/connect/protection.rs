@@ -1,0 +1,84 @@
+//! Recognizes the clusters of protected contexts, however a command addresses them.
+
+use std::sync::Arc;
+
+use super::contexts_file::{Context, Contexts};
+use super::servers_of;
+use crate::process::runtime;
+use crate::{CliError, CliResult};
+use kt_client::admin::Admin;
+use kt_client::config::{Address, ConnectConfig, parse_addresses};
+use kt_client::view::{NodeInfo, View};
+use kt_client::{AdminError, config_def};
+
+/// Refuses a change to the cluster of a protected context. Connects to the cluster only if there are such contexts and
+/// none of them has its address.
+///
+/// # Errors
+/// The cluster is protected or does not answer.
+pub fn check(connect: &ConnectConfig) -> CliResult {
+    let contexts = Contexts::load()?.contexts;
+    let protected: Vec<(&String, &Context)> = contexts.iter().filter(|(_, c)| c.protected).collect();
+    if protected.is_empty() {
+        return Ok(());
+    }
+    let refuse_if = |is_same: &dyn Fn(&Context) -> bool| match protected.iter().find(|(_, c)| is_same(c)) {
+        Some((name, _)) => Err(CliError::failed(format!(
+            "context '{name}' is protected and uses this cluster, so nothing was changed; add --yes to allow changes"
+        ))),
+        None => Ok(()),
+    };
+    let given = addresses(servers_of(connect));
+    refuse_if(&|c| share_an_address(&c.addresses(), &given))?;
+    let cluster = identify(connect)?;
+    let brokers: Vec<Address> = cluster.nodes.values().map(NodeInfo::address).collect();
+    refuse_if(&|c| {
+        let same_id = c.cluster_id.is_some() && c.cluster_id == cluster.cluster_id;
+        same_id || share_an_address(&c.addresses(), &brokers)
+    })
+}
+
+/// Whether two comma-separated lists of servers have one in common.
+pub(crate) fn share_a_server(ours: &str, theirs: &str) -> bool {
+    share_an_address(&addresses(ours), &addresses(theirs))
+}
+
+fn addresses(list: &str) -> Vec<Address> {
+    // The client reports invalid addresses.
+    parse_addresses(&config_def::list(list)).unwrap_or_default()
+}
+
+fn share_an_address(ours: &[Address], theirs: &[Address]) -> bool {
+    let host = |a: &Address| match a.host.to_ascii_lowercase() {
+        name if matches!(name.as_str(), "127.0.0.1" | "::1") => "localhost".to_owned(),
+        name => name,
+    };
+    let is_same = |a: &Address, b: &Address| a.port == b.port && host(a) == host(b);
+    ours.iter().any(|a| theirs.iter().any(|b| is_same(a, b)))
+}
+
+/// Asks the cluster for its id and brokers. Runs on its own thread, because runtimes cannot be nested.
+fn identify(connect: &ConnectConfig) -> CliResult<Arc<View>> {
+    // The properties may be those of a producer or consumer.
+    let connect = &connect.inside_client();
+    let ask = || -> CliResult<Arc<View>> {
+        let asked: Result<_, AdminError> =
+            runtime::block_on(async { Admin::connect(&connect.inside_client()).await?.cluster().await })?;
+        Ok(asked?)
+    };
+    let ended = std::thread::scope(|scope| scope.spawn(ask).join());
+    ended.unwrap_or_else(|_| Err(CliError::failed("cannot identify the cluster")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_are_compared_without_case_and_loopback_names_are_equal() {
+        let same = share_a_server;
+        assert!(same("b1:9092,b2:9092", "x:1,B2:9092"));
+        assert!(same("localhost:9092", "127.0.0.1:9092") && same("[::1]:1", "localhost:1"));
+        assert!(!same("b1:9092", "b1:9093") && !same("b1:9092", "b2:9092") && !same("", "b1:1"));
+    }
+}

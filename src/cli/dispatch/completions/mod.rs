@@ -1,0 +1,339 @@
+//! Shell completion: `kt completions SHELL` prints a small script that asks `kt` itself for candidates, so they include
+//! the topics, groups, brokers and contexts that exist.
+
+mod quoting;
+
+use std::ffi::{OsStr, OsString};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+use clap::builder::PossibleValue;
+use clap_complete::engine::{ArgValueCompleter, CompletionCandidate};
+use clap_complete::env::{CompleteEnv, Shells};
+use kt_client::admin::{DescribeClusterOptions, ListGroupsOptions};
+use kt_formats::printable;
+use quoting::Line;
+
+use super::native;
+use super::tool::Tool;
+use crate::connect::contexts_file::Contexts;
+use crate::connect::{Access, Choice, ConnectionOptions, Target};
+use crate::process::files::write_atomically;
+use crate::process::runtime;
+use crate::scripts::configs::{self, EntityType};
+use crate::{CliError, CliResult, Invocation, Opt, Ui};
+
+/// The variable with which the scripts ask for candidates.
+const VARIABLE: &str = "KT_COMPLETE";
+
+/// From bash: the line up to the cursor, and the end of it that a candidate replaces.
+const LINE_VARIABLE: &str = "KT_COMPLETE_LINE";
+const WORD_VARIABLE: &str = "KT_COMPLETE_WORD";
+
+/// The longest that the shell waits for the cluster.
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(250);
+
+/// How long names from the cluster are reused.
+const CACHE_TTL: Duration = Duration::from_secs(10);
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// bash, zsh or fish.
+    #[arg(value_parser = [PossibleValue::new("bash"), PossibleValue::new("zsh"), PossibleValue::new("fish")])]
+    shell: String,
+}
+
+/// Prints the script for a shell.
+pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
+    let script = script(&args.shell)?;
+    ui.out().write_all(&script)?;
+    Ok(())
+}
+
+/// # Errors
+/// The shell is unknown.
+pub fn script(shell: &str) -> CliResult<Vec<u8>> {
+    if shell == "bash" {
+        return Ok(include_bytes!("kt.bash").to_vec());
+    }
+    let shells = Shells::builtins();
+    let completer = shells
+        .completer(shell)
+        .ok_or_else(|| CliError::usage(format!("no completion for {shell}; use bash, zsh or fish")))?;
+    let mut script = Vec::new();
+    completer.write_registration(VARIABLE, "kt", "kt", "kt", &mut script)?;
+    let text = String::from_utf8_lossy(&script);
+    Ok(format!("{}\n", text.trim()).into_bytes())
+}
+
+/// Answers a completion script. Returns false if this is an ordinary call.
+pub fn answer(argv: &[OsString]) -> bool {
+    let Some(shell) = std::env::var_os(VARIABLE) else {
+        return false;
+    };
+    let here = std::env::current_dir().ok();
+    let words = words();
+    // A shell would not show an error, so `kt` drops it.
+    if shell == "bash" && !words.is_empty() {
+        let _ = answer_bash(&words, here.as_deref());
+        return true;
+    }
+    let program = argv.iter().take(1).cloned().chain(["--".into()]);
+    let done = CompleteEnv::with_factory(native::command)
+        .var(VARIABLE)
+        .try_complete(program.chain(words.into_iter().map(OsString::from)), here.as_deref());
+    done.unwrap_or(true)
+}
+
+/// The words of the command line that is being completed, without quotes.
+fn words() -> Vec<String> {
+    if let Ok(text) = std::env::var(LINE_VARIABLE) {
+        let Line { mut finished, last, .. } = Line::parse(&text);
+        finished.push(last);
+        return finished;
+    }
+    let given = std::env::args_os().skip_while(|word| word != "--").skip(1);
+    let unquoted = |word: OsString| {
+        let (word, line) = (word.to_string_lossy(), Line::parse(&word.to_string_lossy()));
+        // Fish has removed the quotes of all but the last word.
+        if line.finished.is_empty() {
+            line.last
+        } else {
+            word.into_owned()
+        }
+    };
+    given.map(unquoted).collect()
+}
+
+fn answer_bash(words: &[String], here: Option<&Path>) -> std::io::Result<()> {
+    let variable = |name: &str| std::env::var(name).ok();
+    let (line, replaced) = (variable(LINE_VARIABLE), variable(WORD_VARIABLE));
+    let kept = line
+        .as_deref()
+        .zip(replaced)
+        .and_then(|(line, replaced)| line.strip_suffix(&replaced));
+    let kept = Line::parse(kept.unwrap_or_default());
+    // The script that clap writes for bash, which users may have installed, passes these instead.
+    let index = variable("_CLAP_COMPLETE_INDEX").and_then(|index| index.parse().ok());
+    let separator = variable("_CLAP_IFS").unwrap_or_else(|| "\n".to_owned());
+    let mut command = native::command();
+    command.build();
+    let args = words.iter().map(OsString::from).collect();
+    let found = clap_complete::engine::complete(&mut command, args, index.unwrap_or(words.len() - 1), here)?;
+    let values = found.iter().filter_map(|candidate| candidate.get_value().to_str());
+    let printable = values.filter(|value| !value.contains(printable::is_control));
+    let replies: Vec<String> = printable.filter_map(|value| kept.continuation(value)).collect();
+    std::io::stdout().write_all(replies.join(&separator).as_bytes())
+}
+
+/// Whether a name is safe to offer. One with a dash in front would be an option, and one with a tilde a path.
+fn is_offered(name: &str) -> bool {
+    !name.is_empty() && !name.starts_with(['-', '~']) && !name.contains(printable::is_control)
+}
+
+/// What the values of an option are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Values {
+    Topics,
+    Groups,
+    Brokers,
+    Contexts,
+    EntityTypes,
+    /// Names of configurations, of the type of entity that the command line selects.
+    Configs,
+    Words(&'static [&'static str]),
+}
+
+fn values_of(option: &str) -> Option<Values> {
+    Some(match option {
+        "topic" => Values::Topics,
+        "group" => Values::Groups,
+        "broker" | "broker-list" | "broker-id" | "broker-logger" => Values::Brokers,
+        "context" => Values::Contexts,
+        "output" => Values::Words(&["kafka", "table", "json", "jsonl", "csv"]),
+        "isolation-level" => Values::Words(&["read_uncommitted", "read_committed"]),
+        "entity-type" => Values::EntityTypes,
+        "compression-codec" => Values::Words(&["none", "gzip", "snappy", "lz4", "zstd"]),
+        "config" | "add-config" | "delete-config" => Values::Configs,
+        _ => return None,
+    })
+}
+
+/// Completes the values of an option, if they are known.
+pub fn of_option(option: &Opt) -> Option<ArgValueCompleter> {
+    let values = values_of(option.name)?;
+    Some(ArgValueCompleter::new(move |prefix: &OsStr| candidates(values, prefix)))
+}
+
+/// Completes the words without dashes: first an action, then what it applies to.
+pub fn of_words(tool: &'static Tool) -> Option<ArgValueCompleter> {
+    if tool.verbs.is_empty() && tool.subject.is_none() {
+        return None;
+    }
+    Some(ArgValueCompleter::new(move |prefix: &OsStr| {
+        let words = words();
+        let has_action = tool.verbs.iter().any(|verb| {
+            words
+                .iter()
+                .any(|word| word == verb.name || word.trim_start_matches('-') == verb.name)
+        });
+        if has_action || tool.verbs.is_empty() {
+            let values = tool.subject.and_then(|subject| values_of(subject.name));
+            return values.map_or_else(Vec::new, |values| candidates(values, prefix));
+        }
+        matching(tool.verbs.iter().map(|verb| verb.name.to_owned()), prefix)
+    }))
+}
+
+/// Completes the commands of `kt broker-ctl`, and the names in them.
+pub fn of_control_commands() -> ArgValueCompleter {
+    ArgValueCompleter::new(|prefix: &OsStr| {
+        let words: Vec<String> = words()
+            .into_iter()
+            .skip_while(|word| word != "broker-ctl")
+            .skip(1)
+            .collect();
+        // The last word is the one to complete.
+        let given: Vec<&String> = words
+            .iter()
+            .rev()
+            .skip(1)
+            .rev()
+            .filter(|word| !word.starts_with('-'))
+            .collect();
+        let mut found: Vec<CompletionCandidate> = Vec::new();
+        for (form, _) in kt_broker::control::VOCABULARY {
+            let form: Vec<&str> = form.split(' ').map(|word| word.trim_matches(['[', ']', '.'])).collect();
+            let is_name = |word: &str| word.starts_with(|c: char| c.is_ascii_uppercase());
+            let fits = |(form, word): (&&str, &&String)| is_name(form) || form.split('|').any(|f| f == word.as_str());
+            let Some(next) = form.get(given.len()).filter(|_| form.iter().zip(&given).all(fits)) else {
+                continue;
+            };
+            found.extend(match *next {
+                "TOPIC" => candidates(Values::Topics, prefix),
+                "GROUP" => candidates(Values::Groups, prefix),
+                "NODE" | "FROM" | "TO" => candidates(Values::Brokers, prefix),
+                name if is_name(name) => Vec::new(),
+                literal => matching(literal.split('|').map(str::to_owned), prefix),
+            });
+        }
+        found.dedup();
+        found
+    })
+}
+
+fn matching(all: impl Iterator<Item = String>, prefix: &OsStr) -> Vec<CompletionCandidate> {
+    let prefix = prefix.to_string_lossy();
+    all.filter(|word| word.starts_with(&*prefix) && is_offered(word))
+        .map(CompletionCandidate::new)
+        .collect()
+}
+
+fn candidates(values: Values, prefix: &OsStr) -> Vec<CompletionCandidate> {
+    let names = match values {
+        Values::Words(words) => words.iter().map(ToString::to_string).collect(),
+        Values::EntityTypes => EntityType::ALL.map(|t| t.name().to_owned()).into(),
+        Values::Configs => {
+            let words = words();
+            configs::names_for(EntityType::selected_by(&words))
+                .map(str::to_owned)
+                .collect()
+        }
+        Values::Contexts => Contexts::load().map_or_else(|_| Vec::new(), |all| all.contexts.into_keys().collect()),
+        Values::Topics | Values::Groups | Values::Brokers => cached(values).unwrap_or_default(),
+    };
+    matching(names.into_iter(), prefix)
+}
+
+/// Names from the cluster that the command line addresses, or the last known ones if it does not answer at once.
+fn cached(values: Values) -> Option<Vec<String>> {
+    let target = target()?;
+    let file = cache_file(values, target.bootstrap_servers());
+    let read = || {
+        let text = std::fs::read_to_string(file.as_ref()?).ok()?;
+        Some(text.lines().map(str::to_owned).collect())
+    };
+    let written = file.as_ref().and_then(|f| f.metadata().ok()?.modified().ok());
+    if written.is_some_and(|t| SystemTime::now().duration_since(t).is_ok_and(|age| age < CACHE_TTL)) {
+        return read();
+    }
+    let names = runtime::block_on(async {
+        tokio::time::timeout(LOOKUP_TIMEOUT, names(values, &target))
+            .await
+            .ok()?
+    });
+    let Some(mut names) = names.ok()? else { return read() };
+    // The cache has one name on each line.
+    names.retain(|name| is_offered(name));
+    if let Some(file) = &file
+        && let Some(dir) = file.parent()
+        && kt_formats::files::create_dir_for_owner(dir).is_ok()
+    {
+        // Without a cache, the next completion asks again.
+        let _ = write_atomically(file, &names.join("\n"));
+    }
+    Some(names)
+}
+
+async fn names(values: Values, target: &Target) -> Option<Vec<String>> {
+    let admin = target.admin_without_warnings().await.ok()?;
+    Some(match values {
+        Values::Topics => admin
+            .list_topics(false)
+            .await
+            .ok()?
+            .into_iter()
+            .map(|t| t.name)
+            .collect(),
+        Values::Groups => {
+            let listed = admin
+                .list_groups(&ListGroupsOptions::default())
+                .await
+                .ok()?
+                .all()
+                .ok()?;
+            listed.into_iter().map(|g| g.group_id).collect()
+        }
+        Values::Brokers => {
+            let cluster = admin.describe_cluster(DescribeClusterOptions::default()).await.ok()?;
+            cluster.nodes.iter().map(|node| node.id.to_string()).collect()
+        }
+        Values::Contexts | Values::EntityTypes | Values::Configs | Values::Words(_) => return None,
+    })
+}
+
+/// The cluster that the unfinished command line addresses.
+fn target() -> Option<Target> {
+    let words = words();
+    let value = |name: &str| {
+        let long = format!("--{name}");
+        words
+            .iter()
+            .enumerate()
+            .find_map(|(i, word)| match word.strip_prefix(&long)? {
+                "" => words.get(i + 1).map(String::as_str),
+                inline => inline.strip_prefix('='),
+            })
+    };
+    let given = ConnectionOptions {
+        servers: value("bootstrap-server"),
+        config_file: value("command-config"),
+        ..ConnectionOptions::default()
+    };
+    let choice = Choice::with_context(Invocation::Kt, value("context"), given).ok()?;
+    // A warning would garble the line that is being typed.
+    let silent = Ui::with_streams(Invocation::Kt, Box::new(std::io::sink()), Box::new(std::io::sink()));
+    choice.waiting_by_itself().open(&silent, Access::Read).ok()
+}
+
+fn cache_file(values: Values, servers: &str) -> Option<PathBuf> {
+    let base = std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
+    let base = base.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache")))?;
+    let cluster: String = servers
+        .chars()
+        .map(|c| if c.is_ascii_alphanumeric() || c == '.' { c } else { '_' })
+        .take(100)
+        .collect();
+    Some(base.join("kt/completions").join(format!("{cluster}-{values:?}")))
+}

@@ -1,0 +1,183 @@
+//! Finds the command that a `kt` command line means: `kt topic list`, `kt --context prod topics list` and
+//! `kt kafka-topics.sh --list` are all `kt topics --list`.
+
+use clap::CommandFactory;
+
+use super::multicall::{TOOLS, all_scripts};
+use super::native;
+use super::tool::Tool;
+use crate::args::opts::{BOOTSTRAP_SERVER, COMMAND_CONFIG, COMMON, Opt};
+use crate::args::spelling::closest;
+use crate::{CliError, CliResult};
+
+/// What a command line asks for.
+#[derive(Debug)]
+pub enum Command {
+    /// One of Kafka's tools, with its arguments.
+    Tool(&'static Tool, Vec<String>),
+    /// One of `kt`'s own commands, with its name and arguments.
+    Native(Vec<String>),
+    /// `kt help`, or no arguments at all.
+    Help,
+    /// `kt help --json`
+    HelpJson,
+    Version,
+}
+
+/// # Errors
+/// The first word is not the name of a command, or could mean several.
+pub fn find(words: &[String]) -> CliResult<Command> {
+    let words = options_last(words);
+    let Some(first) = words.first() else {
+        return Ok(Command::Help);
+    };
+    match first.as_str() {
+        "--help" | "-h" => return Ok(Command::Help),
+        "--version" | "-V" | "version" => return Ok(Command::Version),
+        "help" => return help(&words[1..]),
+        option if option.starts_with('-') => {
+            return Err(CliError::usage(format!(
+                "{option} must come after a command; try 'kt topics {option}'"
+            )));
+        }
+        _ => {}
+    }
+    if let Some((tool, used)) = tool(&words) {
+        return Ok(Command::Tool(tool, words[used..].to_vec()));
+    }
+    if native::is_command(first) {
+        return Ok(Command::Native(words));
+    }
+    let name = expand_abbreviation(first, &native::Kt::command())?;
+    let name = name.split(' ').map(str::to_owned);
+    find(&name.chain(words[1..].iter().cloned()).collect::<Vec<_>>())
+}
+
+/// `kt help`, `kt help topics` and `kt help --json`.
+fn help(words: &[String]) -> CliResult<Command> {
+    match words {
+        [] => Ok(Command::Help),
+        [json] if json == "--json" => Ok(Command::HelpJson),
+        _ => find(&words.iter().cloned().chain(["--help".to_owned()]).collect::<Vec<_>>()),
+    }
+}
+
+/// Moves the options before the command behind it: `--context prod topics` becomes `topics --context prod`.
+fn options_last(words: &[String]) -> Vec<String> {
+    let takes_value = |word: &str| {
+        let name = word.trim_start_matches('-');
+        let is_named = |o: &&Opt| o.name == name || (name.len() == 1 && o.short == name.chars().next());
+        let mut all = COMMON.iter().chain([BOOTSTRAP_SERVER, COMMAND_CONFIG]);
+        all.find(is_named)
+            .is_some_and(|o| o.arity != crate::args::opts::Arity::Flag)
+    };
+    let mut command = 0;
+    while words.get(command).is_some_and(|w| w.starts_with('-')) {
+        command += if takes_value(&words[command]) { 2 } else { 1 };
+    }
+    if command >= words.len() {
+        return words.to_vec();
+    }
+    let (options, rest) = words.split_at(command);
+    let name = tool(rest).map_or(1, |(_, used)| used);
+    [&rest[..name], options, &rest[name..]].concat()
+}
+
+/// Finds the tool that the first words name. Also returns the number of words in that name.
+fn tool(words: &[String]) -> Option<(&'static Tool, usize)> {
+    let mut best: Option<(&'static Tool, usize)> = None;
+    for tool in all_scripts() {
+        for name in tool.names {
+            let parts: Vec<&str> = name.split(' ').collect();
+            let longer = best.is_none_or(|(_, n)| parts.len() > n);
+            if longer && words.len() >= parts.len() && parts.iter().zip(words).all(|(p, w)| p == w) {
+                best = Some((tool, parts.len()));
+            }
+        }
+    }
+    let script = || all_scripts().find(|t| t.script == words[0].trim_end_matches(".sh"));
+    best.or_else(|| script().map(|tool| (tool, 1)))
+}
+
+/// The command that an unknown name stands for: the only one that begins with it.
+fn expand_abbreviation(word: &str, natives: &clap::Command) -> CliResult<String> {
+    let own = natives.get_subcommands().filter(|c| !c.is_hide_set());
+    let names: Vec<String> = own
+        .map(|c| c.get_name().to_owned())
+        .chain(TOOLS.iter().map(|t| t.names[0].to_owned()))
+        .collect();
+    let begins: Vec<&String> = names.iter().filter(|n| n.starts_with(word)).collect();
+    match begins.as_slice() {
+        [one] => Ok((*one).clone()),
+        [] => {
+            let hint = closest(word, names.iter().map(String::as_str)).map_or_else(
+                || "see 'kt --help'".to_owned(),
+                |name| format!("did you mean 'kt {name}'?"),
+            );
+            Err(CliError::usage(format!("there is no command '{word}'; {hint}")))
+        }
+        several => Err(CliError::usage(format!(
+            "'{word}' could be {}",
+            several.iter().map(|n| n.as_str()).collect::<Vec<_>>().join(" or ")
+        ))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(line: &str) -> String {
+        let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
+        match find(&words) {
+            Ok(Command::Tool(tool, words)) => format!("{}: {}", tool.script, words.join(" ")),
+            Ok(Command::Native(words)) => format!("kt: {}", words.join(" ")),
+            Ok(other) => format!("{other:?}"),
+            Err(e) => e.to_string(),
+        }
+    }
+
+    #[test]
+    fn commands_are_found_by_any_of_their_names() {
+        for line in [
+            "topics --list",
+            "topic --list",
+            "kafka-topics.sh --list",
+            "kafka-topics --list",
+        ] {
+            assert_eq!(read(line), "kafka-topics: --list", "{line}");
+        }
+        assert_eq!(read("perf-test producer x"), "kafka-producer-perf-test: x");
+        assert_eq!(read("broker --port 1"), "kt: broker --port 1");
+    }
+
+    #[test]
+    fn options_before_the_command_belong_to_it() {
+        assert_eq!(
+            read("--context prod topics --list"),
+            "kafka-topics: --context prod --list"
+        );
+        assert_eq!(read("-o json --yes topics list"), "kafka-topics: -o json --yes list");
+        assert_eq!(read("--context=prod ready"), "kt: ready --context=prod");
+    }
+
+    #[test]
+    fn help_and_version_are_commands() {
+        assert_eq!(read("help topics"), "kafka-topics: --help");
+        assert_eq!(read("help broker"), "kt: broker --help");
+        assert_eq!(read("help"), "Help");
+        assert_eq!(read(""), "Help");
+        assert_eq!(read("help --json"), "HelpJson");
+        assert_eq!(read("version"), "Version");
+    }
+
+    #[test]
+    fn unclear_names_get_a_hint() {
+        assert_eq!(
+            read("tpoics"),
+            "there is no command 'tpoics'; did you mean 'kt topics'?"
+        );
+        assert_eq!(read("frobnicate"), "there is no command 'frobnicate'; see 'kt --help'");
+        assert!(read("con").starts_with("'con' could be "));
+    }
+}

@@ -1,0 +1,11 @@
+//! Which command a command line means, and what derives from the table of commands: help, completions and man pages.
+
+pub mod completions;
+pub mod generate;
+pub mod lookup;
+pub mod multicall;
+pub mod native;
+pub mod old_options;
+pub mod overview;
+pub mod reference;
+pub mod tool;

@@ -1,0 +1,344 @@
+//! The table of tools, and how one of them is chosen from the program's name or its first arguments.
+
+use std::env::consts::EXE_SUFFIX;
+use std::ffi::OsString;
+use std::path::Path;
+
+use super::lookup::Command;
+use super::tool::{Grammar, KAFKA_VERSION, Line, Tool};
+use super::{completions, lookup as commands, old_options, overview, reference};
+use crate::args::opts::{self, Arity, Opt, OptError, Parsed};
+use crate::args::spelling::closest;
+use crate::args::{argv, common, help};
+use crate::process::{runtime, shutdown};
+use crate::scripts::{jvm_scripts, run_class};
+use crate::ui::table;
+use crate::{CliError, CliResult, Invocation, Ui};
+
+/// All scripts that `kt` can run, sorted by name.
+#[rustfmt::skip] // one per line
+pub static TOOLS: &[&Tool] = &[
+    &crate::scripts::acls::TOOL,
+    &crate::scripts::schema_console::AVRO_CONSUMER,
+    &crate::scripts::schema_console::AVRO_PRODUCER,
+    &crate::scripts::broker_api_versions::TOOL,
+    &crate::scripts::client_metrics::TOOL,
+    &crate::scripts::cluster::TOOL,
+    &crate::scripts::configs::TOOL,
+    &crate::scripts::console_consumer::TOOL,
+    &crate::scripts::console_producer::TOOL,
+    &crate::scripts::console_share_consumer::TOOL,
+    &crate::scripts::consumer_groups::TOOL,
+    &crate::scripts::delegation_tokens::TOOL,
+    &crate::scripts::delete_records::TOOL,
+    &crate::scripts::dump_log::TOOL,
+    &crate::scripts::features::TOOL,
+    &crate::scripts::get_offsets::TOOL,
+    &crate::scripts::groups::TOOL,
+    &crate::scripts::schema_console::JSON_SCHEMA_CONSUMER,
+    &crate::scripts::schema_console::JSON_SCHEMA_PRODUCER,
+    &crate::scripts::leader_election::TOOL,
+    &crate::scripts::log_dirs::TOOL,
+    &crate::scripts::perf_test::consumer::TOOL,
+    &crate::scripts::perf_test::e2e_latency::TOOL,
+    &crate::scripts::metadata_quorum::TOOL,
+    &crate::scripts::metadata_shell::TOOL,
+    &crate::scripts::perf_test::producer::TOOL,
+    &crate::scripts::schema_console::PROTOBUF_CONSUMER,
+    &crate::scripts::schema_console::PROTOBUF_PRODUCER,
+    &crate::scripts::reassign_partitions::TOOL,
+    &crate::scripts::replica_verification::TOOL,
+    &crate::scripts::server_start::TOOL,
+    &crate::scripts::server_stop::TOOL,
+    &crate::scripts::perf_test::share_consumer::TOOL,
+    &crate::scripts::storage::TOOL,
+    &crate::scripts::share_groups::TOOL,
+    &crate::scripts::streams_application_reset::TOOL,
+    &crate::scripts::streams_groups::TOOL,
+    &crate::scripts::topics::TOOL,
+    &crate::scripts::transactions::TOOL,
+    &crate::scripts::verifiable_consumer::TOOL,
+    &crate::scripts::verifiable_producer::TOOL,
+    &crate::scripts::verifiable_share_consumer::TOOL,
+];
+
+/// Runs the command that argv names and returns its exit code.
+pub fn main(argv: Vec<OsString>) -> u8 {
+    // Only the first call sets it.
+    let _ = table::IS_REGISTERED.set(reference::is_registered);
+    if completions::answer(&argv) {
+        return 0;
+    }
+    let words: Vec<String> = argv.iter().map(|w| w.to_string_lossy().into_owned()).collect();
+    argv::hide_secrets(argv::client_secret_at);
+    let program = words.first().map(|w| {
+        Path::new(w)
+            .file_name()
+            .unwrap_or_default()
+            .to_string_lossy()
+            .into_owned()
+    });
+    let script = program
+        .as_deref()
+        .map(|p| p.strip_suffix(EXE_SUFFIX).unwrap_or(p))
+        .and_then(|p| find_script(p.strip_suffix(".sh").unwrap_or(p)));
+    let (invocation, result) = match script {
+        Some(tool) => {
+            let mut ui = Ui::stdio(Invocation::Script);
+            let (tool, words) = run_class::resolve(tool, words[1..].to_vec());
+            let end = run_tool(&mut ui, tool, words);
+            (Invocation::Script, conclude(&mut ui, Some(tool), end))
+        }
+        None => {
+            let mut ui = Ui::stdio(Invocation::Kt);
+            let (tool, end) = run_command(&mut ui, words.get(1..).unwrap_or_default());
+            (Invocation::Kt, conclude(&mut ui, tool, end))
+        }
+    };
+    match result {
+        Ok(()) => 0,
+        Err(e) => e.exit_code(invocation),
+    }
+}
+
+/// Runs the command that the words after `kt` name. Also returns the tool, for the end of an error message.
+fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResult) {
+    match commands::find(words) {
+        Ok(Command::Tool(tool, words)) => {
+            let (tool, words) = run_class::resolve(tool, words);
+            (Some(tool), run_tool(ui, tool, words))
+        }
+        Ok(Command::Native(words)) => (None, super::native::run(ui, &words)),
+        Ok(Command::Help) => (None, overview::print(ui)),
+        Ok(Command::HelpJson) => (None, overview::print_json(ui)),
+        Ok(Command::Version) => {
+            let line = format!("kt {} (Apache Kafka {KAFKA_VERSION})", env!("CARGO_PKG_VERSION"));
+            (None, writeln!(ui.out(), "{line}").map_err(CliError::from))
+        }
+        Err(e) => (None, Err(e)),
+    }
+}
+
+/// Prints the error of a failed command and flushes its output.
+fn conclude(ui: &mut Ui, tool: Option<&Tool>, end: CliResult) -> CliResult {
+    shutdown::end_if_dropped(ui);
+    let end = report_gaps(ui, end);
+    let printed = match &end {
+        Ok(()) | Err(CliError::Reported { .. } | CliError::Exit(_)) => Ok(()),
+        Err(CliError::Io(e)) if e.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
+        Err(CliError::Usage { message, plain, help }) => match (ui.invocation, tool) {
+            (Invocation::Script, Some(tool)) if *help => ui
+                .print_err(message)
+                .and_then(|()| Ok(help::options(ui.err(), tool, Invocation::Script)?)),
+            (Invocation::Script, _) => ui.print_err(message),
+            (Invocation::Kt, tool) => {
+                let hint = tool.map(|t| format!("\nTry 'kt {} --help'.", t.names[0]));
+                ui.print_err(&format!(
+                    "{}{}",
+                    plain.as_ref().unwrap_or(message),
+                    hint.unwrap_or_default()
+                ))
+            }
+        },
+        Err(e) if ui.invocation == Invocation::Kt => ui.print_err(&e.plain_text()),
+        Err(e) => ui.print_err(&e.to_string()),
+    };
+    let advice = kt_client::too_old::advice().filter(|_| end.is_err() && ui.invocation == Invocation::Kt);
+    let advised = advice.map_or(Ok(()), |advice| ui.print_err(&advice));
+    end.and(printed).and(advised).and(ui.flush())
+}
+
+/// Fails a command whose list of groups or transactions was incomplete.
+fn report_gaps(ui: &mut Ui, mut end: CliResult) -> CliResult {
+    for gap in kt_client::gaps::take() {
+        end = end.and(ui.print_err(&gap)).and(Err(CliError::reported()));
+    }
+    end
+}
+
+/// All scripts, including those that `kt` cannot run.
+pub fn all_scripts() -> impl Iterator<Item = &'static Tool> {
+    TOOLS.iter().chain(jvm_scripts::SCRIPTS).copied()
+}
+
+pub fn find_script(name: &str) -> Option<&'static Tool> {
+    all_scripts().find(|t| t.script == name)
+}
+
+fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
+    let words = old_options::update(ui, tool, words)?;
+    let mut words = match tool.grammar {
+        Grammar::JoptSimpleRewritten(rewrite) => rewrite(ui, words)?,
+        _ => words,
+    };
+    let options = match tool.grammar {
+        Grammar::Own => {
+            if ui.invocation == Invocation::Kt {
+                ui.common = common::take(&mut words).map_err(|e| CliError::usage(plain_error(tool, &e)))?;
+            }
+            Parsed::default()
+        }
+        Grammar::JoptSimple | Grammar::JoptSimpleWithPrefix(_) | Grammar::JoptSimpleRewritten(_) => {
+            let read = opts::parse(tool.opts, ui.invocation, &words);
+            let mut p = read.map_err(|e| CliError::Usage {
+                message: match tool.grammar {
+                    Grammar::JoptSimpleWithPrefix(prefix) => format!("{prefix}{e}"),
+                    _ => e.to_string(),
+                },
+                plain: Some(plain_error(tool, &e)),
+                help: tool.help_after_error,
+            })?;
+            if words.is_empty() && ui.invocation == Invocation::Script {
+                let message = tool.about_without_args.unwrap_or(tool.about).to_owned();
+                return Err(CliError::usage_with_help(message));
+            }
+            if p.has(opts::NO_PAGER) {
+                ui.disable_pager();
+            }
+            if p.has(opts::HELP) {
+                return print_help(ui, tool);
+            }
+            if p.has(opts::VERSION) {
+                writeln!(ui.out(), "{KAFKA_VERSION}")?;
+                return Ok(());
+            }
+            if ui.invocation == Invocation::Kt {
+                apply_positional(tool, &mut p)?;
+                common::add(&mut ui.common, &p);
+            }
+            if let Some(format) = p
+                .value(opts::OUTPUT)
+                .map_err(CliError::from)?
+                .filter(|_| ui.invocation == Invocation::Kt)
+            {
+                ui.set_format(format)?;
+            }
+            p
+        }
+    };
+    runtime::block_on(shutdown::interruptible((tool.run)(ui, Line { tool, words, options })))?
+}
+
+/// Reads the words without dashes: an action (`kt topics list`) and what it applies to (`kt topics describe orders`).
+/// Kafka's scripts ignore them.
+fn apply_positional(tool: &Tool, p: &mut Parsed) -> CliResult {
+    if tool.reads_words {
+        return Ok(());
+    }
+    let mut words = std::mem::take(&mut p.positional).into_iter().peekable();
+    if !tool.verbs.iter().any(|verb| p.has(verb))
+        && let Some(verb) = words.peek().and_then(|word| verb_of(tool, word))
+    {
+        words.next();
+        let value = match verb.arity {
+            Arity::Required => {
+                let missing = || CliError::usage(plain_error(tool, &OptError::MissingArgument(verb.name)));
+                Some(words.next().ok_or_else(missing)?)
+            }
+            Arity::Flag | Arity::Optional => None,
+        };
+        p.set(verb, value);
+    }
+    for word in words {
+        match tool.subject {
+            Some(subject) => p.set(subject, Some(word)),
+            None => return Err(CliError::usage(format!("unexpected argument '{word}'"))),
+        }
+    }
+    match tool.verbs {
+        [only] if !p.has(only) => p.set(only, None),
+        [_, _, ..] if tool.verbs.iter().filter(|verb| p.has(verb)).count() != 1 => {
+            return Err(CliError::usage(opts::choose_one(tool.verbs)));
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+fn verb_of(tool: &Tool, word: &str) -> Option<&'static Opt> {
+    tool.verbs.iter().copied().find(|verb| verb.name == word)
+}
+
+/// A parse error in plain words, with the option that was probably meant.
+fn plain_error(tool: &Tool, e: &OptError) -> String {
+    match e {
+        OptError::Unrecognized(name) => {
+            let names = tool.opts.iter().chain(opts::COMMON).map(|o| o.name);
+            let hint = closest(name, names).map(|near| format!("; did you mean --{near}?"));
+            format!("there is no option --{name}{}", hint.unwrap_or_default())
+        }
+        OptError::Ambiguous(name, all) => format!("--{name} could be --{}", all.join(" or --")),
+        OptError::MissingArgument(name) => format!("--{name} needs a value"),
+        OptError::Multiple(name) => format!("--{name} can be given only once"),
+        other => other.to_string(),
+    }
+}
+
+/// Prints the help. As a script, prints it to stderr and exits 1, like Kafka's.
+pub fn print_help(ui: &mut Ui, tool: &Tool) -> CliResult {
+    match ui.invocation {
+        Invocation::Script => {
+            help::write(ui.err(), tool, Invocation::Script)?;
+            Err(CliError::Exit(1))
+        }
+        Invocation::Kt => ui.paged(|ui| Ok(help::write(ui.out(), tool, Invocation::Kt)?)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parsed_options(tool: &Tool, line: &str) -> String {
+        let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
+        let mut p = match opts::parse(tool.opts, Invocation::Kt, &words) {
+            Ok(p) => p,
+            Err(e) => return plain_error(tool, &e),
+        };
+        if let Err(e) = apply_positional(tool, &mut p) {
+            return e.to_string();
+        }
+        let given = p.given().map(|(o, value)| match value {
+            Some(value) => format!("--{o} {value}"),
+            None => format!("--{o}"),
+        });
+        given.collect::<Vec<_>>().join(" ")
+    }
+
+    #[test]
+    fn actions_and_topics_need_no_dashes() {
+        let topics = &crate::scripts::topics::TOOL;
+        assert_eq!(parsed_options(topics, "list"), "--list");
+        assert_eq!(parsed_options(topics, "describe orders"), "--describe --topic orders");
+        assert_eq!(parsed_options(topics, "--describe orders"), "--describe --topic orders");
+        assert_eq!(parsed_options(topics, "--create list"), "--create --topic list");
+        assert_eq!(parsed_options(&crate::scripts::groups::TOOL, ""), "--list");
+    }
+
+    #[test]
+    fn the_word_after_an_action_is_its_value_if_it_needs_one() {
+        let groups = &crate::scripts::consumer_groups::TOOL;
+        assert_eq!(parsed_options(groups, "validate-regex ("), "--validate-regex (");
+        assert_eq!(
+            parsed_options(groups, "validate-regex"),
+            "--validate-regex needs a value"
+        );
+    }
+
+    #[test]
+    fn what_cannot_be_understood_is_named() {
+        let topics = &crate::scripts::topics::TOOL;
+        let choice = "choose one action: list, describe, create, alter or delete";
+        assert_eq!(parsed_options(topics, ""), choice);
+        assert_eq!(parsed_options(topics, "--list --delete"), choice);
+        assert_eq!(
+            parsed_options(topics, "--crate x"),
+            "there is no option --crate; did you mean --create?"
+        );
+        assert_eq!(parsed_options(topics, "--topic"), "--topic needs a value");
+        assert_eq!(
+            parsed_options(&crate::scripts::log_dirs::TOOL, "x"),
+            "unexpected argument 'x'"
+        );
+    }
+}

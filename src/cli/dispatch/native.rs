@@ -1,0 +1,272 @@
+//! `kt`'s own commands, parsed by clap. Kafka's scripts have separate option tables.
+
+use std::path::PathBuf;
+
+use clap::{CommandFactory, Parser, Subcommand};
+
+use super::tool::Purpose;
+use super::{completions, generate, multicall};
+use crate::commands::{broker, broker_ctl, container, context, dev, install_links, ready, status, tour};
+#[cfg(feature = "schemas")]
+use crate::commands::{schema, schema_registry};
+use crate::process::runtime;
+use crate::process::shutdown::interruptible;
+use crate::scripts::perf_test;
+use crate::ui::OutputArgs;
+use crate::ui::table::Shape;
+use crate::{CliError, CliResult, Invocation, Ui};
+
+/// Apache Kafka's command-line tools in one binary, with an embedded Kafka broker.
+#[derive(Debug, Parser)]
+#[command(name = "kt", version, disable_help_subcommand = true)]
+pub struct Kt {
+    #[command(subcommand)]
+    command: Native,
+}
+
+#[derive(Debug, Subcommand)]
+enum Native {
+    /// Start a broker
+    Broker(BrokerCommand),
+    /// Observe, break and repair a kt broker or its cluster
+    #[command(after_help = broker_ctl::commands_help())]
+    BrokerCtl {
+        #[command(flatten)]
+        args: broker_ctl::Args,
+        #[command(flatten)]
+        output: OutputArgs,
+    },
+    /// Run a command with a broker of its own
+    Dev(dev::Args),
+    /// Keep schemas in a Kafka cluster, with the REST API of Confluent's Schema Registry
+    ///
+    /// The schemas are in the topic _schemas, where Confluent's registry finds them, too. Several registries can serve one
+    /// cluster: one writes, and the others forward changes to it.
+    ///
+    /// The file of --command-config can also have schema.registry.ssl.keystore.location and its siblings for HTTPS, and
+    /// schema.registry.basic.auth.user.info=NAME:PASSWORD,... to admit only these users.
+    #[cfg(feature = "schemas")]
+    SchemaRegistry(schema_registry::Args),
+    /// Check that a cluster is up (exit code 0 or 1)
+    Ready {
+        #[command(flatten)]
+        args: ready::Args,
+        #[command(flatten)]
+        output: OutputArgs,
+    },
+    /// See every tool at work on a temporary broker, or how a cluster replaces a dead one
+    Tour(tour::Args),
+    /// See what is wrong with a cluster, and what to do next
+    Status(status::Args),
+    /// Name clusters and choose between them
+    ///
+    /// A context holds the servers of a cluster and the client properties for it. After 'kt context use NAME', commands
+    /// without --bootstrap-server connect to it. 'kt TOOL --context NAME' chooses it for one command.
+    ///
+    /// If a context is protected, commands change its cluster only with --yes, even if they address it in another way.
+    /// The cluster is recognized by its addresses and by its id.
+    ///
+    /// The contexts are in $KT_CONFIG, or else in kt/config.toml in $XDG_CONFIG_HOME or ~/.config.
+    Context {
+        #[command(subcommand)]
+        command: context::Command,
+        #[command(flatten)]
+        output: OutputArgs,
+    },
+    /// Look at schemas in a registry, change them, and check whether they are compatible
+    #[cfg(feature = "schemas")]
+    Schema {
+        #[command(subcommand)]
+        command: schema::Command,
+        #[command(flatten)]
+        registry: schema::registry::RegistryArgs,
+        #[command(flatten)]
+        output: OutputArgs,
+    },
+    /// Measure throughput and latency
+    #[command(subcommand)]
+    PerfTest(PerfTest),
+    /// Print the completion script of a shell
+    Completions(completions::Args),
+    /// Create links named like Kafka's scripts
+    InstallLinks(install_links::Args),
+    /// Write the server.properties that a container's `KAFKA_*` variables describe
+    #[command(hide = true)]
+    ContainerConfig(container::Args),
+    /// Write completions, man pages and docs/output.md
+    #[command(hide = true)]
+    Generate {
+        /// Directory to write `completions/`, `man/` and `docs/output.md` to.
+        dir: PathBuf,
+    },
+}
+
+#[derive(Debug, Parser)]
+struct BrokerCommand {
+    #[command(flatten)]
+    args: broker::Args,
+    #[command(flatten)]
+    how: broker::RunArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+impl BrokerCommand {
+    fn run(self, ui: &mut Ui) -> CliResult {
+        self.output.apply(ui)?;
+        broker::run(ui, &self.args, &self.how)
+    }
+}
+
+/// The `kt perf-test` commands that are not scripts.
+#[derive(Debug, Subcommand)]
+enum PerfTest {
+    Compare(perf_test::compare::Args),
+}
+
+/// What these commands print as JSON or CSV.
+pub static SHAPES: &[(&str, &Shape)] = &[
+    ("broker", &broker::STARTED),
+    ("broker-ctl", &broker_ctl::DONE),
+    ("broker-ctl", &broker_ctl::LOGS),
+    ("broker-ctl", &broker_ctl::NODES),
+    ("broker-ctl", &broker_ctl::PARTITIONS),
+    ("broker-ctl", &broker_ctl::GROUPS),
+    ("broker-ctl", &broker_ctl::FAULTS),
+    ("context add", &context::CHANGED),
+    ("context edit", &context::CHANGED),
+    ("context list", &context::CONTEXTS),
+    ("context remove", &context::CHANGED),
+    ("context show", &context::CONTEXT),
+    ("context use", &context::CHANGED),
+    ("install-links", &install_links::LINKS),
+    ("perf-test compare", &perf_test::compare::COMPARISON),
+    ("ready", &ready::READY),
+    ("status", &status::STATUS),
+    #[cfg(feature = "schemas")]
+    ("schema check", &schema::FAULTS),
+    #[cfg(feature = "schemas")]
+    ("schema config", &schema::SETTING),
+    #[cfg(feature = "schemas")]
+    ("schema contexts", &schema::CONTEXTS),
+    #[cfg(feature = "schemas")]
+    ("schema delete", &schema::DELETED),
+    #[cfg(feature = "schemas")]
+    ("schema get", &schema::SCHEMA),
+    #[cfg(feature = "schemas")]
+    ("schema list", &schema::SUBJECTS),
+    #[cfg(feature = "schemas")]
+    ("schema mode", &schema::SETTING),
+    #[cfg(feature = "schemas")]
+    ("schema register", &schema::REGISTERED),
+];
+
+/// What a command is for.
+pub fn purpose(name: &str) -> Purpose {
+    match name {
+        "context" | "ready" | "status" => Purpose::Cluster,
+        "schema" => Purpose::Schemas,
+        "perf-test" => Purpose::Performance,
+        "install-links" | "completions" => Purpose::Setup,
+        _ => Purpose::Broker,
+    }
+}
+
+/// The complete clap command: `kt`'s own commands, and the scripts with their option tables.
+pub fn command() -> clap::Command {
+    let mut all = Kt::command();
+    for tool in multicall::TOOLS {
+        all = generate::add_tool(all, tool);
+    }
+    all
+}
+
+/// Whether `name` is one of `kt`'s own commands.
+pub fn is_command(name: &str) -> bool {
+    Native::has_subcommand(name)
+}
+
+/// Runs the `kt` command that `words` name.
+pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
+    debug_assert_eq!(ui.invocation, Invocation::Kt);
+    // Tests wait for brokers to start, so do not build the parsers of other commands first.
+    if words.first().is_some_and(|name| name == "broker")
+        && let Ok(command) = BrokerCommand::try_parse_from(words)
+    {
+        return command.run(ui);
+    }
+    let parse = |command: clap::Command| {
+        command.try_get_matches_from(std::iter::once("kt").chain(words.iter().map(String::as_str)))
+    };
+    // Only help and errors mention the scripts, whose options take milliseconds to add.
+    let matches = match parse(Kt::command()).or_else(|_| parse(command())) {
+        Ok(m) => m,
+        Err(e) => {
+            let text = e.render();
+            if e.use_stderr() {
+                return Err(CliError::usage(short_error(&text.to_string(), words)));
+            }
+            let text = match ui.out_is_terminal() {
+                true => text.ansi().to_string(),
+                false => text.to_string(),
+            };
+            return ui.paged(|ui| Ok(ui.write_styled(&text)?));
+        }
+    };
+    let kt = <Kt as clap::FromArgMatches>::from_arg_matches(&matches).map_err(|e| CliError::usage(e.to_string()))?;
+    match kt.command {
+        Native::Broker(command) => command.run(ui),
+        Native::BrokerCtl { args, output } => {
+            output.apply(ui)?;
+            runtime::block_on(interruptible(broker_ctl::run(ui, args)))?
+        }
+        Native::Dev(a) => runtime::block_on_all(dev::run(ui, a))?,
+        #[cfg(feature = "schemas")]
+        Native::SchemaRegistry(a) => runtime::block_on_all(schema_registry::run(ui, a))?,
+        Native::Ready { args, output } => {
+            output.apply(ui)?;
+            runtime::block_on(interruptible(ready::run(ui, args)))?
+        }
+        Native::Tour(a) => runtime::block_on_all(tour::run(ui, a))?,
+        Native::Status(a) => runtime::block_on(interruptible(status::run(ui, a)))?,
+        Native::Context { command, output } => {
+            output.apply(ui)?;
+            context::run(ui, command)
+        }
+        #[cfg(feature = "schemas")]
+        Native::Schema {
+            command,
+            registry,
+            output,
+        } => {
+            output.apply(ui)?;
+            schema::run(ui, command, &registry)
+        }
+        Native::PerfTest(PerfTest::Compare(a)) => perf_test::compare::run(ui, &a),
+        Native::Completions(a) => completions::run(ui, &a),
+        Native::InstallLinks(a) => install_links::run(ui, &a),
+        Native::ContainerConfig(a) => container::run(&a),
+        Native::Generate { dir } => generate::run(&dir),
+    }
+}
+
+/// clap's error without the usage: what is wrong, a tip if there is one, and where to find help.
+fn short_error(text: &str, words: &[String]) -> String {
+    let lines = text.lines().take_while(|line| !line.starts_with("Usage:"));
+    let lines: Vec<&str> = lines
+        .map(str::trim)
+        .filter(|line| !line.is_empty() && !line.starts_with("For more"))
+        .collect();
+    let text = lines.join("\n");
+    let command: Vec<&str> = words
+        .iter()
+        .take_while(|w| !w.starts_with('-'))
+        .take(1)
+        .map(String::as_str)
+        .collect();
+    format!(
+        "{}\nTry 'kt {} --help'.",
+        text.strip_prefix("error: ").unwrap_or(&text),
+        command.join(" ")
+    )
+}

@@ -1,0 +1,255 @@
+//! Java's regular expressions (`java.util.regex.Pattern`), which select topics and groups.
+
+use fancy_regex::{Regex, RegexBuilder};
+
+use super::pattern::translate;
+
+/// How often a pattern may go back in one text. Java has no limit, and would take hours over some patterns.
+const MAX_STEPS: usize = 20_000_000;
+
+/// A pattern with its text, for errors.
+#[derive(Debug)]
+struct Compiled {
+    regex: Regex,
+    pattern: String,
+}
+
+impl Compiled {
+    fn new(pattern: &str, translated: &str) -> Result<Self, String> {
+        let regex = RegexBuilder::new(translated).backtrack_limit(MAX_STEPS).build();
+        Ok(Self {
+            regex: regex.map_err(|e| e.to_string())?,
+            pattern: pattern.to_owned(),
+        })
+    }
+
+    fn gave_up(&self, on: &str) -> String {
+        format!(
+            "the regular expression '{}' is too costly for {on}; write it without look-around and back-references",
+            self.pattern
+        )
+    }
+}
+
+/// A compiled pattern that must match a whole name (`Matcher.matches`).
+#[derive(Debug)]
+pub struct JavaRegex(Compiled);
+
+impl JavaRegex {
+    /// Compiles `pattern`. `\Q...\E`, look-around and possessive quantifiers work as in Java.
+    ///
+    /// # Errors
+    /// The pattern is invalid.
+    pub fn new(pattern: &str) -> Result<Self, String> {
+        Compiled::new(pattern, &format!("^(?:{})$", translate(pattern)?)).map(Self)
+    }
+
+    /// Whether the whole name matches.
+    ///
+    /// # Errors
+    /// The pattern gave up.
+    pub fn try_matches(&self, name: &str) -> Result<bool, String> {
+        let found = self.0.regex.is_match(name);
+        found.map_err(|_| self.0.gave_up(&format!("'{name}'")))
+    }
+
+    #[deprecated = "use `try_matches`, which tells a pattern that gives up from one that does not match"]
+    pub fn matches(&self, name: &str) -> bool {
+        self.try_matches(name).unwrap_or(false)
+    }
+}
+
+/// A compiled separator pattern (`Pattern.split`, `java.util.Scanner`).
+#[derive(Debug)]
+pub struct JavaSplit(Compiled);
+
+impl JavaSplit {
+    /// Compiles `pattern`.
+    ///
+    /// # Errors
+    /// The pattern is invalid.
+    pub fn new(pattern: &str) -> Result<Self, String> {
+        Compiled::new(pattern, &translate(pattern)?).map(Self)
+    }
+
+    /// Splits `text` at each match. As in Java, ignores an empty match at the start and drops empty parts at the end.
+    ///
+    /// # Errors
+    /// The pattern gave up.
+    pub fn try_split<'a>(&self, text: &'a str) -> Result<Vec<&'a str>, String> {
+        let mut parts = Vec::new();
+        let mut from = 0;
+        for found in self.0.regex.find_iter(text) {
+            let found = found.map_err(|_| self.0.gave_up("this text"))?;
+            if found.end() == 0 {
+                continue;
+            }
+            parts.push(&text[from..found.start()]);
+            from = found.end();
+        }
+        if from == 0 {
+            return Ok(vec![text]);
+        }
+        parts.push(&text[from..]);
+        while parts.last().is_some_and(|p| p.is_empty()) {
+            parts.pop();
+        }
+        Ok(parts)
+    }
+
+    /// Splits `text` into tokens like `java.util.Scanner`: a match at the start or the end produces no empty token.
+    ///
+    /// # Errors
+    /// The pattern gave up.
+    pub fn try_scan<'a>(&self, text: &'a str) -> Result<Vec<&'a str>, String> {
+        let find = |from: usize| {
+            let found = self.0.regex.find_from_pos(text, from);
+            found.map_err(|_| self.0.gave_up("this text"))
+        };
+        let mut tokens = Vec::new();
+        let mut at = 0;
+        loop {
+            if let Some(found) = find(at)?.filter(|m| m.start() == at) {
+                at = found.end();
+            }
+            let Some(first) = text[at..].chars().next() else {
+                return Ok(tokens);
+            };
+            let next = match find(at)?.filter(|m| m.end() > at) {
+                None => find(at + first.len_utf8())?,
+                found => found,
+            };
+            let end = next.map_or(text.len(), |m| m.start());
+            tokens.push(&text[at..end]);
+            at = end;
+        }
+    }
+
+    #[deprecated = "use `try_split`, which reports a pattern that gives up"]
+    pub fn split<'a>(&self, text: &'a str) -> Vec<&'a str> {
+        self.try_split(text).unwrap_or_else(|_| vec![text])
+    }
+
+    #[deprecated = "use `try_scan`, which reports a pattern that gives up"]
+    pub fn scan<'a>(&self, text: &'a str) -> Vec<&'a str> {
+        self.try_scan(text).unwrap_or_else(|_| vec![text])
+    }
+}
+
+/// Kafka's `TopicFilter.IncludeList`: `,` means `|`, spaces and surrounding quotes are ignored. Matches whole names.
+#[derive(Debug)]
+pub struct TopicFilter(JavaRegex);
+
+impl TopicFilter {
+    /// Compiles a filter.
+    ///
+    /// # Errors
+    /// `PATTERN is an invalid regex.`
+    pub fn include(raw: &str) -> Result<Self, String> {
+        let regex = raw.trim().replace(',', "|").replace(' ', "");
+        let regex = regex.trim_matches(|c| c == '"' || c == '\'');
+        match JavaRegex::new(regex) {
+            Ok(r) => Ok(Self(r)),
+            Err(_) => Err(format!("{regex} is an invalid regex.")),
+        }
+    }
+
+    /// Whether the filter selects the topic. `exclude_internal` rejects internal topics.
+    ///
+    /// # Errors
+    /// The pattern gave up.
+    pub fn try_allows(&self, topic: &str, exclude_internal: bool) -> Result<bool, String> {
+        Ok(!(exclude_internal && is_internal(topic)) && self.0.try_matches(topic)?)
+    }
+
+    /// Returns the topics that the filter selects.
+    ///
+    /// # Errors
+    /// The pattern gave up.
+    pub fn select(
+        &self,
+        topics: impl IntoIterator<Item = String>,
+        exclude_internal: bool,
+    ) -> Result<Vec<String>, String> {
+        let mut selected = Vec::new();
+        for topic in topics {
+            if self.try_allows(&topic, exclude_internal)? {
+                selected.push(topic);
+            }
+        }
+        Ok(selected)
+    }
+
+    #[deprecated = "use `try_allows`, which tells a pattern that gives up from one that does not match"]
+    pub fn allows(&self, topic: &str, exclude_internal: bool) -> bool {
+        self.try_allows(topic, exclude_internal).unwrap_or(false)
+    }
+}
+
+/// Kafka's `Topic.isInternal`.
+pub fn is_internal(topic: &str) -> bool {
+    matches!(
+        topic,
+        "__consumer_offsets" | "__transaction_state" | "__share_group_state"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_whole_name_matches() {
+        let f = TopicFilter::include("a.*,b").unwrap();
+        assert!(
+            f.try_allows("abc", false).unwrap()
+                && f.try_allows("b", false).unwrap()
+                && !f.try_allows("bc", false).unwrap()
+                && !f.try_allows("xa", false).unwrap()
+        );
+    }
+
+    #[test]
+    fn java_quotes_are_literal() {
+        let r = JavaRegex::new(r"\Qa.b\E+").unwrap();
+        assert!(r.try_matches("a.b").unwrap() && r.try_matches("a.bb").unwrap() && !r.try_matches("axb").unwrap());
+        assert!(JavaRegex::new(r"\\Q").unwrap().try_matches("\\Q").unwrap());
+    }
+
+    #[test]
+    fn split_drops_empty_parts_at_the_end() {
+        let s = JavaSplit::new("[;,]").unwrap();
+        assert_eq!(s.try_split("a,b;;c,,").unwrap(), ["a", "b", "", "c"]);
+        assert_eq!(s.try_split("").unwrap(), [""]);
+        assert_eq!(s.try_split(",a").unwrap(), ["", "a"]);
+        assert!(s.try_split(",,").unwrap().is_empty());
+    }
+
+    #[test]
+    fn a_scanner_skips_the_delimiter_before_a_token() {
+        let s = JavaSplit::new("a").unwrap();
+        assert_eq!(s.try_scan("alpha\nbeta\n").unwrap(), ["lph", "\nbet", "\n"]);
+        assert_eq!(s.try_scan("xaaya").unwrap(), ["x", "", "y"]);
+        assert!(s.try_scan("").unwrap().is_empty() && s.try_scan("a").unwrap().is_empty());
+        assert_eq!(JavaSplit::new("").unwrap().try_scan("abc").unwrap(), ["a", "b", "c"]);
+    }
+
+    #[test]
+    fn look_ahead_and_internal_topics() {
+        let f = TopicFilter::include("(?!x).*").unwrap();
+        assert!(
+            f.try_allows("__consumer_offsets", false).unwrap()
+                && !f.try_allows("__consumer_offsets", true).unwrap()
+                && !f.try_allows("xy", false).unwrap()
+        );
+        assert_eq!(TopicFilter::include("a[").unwrap_err(), "a[ is an invalid regex.");
+    }
+
+    #[test]
+    fn a_pattern_that_gives_up_is_an_error() {
+        let (costly, name) = (r"(a|a)*\1b", "a".repeat(64));
+        let selected = TopicFilter::include(costly).unwrap().select([name.clone()], false);
+        assert!(selected.unwrap_err().contains("is too costly for 'aaa"));
+        assert!(JavaSplit::new(costly).unwrap().try_split(&name).is_err());
+    }
+}

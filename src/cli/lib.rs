@@ -1,0 +1,21 @@
+//! The command line of `kt`: it parses, calls `kt-ops` or a client, and prints.
+//!
+//! A script is a static [`Tool`]: its names, its option table and its run function. [`dispatch::multicall::TOOLS`] lists
+//! them all; dispatch, help, completions, man pages and `kt install-links` derive from that table.
+
+pub mod args;
+pub mod commands;
+pub mod connect;
+pub mod dispatch;
+pub mod java;
+pub mod process;
+pub mod records;
+pub mod scripts;
+pub mod shared;
+pub mod ui;
+
+pub use args::opts::{Opt, Parsed};
+pub use dispatch::multicall::main;
+pub use dispatch::tool::Tool;
+pub use ui::error::{CliError, CliResult};
+pub use ui::{Invocation, Ui};

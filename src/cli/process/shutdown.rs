@@ -1,0 +1,209 @@
+//! How Ctrl-C and SIGTERM end a command.
+//!
+//! The first signal ends it in an orderly way, and it says how much was done. The second Ctrl-C ends it at once. A
+//! thread of its own receives the signals, because a command may be blocked inside a client:
+//!
+//! - A command with a [`ShutdownSignal`] finishes its work. If it makes no progress, its producers give up their
+//!   records, and a little later the process ends.
+//! - Any other command is dropped, and the process ends by the signal, so that a shell's loop ends with it.
+
+use std::io::Write;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError, mpsc};
+use std::time::Duration;
+
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+
+use super::system;
+use crate::{CliError, CliResult, Ui};
+use kt_client::backlog::Backlog;
+
+/// How long producers may be without progress after a signal.
+const DELIVERY_LIMIT: Duration = Duration::from_secs(2);
+/// How long a command may be without progress after a signal.
+const FINISH_LIMIT: Duration = Duration::from_secs(4);
+/// How long a command that is dropped has to flush its output.
+const DROP_LIMIT: Duration = Duration::from_millis(300);
+/// How often progress is looked at. Signals within the first interval count as one: `timeout` sends each twice.
+const INTERVAL: Duration = Duration::from_millis(100);
+
+#[derive(Default)]
+struct State {
+    /// The number of the first signal.
+    signal: watch::Sender<Option<i32>>,
+    /// Whether the command runs in [`interruptible`].
+    is_interruptible: AtomicBool,
+    is_caught: AtomicBool,
+    /// Whether the command has a [`ShutdownSignal`].
+    is_handled: AtomicBool,
+    progress: Mutex<Option<Box<dyn Fn() -> String + Send>>>,
+    backlogs: Mutex<Vec<Backlog>>,
+    /// Held by the thread that ends the process.
+    ending: Mutex<()>,
+}
+
+static STATE: LazyLock<State> = LazyLock::new(State::default);
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// SIGINT and SIGTERM, the signals that trigger Java's shutdown hooks.
+#[derive(Clone, Debug)]
+pub struct ShutdownSignal(watch::Receiver<Option<i32>>);
+
+impl ShutdownSignal {
+    /// Starts listening for the signals. From now on, the command has to end by itself after one.
+    ///
+    /// # Errors
+    /// The signal handlers cannot be installed.
+    pub fn listen() -> CliResult<Self> {
+        STATE.is_handled.store(true, Ordering::Release);
+        catch()?;
+        Ok(Self(STATE.signal.subscribe()))
+    }
+
+    /// Waits for a signal and returns the exit code for it. The future can be dropped while it waits.
+    pub async fn requested(&mut self) -> CliError {
+        let received = self.0.wait_for(Option::is_some).await.map(|signal| *signal);
+        exit_code(received.ok().flatten().unwrap_or(libc::SIGTERM))
+    }
+
+    pub fn is_requested(&self) -> bool {
+        self.0.borrow().is_some()
+    }
+}
+
+fn exit_code(signal: i32) -> CliError {
+    CliError::Exit(u8::try_from(128 + signal).unwrap_or(1))
+}
+
+/// Sets what is said about the command's work if a signal ends it before it can say so itself.
+pub fn report_progress(progress: impl Fn() -> String + Send + 'static) {
+    *lock(&STATE.progress) = Some(Box::new(progress));
+}
+
+/// Lets a producer give up its records if it cannot deliver them after a signal.
+pub fn watch_backlog(backlog: Backlog) {
+    lock(&STATE.backlogs).push(backlog);
+}
+
+/// `interrupted`, and how much was done.
+pub fn summary() -> String {
+    match lock(&STATE.progress).as_ref() {
+        Some(progress) => format!("interrupted: {}", progress()),
+        None => "interrupted".to_owned(),
+    }
+}
+
+/// Runs a command. Once it has opened a cluster, a signal drops it, unless it listens for signals itself. A command that
+/// was cut short never succeeds.
+pub async fn interruptible(command: impl Future<Output = CliResult>) -> CliResult {
+    STATE.is_interruptible.store(true, Ordering::Release);
+    let unhandled = async {
+        let end = ShutdownSignal(STATE.signal.subscribe()).requested().await;
+        match STATE.is_handled.load(Ordering::Acquire) {
+            true => std::future::pending().await,
+            false => end,
+        }
+    };
+    let end = tokio::select! {
+        biased;
+        end = unhandled => Err(end),
+        end = command => end,
+    };
+    match (end, *STATE.signal.borrow()) {
+        (Ok(()) | Err(CliError::Reported { .. }), Some(signal)) => Err(exit_code(signal)),
+        (end, _) => end,
+    }
+}
+
+/// Ends the process if a signal has dropped its command.
+pub fn end_if_dropped(ui: &mut Ui) {
+    let signal = *STATE.signal.borrow();
+    if let Some(signal) = signal.filter(|_| !STATE.is_handled.load(Ordering::Acquire)) {
+        // The reader of a pipe has got the same Ctrl-C.
+        let _ = ui.flush();
+        end(signal);
+    }
+}
+
+/// Catches the signals for a command in [`interruptible`].
+pub(crate) fn catch_if_interruptible() -> CliResult {
+    match STATE.is_interruptible.load(Ordering::Acquire) {
+        true => catch(),
+        false => Ok(()),
+    }
+}
+
+fn catch() -> CliResult {
+    if STATE.is_caught.swap(true, Ordering::AcqRel) {
+        return Ok(());
+    }
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let (interrupt, terminate) = {
+        let _entered = runtime.enter();
+        (system::interrupt()?, system::terminate()?)
+    };
+    let thread = std::thread::Builder::new().name("signals".to_owned());
+    thread.spawn(move || runtime.block_on(supervise(interrupt, terminate)))?;
+    Ok(())
+}
+
+async fn supervise(mut interrupt: system::Interrupt, mut terminate: system::Terminate) {
+    let signal = tokio::select! {
+        _ = interrupt.recv() => libc::SIGINT,
+        _ = terminate.recv() => libc::SIGTERM,
+    };
+    STATE.signal.send_replace(Some(signal));
+    let second = async {
+        let first = Instant::now();
+        while interrupt.recv().await.is_none() || first.elapsed() < INTERVAL {}
+    };
+    tokio::select! {
+        () = second => {}
+        () = wait_until_stuck() => {}
+    }
+    end(signal);
+}
+
+async fn wait_until_stuck() {
+    let progress = || {
+        (
+            summary(),
+            lock(&STATE.backlogs).iter().map(Backlog::records).sum::<usize>(),
+        )
+    };
+    let (mut seen, mut seen_at, mut has_given_up) = (progress(), Instant::now(), false);
+    loop {
+        sleep(INTERVAL).await;
+        let now = progress();
+        if now != seen {
+            (seen, seen_at) = (now, Instant::now());
+        }
+        let limit = match STATE.is_handled.load(Ordering::Acquire) {
+            true => FINISH_LIMIT,
+            false => DROP_LIMIT,
+        };
+        if seen_at.elapsed() >= limit {
+            return;
+        }
+        // Again and again, because a producer that was blocked adds the record that it held.
+        has_given_up |= seen_at.elapsed() >= DELIVERY_LIMIT;
+        if has_given_up {
+            lock(&STATE.backlogs).iter().for_each(Backlog::discard);
+        }
+    }
+}
+
+/// Says how much was done, and ends the process.
+fn end(signal: i32) -> ! {
+    let _only_one = lock(&STATE.ending);
+    let (done, printed) = mpsc::channel();
+    // On a thread, because nobody may be reading stderr. Failures cannot be reported anywhere.
+    let _ = std::thread::Builder::new()
+        .spawn(move || done.send(writeln!(crate::ui::terminal::stderr(), "{}", summary()).is_ok()));
+    let _ = printed.recv_timeout(DROP_LIMIT);
+    system::end_by_signal(signal)
+}

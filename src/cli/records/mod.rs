@@ -1,0 +1,4 @@
+//! Records as JSON and with schemas, for the tools that read and write them.
+
+pub mod json_record;
+pub mod record_format;

@@ -1,0 +1,345 @@
+//! `--describe`: prints configurations with their sources, quotas, and SCRAM credentials without their secrets.
+
+use serde_json::Value;
+
+use super::options::{EntityType, Request, opt};
+use super::{quotas, resource, validate_topic, with_timeout};
+use crate::java::hash::hash_map_order;
+use crate::ui::Format;
+use crate::ui::table::{self, Column, Shape, Sheet};
+use crate::{CliError, CliResult, Parsed, Ui};
+use kt_client::admin::{
+    Admin, ConfigEntry, ConfigSource, DescribeClusterOptions, DescribeConfigsOptions, ListGroupsOptions, ResourceType,
+};
+use kt_formats::wire::ErrorCode;
+
+pub const ENTITY_TYPE: Column = table::text("entity_type", "topic, broker, broker-logger, client-metric or group")
+    .headed("TYPE")
+    .above();
+pub const ENTITY: Column = table::text("entity", "name of the entity, null for the defaults of all brokers").above();
+pub const USER: Column = table::text("user", "name of the user, <default> for the default");
+pub const CLIENT_ID: Column = table::text("client_id", "client id, <default> for the default");
+pub const IP: Column = table::text("ip", "IP address, <default> for the default");
+
+pub static CONFIGS: Shape = Shape {
+    action: "--describe",
+    columns: &[
+        ENTITY_TYPE,
+        ENTITY,
+        table::text("name", "name of the configuration"),
+        table::text("value", "its value, null if it is sensitive or not set"),
+        table::text("source", "where the value comes from"),
+        table::boolean("sensitive", "whether the value is hidden").headed("SECRET"),
+        table::boolean("read_only", "whether it can only be changed in a file"),
+        table::list(
+            "synonyms",
+            "SOURCE:name=value of every place it is set, highest precedence first",
+        )
+        .below_if_narrow(),
+    ],
+};
+
+pub static QUOTAS: Shape = Shape {
+    action: "--describe of users, clients and ips",
+    columns: &[
+        USER,
+        CLIENT_ID,
+        IP,
+        table::text("name", "name of the quota or SCRAM mechanism"),
+        table::number("value", "the quota, or the iterations of the SCRAM credential"),
+    ],
+};
+
+pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed, request: &Request) -> CliResult {
+    match request.primary_type() {
+        EntityType::Users | EntityType::Clients | EntityType::Ips => describe_quotas(ui, admin, request).await,
+        entity_type => {
+            let name = request.names.first().map(String::as_str);
+            describe_resources(ui, admin, (entity_type, name), p.has(opt::ALL)).await
+        }
+    }
+}
+
+async fn describe_resources(
+    ui: &mut Ui,
+    admin: &Admin,
+    (entity_type, name): (EntityType, Option<&str>),
+    all: bool,
+) -> CliResult {
+    let singular = entity_type.singular();
+    if let Some(name) = name
+        && !all
+        && !exists(admin, entity_type, name).await?
+    {
+        let text = format!("The {singular} '{name}' doesn't exist and doesn't have dynamic config.");
+        match ui.format() {
+            Format::Kafka => writeln!(ui.out(), "{text}")?,
+            _ => ui.print_err(&text)?,
+        }
+        return Err(CliError::reported_with_exit_zero());
+    }
+    let entities = match name {
+        Some(name) => vec![name.to_string()],
+        None => all_entities(admin, entity_type).await?,
+    };
+    let mut sheet = Sheet::new(&CONFIGS);
+    for entity in entities {
+        let as_text = ui.format() == Format::Kafka;
+        if as_text && entity.is_empty() {
+            writeln!(
+                ui.out(),
+                "Default configs for {} in the cluster are:",
+                entity_type.name()
+            )?;
+        } else if as_text {
+            let which = if all { "All" } else { "Dynamic" };
+            writeln!(ui.out(), "{which} configs for {singular} {entity} are:")?;
+        }
+        for entry in entries(admin, entity_type, &entity, all).await? {
+            match as_text {
+                true => writeln!(ui.out(), "  {}", entry_text(&entry))?,
+                false => sheet.push(entry_row(entity_type, &entity, &entry)),
+            }
+        }
+    }
+    match ui.format() {
+        Format::Kafka => Ok(()),
+        _ => Ok(sheet.print(ui)?),
+    }
+}
+
+/// Whether the entity exists or has configurations.
+async fn exists(admin: &Admin, entity_type: EntityType, name: &str) -> CliResult<bool> {
+    Ok(match entity_type {
+        EntityType::Topics => {
+            validate_topic(name)?;
+            admin.list_topics(true).await?.iter().any(|t| t.name == name)
+        }
+        EntityType::Brokers | EntityType::BrokerLoggers => {
+            let cluster = admin.describe_cluster(DescribeClusterOptions::default()).await?;
+            name.is_empty() || cluster.nodes.iter().any(|n| n.id.to_string() == name)
+        }
+        EntityType::ClientMetrics => {
+            let found = admin.list_config_resources(&[ResourceType::ClientMetrics]).await?;
+            found.iter().any(|r| r.name == name)
+        }
+        _ => {
+            group_ids(admin).await?.iter().any(|id| id == name)
+                || configured_groups(admin)
+                    .await?
+                    .is_none_or(|all| all.iter().any(|id| id == name))
+        }
+    })
+}
+
+/// All entities of a type, in Kafka's order. An empty name means the defaults.
+async fn all_entities(admin: &Admin, entity_type: EntityType) -> CliResult<Vec<String>> {
+    Ok(match entity_type {
+        EntityType::Topics => {
+            let names = admin.list_topics(true).await?.into_iter().map(|t| t.name).collect();
+            hash_map_order(names, |name: &String| name)
+        }
+        EntityType::Brokers | EntityType::BrokerLoggers => {
+            let cluster = admin.describe_cluster(DescribeClusterOptions::default()).await?;
+            cluster
+                .nodes
+                .iter()
+                .map(|n| n.id.to_string())
+                .chain([String::new()])
+                .collect()
+        }
+        EntityType::ClientMetrics => {
+            let found = admin.list_config_resources(&[ResourceType::ClientMetrics]).await?;
+            found.into_iter().map(|r| r.name).collect()
+        }
+        _ => {
+            let mut ids = hash_map_order(group_ids(admin).await?, |id: &String| id);
+            for id in configured_groups(admin).await?.unwrap_or_default() {
+                if !ids.contains(&id) {
+                    ids.push(id);
+                }
+            }
+            scala_set_order(ids)
+        }
+    })
+}
+
+/// The order of Scala's immutable `Set`. Up to four items stay in order. More are in a trie with five bits of the hash
+/// per level, whose nodes list their own items before those of their children.
+fn scala_set_order(mut names: Vec<String>) -> Vec<String> {
+    fn scrambled(name: &str) -> u32 {
+        let code = kt_formats::java_hash(name).cast_unsigned();
+        let h = code.wrapping_add(!(code << 9));
+        let h = h ^ (h >> 14);
+        let h = h.wrapping_add(h << 4);
+        h ^ (h >> 10)
+    }
+    fn node(names: &mut [String], shift: u32) {
+        if names.len() < 2 || shift >= u32::BITS {
+            return;
+        }
+        let slot = |name: &String| (scrambled(name) >> shift) as usize & 31;
+        let mut sizes = [0_usize; 32];
+        names.iter().for_each(|name| sizes[slot(name)] += 1);
+        names.sort_by_cached_key(|name| (sizes[slot(name)] > 1, slot(name)));
+        for child in names.chunk_by_mut(|a, b| slot(a) == slot(b)) {
+            node(child, shift + 5);
+        }
+    }
+    if names.len() > 4 {
+        node(&mut names, 0);
+    }
+    names
+}
+
+async fn group_ids(admin: &Admin) -> CliResult<Vec<String>> {
+    let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
+    match listed.errors.into_iter().next() {
+        Some(e) => Err(e.into()),
+        None => Ok(listed.groups.into_iter().map(|g| g.group_id).collect()),
+    }
+}
+
+/// Groups that have configurations. `None` if the broker does not support the request or the user is not authorized.
+async fn configured_groups(admin: &Admin) -> CliResult<Option<Vec<String>>> {
+    match admin.list_config_resources(&[ResourceType::Group]).await {
+        Ok(found) => Ok(Some(found.into_iter().map(|r| r.name).collect())),
+        Err(e) if kt_client::too_old::tolerate(&e) || e.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED => Ok(None),
+        Err(e) => Err(e.into()),
+    }
+}
+
+/// An entity's configurations, sorted by name: all, or only those set on the entity. Broker loggers always include all.
+///
+/// # Errors
+/// The name is invalid, or the request failed.
+pub async fn entries(admin: &Admin, entity_type: EntityType, name: &str, all: bool) -> CliResult<Vec<ConfigEntry>> {
+    if entity_type == EntityType::Topics && !name.is_empty() {
+        validate_topic(name)?;
+    }
+    let own_source = match entity_type {
+        EntityType::Topics => Some(ConfigSource::DynamicTopicConfig),
+        EntityType::Brokers if name.is_empty() => Some(ConfigSource::DynamicDefaultBrokerConfig),
+        EntityType::Brokers => Some(ConfigSource::DynamicBrokerConfig),
+        EntityType::ClientMetrics => Some(ConfigSource::DynamicClientMetricsConfig),
+        EntityType::Groups => Some(ConfigSource::DynamicGroupConfig),
+        _ => None,
+    };
+    let resources = [resource(entity_type, name)?];
+    let options = DescribeConfigsOptions {
+        include_synonyms: true,
+        include_documentation: false,
+    };
+    let items = with_timeout(30, admin.describe_configs(&resources, options)).await?;
+    let mut entries = Vec::new();
+    for (_, outcome) in items {
+        entries.extend(outcome?);
+    }
+    entries.retain(|e| all || own_source.is_none_or(|source| e.source == source));
+    entries.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(entries)
+}
+
+fn or_null(value: &Option<String>) -> &str {
+    value.as_deref().unwrap_or("null")
+}
+
+fn synonyms(entry: &ConfigEntry) -> Vec<String> {
+    let one = |s: &kt_client::admin::ConfigSynonym| format!("{}:{}={}", s.source.name(), s.name, or_null(&s.value));
+    entry.synonyms.iter().map(one).collect()
+}
+
+fn entry_text(e: &ConfigEntry) -> String {
+    let (value, synonyms) = (or_null(&e.value), synonyms(e).join(", "));
+    format!(
+        "{}={value} sensitive={} synonyms={{{synonyms}}}",
+        e.name, e.is_sensitive
+    )
+}
+
+fn entry_row(entity_type: EntityType, entity: &str, e: &ConfigEntry) -> Vec<Value> {
+    vec![
+        entity_type.singular().into(),
+        Some(entity).filter(|name| !name.is_empty()).into(),
+        e.name.as_str().into(),
+        e.value.clone().into(),
+        e.source.name().into(),
+        e.is_sensitive.into(),
+        e.is_read_only.into(),
+        synonyms(e).into(),
+    ]
+}
+
+async fn describe_quotas(ui: &mut Ui, admin: &Admin, request: &Request) -> CliResult {
+    let as_text = ui.format() == Format::Kafka;
+    let mut sheet = Sheet::new(&QUOTAS);
+    for (entity, values) in quotas::describe(admin, request).await? {
+        if as_text {
+            let (entity_text, values) = (quotas::entity_text(&entity), quotas::values_text(&values));
+            writeln!(ui.out(), "Quota configs for {entity_text} are {values}")?;
+            continue;
+        }
+        let named = |t| entity.name(t).map(|name| name.unwrap_or("<default>"));
+        for (key, value) in &values {
+            let key = key.as_str().into();
+            sheet.push(vec![
+                named("user").into(),
+                named("client-id").into(),
+                named("ip").into(),
+                key,
+                (*value).into(),
+            ]);
+        }
+    }
+    let only_users = request.types == [EntityType::Users] && !request.names.iter().any(String::is_empty);
+    if only_users {
+        describe_credentials(ui, admin, request, &mut sheet).await?;
+    }
+    match as_text {
+        true => Ok(()),
+        false => Ok(sheet.print(ui)?),
+    }
+}
+
+async fn describe_credentials(ui: &mut Ui, admin: &Admin, request: &Request, sheet: &mut Sheet) -> CliResult {
+    let users = Some(request.names.as_slice()).filter(|names| !names.is_empty());
+    for (user, outcome) in with_timeout(30, admin.describe_user_scram_credentials(users)).await?? {
+        let as_text = ui.format() == Format::Kafka;
+        match outcome {
+            Err(e) if e.code == ErrorCode::RESOURCE_NOT_FOUND => {}
+            Err(e) => {
+                let text = format!(
+                    "Error retrieving SCRAM credential configs for user-principal '{user}': ExecutionException: {e}"
+                );
+                match as_text {
+                    true => writeln!(ui.out(), "{text}")?,
+                    false => ui.print_err(&text)?,
+                }
+            }
+            Ok(credentials) if as_text => {
+                let credentials: Vec<String> = credentials
+                    .iter()
+                    .map(|(m, n)| format!("{}=iterations={n}", m.name()))
+                    .collect();
+                let credentials = credentials.join(", ");
+                writeln!(
+                    ui.out(),
+                    "SCRAM credential configs for user-principal '{user}' are {credentials}"
+                )?;
+            }
+            Ok(credentials) => {
+                for (mechanism, iterations) in credentials {
+                    let null = Value::Null;
+                    sheet.push(vec![
+                        user.as_str().into(),
+                        null.clone(),
+                        null,
+                        mechanism.name().into(),
+                        iterations.into(),
+                    ]);
+                }
+            }
+        }
+    }
+    Ok(())
+}

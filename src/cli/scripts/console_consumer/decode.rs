@@ -1,0 +1,114 @@
+//! What turns keys, values and headers into text before filters and printers see them.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use kt_client::java_class;
+use kt_client::props::Properties;
+use kt_ops::records::Decoder;
+
+use super::formatter::{FormatError, Received};
+use crate::java::deserialize::Deserializer;
+use crate::java::windowed::{Configured, Unusable};
+use crate::records::record_format::Reader;
+use crate::{CliError, CliResult};
+
+/// Decodes with schemas.
+#[derive(Debug)]
+pub struct Schemas(pub Arc<Reader>);
+
+impl Decoder for Schemas {
+    fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
+        let texts = self.0.read(record).map_err(|e| match e {
+            FormatError::Data(text) => text,
+            FormatError::Io(e) => e.to_string(),
+        })?;
+        then(&texts.replace_in(record));
+        Ok(())
+    }
+}
+
+/// Decodes with Kafka's deserializers. Unlike Kafka's formatter, it leaves nulls alone.
+#[derive(Debug)]
+pub struct Deserializers {
+    key: Option<Configured>,
+    value: Option<Configured>,
+    headers: Option<Configured>,
+}
+
+impl Deserializers {
+    /// Takes the deserializers out of a formatter's properties. Leaves those that could only lose bytes: nothing but
+    /// Kafka's own format applies them.
+    ///
+    /// # Errors
+    /// A class is unknown or lacks a setting.
+    pub fn take_from(props: &mut Properties) -> CliResult<Option<Self>> {
+        let mut take = |name: &str| -> CliResult<Option<Configured>> {
+            use Deserializer::{ByteArray, ByteBuffer, String};
+            let found = Configured::of(props, name).map_err(unusable)?;
+            let found = found.filter(|d| !matches!(d.plain(), Some(String | ByteArray | ByteBuffer)));
+            if found.is_some() {
+                props.remove(name);
+            }
+            Ok(found)
+        };
+        let (key, value, headers) = (
+            take("key.deserializer")?,
+            take("value.deserializer")?,
+            take("headers.deserializer")?,
+        );
+        Ok(key.or(value).or(headers).map(|_| Self { key, value, headers }))
+    }
+}
+
+fn unusable(why: Unusable) -> CliError {
+    const ADVICE: &str =
+        "Use a deserializer of org.apache.kafka.common.serialization, or --key-format and --value-format.";
+    CliError::failed(match why {
+        Unusable::UnknownClass(class) => java_class::cannot_run(&class, ADVICE),
+        Unusable::Setting(text) => format!("{text}, with --formatter-property"),
+    })
+}
+
+impl Decoder for Deserializers {
+    fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
+        fn text<'a>(
+            d: Option<Configured>,
+            data: Option<&'a [u8]>,
+            what: &str,
+            r: &Received<'_>,
+        ) -> Result<Option<Cow<'a, str>>, String> {
+            let text = d.zip(data).map(|(d, data)| d.text(data)).transpose();
+            text.map_err(|why| format!("{what} at offset {} of {}-{}: {why}", r.offset, r.topic, r.partition))
+        }
+        let key = text(self.key, record.key, "the key", record)?;
+        let value = text(self.value, record.value, "the value", record)?;
+        let headers = record
+            .headers
+            .iter()
+            .map(|(_, value)| text(self.headers, *value, "a header", record));
+        let headers = headers.collect::<Result<Vec<_>, _>>()?;
+        let mut r = record.clone();
+        if let Some(text) = &key {
+            (r.key, r.key_decoded.is_json) = (Some(text.as_bytes()), is_json(self.key, text));
+        }
+        if let Some(text) = &value {
+            (r.value, r.value_decoded.is_json) = (Some(text.as_bytes()), is_json(self.value, text));
+        }
+        for ((_, value), text) in r.headers.iter_mut().zip(&headers) {
+            *value = text.as_deref().map(str::as_bytes).or(*value);
+        }
+        then(&r);
+        Ok(())
+    }
+}
+
+/// Whether the text is a JSON number or boolean.
+fn is_json(deserializer: Option<Configured>, text: &str) -> bool {
+    use Deserializer::{Boolean, Double, Float, Integer, Long, Short};
+    match deserializer.and_then(Configured::plain) {
+        Some(Boolean | Short | Integer | Long) => true,
+        Some(Float | Double) => text.ends_with(|c: char| c.is_ascii_digit()),
+        _ => false,
+    }
+}

@@ -1,0 +1,351 @@
+//! Renders batches and their records as text or JSON lines: a pure function of bytes, run by several workers in
+//! parallel.
+
+use std::sync::Arc;
+use std::sync::mpsc::SyncSender;
+
+use crate::scripts::console_consumer::formatter::FormatError;
+use crate::{CliError, CliResult};
+use kt_formats::log::inspect::{FileBatch, Format};
+use kt_formats::record::legacy::LegacyBatch;
+use kt_formats::record::{Batch, Compression, Record};
+
+use super::decoder::{Decoder, Fields};
+use super::selection::{Selection, received};
+use super::{json, shapes, text};
+
+/// Text is sent on once it exceeds this many bytes.
+const PIECE_BYTES: usize = 256 << 10;
+/// The lines of a compressed batch are held back until all of it is read, up to this many bytes.
+const MAX_HELD_BYTES: usize = 64 << 20;
+
+/// What to print of a log, and how.
+#[derive(Debug)]
+pub(super) struct View {
+    pub(super) deep: bool,
+    pub(super) print_data: bool,
+    pub(super) skip_record_metadata: bool,
+    pub(super) selection: Arc<Selection>,
+    pub(super) decoder: Decoder,
+    /// Print JSON lines, not text.
+    pub(super) json: bool,
+    /// The file's name, for JSON and for errors.
+    pub(super) file: String,
+}
+
+/// A piece of the output, and what was found in its batches.
+#[derive(Debug)]
+pub(super) struct Piece {
+    pub(super) text: Vec<u8>,
+    pub(super) offsets: Offsets,
+    /// A checksum does not match.
+    pub(super) damaged: bool,
+    /// Why the output ends here.
+    pub(super) failure: Option<CliError>,
+}
+
+impl Default for Piece {
+    fn default() -> Self {
+        /// Room for the line that exceeds the limit.
+        const LAST_LINE: usize = 16 << 10;
+        Piece {
+            text: Vec::with_capacity(PIECE_BYTES + LAST_LINE),
+            offsets: Offsets::default(),
+            damaged: false,
+            failure: None,
+        }
+    }
+}
+
+/// The first and last offset of a run of records, and the gaps between them.
+#[derive(Debug, Default)]
+pub(super) struct Offsets {
+    pub(super) first: Option<i64>,
+    pub(super) last: Option<i64>,
+    pub(super) gaps: Vec<(i64, i64)>,
+}
+
+impl Offsets {
+    /// Records the next offset.
+    pub(super) fn note(&mut self, offset: i64) {
+        match self.last.replace(offset) {
+            None => self.first = Some(offset),
+            Some(last) if last.wrapping_add(1) != offset => self.gaps.push((last, offset)),
+            Some(_) => {}
+        }
+    }
+
+    /// Records the offsets of a batch whose records are not read.
+    fn note_batch(&mut self, first: i64, last: i64) {
+        self.note(first);
+        self.last = Some(last);
+    }
+}
+
+/// A renderer of batches into pieces.
+#[derive(Debug)]
+pub(super) struct Renderer<'a> {
+    view: &'a View,
+    piece: Piece,
+    line: text::Line,
+    to: &'a SyncSender<Piece>,
+}
+
+impl<'a> Renderer<'a> {
+    pub(super) fn new(view: &'a View, to: &'a SyncSender<Piece>) -> Self {
+        Renderer {
+            view,
+            piece: Piece::default(),
+            line: text::Line::default(),
+            to,
+        }
+    }
+
+    /// Sends the current piece. Fails if the receiver is gone.
+    pub(super) fn flush(&mut self) -> CliResult {
+        let closed = |_| CliError::Io(std::io::ErrorKind::BrokenPipe.into());
+        self.to.send(std::mem::take(&mut self.piece)).map_err(closed)
+    }
+
+    /// Renders one batch. On an error, sends it in a last piece and returns false.
+    pub(super) fn batch(&mut self, batch: &FileBatch<'_>) -> bool {
+        let end = self
+            .try_batch(batch)
+            .and_then(|()| match self.piece.text.len() > PIECE_BYTES {
+                true => self.flush(),
+                false => Ok(()),
+            });
+        match end {
+            Ok(()) => true,
+            Err(e) => {
+                self.piece.failure = Some(with_location(e, &self.view.file, batch.position));
+                // A send error means that the output has stopped.
+                let _ = self.flush();
+                false
+            }
+        }
+    }
+
+    fn try_batch(&mut self, batch: &FileBatch<'_>) -> CliResult {
+        if let Format::Default(header) = batch.format
+            && !self.view.selection.is_everything()
+            && self.view.selection.excludes_batch(&header)
+        {
+            self.piece.offsets.note_batch(header.base_offset, header.last_offset());
+            return Ok(());
+        }
+        let valid = batch.is_valid();
+        self.piece.damaged |= !valid;
+        let start = self.piece.text.len();
+        if !self.view.json {
+            text::batch(&mut self.piece.text, batch, valid)?;
+        } else if !self.view.deep {
+            json::line(
+                &mut self.piece.text,
+                &self.view.file,
+                &shapes::BATCH,
+                json::batch(batch),
+            );
+        }
+        let shown = match batch.format {
+            _ if !self.view.deep => return Ok(()),
+            Format::Default(_) => self.records(&batch.as_default()?)?,
+            Format::Legacy(legacy) => self.legacy_records(&legacy)?,
+        };
+        // Omit a batch if none of its records is selected. (If its lines were already sent, one was.)
+        if !shown && !self.view.selection.is_everything() {
+            self.piece.text.truncate(start);
+        }
+        Ok(())
+    }
+
+    /// Renders the selected records. Returns whether there were any.
+    ///
+    /// Kafka reads a whole compressed batch before it prints any of its records. It checks for bytes after the last
+    /// record before it prints that record.
+    fn records(&mut self, batch: &Batch<'_>) -> CliResult<bool> {
+        let mut records = batch.records()?;
+        // Kafka does not look at the record bytes of a batch that claims to have no records.
+        if batch.header.record_count == 0 {
+            return Ok(false);
+        }
+        let compressed = batch.header.compression()? != Compression::None;
+        let flush_above = if compressed { MAX_HELD_BYTES } else { PIECE_BYTES };
+        let start = self.piece.text.len();
+        let (mut mark, mut count, mut shown) = (start, 0, false);
+        while let Some(record) = records.next() {
+            let record = match record {
+                Ok(record) => record,
+                Err(e) => {
+                    if compressed {
+                        self.piece.text.truncate(start);
+                    } else if count == batch.header.record_count {
+                        self.piece.text.truncate(mark);
+                    }
+                    return Err(e.into());
+                }
+            };
+            let is_selected = self.view.selection.includes_record(&record)?;
+            if is_selected && self.piece.text.len() > flush_above {
+                self.flush()?;
+            }
+            mark = self.piece.text.len();
+            count += 1;
+            self.piece.offsets.note(record.offset);
+            if is_selected {
+                shown = true;
+                let Err(e) = self.record(batch, &record) else { continue };
+                // Kafka has read ahead by now: all of a compressed batch, otherwise the bytes after the last record. An
+                // error there comes first.
+                while (compressed || count == batch.header.record_count)
+                    && let Some(next) = records.next()
+                {
+                    if let Err(earlier) = next {
+                        self.piece.text.truncate(if compressed { start } else { mark });
+                        return Err(earlier.into());
+                    }
+                }
+                return Err(e);
+            }
+        }
+        Ok(shown)
+    }
+
+    fn record(&mut self, batch: &Batch<'_>, record: &Record<'_>) -> CliResult {
+        let reader = self.view.selection.reader();
+        let fields = Fields {
+            offset: record.offset,
+            key: record.key,
+            value: record.value,
+            ..Fields::default()
+        };
+        if reader.is_passthrough() || batch.header.is_control() {
+            return self.fields(batch, record, &fields);
+        }
+        let received = received(record);
+        let texts = reader.read(&received).map_err(|e| match e {
+            FormatError::Data(text) => CliError::failed(text),
+            FormatError::Io(e) => CliError::Io(e),
+        })?;
+        let read = texts.replace_in(&received);
+        let fields = Fields {
+            key: read.key,
+            value: read.value,
+            json_key: read.key_decoded.is_json,
+            json_value: read.value_decoded.is_json,
+            ..fields
+        };
+        self.fields(batch, record, &fields)
+    }
+
+    fn fields(&mut self, batch: &Batch<'_>, record: &Record<'_>, fields: &Fields<'_>) -> CliResult {
+        let header = &batch.header;
+        let prefix = self.prefix();
+        let out = &mut self.piece.text;
+        reserve(out, self.view, record.offset, record.size_in_bytes)?;
+        if self.view.json {
+            let start = out.len();
+            return json::record_line(out, self.view, header, record, fields).inspect_err(|_| out.truncate(start));
+        }
+        if !self.view.skip_record_metadata {
+            text::record(out, record, header.timestamp_type(), &mut self.line);
+            if header.is_control() {
+                text::control(out, record)?;
+            }
+        }
+        if self.view.print_data && !header.is_control() {
+            self.view.decoder.write(out, fields, prefix)?;
+        }
+        self.piece.text.push(b'\n');
+        Ok(())
+    }
+
+    /// The separator before a key. It includes the indent if no metadata comes first.
+    fn prefix(&self) -> &'static str {
+        if self.view.skip_record_metadata { "| " } else { " " }
+    }
+
+    fn legacy_records(&mut self, batch: &LegacyBatch<'_>) -> CliResult<bool> {
+        let mut shown = false;
+        let kind = batch.timestamp_type();
+        batch.records()?.for_each(|record| -> CliResult {
+            self.piece.offsets.note(record.offset);
+            if !self.view.selection.includes_legacy_record(&record)? {
+                return Ok(());
+            }
+            if self.piece.text.len() > PIECE_BYTES {
+                self.flush()?;
+            }
+            shown = true;
+            let prefix = self.prefix();
+            let out = &mut self.piece.text;
+            let size = |field: Result<Option<&[u8]>, _>| field.ok().flatten().map_or(0, <[u8]>::len);
+            reserve(out, self.view, record.offset, size(record.key()) + size(record.value()))?;
+            if self.view.json {
+                json::line(
+                    out,
+                    &self.view.file,
+                    &shapes::RECORD,
+                    json::legacy_record(batch, &record, self.view.decoder)?,
+                );
+                return Ok(());
+            }
+            if !self.view.skip_record_metadata {
+                text::legacy_record(out, &record, kind);
+            }
+            if self.view.print_data {
+                let decoder = self.view.decoder;
+                let key = if decoder.reads_keys() { record.key() } else { Ok(None) };
+                match key.and_then(|key| Ok((key, record.value()?))) {
+                    Ok((key, value)) => {
+                        let offset = record.offset;
+                        let fields = Fields {
+                            offset,
+                            key,
+                            value,
+                            ..Fields::default()
+                        };
+                        decoder.write(out, &fields, prefix)?;
+                    }
+                    Err(why) if decoder.write_unreadable(out, record.offset, &why, prefix) => {}
+                    Err(why) => return Err(why.into()),
+                }
+            }
+            out.push(b'\n');
+            Ok(())
+        })?;
+        Ok(shown)
+    }
+}
+
+/// Appends the location of the damage to Kafka's message.
+fn with_location(e: CliError, file: &str, position: u64) -> CliError {
+    match e {
+        CliError::Failed { message, script_exit } => CliError::Failed {
+            message: format!("{message} ({file}, batch at position {position})"),
+            script_exit,
+        },
+        other => other,
+    }
+}
+
+/// Makes room for the text of a large record, so that a lack of memory is an error and not the end of the process.
+fn reserve(out: &mut Vec<u8>, view: &View, offset: i64, record_bytes: usize) -> CliResult {
+    // JSON has six bytes for a control character, and is copied once more. Text has three for a byte that is not UTF-8.
+    let (text, with_copies) = match (view.json, view.print_data) {
+        (true, _) => (6, 15),
+        (false, true) => (3, 3),
+        (false, false) => (0, 0),
+    };
+    let has_memory = || {
+        std::hint::black_box(&mut Vec::<u8>::new())
+            .try_reserve_exact(record_bytes * with_copies)
+            .is_ok()
+    };
+    if record_bytes <= PIECE_BYTES || has_memory() && out.try_reserve_exact(record_bytes * text + PIECE_BYTES).is_ok() {
+        return Ok(());
+    }
+    Err(CliError::failed(format!(
+        "the record at offset {offset} has {record_bytes} bytes, which is too large to print with the memory there is"
+    )))
+}

@@ -1,0 +1,215 @@
+//! `kafka-metadata-shell.sh`: shows the metadata in a snapshot or log segment of `__cluster_metadata` as a tree (Kafka:
+//! `MetadataShell`).
+//!
+//! `kt` extensions: the file without `--snapshot`, files of a running broker, and `-o json|jsonl|csv|table` for `ls`,
+//! `cat`, `find` and `tree`.
+
+mod cluster;
+mod columns;
+mod command;
+mod image;
+mod lines;
+mod load;
+mod paths;
+mod prompt;
+mod security;
+mod session;
+mod settings;
+#[cfg(test)]
+mod tests;
+mod topics;
+mod tree;
+mod values;
+
+use std::io::ErrorKind;
+use std::path::Path;
+
+use kt_formats::log::inspect::{InspectError, LogFile};
+use kt_formats::log::log_dir::{DirLock, LOCK_FILE};
+
+use crate::args::argparse::Spec;
+use crate::args::extensions::take_value;
+use crate::args::help;
+use crate::dispatch::tool::{Grammar, Line, Purpose};
+use crate::{CliError, CliResult, Invocation, Opt, Tool, Ui};
+use command::Request;
+use load::{Finding, load};
+use session::Session;
+
+pub static TOOL: Tool = Tool {
+    script: "kafka-metadata-shell",
+    names: &["metadata-shell"],
+    about: "The Apache Kafka metadata shell",
+    opts: opt::TABLE,
+    grammar: Grammar::Own,
+    run: crate::runs!(run),
+    summary: "Browse the metadata in a snapshot or log segment",
+    purpose: Purpose::Files,
+    shapes: &[&session::NODES],
+    examples: &[
+        (
+            "kt metadata-shell SNAPSHOT",
+            "Browse a snapshot of a cluster's metadata",
+        ),
+        (
+            "kt metadata-shell SNAPSHOT tree /image/cluster",
+            "Print the registered brokers and controllers",
+        ),
+    ],
+    ..Tool::DEFAULT
+};
+
+crate::options! {
+    SNAPSHOT = Opt::value("snapshot", "SNAPSHOT")
+        .short('s')
+        .help("Snapshot (.checkpoint) or log segment (.log) of __cluster_metadata."),
+}
+
+const SPEC: Spec = Spec {
+    prog: "kafka-metadata-shell",
+    usage: &[
+        "kafka-metadata-shell [-h] --snapshot SNAPSHOT",
+        "                     [command [command ...]]",
+    ],
+    opts: opt::TABLE,
+    required: &[opt::SNAPSHOT],
+    words: Some("command"),
+    ..Spec::DEFAULT
+};
+
+async fn run(ui: &mut Ui, line: Line) -> CliResult {
+    let invocation = ui.invocation;
+    let mut words = line.words;
+    let mut format = None;
+    if invocation == Invocation::Kt {
+        format = take_value(&mut words, &["--output", "-o"])?.filter(|name| name != "kafka");
+        if words.first().is_some_and(|word| !word.starts_with('-')) && !words.iter().any(|word| names_snapshot(word)) {
+            words.insert(0, format!("--{}", opt::SNAPSHOT));
+        }
+    }
+    let Some(options) = SPEC.parse(&words)? else {
+        help::write(ui.out(), line.tool, invocation)?;
+        return match invocation {
+            Invocation::Script => Err(CliError::Exit(1)),
+            Invocation::Kt => Ok(()),
+        };
+    };
+    let path = Path::new(options.value(opt::SNAPSHOT).unwrap_or_default());
+    // A file can be read while a broker appends to it, but Kafka's shell refuses.
+    let _lock = match invocation {
+        Invocation::Script => lock(path)?,
+        Invocation::Kt => None,
+    };
+    let log = LogFile::open(path).map_err(|e| cannot_open(e, invocation))?;
+    let mut rejected = 0;
+    let image = load(&log, &mut |finding| {
+        rejected += u64::from(matches!(finding, Finding::Rejected { .. }));
+        report(ui, finding)
+    })?;
+    if rejected > 0 && invocation == Invocation::Kt {
+        ui.print_err(&format!(
+            "{rejected} records refer to metadata that is not in this file; it may be in earlier segments"
+        ))?;
+    }
+    let session = Session::new(&image, invocation);
+    if options.words.is_empty() {
+        if format.is_some() {
+            return Err(CliError::usage("--output needs a command, such as ls or tree"));
+        }
+        writeln!(ui.out(), "Loading...\nStarting...")?;
+        return prompt::run(ui, &session);
+    }
+    let all_found = match (command::parse(&options.words, false), format) {
+        (Ok(Request::Run(command, arguments)), Some(format)) => {
+            ui.set_format(&format)?;
+            session.rows(command, &arguments)?.print(ui)?;
+            true
+        }
+        (Ok(Request::Run(command, arguments)), None) => session.run(ui, command, &arguments, None)?,
+        (Ok(Request::Help(command)), _) => {
+            command.print_help(ui.out())?;
+            true
+        }
+        (Ok(Request::Nothing), _) => true,
+        (Err(message), _) => {
+            writeln!(ui.out(), "{message}")?;
+            false
+        }
+    };
+    match all_found {
+        true => Ok(()),
+        false => Err(CliError::reported_with_exit_zero()),
+    }
+}
+
+/// Whether a word is `--snapshot`, `-s` or a shorter form.
+fn names_snapshot(word: &str) -> bool {
+    word.starts_with("-s") || word.starts_with("--s")
+}
+
+/// Locks the log directory that the file belongs to, if a broker has used it.
+fn lock(file: &Path) -> CliResult<Option<DirLock>> {
+    let parent = |path: &Path| path.parent().filter(|p| !p.as_os_str().is_empty()).map(Path::to_owned);
+    let partition = parent(file).unwrap_or_else(|| file.to_owned());
+    let log_dir = parent(&partition).unwrap_or(partition);
+    if !log_dir.join(LOCK_FILE).exists() {
+        return Ok(None);
+    }
+    let locked = DirLock::acquire(&log_dir);
+    locked.map(Some).map_err(|_| {
+        let log_dir = std::path::absolute(&log_dir).unwrap_or(log_dir);
+        CliError::failed(format!(
+            "Unexpected error: Unable to lock {}. Please ensure that no broker or controller process is using this \
+             directory before proceeding.",
+            log_dir.display()
+        ))
+    })
+}
+
+/// Reports what Kafka's shell logs. `kt` only reports damage.
+fn report(ui: &mut Ui, finding: Finding) -> CliResult {
+    const READER: &str = "org.apache.kafka.metadata.util.SnapshotFileReader";
+    let is_script = ui.invocation == Invocation::Script;
+    match finding {
+        Finding::Damaged { position } => {
+            ui.print_err(&format!("the checksum of the batch at position {position} is wrong"))
+        }
+        Finding::Control { kind, offset } if is_script => {
+            let text = format!("Ignoring control record with type {} at offset {offset}", kind.name());
+            ui.log("ERROR", &text, READER)
+        }
+        Finding::Unreadable { offset, why } if is_script => {
+            ui.log(
+                "ERROR",
+                &format!("unable to read metadata record at offset {offset}"),
+                READER,
+            )?;
+            ui.print_err(&why)
+        }
+        Finding::Unreadable { offset, why } => {
+            ui.print_err(&format!("cannot read the record at offset {offset}: {why}"))
+        }
+        Finding::Rejected { offset, why } if is_script => {
+            let text = format!("Encountered shell fault: Error loading metadata log record from offset {offset}");
+            ui.log("ERROR", &text, "org.apache.kafka.server.fault.LoggingFaultHandler")?;
+            ui.print_err(&why)
+        }
+        Finding::Control { .. } | Finding::Rejected { .. } => Ok(()),
+    }
+}
+
+/// Kafka's script reports Java's exception.
+fn cannot_open(e: InspectError, invocation: Invocation) -> CliError {
+    let class = match &e {
+        InspectError::Io { source, .. } if invocation == Invocation::Script => match source.kind() {
+            ErrorKind::NotFound => "java.nio.file.NoSuchFileException",
+            ErrorKind::PermissionDenied => "java.nio.file.AccessDeniedException",
+            _ => return e.into(),
+        },
+        _ => return e.into(),
+    };
+    match e {
+        InspectError::Io { path, .. } => CliError::failed(format!("Unexpected error: {class}: {path}")),
+        other => other.into(),
+    }
+}

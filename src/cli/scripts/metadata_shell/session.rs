@@ -1,0 +1,204 @@
+//! Runs the shell's commands on an image.
+
+use std::cell::RefCell;
+use std::io::Write;
+
+use serde_json::{Value, json};
+
+use super::columns::{self, Listing};
+use super::command::{self, Action, COMMANDS, Command};
+use super::image::Image;
+use super::paths::{self, Found};
+use super::tree::Entry;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Invocation, Ui};
+
+pub struct Session<'a> {
+    root: Entry<'a>,
+    directory: RefCell<String>,
+    invocation: Invocation,
+}
+
+pub static NODES: Shape = Shape {
+    action: "",
+    columns: &[
+        table::text("path", "path of the file or directory"),
+        table::text("type", "file or directory"),
+        table::text("value", "content of a file"),
+    ],
+};
+
+/// The paths that a command works on: its arguments, or else the current directory.
+fn targets(arguments: &[String]) -> Vec<&str> {
+    let given: Vec<&str> = arguments.iter().map(String::as_str).filter(|a| !a.is_empty()).collect();
+    if given.is_empty() { vec!["."] } else { given }
+}
+
+impl<'a> Session<'a> {
+    pub fn new(image: &'a Image, invocation: Invocation) -> Self {
+        Self {
+            root: Entry::Root(image),
+            directory: RefCell::new("/".to_owned()),
+            invocation,
+        }
+    }
+
+    /// Runs a command that needs no prompt. `width` is that of the terminal, if there is one. Returns whether all targets
+    /// were found.
+    pub fn run(&self, ui: &mut Ui, command: &Command, arguments: &[String], width: Option<usize>) -> CliResult<bool> {
+        let out = ui.out();
+        let mut all_found = true;
+        match command.action {
+            Action::Cat | Action::Tree => {
+                for target in arguments {
+                    let found = self.find(target)?;
+                    if found.is_empty() {
+                        writeln!(out, "{}: {target}: No such file or directory.", command.name)?;
+                        all_found = false;
+                    }
+                    for Found { entry, .. } in found {
+                        if command.action == Action::Cat && entry.is_directory() {
+                            writeln!(out, "cat: {target}: Is a directory")?;
+                            all_found = false;
+                        } else {
+                            entry.print(out, 0)?;
+                        }
+                    }
+                }
+            }
+            Action::Find => {
+                for target in targets(arguments) {
+                    let found = self.find(target)?;
+                    if found.is_empty() {
+                        writeln!(out, "find: {target}: no such file or directory.")?;
+                        all_found = false;
+                    }
+                    for Found { entry, .. } in found {
+                        self.print_paths(out, target, entry)?;
+                    }
+                }
+            }
+            Action::Ls => all_found = self.list(out, arguments, width)?,
+            Action::Cd => self.change_directory(out, arguments.first().map_or("/", String::as_str))?,
+            Action::Pwd => writeln!(out, "{}", self.directory.borrow())?,
+            Action::Help => command::print_all(out)?,
+            Action::Man => {
+                let name = arguments.first().map_or("", String::as_str);
+                match COMMANDS.iter().find(|c| c.name == name) {
+                    Some(command) => command.print_manual(out)?,
+                    None => writeln!(out, "man: unknown command {name}. Type help to get a list of commands.")?,
+                }
+            }
+            Action::Exit | Action::History => {}
+        }
+        Ok(all_found)
+    }
+
+    /// Finds what a path or pattern matches.
+    pub fn find(&self, pattern: &str) -> CliResult<Vec<Found<'a>>> {
+        let pattern = paths::split(&self.directory.borrow(), pattern);
+        paths::find(self.root, &pattern, |parent, name| {
+            self.listed_child(parent, name, "class org.apache.kafka.image.node.ClientQuotasImageNode")
+        })
+    }
+
+    /// Returns a child that its parent lists. Default quotas are listed but cannot be found, and Kafka's shell fails.
+    fn listed_child(&self, parent: Entry<'a>, name: &str, parent_name: &str) -> CliResult<Option<Entry<'a>>> {
+        let child = parent.child(name);
+        if child.is_none() && self.invocation == Invocation::Script {
+            return Err(CliError::failed(format!(
+                "Unexpected error: Expected {name} to be a valid child of {parent_name}, but it was not."
+            )));
+        }
+        Ok(child)
+    }
+
+    fn print_paths(&self, out: &mut dyn Write, path: &str, entry: Entry<'a>) -> CliResult {
+        writeln!(out, "{path}")?;
+        for name in entry.names() {
+            if let Some(child) = self.listed_child(entry, &name, path)? {
+                let separator = if path == "/" { "" } else { "/" };
+                self.print_paths(out, &format!("{path}{separator}{name}"), child)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn list(&self, out: &mut dyn Write, arguments: &[String], width: Option<usize>) -> CliResult<bool> {
+        let (mut files, mut directories) = (Vec::new(), Vec::new());
+        let mut all_found = true;
+        for target in targets(arguments) {
+            let found = self.find(target)?;
+            if found.is_empty() {
+                writeln!(out, "ls: {target}: no such file or directory.")?;
+                all_found = false;
+            }
+            for found in found {
+                let name = found.name().to_owned();
+                if found.entry.is_directory() {
+                    let entries = found.entry.names();
+                    directories.push(Listing { name, entries });
+                } else {
+                    files.push(name);
+                }
+            }
+        }
+        columns::print(out, width, &files, &directories)?;
+        Ok(all_found)
+    }
+
+    fn change_directory(&self, out: &mut dyn Write, target: &str) -> CliResult {
+        let found = self.find(target)?;
+        if found.is_empty() {
+            writeln!(out, "cd: {target}: no such directory.")?;
+        }
+        for found in found {
+            if found.entry.is_directory() {
+                *self.directory.borrow_mut() = found.absolute_path();
+            } else {
+                writeln!(out, "cd: {target}: not a directory.")?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the result of a command as rows.
+    ///
+    /// # Errors
+    /// A target does not exist.
+    pub fn rows(&self, command: &Command, arguments: &[String]) -> CliResult<Sheet> {
+        let mut sheet = Sheet::new(&NODES);
+        for target in targets(arguments) {
+            let found = self.find(target)?;
+            if found.is_empty() {
+                return Err(CliError::failed(format!("{target}: no such file or directory")));
+            }
+            for found in found {
+                match command.action {
+                    Action::Ls if found.entry.is_directory() => {
+                        found.children().for_each(|child| push(&mut sheet, &child));
+                    }
+                    Action::Cat if found.entry.is_directory() => {
+                        return Err(CliError::failed(format!("{}: is a directory", found.absolute_path())));
+                    }
+                    Action::Ls | Action::Cat => push(&mut sheet, &found),
+                    _ => push_all(&mut sheet, &found),
+                }
+            }
+        }
+        Ok(sheet)
+    }
+}
+
+fn push(sheet: &mut Sheet, found: &Found<'_>) {
+    let (kind, value) = match found.entry {
+        Entry::File(text) => ("file", text.to_string().into()),
+        _ => ("directory", Value::Null),
+    };
+    sheet.push(vec![json!(found.absolute_path()), json!(kind), value]);
+}
+
+fn push_all(sheet: &mut Sheet, found: &Found<'_>) {
+    push(sheet, found);
+    found.children().for_each(|child| push_all(sheet, &child));
+}

@@ -1,0 +1,213 @@
+//! The actions `--generate` and `--list`, and what all actions need.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use super::generate::{Broker, place_replicas};
+use super::options::{Action, opt};
+use super::plan::{self, Plan, ReplicaKey, joined};
+use super::{cancel, execute, operation_failed, verify};
+use crate::java::hash::hash_map_order;
+use crate::shared::json_layouts::{Partitions, Reassignment, TopicsToMove};
+use crate::shared::plan_file;
+use crate::ui::Format;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
+use kt_client::ApiError;
+use kt_client::admin::{Admin, DescribeClusterOptions, TopicPartitionReplica};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+pub(super) static REASSIGNMENTS: Shape = Shape {
+    action: "--list",
+    columns: &[
+        table::text("topic", "name of the topic"),
+        table::number("partition", "number of the partition"),
+        table::list("replicas", "all replicas during the move"),
+        table::list("adding", "replicas that are being added"),
+        table::list("removing", "replicas that are being removed"),
+    ],
+};
+
+pub(super) static GENERATED: Shape = Shape {
+    action: "--generate",
+    columns: &[
+        table::text("topic", "name of the topic"),
+        table::number("partition", "number of the partition"),
+        table::list("replicas", "brokers that have a replica"),
+        table::list("log_dirs", "log directories of these replicas, any if unknown"),
+        table::list("new_replicas", "proposed brokers"),
+    ],
+};
+
+pub async fn run(ui: &mut Ui, opts: &Parsed, action: Action, admin: &Admin) -> CliResult {
+    match action {
+        Action::List => list(ui, admin).await,
+        Action::Generate => generate(ui, opts, admin).await,
+        Action::Execute => execute::run(ui, opts, admin).await,
+        Action::Verify => {
+            let plan = read_plan(ui, opts)?;
+            verify::run(ui, &plan, opts.has(opt::PRESERVE_THROTTLES), admin).await
+        }
+        Action::Cancel => cancel::run(ui, opts, admin).await,
+    }
+}
+
+fn read_file<Layout: DeserializeOwned>(ui: &Ui, opts: &Parsed, option: &Opt) -> CliResult<String> {
+    let path = opts.value(option)?.unwrap_or_default();
+    plan_file::read_json::<Layout>(ui.invocation, path, |e| CliError::exception("java.io.IOException", e))
+}
+
+pub(super) fn read_plan(ui: &Ui, opts: &Parsed) -> CliResult<Plan> {
+    let text = read_file::<Partitions<Reassignment>>(ui, opts, opt::REASSIGNMENT_JSON_FILE)?;
+    Plan::parse(&text)
+}
+
+async fn list(ui: &mut Ui, admin: &Admin) -> CliResult {
+    let mut current = admin.list_partition_reassignments(None).await?;
+    current.sort_by(|a, b| a.0.cmp(&b.0));
+    if ui.format() != Format::Kafka {
+        let mut sheet = Sheet::new(&REASSIGNMENTS);
+        for (tp, r) in &current {
+            sheet.push(vec![
+                json!(&*tp.topic),
+                json!(tp.partition),
+                json!(r.replicas),
+                json!(r.adding_replicas),
+                json!(r.removing_replicas),
+            ]);
+        }
+        return sheet.print(ui);
+    }
+    if current.is_empty() {
+        writeln!(ui.out(), "No partition reassignments found.")?;
+        return Ok(());
+    }
+    writeln!(ui.out(), "Current partition reassignments:")?;
+    for (tp, r) in &current {
+        let part = |name: &str, ids: &[i32]| match ids {
+            [] => String::new(),
+            _ => format!(" {name}: {}.", joined(ids, ",")),
+        };
+        let (adding, removing) = (
+            part("adding", &r.adding_replicas),
+            part("removing", &r.removing_replicas),
+        );
+        writeln!(
+            ui.out(),
+            "{tp}: replicas: {}.{adding}{removing}",
+            joined(&r.replicas, ",")
+        )?;
+    }
+    Ok(())
+}
+
+/// The replicas of all partitions of the topics.
+pub(super) async fn replicas_of_topics(
+    admin: &Admin,
+    topics: &[String],
+) -> CliResult<BTreeMap<TopicPartition, Vec<i32>>> {
+    let mut all = BTreeMap::new();
+    for (name, description) in admin.describe_topics(topics, false).await {
+        let description = description.map_err(|e| match e.code {
+            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => ApiError::with_text(e.code, format!("Topic {name} not found.")),
+            _ => e,
+        })?;
+        for p in description.partitions {
+            all.insert(
+                TopicPartition::new(name.as_str(), p.partition),
+                p.replicas.iter().map(|n| n.id).collect(),
+            );
+        }
+    }
+    Ok(all)
+}
+
+/// The current log directories of the replicas on `live` brokers. Asking a dead one takes until the timeout.
+pub(super) async fn current_log_dirs(
+    admin: &Admin,
+    live: &BTreeSet<i32>,
+    partitions: &BTreeMap<TopicPartition, Vec<i32>>,
+) -> CliResult<BTreeMap<ReplicaKey, String>> {
+    let replicas: Vec<TopicPartitionReplica> = partitions
+        .iter()
+        .flat_map(|(tp, brokers)| brokers.iter().map(move |b| plan::replica(*b, tp)))
+        .filter(|replica| live.contains(&replica.broker_id))
+        .collect();
+    let mut dirs = BTreeMap::new();
+    for (r, info) in admin.describe_replica_log_dirs(&replicas).await {
+        // The log directory of a replica that is missing here is printed as "any".
+        if let Some(dir) = info.ok().and_then(|i| i.current_log_dir) {
+            dirs.insert((r.broker_id, r.partition), dir);
+        }
+    }
+    Ok(dirs)
+}
+
+/// The first columns of a row: a partition, its replicas and their log directories.
+pub(super) fn assignment(tp: &TopicPartition, replicas: &[i32], dirs: &BTreeMap<ReplicaKey, String>) -> Vec<Value> {
+    let dir = |broker: &i32| dirs.get(&(*broker, tp.clone())).map_or(plan::ANY, String::as_str);
+    let dirs: Vec<&str> = replicas.iter().map(dir).collect();
+    vec![json!(&*tp.topic), json!(tp.partition), json!(replicas), json!(dirs)]
+}
+
+/// Proposes a plan. Prints Kafka's text even on a terminal, because it contains the plan as a file for `--execute`.
+async fn generate(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult {
+    let text = read_file::<TopicsToMove>(ui, opts, opt::TOPICS_TO_MOVE_JSON_FILE)?;
+    let brokers: BTreeSet<i32> = plan::parse_brokers(opts.value(opt::BROKER_LIST)?.unwrap_or_default())?
+        .into_iter()
+        .collect();
+    let topics = plan::parse_topics(&text)?;
+    let current = replicas_of_topics(admin, &topics).await?;
+    let with_racks = !opts.has(opt::DISABLE_RACK_AWARE);
+    let nodes = admin.describe_cluster(DescribeClusterOptions::default()).await?.nodes;
+    let live = nodes.iter().map(|n| n.id).collect();
+    let targets: Vec<Broker> = nodes
+        .into_iter()
+        .filter(|n| brokers.contains(&n.id))
+        .map(|n| Broker {
+            id: n.id,
+            rack: n.rack.filter(|_| with_racks),
+        })
+        .collect();
+    let without = targets.iter().filter(|b| b.rack.is_none()).count();
+    if with_racks && without != 0 && without != targets.len() {
+        return Err(operation_failed(
+            "Not all brokers have rack information. Add --disable-rack-aware in command line to make replica assignment \
+             without rack information.",
+        ));
+    }
+    let mut by_topic: BTreeMap<&str, Vec<&TopicPartition>> = BTreeMap::new();
+    for tp in current.keys() {
+        by_topic.entry(&tp.topic).or_default().push(tp);
+    }
+    let mut proposed = BTreeMap::new();
+    // If the partitions of a topic differ in their number of replicas, the first in Kafka's map decides.
+    let in_map_order = hash_map_order(current.iter().collect(), |(tp, _)| *tp);
+    let factors: BTreeMap<&str, usize> = in_map_order.iter().rev().map(|(tp, r)| (&*tp.topic, r.len())).collect();
+    for (topic, partitions) in &by_topic {
+        let factor = factors[topic];
+        let placed = place_replicas(&targets, partitions.len(), factor, &mut rand::rng())?;
+        proposed.extend(partitions.iter().zip(placed).map(|(tp, r)| ((*tp).clone(), r)));
+    }
+    let dirs = current_log_dirs(admin, &live, &current).await?;
+    if ui.wants_data() {
+        let mut sheet = Sheet::new(&GENERATED);
+        for (tp, replicas) in &current {
+            let mut row = assignment(tp, replicas, &dirs);
+            row.push(json!(proposed.get(tp)));
+            sheet.push(row);
+        }
+        return sheet.print(ui);
+    }
+    writeln!(
+        ui.out(),
+        "Current partition replica assignment\n{}\n",
+        plan::format(&current, &dirs)
+    )?;
+    let proposal = plan::format(&proposed, &BTreeMap::new());
+    writeln!(ui.out(), "Proposed partition reassignment configuration\n{proposal}")?;
+    Ok(())
+}

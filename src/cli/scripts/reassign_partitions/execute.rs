@@ -1,0 +1,222 @@
+//! `--execute`: starts the moves of a plan.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::time::{Duration, Instant};
+
+use serde_json::json;
+
+use super::actions::{assignment, current_log_dirs, read_plan, replicas_of_topics};
+use super::options::opt;
+use super::plan::{self, Plan, joined};
+use super::{command_failed, terse, throttle};
+use crate::java::hash::hash_map_order;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliResult, Parsed, Ui};
+use kt_client::ApiError;
+use kt_client::admin::{Admin, DescribeClusterOptions, PartitionReassignment, TopicPartitionReplica};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+pub(super) static EXECUTED: Shape = Shape {
+    action: "--execute",
+    columns: &[
+        table::text("topic", "name of the topic"),
+        table::number("partition", "number of the partition"),
+        table::list("replicas", "brokers with a replica before the move"),
+        table::list("log_dirs", "log directories of these replicas, any if unknown"),
+        table::list("new_replicas", "brokers that the plan chooses"),
+        table::ERROR,
+    ],
+};
+
+const EXISTING: &str = "Cannot execute because there is an existing partition assignment.  Use --additional to override this and \
+                        create a new partition assignment in addition to the existing one. The --additional flag can also be used \
+                        to change the throttle by resubmitting the current reassignment.";
+
+/// Starts the moves. Like `--generate`, prints Kafka's text even on a terminal, because it contains a rollback plan.
+pub(super) async fn run(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult {
+    let plan = read_plan(ui, opts)?;
+    let throttle: i64 = opts.parsed(opt::THROTTLE)?.unwrap_or(-1);
+    let dir_throttle: i64 = opts.parsed(opt::REPLICA_ALTER_LOG_DIRS_THROTTLE)?.unwrap_or(-1);
+    let timeout: i64 = opts.parsed(opt::TIMEOUT)?.unwrap_or(10_000);
+    plan.check()?;
+    let current = admin.list_partition_reassignments(None).await?;
+    if !opts.has(opt::ADDITIONAL) && !current.is_empty() {
+        return Err(terse(EXISTING));
+    }
+    let known: BTreeSet<i32> = admin
+        .describe_cluster(DescribeClusterOptions::default())
+        .await?
+        .nodes
+        .iter()
+        .map(|n| n.id)
+        .collect();
+    if let Some(unknown) = plan.brokers().into_iter().find(|id| !known.contains(id)) {
+        return Err(command_failed(format!("Unknown broker id {unknown}")));
+    }
+    let now = current_replicas(admin, &plan).await?;
+    let dirs = current_log_dirs(admin, &known, &now).await?;
+    if !ui.wants_data() {
+        writeln!(
+            ui.out(),
+            "Current partition replica assignment\n\n{}\n\nSave this to use as the --reassignment-json-file option during rollback",
+            plan::format(&now, &dirs)
+        )?;
+    }
+    set_throttles(ui, admin, &plan, &current, &now, (throttle, dir_throttle)).await?;
+    let allow_factor_change = !opts.has(opt::DISALLOW_REPLICATION_FACTOR_CHANGE);
+    let failed = start(admin, &plan, allow_factor_change).await;
+    let mut end = announce(ui, &plan, &failed);
+    if end.is_ok() && !plan.log_dirs.is_empty() {
+        let timeout = Duration::from_millis(u64::try_from(timeout).unwrap_or(0));
+        end = move_between_dirs(ui, admin, plan.replicas(), timeout).await;
+    }
+    if !ui.wants_data() {
+        return end;
+    }
+    let mut sheet = Sheet::new(&EXECUTED);
+    for (tp, new) in &plan.partitions {
+        let replicas = now.get(tp).map(Vec::as_slice).unwrap_or_default();
+        let mut row = assignment(tp, replicas, &dirs);
+        row.extend([json!(new), json!(failed.get(tp).map(ApiError::text))]);
+        sheet.push(row);
+    }
+    sheet.print_and_end(ui, end)
+}
+
+async fn current_replicas(admin: &Admin, plan: &Plan) -> CliResult<BTreeMap<TopicPartition, Vec<i32>>> {
+    let topics: Vec<String> = plan.topics().into_iter().map(str::to_string).collect();
+    let mut now = replicas_of_topics(admin, &topics).await?;
+    let planned: BTreeSet<&TopicPartition> = plan.partitions.iter().map(|(tp, _)| tp).collect();
+    now.retain(|tp, _| planned.contains(tp));
+    let missing: Vec<_> = planned.into_iter().filter(|tp| !now.contains_key(tp)).collect();
+    let missing = hash_map_order(missing, |tp| *tp);
+    if missing.is_empty() {
+        return Ok(now);
+    }
+    let text = format!("Unable to find partition: {}", joined(missing, ", "));
+    Err(ApiError::with_text(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, text).into())
+}
+
+async fn set_throttles(
+    ui: &mut Ui,
+    admin: &Admin,
+    plan: &Plan,
+    current: &[(TopicPartition, PartitionReassignment)],
+    now: &BTreeMap<TopicPartition, Vec<i32>>,
+    (between_brokers, between_dirs): (i64, i64),
+) -> CliResult {
+    if between_brokers < 0 && between_dirs < 0 {
+        return Ok(());
+    }
+    let text = "Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.";
+    ui.print_notice(text)?;
+    if between_brokers >= 0 {
+        let moves = plan::moves(current, &plan.partitions, now);
+        throttle::set_for_moves(admin, &moves, between_brokers).await?;
+        ui.print_notice(&format!(
+            "The inter-broker throttle limit was set to {between_brokers} B/s"
+        ))?;
+    }
+    if between_dirs >= 0 {
+        let brokers: BTreeSet<i32> = plan.log_dirs.keys().map(|(b, _)| *b).collect();
+        throttle::set_for_dirs(admin, &brokers, between_dirs).await?;
+        ui.print_notice(&format!(
+            "The replica-alter-dir throttle limit was set to {between_dirs} B/s"
+        ))?;
+    }
+    Ok(())
+}
+
+pub(super) fn plural(n: usize) -> &'static str {
+    if n == 1 { "" } else { "s" }
+}
+
+/// Why partitions cannot be moved.
+pub(super) type Failures = BTreeMap<TopicPartition, ApiError>;
+
+async fn start(admin: &Admin, plan: &Plan, allow_factor_change: bool) -> Failures {
+    let targets: Vec<_> = plan
+        .partitions
+        .iter()
+        .map(|(tp, r)| (tp.clone(), Some(r.clone())))
+        .collect();
+    alter(admin, &targets, allow_factor_change).await
+}
+
+/// Starts or cancels moves. As in Kafka, the failure of the whole request is that of each partition.
+pub(super) async fn alter(
+    admin: &Admin,
+    targets: &[(TopicPartition, Option<Vec<i32>>)],
+    allow_factor_change: bool,
+) -> Failures {
+    match admin
+        .alter_partition_reassignments_with(targets, allow_factor_change)
+        .await
+    {
+        Ok(answers) => answers.into_iter().filter_map(|(tp, r)| Some((tp, r.err()?))).collect(),
+        Err(e) => targets.iter().map(|(tp, _)| (tp.clone(), e.clone())).collect(),
+    }
+}
+
+fn announce(ui: &mut Ui, plan: &Plan, failed: &Failures) -> CliResult {
+    if !failed.is_empty() {
+        let failed = lines(failed);
+        return Err(terse(format!("Error reassigning partition(s):\n{failed}")));
+    }
+    let all: BTreeSet<&TopicPartition> = plan.partitions.iter().map(|(tp, _)| tp).collect();
+    ui.print_notice(&format!(
+        "Successfully started partition reassignment{} for {}",
+        plural(all.len()),
+        joined(all, ",")
+    ))
+}
+
+/// `partition: message` for each failure.
+pub(super) fn lines(failed: &Failures) -> String {
+    joined(failed.iter().map(|(tp, e)| format!("{tp}: {}", e.text())), "\n")
+}
+
+/// Asks brokers to move replicas between their directories. Retries while a replica does not exist yet.
+pub(super) async fn move_between_dirs(
+    ui: &mut Ui,
+    admin: &Admin,
+    mut pending: Vec<(TopicPartitionReplica, String)>,
+    timeout: Duration,
+) -> CliResult {
+    let deadline = Instant::now() + timeout;
+    loop {
+        let dirs: HashMap<TopicPartitionReplica, String> = pending.iter().cloned().collect();
+        let mut started = Vec::new();
+        for (r, done) in admin.alter_replica_log_dirs(&pending).await {
+            match done {
+                Ok(()) => started.push(r),
+                Err(e) if e.code == ErrorCode::REPLICA_NOT_AVAILABLE => {}
+                Err(_) => return Err(command_failed(format!("Failed to alter dir for {r}"))),
+            }
+        }
+        started.sort_by_key(|r| (r.broker_id, r.partition.clone()));
+        for r in &started {
+            let (dir, tp) = (&dirs[r], &r.partition);
+            ui.print_notice(&format!(
+                "Successfully started moving log directory to {dir} for replica {tp} with broker {} ",
+                r.broker_id
+            ))?;
+        }
+        let started: HashSet<_> = started.into_iter().collect();
+        pending.retain(|(r, _)| !started.contains(r));
+        if pending.is_empty() {
+            return Ok(());
+        }
+        if Instant::now() >= deadline {
+            let names = joined(pending.iter().map(|(r, _)| r), ",");
+            let text = format!(
+                "Timed out before log directory move{} could be started for: {names}",
+                plural(pending.len())
+            );
+            return Err(terse(text));
+        }
+        // There is no event to wait for. Kafka's tool also polls every 100 ms.
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}

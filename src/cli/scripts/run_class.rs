@@ -1,0 +1,108 @@
+//! `kafka-run-class.sh CLASS ARGS`: runs the script whose main class is CLASS.
+
+use super::jvm_scripts;
+use crate::dispatch::multicall;
+use crate::dispatch::tool::Tool;
+
+/// The main classes of Kafka's scripts, without their packages, which differ between releases.
+const MAIN_CLASSES: &[(&str, &str)] = &[
+    ("AclCommand", "kafka-acls"),
+    ("BrokerApiVersionsCommand", "kafka-broker-api-versions"),
+    ("ClientMetricsCommand", "kafka-client-metrics"),
+    ("ClusterTool", "kafka-cluster"),
+    ("ConfigCommand", "kafka-configs"),
+    ("ConsoleConsumer", "kafka-console-consumer"),
+    ("ConsoleProducer", "kafka-console-producer"),
+    ("ConsoleShareConsumer", "kafka-console-share-consumer"),
+    ("ConsumerGroupCommand", "kafka-consumer-groups"),
+    ("ConsumerPerformance", "kafka-consumer-perf-test"),
+    ("DelegationTokenCommand", "kafka-delegation-tokens"),
+    ("DeleteRecordsCommand", "kafka-delete-records"),
+    ("DumpLogSegments", "kafka-dump-log"),
+    ("EndToEndLatency", "kafka-e2e-latency"),
+    ("FeatureCommand", "kafka-features"),
+    ("GetOffsetShell", "kafka-get-offsets"),
+    ("GroupsCommand", "kafka-groups"),
+    ("Kafka", "kafka-server-start"),
+    ("LeaderElectionCommand", "kafka-leader-election"),
+    ("LogDirsCommand", "kafka-log-dirs"),
+    ("MetadataQuorumCommand", "kafka-metadata-quorum"),
+    ("MetadataShell", "kafka-metadata-shell"),
+    ("ProducerPerformance", "kafka-producer-perf-test"),
+    ("ReassignPartitionsCommand", "kafka-reassign-partitions"),
+    ("ReplicaVerificationTool", "kafka-replica-verification"),
+    ("ShareConsumerPerformance", "kafka-share-consumer-perf-test"),
+    ("ShareGroupCommand", "kafka-share-groups"),
+    ("StorageTool", "kafka-storage"),
+    ("StreamsGroupCommand", "kafka-streams-groups"),
+    ("StreamsResetter", "kafka-streams-application-reset"),
+    ("TopicCommand", "kafka-topics"),
+    ("TransactionsCommand", "kafka-transactions"),
+    ("VerifiableConsumer", "kafka-verifiable-consumer"),
+    ("VerifiableProducer", "kafka-verifiable-producer"),
+    ("VerifiableShareConsumer", "kafka-verifiable-share-consumer"),
+];
+
+/// Replaces `kafka-run-class.sh` with the script for its class, if there is one. Leaves other tools as they are.
+pub fn resolve(tool: &'static Tool, words: Vec<String>) -> (&'static Tool, Vec<String>) {
+    if tool.script != jvm_scripts::RUN_CLASS {
+        return (tool, words);
+    }
+    match find(&words) {
+        Some((tool, rest)) => (tool, rest),
+        None => (tool, words),
+    }
+}
+
+/// Skips the options for the JVM: `[-daemon] [-name NAME] [-loggc] CLASS ARGS`.
+fn find(words: &[String]) -> Option<(&'static Tool, Vec<String>)> {
+    let mut words = words.iter();
+    let mut daemon = None;
+    let class = loop {
+        match words.next()?.as_str() {
+            "-name" => drop(words.next()?),
+            "-loggc" => {}
+            "-daemon" => daemon = Some("-daemon".to_owned()),
+            class => break class.rsplit('.').next()?,
+        }
+    };
+    let (_, script) = MAIN_CLASSES.iter().find(|(name, _)| *name == class)?;
+    let tool = multicall::find_script(script)?;
+    let daemon = daemon.filter(|_| class == "Kafka");
+    Some((tool, daemon.into_iter().chain(words.cloned()).collect()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn resolved(line: &str) -> String {
+        let words = line.split(' ').map(str::to_owned).collect();
+        let (tool, words) = resolve(multicall::find_script(jvm_scripts::RUN_CLASS).unwrap(), words);
+        format!("{} {}", tool.script, words.join(" "))
+    }
+
+    #[test]
+    fn a_class_stands_for_its_script() {
+        assert_eq!(
+            resolved("org.apache.kafka.tools.GetOffsetShell --topic t"),
+            "kafka-get-offsets --topic t"
+        );
+        assert_eq!(
+            resolved("-loggc kafka.admin.TopicCommand --list"),
+            "kafka-topics --list"
+        );
+        assert_eq!(
+            resolved("-name kafkaServer -daemon kafka.Kafka server.properties"),
+            "kafka-server-start -daemon server.properties"
+        );
+        assert_eq!(resolved("com.example.Tool x"), "kafka-run-class com.example.Tool x");
+    }
+
+    #[test]
+    fn every_class_has_a_script() {
+        for (class, script) in MAIN_CLASSES {
+            assert!(multicall::find_script(script).is_some(), "{class}");
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! `kafka-server-start.sh`: starts the embedded broker with a server.properties, as Kafka's script starts the real one.
+//!
+//! Formats the data directory if necessary. Kafka requires `kafka-storage.sh format` first.
+
+mod jaas_file;
+mod started;
+
+use std::fs::File;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+use crate::commands::broker;
+use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
+use crate::process::system;
+use crate::{CliError, CliResult, Invocation, Ui};
+use kt_broker::Cluster;
+pub use started::log as log_start;
+
+pub static TOOL: Tool = Tool {
+    script: "kafka-server-start",
+    names: &["server-start"],
+    about: "Starts the embedded broker with a server.properties.",
+    opts: &[],
+    grammar: Grammar::Own,
+    run: crate::runs!(run),
+    summary: "Start a broker with a server.properties",
+    purpose: Purpose::Broker,
+    ..Tool::DEFAULT
+};
+
+const USAGE: &str = "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*";
+
+async fn run(ui: &mut Ui, line: Line) -> CliResult {
+    let mut words = line.words.as_slice();
+    let mut in_background = false;
+    if let [first, rest @ ..] = words
+        && first == "-daemon"
+    {
+        words = rest;
+        in_background = true;
+    }
+    let [file, rest @ ..] = words else {
+        return Err(CliError::usage(USAGE));
+    };
+    if file == "--help" {
+        return match ui.invocation {
+            Invocation::Script => Err(CliError::usage(USAGE)),
+            Invocation::Kt => Ok(writeln!(ui.out(), "{USAGE}")?),
+        };
+    }
+    let mut overrides = Vec::new();
+    let mut rest = rest.iter();
+    while let Some(word) = rest.next() {
+        match (word.strip_prefix("--override="), word.as_str()) {
+            (Some(pair), _) => overrides.push(pair.to_owned()),
+            (None, "--override") => {
+                overrides.push(
+                    rest.next()
+                        .cloned()
+                        .ok_or_else(|| CliError::usage("--override requires property=value"))?,
+                );
+            }
+            _ => return Err(CliError::usage(format!("Found non argument parameters: {word}"))),
+        }
+    }
+    if in_background {
+        return start_in_background(ui, words);
+    }
+    let props = broker::read_properties(std::path::Path::new(file))?;
+    let builder = Cluster::builder()
+        .log_to_stderr()
+        .configs(jaas_file::settings(&std::env::var("KAFKA_OPTS").unwrap_or_default())?)
+        .configs(props)
+        .configs(broker::parse_overrides(&overrides)?);
+    // `serve` blocks on its own multi-threaded runtime, so it needs a thread outside this one.
+    std::thread::scope(|scope| {
+        let served = scope
+            .spawn(|| broker::serve(ui, builder, &broker::Service::as_server()))
+            .join();
+        served.unwrap_or_else(|_| Err(CliError::failed("the broker panicked")))
+    })
+}
+
+/// Starts the broker as a process of its own. Like Kafka's, it writes to `kafkaServer.out` in `$LOG_DIR`, which is `logs`
+/// by default.
+fn start_in_background(ui: &mut Ui, words: &[String]) -> CliResult {
+    let dir = std::env::var_os("LOG_DIR").filter(|dir| !dir.is_empty());
+    let dir = dir.map_or_else(|| PathBuf::from("logs"), PathBuf::from);
+    let output = dir.join("kafkaServer.out");
+    let failed = |e: std::io::Error| CliError::failed(format!("{}: {e}", output.display()));
+    std::fs::create_dir_all(&dir).map_err(failed)?;
+    let file = File::create(&output).map_err(failed)?;
+    let mut command = Command::new(std::env::current_exe()?);
+    // The name by which `kafka-server-stop.sh` finds brokers.
+    system::run_as(&mut command, TOOL.script);
+    command.args(words);
+    command.stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
+    // Otherwise, closing the terminal would end the broker.
+    system::detach(&mut command);
+    let broker = command.spawn()?;
+    if ui.invocation == Invocation::Kt {
+        let pid = broker.id();
+        ui.print_err(&format!(
+            "started in the background: process {pid}, output in {}",
+            output.display()
+        ))?;
+    }
+    Ok(())
+}

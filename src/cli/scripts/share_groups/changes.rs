@@ -1,0 +1,237 @@
+//! `--delete`, `--reset-offsets` and `--delete-offsets`.
+
+use std::collections::HashMap;
+
+use serde_json::json;
+
+use super::options::opt;
+use super::print;
+use crate::java::hash::hash_map_order;
+use crate::scripts::consumer_groups::print::new_offsets;
+use crate::shared::group_tools::partitions::{check_partitions, partitions_of_topics};
+use crate::shared::group_tools::reset::{NewOffsets, failed_commit, print_all};
+use crate::shared::group_tools::scenario::{self, Scope};
+use crate::shared::group_tools::{Service, first_error, print_error};
+use crate::ui::Format;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Ui};
+use kt_client::admin::{GroupListing, GroupState};
+use kt_client::{AdminError, ApiError};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+pub(super) static DELETED: Shape = Shape {
+    action: "--delete",
+    columns: &[table::text("group", "id of the group"), table::ERROR],
+};
+
+pub(super) static DELETED_OFFSETS: Shape = Shape {
+    action: "--delete-offsets",
+    columns: &[
+        table::text("group", "id of the group"),
+        table::text("topic", "name of the topic"),
+        table::ERROR,
+    ],
+};
+
+type Deleted = Vec<(String, Result<(), AdminError>)>;
+
+/// Deletes groups. If one cannot be deleted, still deletes the others.
+pub(super) async fn delete_groups(ui: &mut Ui, service: &Service<'_>) -> CliResult {
+    let p = service.options;
+    if !p.has(opt::ALL_GROUPS) {
+        service.wait_until_inactive(ui, &service.named_groups()).await?;
+    }
+    let known = service.all_groups().await?;
+    let wanted = match p.has(opt::ALL_GROUPS) {
+        true => known.iter().map(|g| g.group_id.clone()).collect(),
+        false => service.named_groups(),
+    };
+    let (bad, good): (Vec<_>, Vec<_>) = wanted
+        .into_iter()
+        .map(|group| {
+            let error = why_not_deletable(&group, &known);
+            (group, error)
+        })
+        .partition(|(_, error)| error.is_some());
+    let mut failed: Deleted = bad.into_iter().filter_map(|(g, e)| Some((g, Err(e?)))).collect();
+    let good: Vec<String> = good.into_iter().map(|(group, _)| group).collect();
+    let (deleted, more): (Deleted, Deleted) = match good.is_empty() {
+        true => (Vec::new(), Vec::new()),
+        false => service
+            .admin
+            .delete_share_groups(&good)
+            .await
+            .into_iter()
+            .partition(|(_, r)| r.is_ok()),
+    };
+    failed.extend(more);
+    let (deleted, failed) = (hash_map_order(deleted, |(g, _)| g), hash_map_order(failed, |(g, _)| g));
+    if ui.format() == Format::Kafka {
+        print_deleted(ui, &deleted, &failed)?;
+    } else {
+        let mut sheet = Sheet::new(&DELETED);
+        for (group, result) in deleted.iter().chain(&failed) {
+            sheet.push(vec![json!(group), json!(result.as_ref().err().map(ApiError::text))]);
+        }
+        sheet.print(ui)?;
+    }
+    match failed.is_empty() {
+        true => Ok(()),
+        false => Err(CliError::reported_with_exit_zero()),
+    }
+}
+
+/// Kafka's checks before it sends the request.
+fn why_not_deletable(group: &str, known: &[GroupListing]) -> Option<ApiError> {
+    let Some(listing) = known.iter().find(|g| g.group_id == group) else {
+        let text = format!("Group '{group}' is not a share group.");
+        return Some(ApiError::with_class("java.lang.IllegalArgumentException", text));
+    };
+    match listing.state {
+        None | Some(GroupState::Empty) => None,
+        Some(GroupState::Dead) => {
+            let text = format!("Share group '{group}' group state is DEAD.");
+            Some(ApiError::with_class("java.lang.IllegalStateException", text))
+        }
+        Some(_) => {
+            let text = format!("Share group '{group}' is not EMPTY.");
+            Some(ApiError::with_text(ErrorCode::NON_EMPTY_GROUP, text))
+        }
+    }
+}
+
+fn print_deleted(ui: &mut Ui, deleted: &Deleted, failed: &Deleted) -> CliResult {
+    let names: Vec<String> = deleted.iter().map(|(g, _)| format!("'{g}'")).collect();
+    let names = names.join(", ");
+    if failed.is_empty() {
+        writeln!(ui.out(), "Deletion of requested share groups ({names}) was successful.")?;
+        return Ok(());
+    }
+    print_error(ui, "Deletion of some share groups failed:")?;
+    for (group, result) in failed {
+        if let Err(e) = result {
+            writeln!(ui.out(), "* Group '{group}' could not be deleted due to: {e}")?;
+        }
+    }
+    if !names.is_empty() {
+        writeln!(ui.out(), "\nThese share groups were deleted successfully: {names}")?;
+    }
+    Ok(())
+}
+
+/// Shows or sets new start offsets of a group without members. Creates the group if it does not exist.
+pub(super) async fn reset(ui: &mut Ui, service: &Service<'_>) -> CliResult {
+    let p = service.options;
+    let group = p.value(opt::GROUP)?.unwrap_or_default().to_string();
+    let execute = p.has(opt::EXECUTE);
+    let groups = [group.clone()];
+    service.wait_until_inactive(ui, &groups).await?;
+    let exists = match service.admin.describe_share_groups(&groups).await.remove(0).1 {
+        Ok(g) if matches!(g.state, GroupState::Empty | GroupState::Dead) => true,
+        Ok(_) => return Err(CliError::failed(format!("Share group '{group}' is not empty."))),
+        Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => false,
+        Err(e) => return Err(CliError::failed(e.text())),
+    };
+    let shows_old = ui.format() != Format::Kafka;
+    let old = match shows_old || !p.has(opt::TOPIC) {
+        true => start_offsets(service, &group).await?,
+        false => Vec::new(),
+    };
+    let partitions = match p.has(opt::TOPIC) {
+        true => partitions_of_topics(&service.admin, p.values(opt::TOPIC)).await?,
+        false => hash_map_order(old.iter().map(|(tp, _)| tp.clone()).collect(), |tp| tp),
+    };
+    check_partitions(&service.admin, &partitions).await?;
+    let scope = Scope {
+        group: &group,
+        partitions,
+        topics: None,
+    };
+    let offsets = scenario::new_offsets(ui, service, scope).await?.unwrap_or_default();
+    let old: HashMap<_, _> = old.into_iter().filter_map(|(tp, offset)| Some((tp, offset?))).collect();
+    let new = NewOffsets {
+        group,
+        offsets,
+        old,
+        error: None,
+    };
+    let is_in_vain = !exists && service.report_missing(ui, &new)?;
+    if execute && !is_in_vain {
+        let items = service
+            .admin
+            .alter_share_group_offsets(&new.group, &new.offsets)
+            .await?;
+        if first_error(&items).is_some() {
+            return Err(failed_commit(&items).into());
+        }
+    }
+    print_all(ui, service, &[new], new_offsets)?;
+    match is_in_vain {
+        true => Err(CliError::reported()),
+        false => Ok(()),
+    }
+}
+
+/// The partitions that the group reads, with their start offsets.
+async fn start_offsets(service: &Service<'_>, group: &str) -> CliResult<Vec<(TopicPartition, Option<i64>)>> {
+    let groups = [group.to_string()];
+    let offsets = service.admin.list_share_group_offsets(&groups).await.remove(0).1?;
+    Ok(offsets
+        .into_iter()
+        .map(|(tp, o)| (tp, o.map(|o| o.start_offset)))
+        .collect())
+}
+
+/// Deletes a group's offsets for whole topics.
+pub(super) async fn delete_offsets(ui: &mut Ui, service: &Service<'_>) -> CliResult {
+    let p = service.options;
+    let group = p.value(opt::GROUP)?.unwrap_or_default().to_string();
+    let groups = [group.clone()];
+    service.wait_until_inactive(ui, &groups).await?;
+    let mut topics: Vec<String> = p.values(opt::TOPIC).map(str::to_string).collect();
+    topics.sort();
+    topics.dedup();
+    let (rows, top_level): (Deleted, Option<AdminError>) =
+        match service.admin.delete_share_group_offsets(&group, &topics).await {
+            Ok(items) => {
+                let first = first_error(&items).cloned();
+                (items, first)
+            }
+            Err(e) => (topics.into_iter().map(|t| (t, Err(e.clone()))).collect(), Some(e)),
+        };
+    let failed = top_level.is_some();
+    if let Some(e) = top_level {
+        print_top_level(ui, &e)?;
+    }
+    if ui.format() == Format::Kafka {
+        let texts = rows.into_iter().map(|(t, r)| (t, r.err().map(|e| e.text().to_owned())));
+        print::deleted_offsets(ui.out(), &texts.collect::<Vec<_>>())?;
+    } else {
+        let mut sheet = Sheet::new(&DELETED_OFFSETS);
+        for (topic, result) in &rows {
+            sheet.push(vec![
+                json!(group),
+                json!(topic),
+                json!(result.as_ref().err().map(ApiError::text)),
+            ]);
+        }
+        sheet.print(ui)?;
+    }
+    match failed {
+        true => Err(CliError::reported_with_exit_zero()),
+        false => Ok(()),
+    }
+}
+
+/// Prints the group's error. The table shows errors of topics.
+fn print_top_level(ui: &mut Ui, e: &AdminError) -> CliResult {
+    match e.code {
+        ErrorCode::INVALID_GROUP_ID
+        | ErrorCode::GROUP_ID_NOT_FOUND
+        | ErrorCode::GROUP_AUTHORIZATION_FAILED
+        | ErrorCode::NON_EMPTY_GROUP => print_error(ui, e.text()),
+        ErrorCode::TOPIC_AUTHORIZATION_FAILED | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => Ok(()),
+        _ => print_error(ui, &format!("Encounter some unknown error: {e}")),
+    }
+}

@@ -1,0 +1,79 @@
+//! `kafka-share-groups.sh`: lists, describes and deletes share groups, and resets their offsets (Kafka:
+//! `ShareGroupCommand`).
+//!
+//! As a script, prints most failures to stdout and exits 0, like Kafka's. `kt share-groups` exits 1.
+
+mod changes;
+mod describe;
+mod list;
+mod options;
+mod print;
+
+use crate::dispatch::tool::{Line, Purpose};
+use crate::shared::group_tools::groups::Kind;
+use crate::shared::group_tools::reset::RESET;
+use crate::shared::group_tools::{Service, print_failure};
+use crate::{CliError, CliResult, Tool, Ui};
+use options::{Action, opt};
+
+pub static TOOL: Tool = Tool {
+    script: "kafka-share-groups",
+    names: &["share-groups"],
+    about: "This tool helps to list, describe, reset and delete share groups.",
+    opts: opt::TABLE,
+    run: crate::runs!(run),
+    summary: "List and describe share groups, reset their offsets",
+    purpose: Purpose::Groups,
+    verbs: &[
+        opt::LIST,
+        opt::DESCRIBE,
+        opt::DELETE,
+        opt::RESET_OFFSETS,
+        opt::DELETE_OFFSETS,
+    ],
+    subject: Some(opt::GROUP),
+    examples: &[
+        ("kt share-groups list", "List the groups"),
+        (
+            "kt share-groups reset-offsets packing --topic orders --to-earliest --execute",
+            "Let a group without members read a topic from the start",
+        ),
+        (
+            "kt share-groups describe packing",
+            "Show how many records are left for a group",
+        ),
+    ],
+    shapes: &[
+        &list::GROUPS,
+        &describe::OFFSETS,
+        &describe::MEMBERS,
+        &describe::STATES,
+        &RESET,
+        &changes::DELETED,
+        &changes::DELETED_OFFSETS,
+    ],
+    ..Tool::DEFAULT
+};
+
+async fn run(ui: &mut Ui, line: Line) -> CliResult {
+    let p = &line.options;
+    let action = options::check(ui, p)?;
+    let end = async {
+        let service = Service::connect(ui, p, Kind::Share).await?;
+        match action {
+            Action::List => list::run(ui, &service).await,
+            Action::Describe => describe::run(ui, &service).await,
+            Action::Delete => changes::delete_groups(ui, &service).await,
+            Action::Reset => changes::reset(ui, &service).await,
+            Action::DeleteOffsets => changes::delete_offsets(ui, &service).await,
+        }
+    }
+    .await;
+    match end {
+        Err(CliError::Exception(e) | CliError::Request(e)) => {
+            print_failure(ui, Kind::Share, p, &e)?;
+            Err(CliError::reported_with_exit_zero())
+        }
+        other => other,
+    }
+}

@@ -1,0 +1,131 @@
+//! The options of `kafka-share-groups.sh` and their valid combinations (Kafka: `ShareGroupCommandOptions`).
+
+use crate::shared::group_tools::options::{check_available, check_describe, check_extensions, opt as common};
+use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+
+crate::options! {
+    ALL_GROUPS = Opt::flag("all-groups").help("Act on every share group."),
+    ALL_TOPICS = Opt::flag("all-topics").help("Reset the offsets of every topic that the group reads."),
+    BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to").help("REQUIRED: Brokers to connect to."),
+    COMMAND_CONFIG = *common::COMMAND_CONFIG,
+    DELETE = Opt::flag("delete").help("Delete groups without members. --group may be repeated."),
+    DELETE_OFFSETS = Opt::flag("delete-offsets").help("Delete a group's offsets for the given topics. --topic may be repeated."),
+    DESCRIBE = *common::DESCRIBE,
+    DRY_RUN = *common::DRY_RUN,
+    EXECUTE = Opt::flag("execute").help("Set the new offsets of --reset-offsets."),
+    GROUP = Opt::value("group", "String: share group").help("The group to act on."),
+    HELP = *common::HELP,
+    LIST = Opt::flag("list").help("List all share groups."),
+    MEMBERS = *common::MEMBERS,
+    OFFSETS = Opt::flag("offsets").help("With --describe: show the start offset and lag of each partition. This is the default."),
+    RESET_OFFSETS = Opt::flag("reset-offsets").help(
+        "Reset the start offsets of a group without members. Needs --all-topics or --topic, one of --to-datetime, \
+         --to-earliest and --to-latest, and one of --dry-run and --execute.",
+    ),
+    STATE = *common::STATE,
+    TIMEOUT = *common::TIMEOUT,
+    TO_DATETIME = *common::TO_DATETIME,
+    TO_EARLIEST = *common::TO_EARLIEST,
+    TO_LATEST = *common::TO_LATEST,
+    TOPIC = Opt::value("topic", "String: topic").help(
+        "Topic whose offsets to delete or reset. For a reset, partitions can be given as `topic1:0,1,2`. May be repeated.",
+    ),
+    VERBOSE = *common::VERBOSE,
+    VERSION = *common::VERSION,
+    WAIT_INACTIVE = *common::WAIT_INACTIVE,
+}
+
+/// The action to perform.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    List,
+    Describe,
+    Delete,
+    Reset,
+    DeleteOffsets,
+}
+
+const ACTIONS: &[(&Opt, Action)] = &[
+    (opt::LIST, Action::List),
+    (opt::DESCRIBE, Action::Describe),
+    (opt::DELETE, Action::Delete),
+    (opt::RESET_OFFSETS, Action::Reset),
+    (opt::DELETE_OFFSETS, Action::DeleteOffsets),
+];
+
+/// The options that determine the new offsets. One of them is required.
+const SCENARIOS: [&Opt; 3] = [opt::TO_DATETIME, opt::TO_EARLIEST, opt::TO_LATEST];
+
+/// Options that require one of the listed others. jopt-simple itself checks this.
+const AVAILABLE_IF: &[(&Opt, &[&Opt])] = &[
+    (opt::MEMBERS, &[opt::DESCRIBE]),
+    (opt::OFFSETS, &[opt::DESCRIBE]),
+    (opt::STATE, &[opt::DESCRIBE, opt::LIST]),
+    (opt::VERBOSE, &[opt::DESCRIBE]),
+];
+
+/// Checks the combination of options in Kafka's order.
+///
+/// # Errors
+/// Kafka's messages, followed by the help.
+pub(super) fn check(ui: &Ui, p: &Parsed) -> CliResult<Action> {
+    check_available(p, AVAILABLE_IF)?;
+    if ui.invocation == Invocation::Script {
+        p.require(&[opt::BOOTSTRAP_SERVER])?;
+    }
+    let usage = |text: &str| Err(CliError::usage_with_help(text));
+    if p.has(opt::DESCRIBE) {
+        check_describe(p)?;
+    }
+    if p.has(opt::DELETE) {
+        if !p.has(opt::GROUP) && !p.has(opt::ALL_GROUPS) {
+            return usage("Option [delete] takes the options [group] or [all-groups]");
+        }
+        if p.has(opt::ALL_GROUPS) && p.has(opt::GROUP) {
+            return usage("Option [delete] takes either [group] or [all-groups], not both.");
+        }
+        if p.has(opt::TOPIC) {
+            return usage("Option [delete] does not take the option: [topic]");
+        }
+    }
+    if p.has(opt::DELETE_OFFSETS) && !(p.has(opt::GROUP) && p.has(opt::TOPIC)) {
+        return usage("Option [delete-offsets] takes the following options: [group], [topic]");
+    }
+    if p.has(opt::RESET_OFFSETS) {
+        check_reset(p)?;
+    }
+    p.forbid(opt::GROUP, &[opt::ALL_GROUPS])?;
+    p.forbid(opt::GROUP, &[opt::LIST])?;
+    p.forbid(opt::TOPIC, &[opt::LIST, opt::DESCRIBE])?;
+    check_extensions(p, &[opt::LIST])?;
+    let mut given = ACTIONS.iter().filter(|(name, _)| p.has(name));
+    match (given.next(), given.next()) {
+        (Some((_, action)), None) => Ok(*action),
+        _ => Err(CliError::usage_with_help(
+            "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets.",
+        )),
+    }
+}
+
+fn check_reset(p: &Parsed) -> CliResult {
+    let usage = |text: &str| Err(CliError::usage_with_help(text));
+    match (p.has(opt::DRY_RUN), p.has(opt::EXECUTE)) {
+        (true, true) => return usage("Option [reset-offsets] only accepts one of [execute] and [dry-run]"),
+        (false, false) => return usage("Option [reset-offsets] takes the option: [execute] or [dry-run]"),
+        _ => {}
+    }
+    if !p.has(opt::GROUP) {
+        return usage("Option [reset-offsets] takes the option: [group]");
+    }
+    if !p.has(opt::TOPIC) && !p.has(opt::ALL_TOPICS) {
+        return usage("Option [reset-offsets] takes one of these options: [all-topics], [topic]");
+    }
+    if !SCENARIOS.iter().any(|s| p.has(s)) {
+        return usage("Option [reset-offsets] takes one of these options: [to-datetime], [to-earliest], [to-latest]");
+    }
+    for used in SCENARIOS {
+        let others: Vec<&Opt> = SCENARIOS.into_iter().filter(|s| *s != used).collect();
+        p.forbid(used, &others)?;
+    }
+    Ok(())
+}

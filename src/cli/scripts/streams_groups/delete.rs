@@ -1,0 +1,195 @@
+//! `--delete` and `--delete-offsets`.
+
+use std::collections::HashMap;
+
+use serde_json::json;
+
+use super::internal_topics;
+use super::options::opt;
+use super::reset::committed_inputs;
+use crate::java::hash::hash_map_order;
+use crate::shared::group_tools::deletion::{Selection, delete_offsets};
+use crate::shared::group_tools::{Service, first_error, future_failed, print_error};
+use crate::ui::Format;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Ui};
+use kt_client::ApiError;
+use kt_client::admin::{GroupListing, GroupState};
+use kt_formats::wire::ErrorCode;
+
+pub(super) static DELETED: Shape = Shape {
+    action: "--delete",
+    columns: &[
+        table::text("group", "id of the group"),
+        table::list("internal_topics", "internal topics deleted with it"),
+        table::ERROR,
+    ],
+};
+
+/// What became of a group.
+struct Deleted {
+    group: String,
+    result: Result<(), ApiError>,
+    internal_topics: Vec<String>,
+    /// The internal topics that could not be deleted.
+    failed_topics: Vec<(String, ApiError)>,
+}
+
+/// Deletes groups, and their internal topics with `--delete-all-internal-topics`. If one group cannot be deleted, still
+/// deletes the others.
+pub(super) async fn delete_groups(ui: &mut Ui, service: &Service<'_>) -> CliResult {
+    let groups = service.groups().await?;
+    service.wait_until_inactive(ui, &groups).await?;
+    let listed = service.all_groups().await?;
+    let mut refused: HashMap<String, ApiError> = HashMap::new();
+    for group in &groups {
+        if let Err(e) = check(&listed, group) {
+            refused.insert(group.clone(), e);
+        }
+    }
+    let ready: Vec<String> = groups.into_iter().filter(|g| !refused.contains_key(g)).collect();
+    let mut internal = match service.options.has(opt::DELETE_ALL_INTERNAL_TOPICS) {
+        true => internal_topics_of(ui, service, &ready).await?,
+        false => HashMap::new(),
+    };
+    let results = service.admin.delete_groups(&ready).await.into_iter();
+    let results = refused.into_iter().map(|(g, e)| (g, Err(e))).chain(results);
+    let mut all = Vec::new();
+    for (group, result) in hash_map_order(results.collect(), |(g, _)| g) {
+        let internal_topics = match result {
+            Ok(()) => internal.remove(&group).unwrap_or_default(),
+            Err(_) => Vec::new(),
+        };
+        let failed_topics = internal_topics::delete_topics(&service.admin, &internal_topics).await;
+        all.push(Deleted {
+            group,
+            result,
+            internal_topics,
+            failed_topics,
+        });
+    }
+    print(ui, &all)?;
+    match all.iter().any(|d| d.result.is_err() || !d.failed_topics.is_empty()) {
+        true => Err(CliError::reported_with_exit_zero()),
+        false => Ok(()),
+    }
+}
+
+/// Kafka's `preAdminCallChecks`.
+fn check(listed: &[GroupListing], group: &str) -> Result<(), ApiError> {
+    let Some(listing) = listed.iter().find(|g| g.group_id == group) else {
+        let text = format!("Group '{group}' does not exist or is not a streams group.");
+        return Err(ApiError::with_class("java.lang.IllegalArgumentException", text));
+    };
+    match listing.state {
+        None | Some(GroupState::Empty) => Ok(()),
+        Some(GroupState::Dead) => {
+            let text = format!("Streams group '{group}' group state is DEAD.");
+            Err(ApiError::with_class("java.lang.IllegalStateException", text))
+        }
+        Some(_) => {
+            let text = format!("Streams group '{group}' is not EMPTY.");
+            Err(ApiError::with_text(ErrorCode::NON_EMPTY_GROUP, text))
+        }
+    }
+}
+
+/// Each group's internal topics. If a group cannot be described, prints the error and returns none at all, like Kafka.
+async fn internal_topics_of(
+    ui: &mut Ui,
+    service: &Service<'_>,
+    groups: &[String],
+) -> CliResult<HashMap<String, Vec<String>>> {
+    let described = service.admin.describe_streams_groups(groups).await;
+    if let Some(e) = first_error(&described) {
+        print_error(ui, &format!("Retrieving internal topics failed due to {e}"))?;
+        return Ok(HashMap::new());
+    }
+    let mut all = HashMap::new();
+    for (group, described) in described {
+        if let Ok(d) = described {
+            all.insert(group, internal_topics::internal_topics(ui, &d)?);
+        }
+    }
+    Ok(all)
+}
+
+fn print(ui: &mut Ui, all: &[Deleted]) -> CliResult {
+    if ui.format() == Format::Kafka {
+        return print_kafka(ui, all);
+    }
+    let mut sheet = Sheet::new(&DELETED);
+    for d in all {
+        let failed = |topic: &&String| d.failed_topics.iter().any(|(t, _)| t == *topic);
+        let deleted: Vec<&String> = d.internal_topics.iter().filter(|t| !failed(t)).collect();
+        let topic_error = d.failed_topics.first().map(|(t, e)| format!("{t}: {}", e.text()));
+        let error = d.result.as_ref().err().map(|e| e.text().to_string()).or(topic_error);
+        sheet.push(vec![json!(d.group), json!(deleted), json!(error)]);
+    }
+    sheet.print(ui)
+}
+
+fn print_kafka(ui: &mut Ui, all: &[Deleted]) -> CliResult {
+    for (topic, _) in all.iter().flat_map(|d| &d.failed_topics) {
+        writeln!(ui.out(), "Failed to delete internal topic: {topic}")?;
+    }
+    let quoted = |groups: Vec<&Deleted>| {
+        let names: Vec<&str> = groups.into_iter().map(|d| d.group.as_str()).collect();
+        format!("'{}'", names.join("', '"))
+    };
+    let (deleted, failed): (Vec<&Deleted>, Vec<&Deleted>) = all.iter().partition(|d| d.result.is_ok());
+    let with_topics: Vec<&Deleted> = all.iter().filter(|d| !d.internal_topics.is_empty()).collect();
+    if failed.is_empty() {
+        let names = quoted(deleted);
+        writeln!(
+            ui.out(),
+            "Deletion of requested streams groups ({names}) was successful."
+        )?;
+    } else {
+        print_error(ui, "Deletion of some streams groups failed:")?;
+        for d in failed {
+            if let Err(e) = &d.result {
+                writeln!(ui.out(), "* Group '{}' could not be deleted due to: {e}", d.group)?;
+            }
+        }
+        if !deleted.is_empty() {
+            let names = quoted(deleted);
+            writeln!(ui.out(), "\nThese streams groups were deleted successfully: {names}.")?;
+        }
+    }
+    if with_topics.iter().any(|d| !d.failed_topics.is_empty()) {
+        writeln!(ui.out(), "Deletion of some associated internal topics failed:")?;
+        for d in with_topics {
+            if let Some((_, e)) = d.failed_topics.first() {
+                let group = &d.group;
+                writeln!(
+                    ui.out(),
+                    "* Internal topics of the streams group '{group}' could not be deleted due to: {e}"
+                )?;
+            }
+        }
+    } else if !with_topics.is_empty() {
+        let names = quoted(with_topics);
+        writeln!(
+            ui.out(),
+            "Deletion of associated internal topics of the streams groups ({names}) was successful."
+        )?;
+    }
+    Ok(())
+}
+
+/// Deletes committed offsets of one group.
+pub(super) async fn offsets(ui: &mut Ui, service: &Service<'_>) -> CliResult {
+    let p = service.options;
+    let group = p.value(opt::GROUP)?.unwrap_or_default().to_string();
+    let groups = [group.clone()];
+    service.wait_until_inactive(ui, &groups).await?;
+    let selection = if p.has(opt::ALL_INPUT_TOPICS) {
+        let described = service.admin.describe_streams_groups(&groups).await.remove(0).1;
+        let described = described.map_err(|e| future_failed(&e))?;
+        committed_inputs(service, &described).await?.into()
+    } else {
+        Selection::of_topics(service, p.values(opt::INPUT_TOPIC)).await?
+    };
+    delete_offsets(ui, service, &group, selection).await
+}

@@ -1,0 +1,216 @@
+//! `--create`, `--alter` and `--delete`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use super::existing_topics;
+use super::options::{TopicArgs, opt};
+use crate::args::opts;
+use crate::ui::Format;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Invocation, Parsed, Ui};
+use kt_client::ApiError;
+use kt_client::admin::{Admin, CreatedTopic, NewPartitions, NewTopic, format_topic_id};
+use kt_formats::wire::ErrorCode;
+
+pub static CREATED: Shape = Shape {
+    action: "--create",
+    columns: &[
+        table::text("topic", "name of the topic"),
+        table::text("topic_id", "id of the topic").headed("ID"),
+        table::number("partition_count", "number of partitions").headed("PARTITIONS"),
+        table::number("replication_factor", "replicas of each partition").headed("REPLICATION"),
+        table::ERROR,
+    ],
+};
+
+pub static ALTERED: Shape = Shape {
+    action: "--alter",
+    columns: &[
+        table::text("topic", "name of the topic"),
+        table::number("partition_count", "requested number of partitions").headed("PARTITIONS"),
+        table::ERROR,
+    ],
+};
+
+pub static DELETED: Shape = Shape {
+    action: "--delete",
+    columns: &[table::text("topic", "name of the topic"), table::ERROR],
+};
+
+pub async fn create(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
+    let args = TopicArgs::read(p)?;
+    if args.name.contains(['.', '_']) {
+        ui.print_notice(
+            "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. \
+             To avoid issues it is best to use either, but not both.",
+        )?;
+    }
+    let replication_factor = match args.replication_factor {
+        None => None,
+        Some(n) => match i16::try_from(n) {
+            Ok(n) if n >= 1 => Some(n),
+            _ => {
+                return Err(CliError::illegal_argument(
+                    "The replication factor must be between 1 and 32767 inclusive",
+                ));
+            }
+        },
+    };
+    if args.partitions.is_some_and(|n| n < 1) {
+        return Err(CliError::illegal_argument("The partitions must be greater than 0"));
+    }
+    let topic = NewTopic {
+        name: args.name,
+        partitions: args.partitions,
+        replication_factor,
+        assignments: args.assignment,
+        configs: args.configs,
+    };
+    let mut created = admin.create_topics(std::slice::from_ref(&topic), false).await;
+    if p.has(opt::IF_NOT_EXISTS) {
+        created.retain(|(_, r)| !matches!(r, Err(e) if e.code == ErrorCode::TOPIC_ALREADY_EXISTS));
+    }
+    if ui.format() == Format::Kafka {
+        for (_, result) in created {
+            result?;
+            writeln!(ui.out(), "Created topic {}.", topic.name)?;
+        }
+        return Ok(());
+    }
+    let mut sheet = Sheet::new(&CREATED);
+    for (name, result) in &created {
+        sheet.push(created_row(name, result));
+    }
+    sheet.print_and_end(ui, all_ok(created))
+}
+
+fn created_row(name: &str, result: &Result<CreatedTopic, ApiError>) -> Vec<Value> {
+    let topic = result.as_ref().ok();
+    vec![
+        json!(name),
+        json!(topic.and_then(|t| t.topic_id).map(|id| format_topic_id(&id))),
+        json!(topic.and_then(|t| t.partitions)),
+        json!(topic.and_then(|t| t.replication_factor)),
+        error(result),
+    ]
+}
+
+/// The topics that `--topic` selects. It is a regular expression, in which `a.b` also matches `a-b`. As `kt topics`, a
+/// name or a list of names means just those.
+async fn topics_to_change(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<String>> {
+    let matches = existing_topics(admin, p).await?;
+    let given = p.value(opt::TOPIC)?.unwrap_or_default();
+    let named = plain_names(given);
+    if ui.invocation == Invocation::Script || named.is_empty() {
+        return Ok(matches);
+    }
+    let (names, others): (Vec<_>, Vec<_>) = matches.into_iter().partition(|name| named.contains(name.as_str()));
+    if !others.is_empty() {
+        let others = others.join(", ");
+        ui.print_err(&format!(
+            "left alone: {others}; to use '{given}' as a regular expression, put it in parentheses"
+        ))?;
+    }
+    match names.is_empty() && !p.has(opt::IF_EXISTS) {
+        true => Err(CliError::illegal_argument(format!(
+            "Topic '{given}' does not exist as expected"
+        ))),
+        false => Ok(names),
+    }
+}
+
+/// The names in a list of them. Empty if anything in it can only be a regular expression.
+fn plain_names(given: &str) -> BTreeSet<&str> {
+    let names = given.split([',', '|']).map(|name| name.trim_matches([' ', '"', '\'']));
+    let is_plain = |name: &str| name.bytes().all(|b| b.is_ascii_alphanumeric() || b"._-".contains(&b));
+    let names: Option<_> = names
+        .filter(|n| !n.is_empty())
+        .map(|n| is_plain(n).then_some(n))
+        .collect();
+    names.unwrap_or_default()
+}
+
+pub async fn alter(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
+    let args = TopicArgs::read(p)?;
+    let names = topics_to_change(ui, admin, p).await?;
+    let total_count = args.partitions.unwrap_or_default();
+    let mut growth = Vec::new();
+    let counts = partition_counts(admin, &names, &args).await?;
+    for name in names {
+        let skip = counts.get(&name).copied().unwrap_or_default();
+        let added = args.assignment.values().skip(skip).cloned().collect();
+        let assignments = (!args.assignment.is_empty()).then_some(added);
+        growth.push((
+            name,
+            NewPartitions {
+                total_count,
+                assignments,
+            },
+        ));
+    }
+    let altered = match growth.is_empty() {
+        true => Vec::new(),
+        false => admin.create_partitions(&growth, false).await,
+    };
+    if ui.format() == Format::Kafka {
+        return all_ok(altered);
+    }
+    let mut sheet = Sheet::new(&ALTERED);
+    for (name, result) in &altered {
+        sheet.push(vec![json!(name), json!(total_count), error(result)]);
+    }
+    sheet.print_and_end(ui, all_ok(altered))
+}
+
+/// The number of partitions of each topic. Empty without `--replica-assignment`, whose first entries are for existing
+/// partitions.
+async fn partition_counts(admin: &Admin, names: &[String], args: &TopicArgs) -> CliResult<BTreeMap<String, usize>> {
+    if args.assignment.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    let described = admin.describe_topics(names, false).await;
+    let count = |(name, topic): (String, Result<kt_client::admin::TopicDescription, ApiError>)| match topic {
+        Ok(t) => Ok((name, t.partitions.len())),
+        Err(e) => Err(e.in_execution_exception().in_runtime_exception().into()),
+    };
+    described.into_iter().map(count).collect()
+}
+
+pub async fn delete(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
+    let names = topics_to_change(ui, admin, p).await?;
+    // A regular expression may match more topics than the user expects.
+    let is_exact = p.value(opt::TOPIC)?.is_some_and(|topic| names == [topic]);
+    if ui.invocation == Invocation::Kt && !names.is_empty() && !is_exact {
+        let question = format!("{}\nDelete these {} topics?", names.join("\n"), names.len());
+        if !p.has(opts::YES) && !ui.confirm(&question)? {
+            return Err(CliError::failed("nothing was deleted"));
+        }
+        // Kafka's text does not name them.
+        if ui.format() == Format::Kafka {
+            ui.print_err(&format!("deleting {}", names.join(", ")))?;
+        }
+    }
+    let deleted = match names.is_empty() {
+        true => Vec::new(),
+        false => admin.delete_topics(&names).await,
+    };
+    if ui.format() == Format::Kafka {
+        return all_ok(deleted);
+    }
+    let mut sheet = Sheet::new(&DELETED);
+    for (name, result) in &deleted {
+        sheet.push(vec![json!(name), error(result)]);
+    }
+    sheet.print_and_end(ui, all_ok(deleted))
+}
+
+fn error<T>(result: &Result<T, ApiError>) -> Value {
+    result.as_ref().err().map(ApiError::text).into()
+}
+
+/// Kafka's `KafkaFuture.allOf`: returns the first failure.
+fn all_ok<K, T>(items: Vec<(K, Result<T, ApiError>)>) -> CliResult {
+    Ok(items.into_iter().try_for_each(|(_, outcome)| outcome.map(drop))?)
+}

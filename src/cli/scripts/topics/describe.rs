@@ -1,0 +1,355 @@
+//! `--describe`: prints topics with their configurations, and partitions with their leader and replicas.
+
+use std::collections::HashMap;
+use std::io::{self, Write};
+
+use serde_json::{Map, Value};
+
+use super::existing_topics;
+use super::options::opt;
+use crate::java::hash::{hash_map_order, hash_map_order_with_capacity};
+use crate::java::lang::{parse_int, parse_uuid};
+use crate::ui::Format;
+use crate::ui::table::{self, Column, Shape, Sheet};
+use crate::{CliError, CliResult, Parsed, Ui};
+use kt_client::admin::{
+    Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, NodeInfo,
+    PartitionReassignment, ResourceType, TopicDescription, TopicPartitionInfo, format_topic_id,
+};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+/// The default of `--partition-size-limit-per-response`.
+const PARTITIONS_PER_RESPONSE: i32 = 2000;
+
+const NAME: Column = table::text("topic", "name of the topic").above();
+const ID: Column = table::text("topic_id", "id of the topic").headed("ID").above();
+const PARTITION_COUNT: Column = table::number("partition_count", "number of partitions")
+    .headed("PARTITIONS")
+    .above();
+const REPLICATION_FACTOR: Column = table::number("replication_factor", "replicas of each partition")
+    .headed("REPLICATION")
+    .above();
+const CONFIGS: Column = table::object("configs", "configurations that differ from the defaults").above();
+
+pub static PARTITIONS: Shape = Shape {
+    action: "--describe",
+    columns: &[
+        NAME,
+        ID,
+        PARTITION_COUNT,
+        REPLICATION_FACTOR,
+        CONFIGS,
+        table::number("partition", "number of the partition"),
+        table::number("leader", "id of the leader, null if there is none"),
+        table::list("replicas", "ids of the brokers with a replica"),
+        table::list("isr", "those that are in sync"),
+        table::list(
+            "elr",
+            "eligible leader replicas, null if the broker does not report them",
+        ),
+        table::list("last_known_elr", "last known eligible leader replicas"),
+        table::list("adding_replicas", "replicas that a reassignment adds").headed("ADDING"),
+        table::list("removing_replicas", "replicas that it removes").headed("REMOVING"),
+    ],
+};
+
+pub static OVERRIDES: Shape = Shape {
+    action: "--describe --topics-with-overrides",
+    columns: &[NAME, ID, PARTITION_COUNT, REPLICATION_FACTOR, CONFIGS],
+};
+
+/// Selects what to show of a topic and its partitions (Kafka: `DescribeOptions`).
+#[derive(Clone, Debug, Default)]
+struct View {
+    under_replicated: bool,
+    unavailable: bool,
+    under_min_isr: bool,
+    at_min_isr: bool,
+    with_overrides: bool,
+    live_brokers: Vec<i32>,
+}
+
+impl View {
+    fn of(p: &Parsed) -> Self {
+        Self {
+            under_replicated: p.has(opt::UNDER_REPLICATED_PARTITIONS),
+            unavailable: p.has(opt::UNAVAILABLE_PARTITIONS),
+            under_min_isr: p.has(opt::UNDER_MIN_ISR_PARTITIONS),
+            at_min_isr: p.has(opt::AT_MIN_ISR_PARTITIONS),
+            with_overrides: p.has(opt::TOPICS_WITH_OVERRIDES),
+            live_brokers: Vec::new(),
+        }
+    }
+
+    /// Whether to show topics and all of their partitions, because no option selects partitions by state.
+    fn shows_topics(&self) -> bool {
+        !(self.under_replicated || self.unavailable || self.under_min_isr || self.at_min_isr)
+    }
+}
+
+/// A topic with everything to show.
+#[derive(Clone, Debug)]
+struct Topic {
+    description: TopicDescription,
+    /// In the order Kafka's tool prints them.
+    configs: Vec<ConfigEntry>,
+    reassignments: HashMap<i32, PartitionReassignment>,
+}
+
+pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
+    let descriptions = described_topics(admin, p).await?;
+    let mut view = View::of(p);
+    let resources: Vec<ConfigResource> = descriptions
+        .iter()
+        .map(|t| ConfigResource::new(ResourceType::Topic, &t.name))
+        .collect();
+    let (configs, live_brokers, reassignments) = tokio::join!(
+        admin.describe_configs(&resources, DescribeConfigsOptions::default()),
+        live_brokers(admin, view.unavailable),
+        reassignments(admin, &descriptions),
+    );
+    view.live_brokers = live_brokers?;
+    let mut reassignments = reassignments?;
+    let mut sheet = Sheet::new(if view.with_overrides { &OVERRIDES } else { &PARTITIONS });
+    for (description, (_, configs)) in descriptions.into_iter().zip(configs) {
+        let topic = Topic {
+            configs: hash_map_order(configs?, |c| c.name.as_str()),
+            reassignments: reassignments.remove(&description.name).unwrap_or_default(),
+            description,
+        };
+        match ui.format() {
+            Format::Kafka => print_topic(ui.out(), &topic, &view)?,
+            _ => add_rows(&mut sheet, &topic, &view)?,
+        }
+    }
+    match ui.format() {
+        Format::Kafka => Ok(()),
+        _ => Ok(sheet.print(ui)?),
+    }
+}
+
+/// Describes the topics selected by id or name, in the order of Kafka's tool: that of a `HashMap` sized for them.
+async fn described_topics(admin: &Admin, p: &Parsed) -> CliResult<Vec<TopicDescription>> {
+    let id = p
+        .value(opt::TOPIC_ID)?
+        .map(parse_uuid)
+        .transpose()
+        .map_err(CliError::illegal_argument)?;
+    if let Some(id) = id.filter(|id| !id.is_nil()) {
+        let known = admin.list_topics(!p.has(opt::EXCLUDE_INTERNAL)).await?;
+        if !known.iter().any(|t| t.topic_id == id) {
+            if p.has(opt::IF_EXISTS) {
+                return Ok(Vec::new());
+            }
+            let shown = format_topic_id(&id);
+            return Err(CliError::illegal_argument(format!(
+                "TopicId '{shown}' does not exist as expected"
+            )));
+        }
+        let described = admin.describe_topics_by_id(&[id], false).await;
+        return Ok(described.into_iter().map(|(_, t)| t).collect::<Result<_, _>>()?);
+    }
+    let names = existing_topics(admin, p).await?;
+    let limit = p
+        .parsed(opt::PARTITION_SIZE_LIMIT_PER_RESPONSE)?
+        .unwrap_or(PARTITIONS_PER_RESPONSE);
+    let described = admin.describe_topics_limited(&names, false, limit).await;
+    let topics: Vec<TopicDescription> = described.into_iter().map(|(_, t)| t).collect::<Result<_, _>>()?;
+    let count = topics.len();
+    Ok(hash_map_order_with_capacity(count, topics, |t| t.name.as_str()))
+}
+
+async fn live_brokers(admin: &Admin, needed: bool) -> CliResult<Vec<i32>> {
+    if !needed {
+        return Ok(Vec::new());
+    }
+    let cluster = admin.describe_cluster(DescribeClusterOptions::default()).await?;
+    Ok(cluster.nodes.iter().map(|n| n.id).collect())
+}
+
+type ByTopic = HashMap<String, HashMap<i32, PartitionReassignment>>;
+
+/// The ongoing reassignments. Empty if the broker does not support the request or the user is not authorized.
+async fn reassignments(admin: &Admin, topics: &[TopicDescription]) -> CliResult<ByTopic> {
+    let partitions: Vec<TopicPartition> = topics
+        .iter()
+        .flat_map(|t| {
+            t.partitions
+                .iter()
+                .map(|p| TopicPartition::new(t.name.as_str(), p.partition))
+        })
+        .collect();
+    let mut found = ByTopic::new();
+    if partitions.is_empty() {
+        return Ok(found);
+    }
+    match admin.list_partition_reassignments(Some(&partitions)).await {
+        Ok(all) => {
+            for (tp, r) in all {
+                found.entry(tp.topic.to_string()).or_default().insert(tp.partition, r);
+            }
+            Ok(found)
+        }
+        Err(e) if kt_client::too_old::tolerate(&e) || e.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED => Ok(found),
+        Err(e) => Err(e.in_execution_exception().in_runtime_exception().into()),
+    }
+}
+
+impl Topic {
+    fn overrides(&self) -> impl Iterator<Item = &ConfigEntry> {
+        self.configs.iter().filter(|c| !c.is_default())
+    }
+
+    fn is_topic_shown(&self, view: &View) -> bool {
+        view.shows_topics() && (!view.with_overrides || self.overrides().next().is_some())
+    }
+
+    fn replication_factor(&self, partition: &TopicPartitionInfo) -> usize {
+        match self.reassignments.get(&partition.partition) {
+            Some(r) if is_in_progress(partition, r) => r.replicas.len().saturating_sub(r.adding_replicas.len()),
+            _ => partition.replicas.len(),
+        }
+    }
+
+    fn min_isr(&self) -> CliResult<usize> {
+        let value = self
+            .configs
+            .iter()
+            .find(|c| c.name == "min.insync.replicas")
+            .and_then(|c| c.value.as_deref());
+        let number = parse_int(value.unwrap_or("null"))
+            .map_err(|e| CliError::exception("java.lang.NumberFormatException", e))?;
+        Ok(usize::try_from(number).unwrap_or(0))
+    }
+
+    fn shown_partitions(&self, view: &View) -> CliResult<Vec<&TopicPartitionInfo>> {
+        if view.with_overrides {
+            return Ok(Vec::new());
+        }
+        let all = self.description.partitions.iter();
+        if view.shows_topics() {
+            return Ok(all.collect());
+        }
+        let min_isr = if view.under_min_isr || view.at_min_isr {
+            self.min_isr()?
+        } else {
+            0
+        };
+        let leads = |p: &TopicPartitionInfo| p.leader.as_ref().is_some_and(|l| view.live_brokers.contains(&l.id));
+        Ok(all
+            .filter(|p| {
+                let in_sync = p.isr.len();
+                (view.under_replicated && self.replication_factor(p) > in_sync)
+                    || (view.unavailable && !leads(p))
+                    || (view.under_min_isr && (p.leader.is_none() || in_sync < min_isr))
+                    || (view.at_min_isr && in_sync == min_isr)
+            })
+            .collect())
+    }
+}
+
+/// Whether any of the replicas being added or removed is still present. If not, the reassignment completed between the
+/// two requests.
+fn is_in_progress(partition: &TopicPartitionInfo, r: &PartitionReassignment) -> bool {
+    let changing = |id: &i32| r.adding_replicas.contains(id) || r.removing_replicas.contains(id);
+    partition.replicas.iter().any(|n| changing(&n.id))
+}
+
+fn print_topic(out: &mut dyn Write, topic: &Topic, view: &View) -> CliResult {
+    let t = &topic.description;
+    if topic.is_topic_shown(view) {
+        write!(out, "Topic: {}", t.name)?;
+        if !t.topic_id.is_nil() {
+            write!(out, "\tTopicId: {}", format_topic_id(&t.topic_id))?;
+        }
+        let factor = t.partitions.first().map_or(0, |first| topic.replication_factor(first));
+        let configs: Vec<String> = topic
+            .overrides()
+            .map(|c| format!("{}={}", c.name, c.value.as_deref().unwrap_or("null")))
+            .collect();
+        writeln!(
+            out,
+            "\tPartitionCount: {}\tReplicationFactor: {factor}\tConfigs: {}",
+            t.partitions.len(),
+            configs.join(",")
+        )?;
+    }
+    for p in topic.shown_partitions(view)? {
+        print_partition(out, &t.name, p, topic.reassignments.get(&p.partition))?;
+    }
+    Ok(())
+}
+
+fn print_partition(
+    out: &mut dyn Write,
+    topic: &str,
+    p: &TopicPartitionInfo,
+    reassignment: Option<&PartitionReassignment>,
+) -> io::Result<()> {
+    let leader = p.leader.as_ref().map_or("none".to_string(), |n| n.id.to_string());
+    write!(
+        out,
+        "\tTopic: {topic}\tPartition: {}\tLeader: {leader}\tReplicas: {}\tIsr: {}",
+        p.partition,
+        node_ids(&p.replicas),
+        node_ids(&p.isr)
+    )?;
+    if let Some(r) = reassignment {
+        let (adding, removing) = (joined(&r.adding_replicas), joined(&r.removing_replicas));
+        write!(out, "\tAdding Replicas: {adding}\tRemoving Replicas: {removing}")?;
+    }
+    let eligible = |nodes: &Option<Vec<NodeInfo>>| nodes.as_deref().map_or("N/A".to_string(), node_ids);
+    writeln!(
+        out,
+        "\tElr: {}\tLastKnownElr: {}",
+        eligible(&p.elr),
+        eligible(&p.last_known_elr)
+    )
+}
+
+fn node_ids(nodes: &[NodeInfo]) -> String {
+    joined(&nodes.iter().map(|n| n.id).collect::<Vec<_>>())
+}
+
+fn joined(ids: &[i32]) -> String {
+    ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",")
+}
+
+fn add_rows(sheet: &mut Sheet, topic: &Topic, view: &View) -> CliResult {
+    let t = &topic.description;
+    let configs: Map<String, Value> = topic
+        .overrides()
+        .map(|c| (c.name.clone(), c.value.clone().into()))
+        .collect();
+    let factor = t.partitions.first().map_or(0, |first| topic.replication_factor(first));
+    let topic_row: Vec<Value> = vec![
+        t.name.as_str().into(),
+        format_topic_id(&t.topic_id).into(),
+        t.partitions.len().into(),
+        factor.into(),
+        configs.into(),
+    ];
+    if view.with_overrides {
+        if topic.is_topic_shown(view) {
+            sheet.push(topic_row);
+        }
+        return Ok(());
+    }
+    let nodes = |nodes: &[NodeInfo]| Value::from(nodes.iter().map(|n| n.id).collect::<Vec<_>>());
+    for p in topic.shown_partitions(view)? {
+        let moving = topic.reassignments.get(&p.partition);
+        let partition_row = [
+            p.partition.into(),
+            p.leader.as_ref().map(|n| n.id).into(),
+            nodes(&p.replicas),
+            nodes(&p.isr),
+            p.elr.as_deref().map_or(Value::Null, nodes),
+            p.last_known_elr.as_deref().map_or(Value::Null, nodes),
+            moving.map_or(Value::Null, |r| r.adding_replicas.clone().into()),
+            moving.map_or(Value::Null, |r| r.removing_replicas.clone().into()),
+        ];
+        sheet.push(topic_row.iter().cloned().chain(partition_row).collect());
+    }
+    Ok(())
+}

@@ -1,0 +1,127 @@
+//! `kafka-topics.sh` (Kafka: `org.apache.kafka.tools.TopicCommand`): manages topics.
+//!
+//! With `-o json|jsonl|csv|table` (only as `kt topics`), `--describe` prints a row per partition
+//! ([`describe::PARTITIONS`]), or per topic with `--topics-with-overrides` ([`describe::OVERRIDES`]).
+
+mod changes;
+mod describe;
+mod log_config;
+mod options;
+
+use crate::connect::{Access, Target, log_client_error};
+use crate::dispatch::tool::{Line, Purpose};
+use crate::java::regex::{TopicFilter, is_internal};
+use crate::ui::Format;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Parsed, Tool, Ui, runs};
+use kt_client::ApiError;
+use kt_client::admin::Admin;
+use options::{Action, opt};
+
+pub static TOOL: Tool = Tool {
+    script: "kafka-topics",
+    names: &["topics"],
+    about: "This tool helps to create, delete, describe, or change a topic.",
+    opts: opt::TABLE,
+    about_without_args: Some("Create, delete, describe, or change a topic."),
+    run: runs!(run),
+    summary: "List, describe, create, change and delete topics",
+    purpose: Purpose::Topics,
+    verbs: &[opt::LIST, opt::DESCRIBE, opt::CREATE, opt::ALTER, opt::DELETE],
+    subject: Some(opt::TOPIC),
+    shapes: &[
+        &TOPICS,
+        &describe::PARTITIONS,
+        &describe::OVERRIDES,
+        &changes::CREATED,
+        &changes::ALTERED,
+        &changes::DELETED,
+    ],
+    examples: &[
+        ("kt topics list", "List the topics"),
+        ("kt topics describe orders", "Show the partitions of a topic"),
+        ("kt topics create returns --partitions 3", "Create a topic"),
+        ("kt topics delete payments", "Delete a topic"),
+    ],
+    ..Tool::DEFAULT
+};
+
+const CLASS: &str = "org.apache.kafka.tools.TopicCommand";
+
+static TOPICS: Shape = Shape {
+    action: "--list",
+    columns: &[table::text("topic", "name of the topic")],
+};
+
+async fn run(ui: &mut Ui, line: Line) -> CliResult {
+    let p = &line.options;
+    let action = options::check(ui, p)?;
+    let target = Target::open(ui, p, Access::change_if(action.is_change()))?;
+    let admin = target.admin(ui).await?;
+    let end = match action {
+        Action::Create => changes::create(ui, &admin, p).await,
+        Action::List => list(ui, &admin, p).await,
+        Action::Alter => changes::alter(ui, &admin, p).await,
+        Action::Describe => describe::run(ui, &admin, p).await,
+        Action::Delete => changes::delete(ui, &admin, p).await,
+    };
+    match end {
+        Err(CliError::Exception(e) | CliError::Request(e)) => {
+            log_client_error(ui, &target.connect, &e)?;
+            if ui.format() != Format::Kafka {
+                // Kafka says "Topic 't' does not exist as expected".
+                return Err(CliError::failed(e.text().trim_end_matches(" as expected")));
+            }
+            writeln!(ui.out(), "Error while executing topic command : {}", e.text())?;
+            ui.log("ERROR", &e.to_string(), CLASS)?;
+            Err(CliError::reported())
+        }
+        other => other,
+    }
+}
+
+async fn list(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
+    let names = chosen_topics(admin, p).await?;
+    if ui.format() == Format::Kafka {
+        return Ok(writeln!(ui.out(), "{}", names.join("\n"))?);
+    }
+    let mut sheet = Sheet::new(&TOPICS);
+    for name in names {
+        sheet.push(vec![name.into()]);
+    }
+    sheet.print(ui)
+}
+
+/// The topics selected by `--topic` (by default all) and `--exclude-internal`, sorted.
+async fn chosen_topics(admin: &Admin, p: &Parsed) -> CliResult<Vec<String>> {
+    let pattern = p.value(opt::TOPIC)?;
+    let exclude_internal = p.has(opt::EXCLUDE_INTERNAL);
+    let topics = admin.list_topics(!exclude_internal).await?;
+    let filter = match pattern {
+        None => None,
+        Some(pattern) => {
+            let refused = |text| ApiError::with_class("java.lang.RuntimeException", text);
+            Some(TopicFilter::include(pattern).map_err(refused)?)
+        }
+    };
+    let mut chosen = Vec::new();
+    for topic in topics {
+        let is_chosen = match &filter {
+            Some(f) => f.try_allows(&topic.name, exclude_internal).map_err(CliError::failed)?,
+            None => !(exclude_internal && is_internal(&topic.name)),
+        };
+        chosen.extend(is_chosen.then_some(topic.name));
+    }
+    Ok(chosen)
+}
+
+/// Like [`chosen_topics`], but fails if `--topic` selects none, unless `--if-exists` was given.
+async fn existing_topics(admin: &Admin, p: &Parsed) -> CliResult<Vec<String>> {
+    let names = chosen_topics(admin, p).await?;
+    match p.value(opt::TOPIC)? {
+        Some(pattern) if !pattern.is_empty() && names.is_empty() && !p.has(opt::IF_EXISTS) => Err(
+            CliError::illegal_argument(format!("Topic '{pattern}' does not exist as expected")),
+        ),
+        _ => Ok(names),
+    }
+}

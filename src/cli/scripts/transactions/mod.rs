@@ -1,0 +1,100 @@
+//! `kafka-transactions.sh` (Kafka: `TransactionsCommand`): shows transactions, and ends those that hang.
+
+mod end;
+mod hanging;
+mod options;
+mod show;
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use crate::args::argparse::Namespace;
+use crate::connect::{Access, Target, log_client_error};
+use crate::dispatch::tool::{Grammar, Line, Purpose};
+use crate::{CliError, CliResult, Invocation, Tool, Ui};
+use kt_client::ApiError;
+use kt_formats::TopicPartition;
+use options::{COMMANDS, PROGRAM, command, opt};
+
+pub static TOOL: Tool = Tool {
+    script: "kafka-transactions",
+    names: &["transactions"],
+    about: "This tool is used to analyze the transactional state of producers in the cluster. It can be used to detect and recover from hanging transactions.",
+    opts: opt::TABLE,
+    commands: COMMANDS,
+    grammar: Grammar::Own,
+    run: crate::runs!(run),
+    summary: "Show transactions, and end those that hang",
+    purpose: Purpose::Records,
+    examples: &[
+        ("kt transactions list", "List all transactional ids and their states"),
+        (
+            "kt transactions describe-producers --topic orders --partition 0",
+            "Show who writes to a partition",
+        ),
+        (
+            "kt transactions find-hanging --topic orders",
+            "Find transactions that no producer will end",
+        ),
+    ],
+    shapes: &[
+        &show::TRANSACTIONS,
+        &show::TRANSACTION,
+        &show::PRODUCERS,
+        &hanging::HANGING,
+        &end::ABORTED,
+        &end::TERMINATED,
+    ],
+    ..Tool::DEFAULT
+};
+
+async fn run(ui: &mut Ui, line: Line) -> CliResult {
+    let invoked = PROGRAM.read(ui, &line)?;
+    let access = Access::change_if(matches!(invoked.command, "abort" | "forceTerminateTransaction"));
+    let target = Target::open(ui, &invoked.connection, access).map_err(|e| match e {
+        CliError::Request(e) => report(ui, &because("Failed to load admin client properties")(e)),
+        other => other,
+    })?;
+    let admin = target.admin(ui).await?;
+    let options = &invoked.options;
+    let end = match invoked.command {
+        "list" => show::list(ui, &admin, options).await,
+        "describe" => show::describe(ui, &admin, options).await,
+        "describe-producers" => show::producers(ui, &admin, options).await,
+        "abort" => end::abort(ui, &admin, options).await,
+        "find-hanging" => hanging::find(ui, &admin, options).await,
+        _ => end::terminate(ui, &admin, options).await,
+    };
+    match end {
+        Err(CliError::Request(e)) => {
+            if let Some(cause) = e.cause() {
+                log_client_error(ui, &target.connect, cause)?;
+            }
+            Err(report(ui, &e))
+        }
+        other => other,
+    }
+}
+
+/// Adds what failed to the error of a request.
+fn because(what: impl std::fmt::Display) -> impl FnOnce(ApiError) -> ApiError {
+    move |e| ApiError::kafka(format!("{what}: {}", e.text())).caused_by(e)
+}
+
+/// Kafka's script recommends its debug log, which `kt` does not have.
+fn report(ui: &Ui, e: &ApiError) -> CliError {
+    CliError::failed(match ui.invocation {
+        Invocation::Script => format!("{}. Enable debug logging for additional detail.", e.text()),
+        Invocation::Kt => e.text().to_owned(),
+    })
+}
+
+/// The partition that `--topic` and `--partition` name, both of which are required.
+fn partition_of(options: &Namespace) -> TopicPartition {
+    let topic = options.value(command::opt::TOPIC).unwrap_or_default();
+    TopicPartition::new(topic, options.number(command::opt::PARTITION).unwrap_or_default())
+}
+
+fn now_ms() -> i64 {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    i64::try_from(now.as_millis()).unwrap_or(i64::MAX)
+}

@@ -1,0 +1,306 @@
+//! Determines the offset that each partition is reset to (Kafka: `OffsetsUtils.resetTo...`).
+
+use std::collections::HashMap;
+
+use indexmap::IndexMap;
+
+use super::csv::{self, PlanLine};
+use super::options::{SCENARIOS, opt};
+use super::reset::old_offsets;
+use super::{Service, first_error, future_failed, longs, plan, runtime_exception};
+use crate::args::time::{describe_time, java_date_time, java_duration_ms, parse_duration, parse_time};
+use crate::java::hash::hash_map_order;
+use crate::shared::plan_file;
+use crate::{CliError, CliResult, Invocation, Ui};
+use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
+use kt_formats::TopicPartition;
+
+type Offsets = Vec<(TopicPartition, i64)>;
+
+const LOGGER: &str = "org.apache.kafka.tools.OffsetsUtils";
+
+/// What to reset.
+#[derive(Debug)]
+pub struct Scope<'a> {
+    pub group: &'a str,
+    pub partitions: Vec<TopicPartition>,
+    /// The topics whose committed offsets count. `None` means all.
+    pub topics: Option<Vec<String>>,
+}
+
+impl Scope<'_> {
+    async fn committed(&self, service: &Service<'_>) -> CliResult<HashMap<TopicPartition, i64>> {
+        let mut committed = old_offsets(service, self.group).await?;
+        if let Some(topics) = &self.topics {
+            committed.retain(|tp, _| topics.iter().any(|t| **t == *tp.topic));
+        }
+        Ok(committed)
+    }
+}
+
+/// The new offsets in `HashMap` order. `None` if the plan of `--from-file` does not contain the group.
+///
+/// # Errors
+/// No scenario is given, its value is invalid, or offsets cannot be looked up.
+pub async fn new_offsets(ui: &mut Ui, service: &Service<'_>, scope: Scope<'_>) -> CliResult<Option<Offsets>> {
+    let p = service.options;
+    let admin = &service.admin;
+    let partitions = &scope.partitions;
+    let to = longs(p, opt::TO_OFFSET)?.first().copied();
+    if !p.has(opt::FROM_FILE) {
+        distinct(partitions, to)?;
+    }
+    let offsets = if let Some(to) = to {
+        in_range(ui, admin, partitions.iter().map(|tp| (tp.clone(), to)).collect()).await?
+    } else if p.has(opt::TO_EARLIEST) {
+        log_offsets(admin, partitions, OffsetSpec::Earliest).await?
+    } else if p.has(opt::TO_LATEST) {
+        log_offsets(admin, partitions, OffsetSpec::Latest).await?
+    } else if p.has(opt::SHIFT_BY) {
+        let by = p.parsed::<i64>(opt::SHIFT_BY)?.unwrap_or_default();
+        shifted(ui, service, &scope, by).await?
+    } else if p.has(opt::TO_DATETIME) || p.has(opt::BY_DURATION) {
+        let ms = time_ms(ui, service)?;
+        at_time(ui, admin, partitions, ms).await?
+    } else if p.has(opt::FROM_FILE) {
+        match from_file(ui, service, scope.group).await? {
+            Some(offsets) => in_range(ui, admin, offsets).await?,
+            None => return Ok(None),
+        }
+    } else if p.has(opt::TO_CURRENT) {
+        current(service, &scope).await?
+    } else {
+        let all: Vec<String> = SCENARIOS.iter().map(|s| format!("[{s}]")).collect();
+        let all = all.join(", ");
+        let text = format!("Option '[reset-offsets]' requires one of the following scenarios: [{all}]");
+        return Err(CliError::usage_with_help(text));
+    };
+    Ok(Some(hash_map_order(offsets, |(tp, _)| tp)))
+}
+
+/// The time of `--to-datetime` or `--by-duration`.
+fn time_ms(ui: &mut Ui, service: &Service<'_>) -> CliResult<i64> {
+    if let Some(ms) = service.time_ms.get() {
+        return Ok(*ms);
+    }
+    let p = service.options;
+    let ms = match (p.values(opt::TO_DATETIME).next(), ui.invocation) {
+        (Some(text), Invocation::Kt) => time_of_reset(ui, text)?,
+        (Some(text), Invocation::Script) => {
+            java_date_time(text).map_err(|e| runtime_exception(&format!("java.text.ParseException: {e}")))?
+        }
+        (None, _) => time_ago(ui, p.value(opt::BY_DURATION)?.unwrap_or_default())?,
+    };
+    Ok(*service.time_ms.get_or_init(|| ms))
+}
+
+/// Reads `--to-datetime` as `kt TOOL`, and says which time that is.
+pub(crate) fn time_of_reset(ui: &mut Ui, text: &str) -> CliResult<i64> {
+    let now = chrono::Utc::now();
+    let ms = parse_time(text, now).map_err(CliError::usage)?;
+    ui.print_err(&format!(
+        "--to-datetime is {}",
+        describe_time(ms, now.timestamp_millis())
+    ))?;
+    Ok(ms)
+}
+
+/// Reads `--by-duration` as a time. `kt TOOL` says which that is.
+pub(crate) fn time_ago(ui: &mut Ui, text: &str) -> CliResult<i64> {
+    let now_ms = chrono::Utc::now().timestamp_millis();
+    let ms = now_ms.saturating_sub(age_ms(ui.invocation, text)?);
+    if ui.invocation == Invocation::Script {
+        return Ok(ms);
+    }
+    let ms = ms.max(0);
+    ui.print_err(&format!("--by-duration is back to {}", describe_time(ms, now_ms)))?;
+    Ok(ms)
+}
+
+/// The value of `--by-duration` in milliseconds.
+///
+/// # Errors
+/// It is not a duration.
+pub fn age_ms(invocation: Invocation, text: &str) -> CliResult<i64> {
+    let invalid = |e| CliError::exception("java.time.format.DateTimeParseException", e);
+    match invocation {
+        Invocation::Script => java_duration_ms(text).map_err(invalid),
+        Invocation::Kt => {
+            let age = parse_duration(text).map_err(CliError::usage)?;
+            Ok(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))
+        }
+    }
+}
+
+/// Rejects duplicate partitions, like Java's `Collectors.toMap`. Java's message includes both values, which are
+/// reproduced only for `--to-offset`.
+fn distinct(partitions: &[TopicPartition], to: Option<i64>) -> CliResult {
+    let mut seen = std::collections::HashSet::new();
+    let Some(tp) = partitions.iter().find(|tp| !seen.insert(*tp)) else {
+        return Ok(());
+    };
+    let values = to
+        .map(|to| format!(" (attempted merging values {to} and {to})"))
+        .unwrap_or_default();
+    Err(CliError::exception(
+        "java.lang.IllegalStateException",
+        format!("Duplicate key {tp}{values}"),
+    ))
+}
+
+/// Looks up an offset of each partition, in the given order.
+async fn log_offsets(admin: &Admin, partitions: &[TopicPartition], spec: OffsetSpec) -> CliResult<Offsets> {
+    let lookups: Vec<_> = partitions.iter().map(|tp| (tp.clone(), spec)).collect();
+    let items = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+    match first_error(&items) {
+        Some(e) => Err(future_failed(e)),
+        None => Ok(items
+            .into_iter()
+            .filter_map(|(tp, r)| Some((tp, r.ok()?.offset)))
+            .collect()),
+    }
+}
+
+/// Kafka's `checkOffsetsRange`: clamps offsets to the range of the log, with a warning for each change.
+async fn in_range(ui: &mut Ui, admin: &Admin, requested: Offsets) -> CliResult<Offsets> {
+    let requested = hash_map_order(requested, |(tp, _)| tp);
+    let partitions: Vec<TopicPartition> = requested.iter().map(|(tp, _)| tp.clone()).collect();
+    let starts: HashMap<_, _> = log_offsets(admin, &partitions, OffsetSpec::Earliest)
+        .await?
+        .into_iter()
+        .collect();
+    let ends: HashMap<_, _> = log_offsets(admin, &partitions, OffsetSpec::Latest)
+        .await?
+        .into_iter()
+        .collect();
+    let mut out = Vec::with_capacity(requested.len());
+    for (tp, offset) in requested {
+        let (start, end) = (starts.get(&tp).copied(), ends.get(&tp).copied());
+        let (set, side) = match (start, end) {
+            (_, Some(end)) if offset > end => (end, "higher than latest"),
+            (Some(start), _) if offset < start => (start, "lower than earliest"),
+            _ => (offset, ""),
+        };
+        if !side.is_empty() {
+            let text =
+                format!("New offset ({offset}) is {side} offset for topic partition {tp}. Value will be set to {set}");
+            ui.log("WARN", &text, LOGGER)?;
+        }
+        out.push((tp, set));
+    }
+    Ok(out)
+}
+
+async fn shifted(ui: &mut Ui, service: &Service<'_>, scope: &Scope<'_>, by: i64) -> CliResult<Offsets> {
+    let committed = scope.committed(service).await?;
+    let mut requested = Vec::with_capacity(scope.partitions.len());
+    for tp in &scope.partitions {
+        match committed.get(tp) {
+            Some(offset) => requested.push((tp.clone(), offset.wrapping_add(by))),
+            None => {
+                let text = format!("Cannot shift offset for partition {tp} since there is no current committed offset");
+                return Err(CliError::usage_with_help(text));
+            }
+        }
+    }
+    in_range(ui, &service.admin, requested).await
+}
+
+/// Kafka's `getLogTimestampOffsets`: the first offset at or after a time, or the end of the log if there is none.
+async fn at_time(ui: &mut Ui, admin: &Admin, partitions: &[TopicPartition], ms: i64) -> CliResult<Offsets> {
+    let found = log_offsets(admin, partitions, OffsetSpec::Timestamp(ms)).await?;
+    let (mut offsets, none): (Offsets, Offsets) = found.into_iter().partition(|(_, offset)| *offset != -1);
+    let none: Vec<TopicPartition> = hash_map_order(none, |(tp, _)| tp)
+        .into_iter()
+        .map(|(tp, _)| tp)
+        .collect();
+    for tp in &none {
+        let (partition, topic) = (tp.partition, &tp.topic);
+        let text = format!("Partition {partition} from topic {topic} is empty. Falling back to latest known offset.");
+        warn(ui, &text)?;
+    }
+    offsets.extend(log_offsets(admin, &none, OffsetSpec::Latest).await?);
+    Ok(offsets)
+}
+
+/// Kafka prints such warnings on stdout.
+fn warn(ui: &mut Ui, text: &str) -> CliResult {
+    if ui.format() == crate::ui::Format::Kafka {
+        writeln!(ui.out(), "\nWarn: {text}")?;
+        Ok(())
+    } else {
+        ui.print_err(&format!("Warn: {text}"))
+    }
+}
+
+async fn current(service: &Service<'_>, scope: &Scope<'_>) -> CliResult<Offsets> {
+    let committed = scope.committed(service).await?;
+    let partitions = scope.partitions.iter().cloned();
+    let (with, without): (Vec<_>, Vec<_>) = partitions.partition(|tp| committed.contains_key(tp));
+    let mut offsets: Offsets = with.into_iter().map(|tp| (tp.clone(), committed[&tp])).collect();
+    offsets.extend(log_offsets(&service.admin, &without, OffsetSpec::Latest).await?);
+    Ok(offsets)
+}
+
+/// The plan of `--from-file`.
+#[derive(Debug)]
+pub(super) struct FilePlan {
+    offsets: plan::Offsets,
+    /// Why the first line is not one without a group. Kafka's script prints this for each group.
+    complaint: Option<String>,
+}
+
+/// The group's offsets in the plan of `--from-file`. The first call reads all of it, before any group is reset.
+async fn from_file(ui: &mut Ui, service: &Service<'_>, group: &str) -> CliResult<Option<Offsets>> {
+    if let Some(plan) = service.plan.get() {
+        if let Some(complaint) = &plan.complaint {
+            ui.print_err(complaint)?;
+        }
+        return Ok(plan.offsets.get(group).cloned());
+    }
+    let path = service.options.values(opt::FROM_FILE).next().unwrap_or_default();
+    let plan = match ui.invocation {
+        Invocation::Script => read_as_in_kafka(ui, service, path)?,
+        Invocation::Kt => FilePlan {
+            offsets: plan::load(ui, &service.admin, path, &service.groups().await?).await?,
+            complaint: None,
+        },
+    };
+    Ok(service.plan.get_or_init(|| plan).offsets.get(group).cloned())
+}
+
+/// Kafka's `parseResetPlan`.
+fn read_as_in_kafka(ui: &mut Ui, service: &Service<'_>, path: &str) -> CliResult<FilePlan> {
+    let text = plan_file::read_as_in_java(path, |e| runtime_exception(&format!("java.io.IOException: {e}")))?;
+    // Java's split drops empty strings at the end, but returns one for an empty text.
+    let lines = text.trim_end_matches('\n').split('\n');
+    let complaint = csv::parse_line(lines.clone().next().unwrap_or_default(), false).err();
+    if let Some(complaint) = &complaint {
+        ui.print_err(complaint)?;
+    }
+    let mut groups = service.options.values(opt::GROUP);
+    let single = match (groups.next(), groups.next(), &complaint) {
+        (Some(group), None, None) => Some(group),
+        _ => None,
+    };
+    let mut offsets: HashMap<String, IndexMap<TopicPartition, i64>> = HashMap::new();
+    for (count, line) in lines.enumerate() {
+        if count == plan::MAX_ROWS {
+            return Err(CliError::failed(format!("{path}: {}", plan::too_many_rows())));
+        }
+        let PlanLine { group, tp, offset } =
+            csv::parse_line(line, single.is_none()).map_err(|e| runtime_exception(&e))?;
+        if offset < 0 {
+            return Err(CliError::usage_with_help("Invalid negative offset".to_string()));
+        }
+        let group = group.or(single.map(String::from)).unwrap_or_default();
+        offsets.entry(group).or_default().insert(tp, offset);
+    }
+    let offsets = offsets
+        .into_iter()
+        .map(|(group, all)| (group, all.into_iter().collect()));
+    Ok(FilePlan {
+        offsets: offsets.collect(),
+        complaint,
+    })
+}

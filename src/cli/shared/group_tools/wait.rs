@@ -1,0 +1,54 @@
+//! `--wait-inactive`: waits until the groups have no active members.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+
+use super::Service;
+use super::options::opt;
+use crate::args::time::{parse_duration, short_duration};
+use crate::{CliError, CliResult, Ui};
+use kt_client::admin::GroupState;
+
+/// How often to poll the coordinator, which does not notify clients.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+impl Service<'_> {
+    /// Waits until every group is empty or deleted. Returns immediately without `--wait-inactive`.
+    ///
+    /// # Errors
+    /// Groups are still active after the timeout.
+    pub async fn wait_until_inactive(&self, ui: &mut Ui, groups: &[String]) -> CliResult {
+        if !self.options.has(opt::WAIT_INACTIVE) {
+            return Ok(());
+        }
+        let limit = self.options.value(opt::WAIT_INACTIVE)?.unwrap_or("60s");
+        let limit = parse_duration(limit).map_err(CliError::usage)?;
+        let deadline = Instant::now() + limit;
+        let mut announced = false;
+        loop {
+            let states = self
+                .group_states(groups)
+                .await
+                .map_err(|e| e.in_execution_exception())?;
+            let active = |(group, state): (String, Option<GroupState>)| match state {
+                None | Some(GroupState::Empty | GroupState::Dead) => None,
+                Some(state) => Some(format!("'{group}' ({state})")),
+            };
+            let active: Vec<String> = states.into_iter().filter_map(active).collect();
+            if active.is_empty() {
+                return Ok(());
+            }
+            let active = active.join(", ");
+            if Instant::now() + POLL_INTERVAL > deadline {
+                let limit = short_duration(i64::try_from(limit.as_millis()).unwrap_or(i64::MAX));
+                return Err(CliError::failed(format!("groups still active after {limit}: {active}")));
+            }
+            if !announced {
+                ui.print_err(&format!("waiting for groups to become inactive: {active}"))?;
+                announced = true;
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+}

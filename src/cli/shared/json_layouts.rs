@@ -1,0 +1,63 @@
+//! The fields of the JSON files that Kafka's tools read, for [`plan_file::read_json`].
+//!
+//! [`plan_file::read_json`]: crate::shared::plan_file::read_json
+
+// The types only describe files.
+#![allow(dead_code)]
+
+use serde::Deserialize;
+
+/// A file with an entry for each partition.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "an object with \"partitions\"")]
+pub(crate) struct Partitions<Entry> {
+    version: Option<i32>,
+    partitions: Vec<Entry>,
+}
+
+#[derive(Deserialize)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "an object with \"topic\", \"partition\" and \"replicas\""
+)]
+pub(crate) struct Reassignment {
+    topic: String,
+    partition: i32,
+    replicas: Vec<i32>,
+    #[serde(default)]
+    log_dirs: Vec<String>,
+}
+
+/// People elect leaders with the file of the reassignment before, so its fields are allowed.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "an object with \"topic\" and \"partition\"")]
+pub(crate) struct Election {
+    topic: String,
+    partition: i32,
+    replicas: Option<Vec<i32>>,
+    log_dirs: Option<Vec<String>>,
+}
+
+#[derive(Deserialize)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "an object with \"topic\", \"partition\" and \"offset\""
+)]
+pub(crate) struct Deletion {
+    topic: String,
+    partition: i32,
+    offset: i64,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "an object with \"topics\"")]
+pub(crate) struct TopicsToMove {
+    version: Option<i32>,
+    topics: Vec<Topic>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "an object with \"topic\"")]
+struct Topic {
+    topic: String,
+}

@@ -1,0 +1,362 @@
+//! All output of commands: data on stdout, everything else on stderr.
+//!
+//! Names and messages come from other clients, so control characters are escaped on their way to a terminal. Only a
+//! script's stdout stays as Kafka's. What `kt` draws itself goes through [`Ui::write_styled`].
+
+pub mod error;
+pub mod layout;
+pub(crate) mod pager;
+pub mod tabbed;
+pub mod table;
+pub mod terminal;
+
+use std::fmt;
+use std::fs::File;
+use std::io::{self, BufWriter, IsTerminal, Write};
+
+use super::{CliError, CliResult};
+use crate::args::opts::Parsed;
+use crate::process::system;
+use crate::ui::pager::{Output, Pager};
+use crate::ui::terminal::Escaping;
+use kt_client::ApiError;
+
+pub use crate::ui::pager::Screen;
+
+/// `1 broker`, `2 brokers`
+pub fn count(n: usize, what: &str) -> String {
+    format!("{n} {what}{}", if n == 1 { "" } else { "s" })
+}
+
+/// A line as log4j writes it: `[2026-11-21 09:00:13,926] ERROR message (class)`.
+fn log_line(level: &str, message: &str, class: &str) -> String {
+    let time = chrono::Local::now().format("%Y-%m-%d %H:%M:%S,%3f");
+    format!("[{time}] {level} {message} ({class})")
+}
+
+/// How a tool was called, which determines its options, exit codes and help.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Invocation {
+    /// As a script (`kafka-topics.sh`): behaves exactly like Kafka's, even where that exits 0 after a failure.
+    Script,
+    /// As `kt TOOL`: the same stdout, but every failure exits non-zero, and there are more options.
+    Kt,
+}
+
+/// How a command prints its data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Format {
+    /// Kafka's own text.
+    Kafka,
+    Table,
+    Json,
+    Jsonl,
+    Csv,
+}
+
+/// A command's output streams.
+pub struct Ui {
+    pub invocation: Invocation,
+    /// The options that every `kt TOOL` has: `--context`, `--yes` and `--wait`.
+    pub common: Parsed,
+    out: Escaping<Output>,
+    err: Box<dyn Write + Send>,
+    out_is_stdout: bool,
+    /// The size of the terminal that `out` writes to. `None` if it is not a terminal.
+    screen: Option<Screen>,
+    err_is_terminal: bool,
+    /// For output that is longer than the screen.
+    pager: Option<Pager>,
+    format: Option<Format>,
+    /// Whether [`Ui::log`] prints anything.
+    client_logs: bool,
+}
+
+impl fmt::Debug for Ui {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Ui")
+            .field("invocation", &self.invocation)
+            .field("format", &self.format)
+            .finish_non_exhaustive()
+    }
+}
+
+impl Ui {
+    /// Uses the process's stdout (buffered until [`Ui::flush`]) and stderr.
+    pub fn stdio(invocation: Invocation) -> Self {
+        let screen = Screen::of_stdout();
+        let out = Output::new(Box::new(BufWriter::with_capacity(64 * 1024, io::stdout())));
+        Self {
+            invocation,
+            common: Parsed::default(),
+            out: Escaping::new(out, screen.is_some() && invocation == Invocation::Kt),
+            err: Box::new(terminal::stderr()),
+            out_is_stdout: true,
+            screen,
+            err_is_terminal: io::stderr().is_terminal(),
+            pager: match invocation {
+                Invocation::Script => None,
+                Invocation::Kt => Pager::from_env(),
+            },
+            format: None,
+            client_logs: true,
+        }
+    }
+
+    /// Uses the given streams, for tests. Neither counts as a terminal, unless [`Ui::set_screen`] says so.
+    pub fn with_streams(invocation: Invocation, out: Box<dyn Write + Send>, err: Box<dyn Write + Send>) -> Self {
+        Self {
+            invocation,
+            common: Parsed::default(),
+            out: Escaping::new(Output::new(out), false),
+            err,
+            out_is_stdout: false,
+            screen: None,
+            err_is_terminal: false,
+            pager: None,
+            format: None,
+            client_logs: true,
+        }
+    }
+
+    /// Treats stdout as a terminal of this size, for tests.
+    pub fn set_screen(&mut self, screen: Screen) {
+        self.screen = Some(screen);
+        self.out.is_on = self.invocation == Invocation::Kt;
+    }
+
+    /// The stream for data.
+    pub fn out(&mut self) -> &mut (dyn Write + Send) {
+        &mut self.out
+    }
+
+    /// Prints text with `kt`'s own escape sequences, such as colours. Users' text in it must be escaped already.
+    ///
+    /// # Errors
+    /// Writing failed.
+    pub fn write_styled(&mut self, text: &str) -> io::Result<()> {
+        self.out.inner.write_all(text.as_bytes())
+    }
+
+    /// Lets escape sequences through [`Ui::out`] from now on, for a command that colours records and escapes them itself.
+    pub fn allow_styles(&mut self) {
+        self.out.is_on = false;
+    }
+
+    /// Runs `print`, and shows its output in a pager if that is longer than the screen. For commands that print and
+    /// end, not for those that wait for more.
+    ///
+    /// # Errors
+    /// Those of `print`.
+    pub fn paged(&mut self, print: impl FnOnce(&mut Self) -> CliResult) -> CliResult {
+        let (Some(screen), Some(pager)) = (self.screen, &self.pager) else {
+            return print(self);
+        };
+        if self.out.inner.is_in_page() {
+            return print(self);
+        }
+        self.out.inner.begin_page(pager.clone(), screen.height);
+        let end = print(self);
+        let shown = self.out.inner.end_page();
+        end?;
+        Ok(shown?)
+    }
+
+    /// `--no-pager`
+    pub fn disable_pager(&mut self) {
+        self.pager = None;
+    }
+
+    /// Returns stdout as a file if it is redirected to one. Call [`Ui::flush`] first to keep the output in order.
+    ///
+    /// # Errors
+    /// The process is out of file descriptors.
+    pub fn out_file(&self) -> io::Result<Option<File>> {
+        if !self.out_is_stdout {
+            return Ok(None);
+        }
+        let file = system::stdout_file()?;
+        Ok(file.metadata()?.is_file().then_some(file))
+    }
+
+    /// The stream for everything else. Does not flush stdout.
+    pub fn err(&mut self) -> &mut (dyn Write + Send) {
+        &mut *self.err
+    }
+
+    pub fn flush(&mut self) -> CliResult {
+        self.out.flush()?;
+        self.err.flush()?;
+        Ok(())
+    }
+
+    pub fn out_is_terminal(&self) -> bool {
+        self.screen.is_some()
+    }
+
+    /// How long lines may be. `None` if stdout is not a terminal.
+    pub fn screen_width(&self) -> Option<usize> {
+        self.screen.map(|s| s.width)
+    }
+
+    /// Whether stdout is a terminal that may show colours.
+    pub fn out_has_colour(&self) -> bool {
+        self.out_is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|v| v.is_empty())
+    }
+
+    /// Waits until nobody can read stdout any more, as in `kt ... | head -1`. Never returns for terminals and files.
+    pub fn out_closed(&self) -> impl Future<Output = ()> + use<> {
+        let is_pipe = self.out_is_stdout && !self.out_is_terminal();
+        async move {
+            match is_pipe {
+                true => system::stdout_closed().await,
+                false => std::future::pending().await,
+            }
+        }
+    }
+
+    /// Whether progress bars and colours may be shown on stderr.
+    pub fn err_is_terminal(&self) -> bool {
+        self.err_is_terminal
+    }
+
+    /// Waits for Enter. Returns false if the user wants to stop, or at the end of stdin.
+    pub fn wait_for_enter(&mut self) -> CliResult<bool> {
+        self.out.flush()?;
+        write!(self.err, "\nPress Enter to go on, or q and Enter to stop. ")?;
+        self.err.flush()?;
+        let mut answer = String::new();
+        let read = io::stdin().read_line(&mut answer)?;
+        Ok(read > 0 && !answer.trim().eq_ignore_ascii_case("q"))
+    }
+
+    /// Asks a yes-or-no question. Returns true without asking if nobody is there to answer.
+    pub fn confirm(&mut self, question: &str) -> CliResult<bool> {
+        if !(self.err_is_terminal && io::stdin().is_terminal()) {
+            return Ok(true);
+        }
+        self.out.flush()?;
+        write!(self.err, "{question} [y/N] ")?;
+        self.err.flush()?;
+        let mut answer = String::new();
+        io::stdin().read_line(&mut answer)?;
+        Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
+    }
+
+    /// Prints a line to stderr. Flushes stdout first to keep the output in order.
+    pub fn print_err(&mut self, line: &str) -> CliResult {
+        // Text on stderr would garble the pager's screen.
+        if self.err_is_terminal && self.out.inner.is_in_page() {
+            return Ok(writeln!(self.out, "{line}")?);
+        }
+        self.out.flush()?;
+        writeln!(self.err, "{line}")?;
+        Ok(())
+    }
+
+    /// Prints a line to stderr without flushing stdout. Does nothing with streams other than the process's.
+    pub fn warn(&self, line: &str) -> CliResult {
+        if self.out_is_stdout {
+            writeln!(terminal::stderr(), "{line}")?;
+        }
+        Ok(())
+    }
+
+    /// Prints a line that Kafka's tools print to stdout although it is not data, such as a warning or progress. Uses
+    /// stderr if stdout is not in Kafka's format.
+    pub fn print_notice(&mut self, line: &str) -> CliResult {
+        match self.format() {
+            Format::Kafka => Ok(writeln!(self.out, "{line}")?),
+            _ => self.print_err(line),
+        }
+    }
+
+    /// Prints a line to stderr as log4j does for Kafka's tools.
+    pub fn log(&mut self, level: &str, message: &str, class: &str) -> CliResult {
+        if !self.client_logs {
+            return Ok(());
+        }
+        self.print_err(&log_line(level, message, class))
+    }
+
+    /// Prints a line to stdout as Kafka's server does.
+    pub fn log_to_stdout(&mut self, message: &str, class: &str) -> CliResult {
+        Ok(writeln!(self.out, "{}", log_line("INFO", message, class))?)
+    }
+
+    /// Logs a message with an exception, like [`Ui::log`]. Prints the exception's causes, but no stack trace.
+    pub fn log_exception(&mut self, message: &str, e: &ApiError, class: &str) -> CliResult {
+        self.log("ERROR", message, class)?;
+        let chain: Vec<String> = e.chain().map(ToString::to_string).collect();
+        self.print_err(&chain.join("\nCaused by: "))
+    }
+
+    /// The output format set by `-o`. The default is a table for `kt TOOL` on a terminal, and Kafka's text otherwise.
+    pub fn format(&self) -> Format {
+        match self.format {
+            Some(f) => f,
+            None if self.invocation == Invocation::Kt && self.out_is_terminal() => Format::Table,
+            None => Format::Kafka,
+        }
+    }
+
+    /// Whether `-o` asks for data. Without it, some commands print sentences even on a terminal.
+    pub fn wants_data(&self) -> bool {
+        !matches!(self.format, None | Some(Format::Kafka))
+    }
+
+    /// Sets the output format from the value of `-o`.
+    pub fn set_format(&mut self, name: &str) -> CliResult {
+        self.format = Some(match name {
+            "kafka" | "text" => Format::Kafka,
+            "table" => Format::Table,
+            "json" => Format::Json,
+            "jsonl" => Format::Jsonl,
+            "csv" => Format::Csv,
+            other => {
+                return Err(CliError::usage(format!(
+                    "unknown output format '{other}'; use kafka, table, json, jsonl or csv"
+                )));
+            }
+        });
+        Ok(())
+    }
+}
+
+/// The output options of `kt`'s own commands. Tools have them in their option tables.
+#[derive(Debug, Default, clap::Args)]
+pub struct OutputArgs {
+    /// Output format: table, json, jsonl or csv.
+    #[arg(short, long, value_name = "FORMAT", global = true)]
+    output: Option<String>,
+    /// Do not use a pager for output that is longer than the screen.
+    #[arg(long, global = true)]
+    no_pager: bool,
+}
+
+impl OutputArgs {
+    /// # Errors
+    /// The format is unknown.
+    pub fn apply(&self, ui: &mut Ui) -> CliResult {
+        if self.no_pager {
+            ui.disable_pager();
+        }
+        match &self.output {
+            Some(format) => ui.set_format(format),
+            None => Ok(()),
+        }
+    }
+}
+
+/// A byte progress bar on stderr. Hidden unless stderr is a terminal and `total` is known.
+pub fn progress_bytes(ui: &Ui, total: Option<u64>) -> indicatif::ProgressBar {
+    match total {
+        Some(total) if ui.err_is_terminal() => {
+            let bar = indicatif::ProgressBar::new(total);
+            let style = indicatif::ProgressStyle::with_template("{bar:40} {bytes}/{total_bytes} {bytes_per_sec} {eta}");
+            bar.set_style(style.unwrap_or_else(|_| indicatif::ProgressStyle::default_bar()));
+            bar
+        }
+        _ => indicatif::ProgressBar::hidden(),
+    }
+}

@@ -1,0 +1,444 @@
+//! Prints rows of named fields as a table, JSON, JSON lines or CSV.
+
+use std::borrow::Cow;
+use std::sync::OnceLock;
+
+use serde_json::{Map, Value};
+
+use super::layout::{Field, Table};
+use super::{Format, Ui};
+use crate::args::time::short_duration;
+use crate::{CliError, CliResult};
+use kt_client::ApiError;
+
+/// What a command prints as JSON, JSON lines or CSV: one object per row. `docs/output.md` lists all shapes.
+#[derive(Debug)]
+pub struct Shape {
+    /// The options that select it, such as `--describe --members`. Empty if the tool has only one shape.
+    pub action: &'static str,
+    pub columns: &'static [Column],
+}
+
+impl Shape {
+    /// Checks that an object has only fields of this shape, with the right types.
+    ///
+    /// # Errors
+    /// Describes the first field that does not fit.
+    pub fn check(&self, object: &Value) -> Result<(), String> {
+        let fields = object.as_object().ok_or("not an object")?;
+        fields.iter().try_for_each(|(name, value)| {
+            let column = self.columns.iter().find(|c| c.name == name);
+            let column = column.ok_or_else(|| format!("{name} is not in the shape"))?;
+            match column.kind.fits(value) {
+                true => Ok(()),
+                false => Err(format!("{name} is {:?}, not {value}", column.kind)),
+            }
+        })
+    }
+}
+
+/// A field of every row. `null` where it does not apply.
+#[derive(Clone, Copy, Debug)]
+pub struct Column {
+    /// Stable, and in lower_snake_case.
+    pub name: &'static str,
+    pub kind: Kind,
+    pub meaning: &'static str,
+    /// The heading in tables. By default the name.
+    heading: Option<&'static str>,
+    place: Place,
+}
+
+/// Where tables show a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Place {
+    /// In each row.
+    Row,
+    /// Once, above the rows that share its value.
+    Above,
+    /// In each row, or above if the table would be wider than the screen.
+    AboveIfNarrow,
+    /// In each row, or on a line below it if the table would be wider than the screen.
+    BelowIfNarrow,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Text,
+    Number,
+    /// A number of milliseconds. Tables show it as `3m 20s`.
+    Duration,
+    Bool,
+    List,
+    Object,
+    /// Any JSON value.
+    Any,
+    /// Why a change failed. Tables show `ok` if it did not.
+    Error,
+}
+
+impl Column {
+    const fn new(name: &'static str, kind: Kind, meaning: &'static str) -> Self {
+        Self {
+            name,
+            kind,
+            meaning,
+            heading: None,
+            place: Place::Row,
+        }
+    }
+
+    /// Sets a shorter heading for tables.
+    #[must_use]
+    pub const fn headed(mut self, heading: &'static str) -> Self {
+        self.heading = Some(heading);
+        self
+    }
+
+    /// Tables show it once, above the rows that share its value.
+    #[must_use]
+    pub const fn above(mut self) -> Self {
+        self.place = Place::Above;
+        self
+    }
+
+    /// Tables that would be too wide show it above the rows that share its value.
+    #[must_use]
+    pub const fn above_if_narrow(mut self) -> Self {
+        self.place = Place::AboveIfNarrow;
+        self
+    }
+
+    /// Tables that would be too wide show it on a line below the row.
+    #[must_use]
+    pub const fn below_if_narrow(mut self) -> Self {
+        self.place = Place::BelowIfNarrow;
+        self
+    }
+
+    /// `current_offset` becomes `CURRENT-OFFSET`, and `lag_ms`, which is shown as a duration, `LAG-TIME`.
+    fn heading(&self) -> String {
+        if let Some(heading) = self.heading {
+            return heading.to_owned();
+        }
+        let name = match (self.kind, self.name.strip_suffix("_ms")) {
+            (Kind::Duration, Some(name)) => format!("{name}_time"),
+            _ => self.name.to_owned(),
+        };
+        name.to_uppercase().replace('_', "-")
+    }
+
+    /// The value as tables show it. `None` if there is none.
+    fn text(&self, value: &Value) -> Option<String> {
+        let text = match (self.kind, value) {
+            (Kind::Error, Value::Null) => "ok".to_owned(),
+            (_, Value::Null) => return None,
+            (Kind::Duration, v) => v.as_i64().map_or_else(|| cell(v), short_duration),
+            (_, Value::Array(items)) if items.iter().any(|item| !item.is_number()) => {
+                items.iter().map(cell).collect::<Vec<_>>().join(", ")
+            }
+            (_, Value::Object(fields)) => {
+                let pairs = fields.iter().map(|(name, value)| format!("{name}={}", cell(value)));
+                pairs.collect::<Vec<_>>().join(", ")
+            }
+            (_, v) => cell(v),
+        };
+        // Names and values come from other clients. They must not control the terminal.
+        let shown = |c: char| {
+            if kt_formats::printable::is_control(c) && c != '\n' {
+                ' '
+            } else {
+                c
+            }
+        };
+        Some(text.chars().map(shown).collect())
+    }
+}
+
+pub const fn text(name: &'static str, meaning: &'static str) -> Column {
+    Column::new(name, Kind::Text, meaning)
+}
+
+pub const fn number(name: &'static str, meaning: &'static str) -> Column {
+    Column::new(name, Kind::Number, meaning)
+}
+
+pub const fn duration(name: &'static str, meaning: &'static str) -> Column {
+    Column::new(name, Kind::Duration, meaning)
+}
+
+pub const fn boolean(name: &'static str, meaning: &'static str) -> Column {
+    Column::new(name, Kind::Bool, meaning)
+}
+
+pub const fn list(name: &'static str, meaning: &'static str) -> Column {
+    Column::new(name, Kind::List, meaning)
+}
+
+pub const fn object(name: &'static str, meaning: &'static str) -> Column {
+    Column::new(name, Kind::Object, meaning)
+}
+
+pub const fn any(name: &'static str, meaning: &'static str) -> Column {
+    Column::new(name, Kind::Any, meaning)
+}
+
+/// The last column of commands that change something: why it failed, or `null`.
+pub const ERROR: Column = Column::new("error", Kind::Error, "why it failed").headed("RESULT");
+
+impl Kind {
+    fn fits(self, value: &Value) -> bool {
+        match value {
+            Value::Null => true,
+            _ if self == Self::Any => true,
+            Value::String(_) => matches!(self, Self::Text | Self::Error),
+            Value::Number(_) => matches!(self, Self::Number | Self::Duration),
+            Value::Bool(_) => self == Self::Bool,
+            Value::Array(_) => self == Self::List,
+            Value::Object(_) => self == Self::Object,
+        }
+    }
+
+    /// The name of the type in JSON.
+    pub fn json_name(self) -> &'static str {
+        match self {
+            Self::Text | Self::Error => "string",
+            Self::Number | Self::Duration => "number",
+            Self::Bool => "boolean",
+            Self::List => "array",
+            Self::Object => "object",
+            Self::Any => "any",
+        }
+    }
+}
+
+/// Tells whether a tool registers a shape. `kt` sets it, because only `kt` knows all tools.
+pub static IS_REGISTERED: OnceLock<fn(&'static Shape) -> bool> = OnceLock::new();
+
+/// A command's data.
+#[derive(Debug)]
+pub struct Sheet {
+    columns: &'static [Column],
+    rows: Vec<Vec<Value>>,
+}
+
+impl Sheet {
+    /// An empty sheet. Its shape must be one that the tool registers, so that `docs/output.md` describes it.
+    pub fn new(shape: &'static Shape) -> Self {
+        debug_assert!(
+            IS_REGISTERED.get().is_none_or(|is_registered| is_registered(shape)),
+            "register this shape in Tool::shapes or in native::SHAPES: {shape:?}"
+        );
+        Self {
+            columns: shape.columns,
+            rows: Vec::new(),
+        }
+    }
+
+    /// Adds a row with one value per column.
+    pub fn push(&mut self, row: Vec<Value>) {
+        assert_eq!(row.len(), self.columns.len(), "a row needs one value per column");
+        for (column, value) in self.columns.iter().zip(&row) {
+            debug_assert!(
+                column.kind.fits(value),
+                "{} is {:?}, not {value}",
+                column.name,
+                column.kind
+            );
+        }
+        self.rows.push(row);
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.rows.is_empty()
+    }
+
+    fn object(&self, row: &[Value]) -> Value {
+        Value::Object(
+            self.columns
+                .iter()
+                .map(|c| c.name.to_string())
+                .zip(row.iter().cloned())
+                .collect::<Map<_, _>>(),
+        )
+    }
+
+    /// Prints all rows in the chosen format. For [`Format::Kafka`], which tools print themselves, prints a table.
+    pub fn print(&self, ui: &mut Ui) -> CliResult {
+        let text = match ui.format() {
+            Format::Json => {
+                let all = Value::Array(self.rows.iter().map(|r| self.object(r)).collect());
+                format!("{all:#}\n").into_bytes()
+            }
+            Format::Jsonl => {
+                let lines = self.rows.iter().map(|r| format!("{}\n", self.object(r)));
+                lines.collect::<String>().into_bytes()
+            }
+            Format::Csv => self.csv()?,
+            Format::Table | Format::Kafka => {
+                let text = self.table().text(ui.screen_width(), ui.out_has_colour());
+                return ui.paged(|ui| Ok(ui.write_styled(&text)?));
+            }
+        };
+        ui.paged(|ui| Ok(ui.out().write_all(&text)?))
+    }
+
+    /// Prints the results of changes, whose last column is [`ERROR`].
+    ///
+    /// # Errors
+    /// Some changes failed.
+    pub fn print_changes(&self, ui: &mut Ui) -> CliResult {
+        self.print_and_end(ui, self.outcome())
+    }
+
+    /// Fails if any change failed, and names those that did.
+    pub fn outcome(&self) -> CliResult {
+        let failed: Vec<String> = self.rows.iter().filter_map(|row| failure(row)).collect();
+        match failed.is_empty() {
+            true => Ok(()),
+            false => Err(CliError::failed(failed.join("\n"))),
+        }
+    }
+
+    /// Prints the results of changes, then returns `end`. Drops the message of `end` if it is in a table on the screen.
+    ///
+    /// # Errors
+    /// Those of `end`.
+    pub fn print_and_end(&self, ui: &mut Ui, end: CliResult) -> CliResult {
+        self.print(ui)?;
+        let is_shown = ui.out_is_terminal() && ui.format() == Format::Table;
+        match end {
+            Err(_) if is_shown && self.rows.iter().any(|row| failure(row).is_some()) => Err(CliError::reported()),
+            end => end,
+        }
+    }
+
+    fn csv(&self) -> CliResult<Vec<u8>> {
+        let mut w = csv::Writer::from_writer(Vec::new());
+        let io = |e: csv::Error| CliError::Io(std::io::Error::other(e));
+        w.write_record(self.columns.iter().map(|c| c.name)).map_err(io)?;
+        for row in &self.rows {
+            w.write_record(row.iter().map(|value| csv_cell(&cell(value)).into_owned()))
+                .map_err(io)?;
+        }
+        w.into_inner()
+            .map_err(|e| CliError::Io(std::io::Error::other(e.to_string())))
+    }
+
+    fn table(&self) -> Table {
+        let field = |c: &Column| Field {
+            heading: c.heading(),
+            place: c.place,
+            is_number: c.kind == Kind::Number,
+        };
+        let cells = |row: &Vec<Value>| self.columns.iter().zip(row).map(|(c, v)| c.text(v)).collect();
+        Table {
+            fields: self.columns.iter().map(field).collect(),
+            rows: self.rows.iter().map(cells).collect(),
+        }
+    }
+}
+
+/// Why the change in this row failed: `orders 0: Not authorized`.
+fn failure(row: &[Value]) -> Option<String> {
+    let (error, thing) = row.split_last()?;
+    let thing: Vec<String> = thing.iter().filter(|v| !v.is_null()).map(cell).collect();
+    Some(format!("{}: {}", thing.join(" "), error.as_str()?))
+}
+
+fn cell(v: &Value) -> String {
+    match v {
+        Value::Null => String::new(),
+        Value::String(s) => s.clone(),
+        Value::Array(items) => items.iter().map(cell).collect::<Vec<_>>().join(","),
+        other => other.to_string(),
+    }
+}
+
+/// Puts `'` before text that a spreadsheet would run as a formula. Numbers, lists of numbers and a lone `-` stay as they
+/// are.
+pub fn csv_cell(text: &str) -> Cow<'_, str> {
+    // Spreadsheets skip spaces, and read the wide forms of East Asian scripts like the others.
+    let start = text.trim_start();
+    let is_formula = start.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']) || text.starts_with(['\t', '\r']);
+    let is_number = |part: &str| part.ends_with(|c: char| c.is_ascii_digit()) && part.parse::<f64>().is_ok();
+    match is_formula && text != "-" && !text.split(',').all(is_number) {
+        true => Cow::Owned(format!("'{text}")),
+        false => Cow::Borrowed(text),
+    }
+}
+
+/// Prints the outcome of a single change: what was changed, and the error as the last column.
+///
+/// # Errors
+/// The change failed. The error has been printed.
+pub fn print_change(ui: &mut Ui, shape: &'static Shape, mut row: Vec<Value>, end: Result<(), ApiError>) -> CliResult {
+    let mut sheet = Sheet::new(shape);
+    row.push(end.as_ref().err().map(ApiError::text).into());
+    sheet.push(row);
+    sheet.print(ui)?;
+    end.map_err(|_| CliError::reported())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn cells_are_readable_and_harmless() {
+        let shown = |column: Column, value: Value| column.text(&value).unwrap_or_default();
+        assert_eq!(shown(object("c", ""), json!({"a": "1", "b": null})), "a=1, b=");
+        assert_eq!(shown(list("c", ""), json!([1, 2])), "1,2");
+        assert_eq!(shown(list("c", ""), json!(["a", "b"])), "a, b");
+        assert_eq!(shown(duration("lag_ms", ""), json!(61_000)), "1m 1s");
+        assert_eq!(shown(ERROR, Value::Null), "ok");
+        assert_eq!(shown(text("c", ""), json!("a\u{1b}[2Jb")), "a [2Jb");
+        assert_eq!(text("c", "").text(&Value::Null), None);
+    }
+
+    #[test]
+    fn headings_come_from_names() {
+        assert_eq!(number("current_offset", "").heading(), "CURRENT-OFFSET");
+        assert_eq!(duration("lag_ms", "").heading(), "LAG-TIME");
+        assert_eq!(number("log_end_offset", "").headed("END").heading(), "END");
+    }
+
+    #[test]
+    fn a_shape_rejects_other_fields_and_types() {
+        static SHAPE: Shape = Shape {
+            action: "",
+            columns: &[text("topic", ""), number("partition", "")],
+        };
+        assert_eq!(SHAPE.check(&json!({"topic": null, "partition": 1})), Ok(()));
+        assert_eq!(
+            SHAPE.check(&json!({"offset": 1})),
+            Err("offset is not in the shape".into())
+        );
+        assert_eq!(
+            SHAPE.check(&json!({"partition": "1"})),
+            Err("partition is Number, not \"1\"".into())
+        );
+    }
+
+    #[test]
+    fn csv_cells_are_no_formulas_and_numbers_stay_numbers() {
+        for text in [
+            "=SUM(1+1)",
+            "+a",
+            "-1+1",
+            "@x",
+            "\t1",
+            "\r=1",
+            " =1",
+            "＝1",
+            "-inf",
+            "--",
+        ] {
+            assert_eq!(csv_cell(text), format!("'{text}"));
+        }
+        for text in ["", "-", "-1", "+5", "-1.5e-3", "-1,2", "a=b", "orders"] {
+            assert_eq!(csv_cell(text), text);
+        }
+    }
+}
