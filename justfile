@@ -37,9 +37,9 @@ ci:
 generate:
     cargo run -- generate .
 
-# Write src/formats/messages/{api,record} from the definitions in Kafka's jars. Needs Java and Maven.
+# Write src/messages/{api,record} from the definitions in Kafka's jars. Needs Java and Maven.
 messages:
-    cargo run -p kt-messages-generator
+    cargo run -p kt-messages-generator --example generate
 
 # Record matching scenarios again, with Kafka's own tools on real Kafka. Needs Java and Maven.
 golden-record PICK='':

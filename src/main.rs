@@ -1,8 +1,5 @@
 //! Runs [`kt::cli`] and exits with the code it returns.
 
-#[cfg(all(target_arch = "x86_64", any(target_env = "musl", test)))]
-mod copy;
-
 use std::process::ExitCode;
 
 #[cfg(target_env = "musl")]

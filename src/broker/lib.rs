@@ -11,7 +11,6 @@ mod background;
 mod backoff;
 pub mod clock;
 pub mod cluster;
-mod collect;
 pub mod config;
 pub mod connection;
 pub mod control;

@@ -36,7 +36,6 @@ use super::share::coordinator::ShareCoordinator;
 use super::shutdown::{Shutdown, ShutdownSignal};
 use super::token::Tokens;
 use super::txn::{NodeServices, TransactionConfig, TransactionCoordinator};
-use crate::collect::CollectMap;
 use crate::config::{Key, key};
 use kt_formats::wire::ErrorCode;
 
@@ -571,7 +570,7 @@ fn network_error(why: String) -> RequestError {
 /// `AutoTopicCreationManager`).
 fn auto_topic(config: &BrokerConfig, name: &str) -> NewTopic {
     let factor = |key: Key| i16::try_from(config.i64(key)).unwrap_or(1);
-    let props = |pairs: &[(&str, String)]| pairs.iter().map(|(k, v)| ((*k).to_owned(), v.clone())).collect_map();
+    let props = |pairs: &[(&str, String)]| pairs.iter().map(|(k, v)| ((*k).to_owned(), v.clone())).collect();
     let base = NewTopic {
         name: name.to_owned(),
         partitions: -1,

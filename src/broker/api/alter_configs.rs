@@ -6,7 +6,6 @@ use kt_formats::wire::messages::alter_configs_response::AlterConfigsResourceResp
 use kt_formats::wire::messages::{AlterConfigsRequest, AlterConfigsResponse};
 
 use super::shared::{altered_resource, check_config_keys, count_each, error_fields};
-use crate::collect::CollectMap;
 use crate::config::Props;
 use crate::forwarding::{forward_request, must_forward};
 use crate::metadata::configs::{self, Resource};
@@ -78,7 +77,7 @@ async fn replace(
         .configs
         .iter()
         .map(|c| (c.name.to_string(), value(&c.value)))
-        .collect_map();
+        .collect();
     let config = cx.node.config();
     let target = Resource {
         kind,

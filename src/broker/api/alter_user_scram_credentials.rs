@@ -10,7 +10,6 @@ use kt_formats::wire::messages::alter_user_scram_credentials_response::AlterUser
 use kt_formats::wire::messages::{AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse};
 
 use super::shared::{error_fields, text};
-use crate::collect::CollectMap;
 use crate::metadata::record::ScramCredentialRecord;
 use crate::metadata::{MetadataImage, MetadataRecord, RequestError};
 use crate::request::{Operation, RequestContext, Resource};
@@ -36,11 +35,8 @@ pub async fn handle(cx: &RequestContext, req: AlterUserScramCredentialsRequest) 
         .map(|d| &d.name)
         .chain(req.upsertions.iter().map(|u| &u.name));
     let results: BTreeMap<String, Option<RequestError>> = match changed {
-        Ok(planned) => planned
-            .into_iter()
-            .map(|(user, result)| (user, result.err()))
-            .collect_map(),
-        Err(e) => users.map(|user| (user.to_string(), Some(e.clone()))).collect_map(),
+        Ok(planned) => planned.into_iter().map(|(user, result)| (user, result.err())).collect(),
+        Err(e) => users.map(|user| (user.to_string(), Some(e.clone()))).collect(),
     };
     let answer = |(user, error): (&String, &Option<RequestError>)| {
         let (code, message) = error_fields(error.as_ref());

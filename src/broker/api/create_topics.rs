@@ -6,7 +6,6 @@ use kt_formats::wire::messages::create_topics_response::{CreatableTopicConfigs, 
 use kt_formats::wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
 
 use super::shared::{count_each, error_fields, raw_ids, text};
-use crate::collect::CollectMap;
 use crate::config::{Props, describe};
 use crate::metadata::topics::{self, NewTopic, PlannedTopic};
 use crate::metadata::{MetadataImage, RequestError, names};
@@ -70,7 +69,7 @@ async fn create(
             .configs
             .iter()
             .filter_map(|c| Some((c.name.to_string(), c.value.as_ref()?.to_string())))
-            .collect_map(),
+            .collect(),
     };
     let config = cx.node.config();
     let plan = |image: &MetadataImage| {

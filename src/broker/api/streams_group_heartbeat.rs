@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use kt_formats::wire::protocol::StrBytes;
 
 use super::shared::{text, topic_name};
-use crate::collect::CollectMap;
 use crate::group::GroupError;
 use crate::group::streams::tasks::{TaskSet, from_wire, to_wire};
 use crate::group::streams::topology::{InternalTopic, MISSING_INTERNAL_TOPICS};
@@ -148,7 +147,7 @@ async fn create(cx: &RequestContext, topic: &InternalTopic) -> Result<(), Reques
         } else {
             -1
         },
-        configs: topic.configs.iter().cloned().collect_map(),
+        configs: topic.configs.iter().cloned().collect(),
         ..NewTopic::default()
     };
     cx.node.create_topic(&new).await

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use super::jwks::JwksEndpoint;
 use super::oauth::{Jwks, TokenChecks, UnsecuredChecks};
 use super::{OAUTHBEARER, PLAIN};
-use crate::collect::CollectMap;
 use crate::config::def::split_list;
 use crate::config::key;
 use crate::config::{BrokerConfig, Endpoint};
@@ -60,7 +59,7 @@ impl SaslSettings {
                 return Ok(BTreeMap::new());
             }
             let user = |(key, password): (String, String)| Some((key.strip_prefix("user_")?.to_owned(), password));
-            Ok(jaas(mechanism)?.into_iter().filter_map(user).collect_map())
+            Ok(jaas(mechanism)?.into_iter().filter_map(user).collect())
         };
         let oauth = match is_enabled(OAUTHBEARER) {
             false => TokenChecks::default(),
@@ -90,7 +89,7 @@ impl SaslSettings {
             plain_users: users(PLAIN, PLAIN)?,
             scram_users: users("SCRAM", "SCRAM-SHA-256")?,
             oauth,
-            max_reauth_ms: mechanisms.iter().map(reauth_ms).collect_map(),
+            max_reauth_ms: mechanisms.iter().map(reauth_ms).collect(),
             mechanisms,
             max_token_bytes: usize::try_from(config.i64(key!("sasl.server.max.receive.size"))).unwrap_or(0),
         })
@@ -135,7 +134,7 @@ pub(crate) fn jaas_options(
         return Ok(BTreeMap::new());
     };
     let entry = JaasEntry::parse(text).map_err(|e| invalid(format!("listener {listener}, {key}: {e}")))?;
-    Ok(entry.options.into_iter().collect_map())
+    Ok(entry.options.into_iter().collect())
 }
 
 /// Whether this is Kafka's class for signed tokens, in either of the packages it has been in.

@@ -12,7 +12,6 @@ use uuid::Uuid;
 use super::{Nodes, discovery, failed, invalid};
 use crate::api_faults::ApiFaults;
 use crate::clock::Clock;
-use crate::collect::CollectMap;
 use crate::config::{BrokerConfig, Endpoint, Props, key};
 use crate::control::ControlSocket;
 use crate::controller::{self, Controller};
@@ -128,7 +127,7 @@ impl BoundNode {
         };
         let all = self.listeners.iter().chain(&self.controller);
         let listeners: Vec<String> = all.map(bound).collect::<io::Result<_>>()?;
-        let listeners = once(("listeners".to_owned(), listeners.join(","))).collect_map();
+        let listeners = once(("listeners".to_owned(), listeners.join(","))).collect();
         self.config.with_static(listeners).map_err(invalid)
     }
 
@@ -329,7 +328,7 @@ fn derived_props(config: &BrokerConfig, node_id: i32, advertised: &[Endpoint]) -
         ("controller.listener.names", "CONTROLLER".to_owned()),
     ];
     let missing = all.into_iter().filter(|(name, _)| !config.is_set(name));
-    missing.map(|(name, value)| (name.to_owned(), value)).collect_map()
+    missing.map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
 fn quorum_options<'a>(

@@ -43,8 +43,6 @@ use std::iter::once;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use async_recursion::async_recursion as boxed;
-
 pub use running::Cluster;
 
 use super::config::{BrokerConfig, EMBEDDED_DEFAULTS, Props, REPLICATED_DEFAULTS};
@@ -54,7 +52,6 @@ use super::metadata::topics::NewTopic;
 use super::metadata::{MetadataRecord, RequestError};
 use super::node::{Node, NodeOptions};
 use super::release::Release;
-use crate::collect::CollectMap;
 use kt_formats::wire::sasl::{ScramCredential, ScramMechanism};
 use member::{BoundNode, Shared};
 pub(crate) use nodes::Nodes;
@@ -169,7 +166,6 @@ impl ClusterBuilder {
     /// # Errors
     /// Fails on an invalid configuration value, an address that cannot be bound, or a data directory that is in use,
     /// or belongs to another cluster or another number of nodes.
-    #[boxed]
     pub async fn start(self) -> io::Result<Cluster> {
         let (configs, temp_dir) = self.effective_configs()?;
         let mut bound = Vec::with_capacity(configs.len());
@@ -178,7 +174,7 @@ impl ClusterBuilder {
         }
         if bound.len() > 1 {
             let voters: Vec<String> = bound.iter().filter_map(BoundNode::voter).collect();
-            let voters = once(("controller.quorum.voters".to_owned(), voters.join(","))).collect_map();
+            let voters: Props = once(("controller.quorum.voters".to_owned(), voters.join(","))).collect();
             bound = bound
                 .into_iter()
                 .map(|b| b.with(voters.clone()))
@@ -215,7 +211,7 @@ impl ClusterBuilder {
         };
         let owned = |defaults: &[(&str, &str)]| -> Props {
             let pairs = defaults.iter();
-            pairs.map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect_map()
+            pairs.map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect()
         };
         let mut props = match has_other_nodes(&self.props) {
             true => Props::new(),

@@ -4,8 +4,6 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use async_recursion::async_recursion as boxed;
-
 use super::nodes::Nodes;
 use super::{ClusterBuilder, failed, invalid};
 use crate::api_faults::ApiFaults;
@@ -117,7 +115,6 @@ impl Cluster {
     ///
     /// # Errors
     /// The address cannot be bound.
-    #[boxed]
     pub async fn serve_control(&self, address: &str) -> io::Result<std::net::SocketAddr> {
         crate::control::http::start(&self.nodes, address).await
     }
@@ -151,7 +148,6 @@ impl Cluster {
     }
 
     /// Shuts down one node cleanly. Does nothing if it is not running.
-    #[boxed]
     pub async fn stop_node(&self, id: i32) {
         self.nodes.stop(id).await;
     }
@@ -160,14 +156,12 @@ impl Cluster {
     ///
     /// # Errors
     /// There is no node with this id, its files cannot be opened, or it finds no active controller.
-    #[boxed]
     pub async fn restart_node(&self, id: i32) -> io::Result<()> {
         self.nodes.restart(id).await
     }
 
     /// Shuts down cleanly: answers the requests in progress, then flushes and closes the files, so that the next start
     /// need not check them.
-    #[boxed]
     pub async fn stop(mut self) {
         #[cfg(feature = "schema-registry")]
         drop(self.registry.take());

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use super::ControlError;
 use super::answer::{GroupState, NodeState, PartitionState};
 use crate::cluster::Nodes;
-use crate::collect::CollectMap;
 use crate::group::shard::Group;
 use crate::metadata::{MetadataImage, PartitionImage};
 use crate::node::Node;
@@ -31,7 +30,7 @@ impl Survey {
     pub(super) fn new(nodes: &Nodes) -> Self {
         let known: Vec<i32> = nodes.ids().collect();
         let is_linked = |a: i32, b: i32| a == b || !nodes.faults().get(a, b).is_cut && !nodes.faults().get(b, a).is_cut;
-        let running: BTreeMap<i32, Arc<Node>> = nodes.running().into_iter().map(|node| (node.id(), node)).collect_map();
+        let running: BTreeMap<i32, Arc<Node>> = nodes.running().into_iter().map(|node| (node.id(), node)).collect();
         let has_majority = |id: &i32| known.iter().filter(|other| is_linked(*id, **other)).count() * 2 > known.len();
         Self {
             connected: running.keys().copied().filter(has_majority).collect(),

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use crate::collect::CollectMap;
 use crate::config::{BrokerConfig, key};
 use crate::metadata::image::{BrokerImage, TopicImage, config_resource};
 use crate::metadata::record::PartitionChange;
@@ -104,7 +103,7 @@ impl<'a> ChangeBuilder<'a> {
             adding: partition.adding_replicas.clone(),
             leader_recovery_state: partition.leader_recovery_state,
             unclean_shutdown: None,
-            directories: directories.collect_map(),
+            directories: directories.collect(),
             elr: partition.eligible_leader_replicas.clone(),
             last_known_elr: partition.last_known_elr.clone(),
         }

@@ -2,7 +2,6 @@
 
 use super::image::config_resource::{BROKER, CLIENT_METRICS, GROUP, TOPIC};
 use super::{MetadataImage, MetadataRecord, RequestError, config_rules, names};
-use crate::collect::CollectMap;
 use crate::config::def::ConfigType;
 use crate::config::{BROKER_CONFIGS, BrokerConfig, GROUP_CONFIGS, Props, TOPIC_CONFIGS};
 use kt_formats::wire::ErrorCode;
@@ -251,7 +250,7 @@ fn check_values(
                 .iter()
                 .filter(is_new)
                 .map(|(k, v)| (k.clone(), v.clone()))
-                .collect_map();
+                .collect();
             config_rules::validate_broker(Some(config).filter(|_| resource.is_asked), &changed, per_broker)?;
             if image.has_elr() && change.touched.contains(&"min.insync.replicas") {
                 if per_broker {

@@ -19,7 +19,6 @@ use tokio::sync::watch;
 
 use super::state::{Call, Election, LogEnd, Progress, Raft, ReplicaKey, Timeouts, VoteRequest, Voters};
 use crate::clock::Clock;
-use crate::collect::CollectMap;
 use crate::metadata::builder::ImageBuilder;
 use crate::metadata::log::{Continuation, Entry, MetadataLog, MetadataLogConfig};
 use crate::metadata::quorum::{ControlRecord, Voter};
@@ -401,7 +400,7 @@ impl RaftNode {
                 .with_granting_voters(voters);
             let mut records: Vec<ControlRecord> = vec![(ControlType::LeaderChange, Box::new(change))];
             records.extend(self.renewed_quorum(inner));
-            inner.reported_voters = once((self.me.id, self.local_voter.clone())).collect_map();
+            inner.reported_voters = once((self.me.id, self.local_voter.clone())).collect();
             self.append_control(inner, &records, now_ms)
                 .map_err(|_| ErrorCode::KAFKA_STORAGE_ERROR)?;
         }
@@ -863,5 +862,5 @@ impl RaftNode {
 fn voters(log: &MetadataLog, configured: &[Voter]) -> Voters {
     let in_log = log.quorum().voters();
     let voters = in_log.unwrap_or(configured);
-    voters.iter().map(|v| (v.id, v.directory_id)).collect_map()
+    voters.iter().map(|v| (v.id, v.directory_id)).collect()
 }

@@ -18,7 +18,6 @@ use super::placement::{Placement, check_not_foreign, rename_to_stray};
 use super::progress::ActiveBrokers;
 use super::throttle::Throttles;
 use crate::clock::Clock;
-use crate::collect::CollectMap;
 use crate::config::BrokerConfig;
 use crate::config::key;
 use crate::config::topic::TopicConfig;
@@ -460,7 +459,7 @@ impl ReplicaManager {
     /// Returns whether they have changed. A broker that restarts has a new epoch.
     fn update_active_brokers(&self, image: &MetadataImage) -> bool {
         let active = image.brokers.values().filter(|b| b.is_active());
-        let active: ActiveBrokers = Arc::new(active.map(|b| (b.id, b.epoch)).collect_map());
+        let active: ActiveBrokers = Arc::new(active.map(|b| (b.id, b.epoch)).collect());
         if active == *self.active_brokers.read() {
             return false;
         }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::partition::Leadership;
-use crate::collect::CollectMap;
 use crate::planted::{Bug, is_planted};
 
 /// How far a follower has copied the log.
@@ -75,7 +74,7 @@ impl Progress {
             };
             (*id, follower)
         };
-        self.followers = others.map(follower).collect_map();
+        self.followers = others.map(follower).collect();
     }
 
     /// Adds and removes followers during an epoch.

@@ -34,7 +34,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::probe::Servers;
-use async_recursion::async_recursion as boxed;
 use kt_formats::join_all;
 use kt_formats::wire::messages::{BrokerId, TopicName};
 use kt_formats::wire::protocol::{Request, StrBytes};
@@ -85,7 +84,6 @@ impl Admin {
     ///
     /// # Errors
     /// Kafka's `ConfigException`, or `KafkaException: Failed to create new KafkaAdminClient` with its cause.
-    #[boxed]
     pub async fn connect(connect: &ConnectConfig) -> Result<Admin, AdminError> {
         let config = ClientConfig::for_admin(connect)?;
         let router = Router::new(config).await?;
@@ -179,7 +177,6 @@ impl Admin {
     ///
     /// # Errors
     /// No node answers.
-    #[boxed]
     pub async fn cluster(&self) -> Result<Arc<View>, AdminError> {
         self.view(&self.spec("metadata", Target::Any)).await
     }

@@ -194,7 +194,7 @@ impl ClientContext for DataContext {
     }
 
     fn stats_raw(&self, _statistics: &[u8]) {
-        // `bulk` polls statistics itself. The default would parse them here, too, which takes 300 KB of code.
+        // `bulk` polls statistics itself. The default would parse them here, too.
     }
 
     fn error(&self, error: KafkaError, reason: &str) {

@@ -17,7 +17,6 @@ mod options;
 mod state;
 mod topic;
 
-use async_recursion::async_recursion as boxed;
 use kt_client::config::Address;
 use tokio::net::TcpListener;
 use tokio::task::AbortHandle;
@@ -41,7 +40,6 @@ impl Registry {
     ///
     /// # Errors
     /// The address is taken, the cluster does not answer, or its topic would lose schemas.
-    #[boxed]
     pub async fn start(options: RegistryOptions) -> Result<Self, StartError> {
         let tcp = TcpListener::bind((options.host.as_str(), options.port)).await?;
         let port = tcp.local_addr()?.port();

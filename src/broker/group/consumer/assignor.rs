@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 use super::Assignment;
-use crate::collect::CollectMap;
 
 /// A server-side assignor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -53,7 +52,7 @@ impl Assignor {
 }
 
 fn range(counts: &BTreeMap<Uuid, i32>, members: &BTreeMap<String, Subscriber>) -> Assignments {
-    let mut assignments: Assignments = members.keys().map(|id| (id.clone(), Assignment::new())).collect_map();
+    let mut assignments: Assignments = members.keys().map(|id| (id.clone(), Assignment::new())).collect();
     for (topic, count) in counts {
         let subscribers: Vec<&String> = members
             .iter()
@@ -105,7 +104,7 @@ impl<'a> Uniform<'a> {
             }
         }
         self.balance();
-        self.ids.into_iter().cloned().zip(self.assignments).collect_map()
+        self.ids.into_iter().cloned().zip(self.assignments).collect()
     }
 
     fn give(&mut self, member: usize, topic: Uuid, partition: i32) {

@@ -14,7 +14,6 @@ use uuid::Uuid;
 use super::heartbeat::partitions_of;
 use super::records::{ClassicMetadata, ConsumerRecord, GroupEpoch, MemberMetadata, TargetAssignmentEpoch, to_record};
 use super::{Assignment, ClusterView, ConsumerGroup, ConsumerMember, Downgrade, MemberState};
-use crate::collect::CollectMap;
 use crate::group::classic::{
     CONSUMER_PROTOCOL_TYPE, ClassicGroup, ClassicMember, JoinRequest, Protocol, SyncRequest, join_error, sync_error,
 };
@@ -58,7 +57,7 @@ fn to_ids(cluster: &dyn ClusterView, partitions: &NamedPartitions) -> Assignment
         let (id, _) = cluster.topic(topic)?;
         Some((id, partitions.iter().copied().collect()))
     });
-    known.collect_map()
+    known.collect()
 }
 
 impl ConsumerGroup {
@@ -104,13 +103,12 @@ impl ConsumerGroup {
         };
         group.write(turn, ConsumerRecord::TargetAssignmentMetadata(Some(target)));
         for (member_id, metadata, assigned) in members {
-            let at_epoch = |(id, partitions): (Uuid, BTreeSet<i32>)| {
-                (id, partitions.into_iter().map(|p| (p, epoch)).collect_map())
-            };
+            let at_epoch =
+                |(id, partitions): (Uuid, BTreeSet<i32>)| (id, partitions.into_iter().map(|p| (p, epoch)).collect());
             let current = ConsumerMember {
                 member_epoch: epoch,
                 previous_member_epoch: epoch,
-                assigned: assigned.into_iter().map(at_epoch).collect_map(),
+                assigned: assigned.into_iter().map(at_epoch).collect(),
                 metadata,
                 ..ConsumerMember::default()
             };
@@ -361,7 +359,7 @@ impl ConsumerGroup {
             let partitions = assigned.get(&id)?;
             Some((name.to_owned(), partitions.iter().copied().collect()))
         });
-        topics.collect_map()
+        topics.collect()
     }
 
     /// Handles Heartbeat of a classic member. REBALANCE_IN_PROGRESS tells it to rejoin.

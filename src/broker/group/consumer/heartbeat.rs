@@ -9,7 +9,6 @@ use super::{
     Assignment, ClusterView, ConsumerGroup, ConsumerMember, Downgrade, GroupError, JOIN_EPOCH, KIND, LEAVE_EPOCH,
     LEAVE_STATIC_EPOCH, MemberState, TopicsVersion, compile,
 };
-use crate::collect::CollectMap;
 use crate::group::consumer::assignor::{Assignor, Subscriber};
 use crate::group::membership::{check_epoch, check_not_blank, hash_of_topics};
 use crate::group::turn::Turn;
@@ -575,5 +574,5 @@ pub(super) fn partitions_of(member: &ConsumerMember) -> Assignment {
         .assigned
         .iter()
         .map(|(id, partitions)| (*id, partitions.keys().copied().collect()))
-        .collect_map()
+        .collect()
 }

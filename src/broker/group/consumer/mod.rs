@@ -35,7 +35,6 @@ use super::membership::{Deadlines, GroupError, MemberEpochs, StaticMembers};
 use super::records::Record;
 use super::topic_regex;
 use super::turn::Turn;
-use crate::collect::CollectMap;
 use kt_formats::wire::error::ErrorCode;
 
 /// The member epoch a client sends to join.
@@ -424,9 +423,9 @@ impl ConsumerMember {
 fn with_epochs(topics: Vec<EpochPartitions>) -> EpochAssignment {
     let topics = topics.into_iter().map(|topic| {
         let epochs = topic.assignment_epochs.into_iter().chain(std::iter::repeat(0));
-        (topic.topic_id, topic.partitions.into_iter().zip(epochs).collect_map())
+        (topic.topic_id, topic.partitions.into_iter().zip(epochs).collect())
     });
-    topics.collect_map()
+    topics.collect()
 }
 
 fn without_epochs(topics: &EpochAssignment) -> Vec<EpochPartitions> {

@@ -16,7 +16,6 @@ use kt_formats::wire::protocol::{MessageError, StrBytes};
 use uuid::Uuid;
 
 use super::Assignment;
-use crate::collect::CollectMap;
 use crate::group::classic::Protocol;
 use crate::group::records::{Encoded, copied, group_id_of, key_of, owned, second_key_part};
 
@@ -34,7 +33,7 @@ pub(in crate::group) fn by_topic(topics: TopicIdPartitions) -> Assignment {
     let topics = topics.into_iter();
     topics
         .map(|(id, partitions)| (id, partitions.into_iter().collect()))
-        .collect_map()
+        .collect()
 }
 
 /// A record without its group id. A `None` value is a tombstone.

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use crate::collect::CollectMap;
 use crate::group::consumer::Assignment;
 
 type TopicPartition = (Uuid, i32);
@@ -22,7 +21,7 @@ pub struct Subscriber {
 /// Assigns the available `partitions` to the members.
 pub fn assign(partitions: &Assignment, members: &BTreeMap<String, Subscriber>) -> BTreeMap<String, Assignment> {
     let mut assignments: BTreeMap<String, Assignment> =
-        members.keys().map(|id| (id.clone(), Assignment::new())).collect_map();
+        members.keys().map(|id| (id.clone(), Assignment::new())).collect();
     // Topics with the same subscribers are distributed together.
     let mut by_subscribers: BTreeMap<Vec<&String>, Vec<TopicPartition>> = BTreeMap::new();
     for (topic, partitions) in partitions {
@@ -57,7 +56,7 @@ fn distribute<'a>(
     let sharing = subscribers.len().div_ceil(partitions.len());
     let load = (partitions.len() * sharing).div_ceil(subscribers.len());
     let mut per_member: Vec<BTreeSet<TopicPartition>> = vec![BTreeSet::new(); subscribers.len()];
-    let mut shared_by: BTreeMap<TopicPartition, usize> = partitions.iter().map(|p| (*p, 0)).collect_map();
+    let mut shared_by: BTreeMap<TopicPartition, usize> = partitions.iter().map(|p| (*p, 0)).collect();
     for (index, member_id) in subscribers.iter().enumerate() {
         let previous = members.get(*member_id).map(|member| &member.previous);
         let previous = previous.into_iter().flatten();

@@ -7,7 +7,6 @@ use uuid::Uuid;
 use super::assignor::{Subscriber, assign};
 use super::records::{ShareCurrentAssignment, ShareMemberMetadata, ShareRecord};
 use super::{KIND, NamedAssignment, ShareGroup, ShareMember, extend, subtract};
-use crate::collect::CollectMap;
 use crate::group::consumer::records::{TargetAssignmentEpoch, to_record};
 use crate::group::consumer::{Assignment, ClusterView, JOIN_EPOCH, LEAVE_EPOCH};
 use crate::group::membership::{GroupError, MemberEpochs, check_epoch, check_not_blank, hash_of_topics};
@@ -179,7 +178,7 @@ impl ShareGroup {
             let (id, count) = topics.topic(name)?;
             Some((id, (name.clone(), count)))
         });
-        known.collect_map()
+        known.collect()
     }
 
     /// Returns the subscribed partitions whose state is initialized.
@@ -191,7 +190,7 @@ impl ShareGroup {
             .filter(|(topic, _)| subscribed.contains_key(*topic));
         initialized
             .map(|(topic, (_, partitions))| (*topic, partitions.clone()))
-            .collect_map()
+            .collect()
     }
 
     /// Hashes the subscribed topics.
@@ -210,7 +209,7 @@ impl ShareGroup {
             };
             (member_id.clone(), subscriber)
         };
-        let subscribers: BTreeMap<String, Subscriber> = self.members.iter().map(subscriber).collect_map();
+        let subscribers: BTreeMap<String, Subscriber> = self.members.iter().map(subscriber).collect();
         for (member_id, assignment) in assign(assignable, &subscribers) {
             if self.target.get(&member_id) != Some(&assignment) {
                 let value = Some(to_record(&assignment));

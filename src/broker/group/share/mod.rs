@@ -28,7 +28,6 @@ use super::consumer::records::by_topic;
 use super::membership::Deadlines;
 use super::records::Record;
 use super::turn::Turn;
-use crate::collect::CollectMap;
 
 /// The name of the only assignor.
 pub const ASSIGNOR_NAME: &str = "simple";
@@ -180,7 +179,7 @@ impl ShareGroup {
                 let value = value.unwrap_or_default();
                 self.initializing = from_topic_partitions(value.initializing);
                 self.initialized = from_topic_partitions(value.initialized);
-                self.deleting = value.deleting.into_iter().collect_map();
+                self.deleting = value.deleting.into_iter().collect();
             }
         }
     }
@@ -231,7 +230,7 @@ fn from_topic_partitions(topics: Vec<NamedTopicPartitions>) -> NamedAssignment {
                 (topic.topic_name, topic.partitions.into_iter().collect()),
             )
         })
-        .collect_map()
+        .collect()
 }
 
 fn to_topic_partitions(topics: &NamedAssignment) -> Vec<NamedTopicPartitions> {

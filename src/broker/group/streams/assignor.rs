@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::tasks::{TaskSet, Tasks, contains, count, insert, iter_tasks};
-use crate::collect::CollectMap;
 
 /// A member as the assignor sees it.
 #[derive(Debug, Clone, Default)]
@@ -20,15 +19,14 @@ pub fn assign(
     members: &BTreeMap<String, TaskOwner>,
     standby_replicas: i32,
 ) -> BTreeMap<String, TaskSet> {
-    let mut assigned: BTreeMap<String, TaskSet> =
-        members.keys().map(|id| (id.clone(), TaskSet::default())).collect_map();
+    let mut assigned: BTreeMap<String, TaskSet> = members.keys().map(|id| (id.clone(), TaskSet::default())).collect();
     if members.is_empty() {
         return assigned;
     }
     let all: Tasks = tasks
         .iter()
         .map(|(id, count)| (id.clone(), (0..*count).collect()))
-        .collect_map();
+        .collect();
     let total = count(&all);
     let (least, mut extra) = (total / members.len(), total % members.len());
     let mut left = all.clone();

@@ -7,7 +7,6 @@ use super::records::{StreamsGroupMemberMetadataValue, StreamsGroupTargetAssignme
 use super::tasks::{TaskSet, to_wire};
 use super::topology::{ConfiguredTopology, InternalTopic, SHUTDOWN_APPLICATION, STALE_TOPOLOGY, configure};
 use super::{KIND, StreamsGroup, StreamsMember};
-use crate::collect::CollectMap;
 use crate::group::consumer::records::TargetAssignmentEpoch;
 use crate::group::consumer::{ClusterView, JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH, MemberState};
 use crate::group::membership::{self, GroupError, check_epoch, check_not_blank};
@@ -346,7 +345,7 @@ impl StreamsGroup {
         let topology_epoch = self.topology.as_ref().map_or(0, |topology| topology.epoch);
         // Members with an older topology do not know these tasks.
         let current = |(_, member): &(&String, &StreamsMember)| member.metadata.topology_epoch == topology_epoch;
-        let owners: BTreeMap<String, TaskOwner> = self.members.iter().filter(current).map(owner).collect_map();
+        let owners: BTreeMap<String, TaskOwner> = self.members.iter().filter(current).map(owner).collect();
         let standby = turn
             .cluster
             .group_setting(&self.group_id, "streams.num.standby.replicas");

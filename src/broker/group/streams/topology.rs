@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fancy_regex::Regex;
 
-use crate::collect::CollectMap;
 use crate::group::consumer::ClusterView;
 use crate::group::topic_regex;
 use kt_formats::wire::messages::streams_group_heartbeat_request::{Subtopology, TopicInfo, Topology};
@@ -86,7 +85,7 @@ pub fn configure(topology: &Topology, cluster: &dyn ClusterView) -> ConfiguredTo
         .iter()
         .flat_map(|s| &s.repartition_source_topics)
         .map(|info| (info.name.to_string(), info))
-        .collect_map();
+        .collect();
     let external = configured
         .sources
         .values()
@@ -109,7 +108,7 @@ pub fn configure(topology: &Topology, cluster: &dyn ClusterView) -> ConfiguredTo
         let most = sources.iter().filter_map(|name| counts.get(name)).max();
         (id.clone(), most.copied().unwrap_or(0))
     });
-    let tasks: BTreeMap<String, i32> = tasks.collect_map();
+    let tasks: BTreeMap<String, i32> = tasks.collect();
     let mut required: BTreeMap<String, InternalTopic> = BTreeMap::new();
     for subtopology in &topology.subtopologies {
         for info in &subtopology.repartition_source_topics {
@@ -225,7 +224,7 @@ fn copartition(
                 .iter()
                 .filter(|name| !is_free(name))
                 .filter_map(|name| Some((name, *counts.get(name)?)))
-                .collect_map();
+                .collect();
             let distinct: BTreeSet<i32> = fixed.values().copied().collect();
             if distinct.len() > 1 {
                 let topics = comma_separated(fixed.keys().copied());

@@ -10,16 +10,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The directory of `kt-messages`, which contains this package.
+/// The directory of `kt-messages`.
 fn package() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .parent()
-        .expect("a package around this one")
+    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../messages"))
 }
 
 /// Runs the script that downloads Apache Kafka for tests. Returns its output, or `None` if it fails.
 fn run_kafka_script(verb: &str) -> Option<String> {
-    let script = package().join("../../../tests/kafka/kafka");
+    let script = package().join("../../tests/kafka/kafka");
     let output = Command::new(script)
         .arg(verb)
         .stdin(Stdio::null())

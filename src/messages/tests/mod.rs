@@ -1,7 +1,7 @@
 //! Every message of the protocol, as its field table describes it, and bytes that Kafka's own classes wrote.
 
 mod kafka;
-#[path = "../../log/tests/memory.rs"]
+#[path = "../../formats/log/tests/memory.rs"]
 mod memory;
 mod sample;
 
