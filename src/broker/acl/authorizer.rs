@@ -7,9 +7,8 @@ use std::net::IpAddr;
 
 use super::binding::{Acl, WILDCARD, WILDCARD_PRINCIPAL, acl_resource, operation, pattern_type, permission};
 use super::image::AclsImage;
-use crate::config::key;
-use crate::config::{BrokerConfig, ConfigError};
-use crate::request::Operation;
+use crate::api::request::Operation;
+use crate::config::{BrokerConfig, ConfigError, key};
 
 /// The only supported authorizer.
 pub const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";

@@ -27,7 +27,7 @@ pub mod permission {
     pub const ALLOW: i8 = 3;
 }
 
-/// Kafka: `AclOperation`. The operations of requests are in [`crate::request::Operation`].
+/// Kafka: `AclOperation`. The operations of requests are in [`crate::api::request::Operation`].
 pub mod operation {
     pub const ANY: i8 = 1;
     pub const ALL: i8 = 2;

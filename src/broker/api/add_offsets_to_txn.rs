@@ -4,8 +4,8 @@
 use kt_formats::wire::messages::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse};
 
 use super::shared::fenced_error;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::names;
-use crate::request::{Operation, RequestContext, Resource};
 use crate::txn::state::ProducerIdAndEpoch;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;

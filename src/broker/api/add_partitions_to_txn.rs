@@ -12,8 +12,8 @@ use kt_formats::wire::messages::add_partitions_to_txn_response::{
 use kt_formats::wire::messages::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, TopicName};
 
 use super::shared::{fenced_error, topic_name};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::names;
-use crate::request::{Operation, RequestContext, Resource};
 use crate::txn::state::{EPOCH_BUMP_VERSION, ProducerIdAndEpoch};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;

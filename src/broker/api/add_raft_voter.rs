@@ -4,10 +4,10 @@ use kt_formats::wire::messages::add_raft_voter_request::Listener;
 
 use super::raft_voters::{Voter, check, check_listener};
 use super::shared::error_fields;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::RequestError;
 use crate::metadata::quorum::{self, VoterEndpoint};
 use crate::raft::membership;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::messages::{AddRaftVoterRequest, AddRaftVoterResponse};
 
 pub async fn handle(cx: &RequestContext, req: AddRaftVoterRequest) -> AddRaftVoterResponse {

@@ -2,8 +2,8 @@
 
 use kt_formats::wire::messages::{AllocateProducerIdsRequest, AllocateProducerIdsResponse, ProducerId};
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::{MetadataRecord, RequestError};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 /// Kafka: `ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`.

@@ -7,9 +7,9 @@ use kt_formats::wire::messages::alter_client_quotas_response::{EntityData, Entry
 use kt_formats::wire::messages::{AlterClientQuotasRequest, AlterClientQuotasResponse};
 
 use super::shared::error_fields;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::image::{QuotaEntity, normalized};
 use crate::metadata::{MetadataImage, MetadataRecord, RequestError};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: AlterClientQuotasRequest) -> AlterClientQuotasResponse {

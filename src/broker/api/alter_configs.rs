@@ -6,12 +6,12 @@ use kt_formats::wire::messages::alter_configs_response::AlterConfigsResourceResp
 use kt_formats::wire::messages::{AlterConfigsRequest, AlterConfigsResponse};
 
 use super::shared::{altered_resource, check_config_keys, count_each, error_fields};
+use crate::api::request::{Operation, RequestContext};
 use crate::config::Props;
-use crate::forwarding::{forward_request, must_forward};
 use crate::metadata::configs::{self, Resource};
 use crate::metadata::image::config_resource::{BROKER, BROKER_LOGGER};
 use crate::metadata::{MetadataImage, RequestError};
-use crate::request::{Operation, RequestContext};
+use crate::node::forwarding::{forward_request, must_forward};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: AlterConfigsRequest) -> AlterConfigsResponse {

@@ -7,9 +7,9 @@ use kt_formats::wire::messages::{AlterPartitionRequest, AlterPartitionResponse, 
 use uuid::Uuid;
 
 use super::shared::broker_ids;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::controller::isr::ProposedIsr;
 use crate::metadata::PartitionImage;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 /// First version with the epochs of the replicas.

@@ -7,9 +7,9 @@ use kt_formats::wire::messages::alter_partition_reassignments_response::{
 use kt_formats::wire::messages::{AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse};
 
 use super::shared::{error_fields, raw_ids};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::controller::reassign;
 use crate::metadata::RequestError;
-use crate::request::{Operation, RequestContext, Resource};
 
 pub async fn handle(
     cx: &RequestContext,

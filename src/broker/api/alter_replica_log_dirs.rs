@@ -8,7 +8,7 @@ use kt_formats::wire::messages::{AlterReplicaLogDirsRequest, AlterReplicaLogDirs
 
 use std::path::Path;
 
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 

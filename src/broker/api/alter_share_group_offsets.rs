@@ -10,9 +10,9 @@ use kt_formats::wire::messages::{AlterShareGroupOffsetsRequest, AlterShareGroupO
 use uuid::Uuid;
 
 use super::shared::text;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::share::NamedAssignment;
 use crate::metadata::RequestError;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: AlterShareGroupOffsetsRequest) -> AlterShareGroupOffsetsResponse {

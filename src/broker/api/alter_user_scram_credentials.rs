@@ -10,9 +10,9 @@ use kt_formats::wire::messages::alter_user_scram_credentials_response::AlterUser
 use kt_formats::wire::messages::{AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse};
 
 use super::shared::{error_fields, text};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::record::ScramCredentialRecord;
 use crate::metadata::{MetadataImage, MetadataRecord, RequestError};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::sasl::{ScramCredential, ScramMechanism};
 

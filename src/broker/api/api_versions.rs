@@ -6,8 +6,8 @@ use kt_formats::wire::messages::api_versions_response::{ApiVersion, FinalizedFea
 use kt_formats::wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use kt_formats::wire::protocol::StrBytes;
 
+use crate::api::request::RequestContext;
 use crate::metadata::bootstrap::{FEATURES, KRAFT_VERSION};
-use crate::request::RequestContext;
 use kt_formats::features::KRAFT_VERSION as KRAFT_VERSION_NAME;
 use kt_formats::wire::ErrorCode;
 

@@ -6,8 +6,8 @@ use kt_formats::wire::messages::assign_replicas_to_dirs_response::{DirectoryData
 use kt_formats::wire::messages::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse};
 use uuid::Uuid;
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::controller::directories::ReplicaDirectory;
-use crate::request::{Operation, RequestContext, Resource};
 
 pub async fn handle(cx: &RequestContext, req: AssignReplicasToDirsRequest) -> AssignReplicasToDirsResponse {
     let mut assigned = Vec::new();

@@ -4,7 +4,7 @@ use kt_formats::wire::messages::begin_quorum_epoch_response::{PartitionData, Top
 use kt_formats::wire::messages::{BeginQuorumEpochRequest, BeginQuorumEpochResponse, BrokerId};
 
 use super::quorum::{self, metadata_topic};
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: BeginQuorumEpochRequest) -> BeginQuorumEpochResponse {

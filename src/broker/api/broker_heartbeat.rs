@@ -3,8 +3,8 @@
 
 use kt_formats::wire::messages::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::controller::brokers::Heartbeat;
-use crate::request::{Operation, RequestContext, Resource};
 
 pub async fn handle(cx: &RequestContext, req: BrokerHeartbeatRequest) -> BrokerHeartbeatResponse {
     let beat = Heartbeat {

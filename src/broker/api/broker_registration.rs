@@ -2,8 +2,8 @@
 
 use kt_formats::wire::messages::{BrokerRegistrationRequest, BrokerRegistrationResponse};
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::record::{EndPoint, RegisterBroker};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: BrokerRegistrationRequest) -> BrokerRegistrationResponse {

@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::offsets::{OffsetCommit, PartitionCommit};
 use crate::metadata::MetadataImage;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 /// One partition's offset in either request.

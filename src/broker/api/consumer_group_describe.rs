@@ -9,10 +9,10 @@ use kt_formats::wire::messages::{ConsumerGroupDescribeRequest, ConsumerGroupDesc
 use uuid::Uuid;
 
 use super::shared::{HIDDEN_TOPICS, check_topics_visible, describe_group, text};
+use crate::api::request::{RequestContext, Resource};
 use crate::group::consumer::{ConsumerGroup, ConsumerMember};
 use crate::group::shard::Group;
 use crate::metadata::{MetadataImage, RequestError};
-use crate::request::{RequestContext, Resource};
 
 /// First version with the member type.
 const MEMBER_TYPE: i16 = 1;

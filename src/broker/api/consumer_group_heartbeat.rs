@@ -6,9 +6,9 @@ use kt_formats::wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHea
 use uuid::Uuid;
 
 use super::shared::may_describe_all;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::GroupError;
 use crate::group::consumer::{Assignment, HeartbeatReply, HeartbeatRequest, JOIN_EPOCH};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::features::GROUP_VERSION;
 use kt_formats::wire::ErrorCode;
 

@@ -3,9 +3,9 @@
 use kt_formats::wire::messages::{ControllerRegistrationRequest, ControllerRegistrationResponse};
 
 use super::shared::error_fields;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::MetadataRecord;
 use crate::metadata::record::{EndPoint, RegisterController};
-use crate::request::{Operation, RequestContext, Resource};
 
 pub async fn handle(cx: &RequestContext, req: ControllerRegistrationRequest) -> ControllerRegistrationResponse {
     let end_point = |l: &kt_formats::wire::messages::controller_registration_request::Listener| EndPoint {

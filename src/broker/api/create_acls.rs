@@ -6,8 +6,8 @@ use kt_formats::wire::messages::{CreateAclsRequest, CreateAclsResponse};
 
 use super::shared::{check_acls_changeable, error_fields};
 use crate::acl::{Acl, manage};
+use crate::api::request::RequestContext;
 use crate::metadata::RequestError;
-use crate::request::RequestContext;
 
 pub async fn handle(cx: &RequestContext, req: CreateAclsRequest) -> CreateAclsResponse {
     let acls: Vec<Acl> = req.creations.iter().map(acl).collect();

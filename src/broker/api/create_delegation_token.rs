@@ -5,9 +5,9 @@ use bytes::Bytes;
 use kt_formats::wire::messages::{CreateDelegationTokenRequest, CreateDelegationTokenResponse};
 
 use super::shared::{principal_parts, text};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::MetadataRecord;
 use crate::metadata::record::DelegationTokenRecord;
-use crate::request::{Operation, RequestContext, Resource};
 use crate::token::NewToken;
 use kt_formats::wire::ErrorCode;
 

@@ -5,9 +5,9 @@ use kt_formats::wire::messages::create_partitions_response::CreatePartitionsTopi
 use kt_formats::wire::messages::{CreatePartitionsRequest, CreatePartitionsResponse};
 
 use super::shared::{count_each, error_fields, raw_ids};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::topics::{self, PartitionIncrease};
 use crate::metadata::{MetadataImage, RequestError};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 /// First version with THROTTLING_QUOTA_EXCEEDED.

@@ -6,10 +6,10 @@ use kt_formats::wire::messages::create_topics_response::{CreatableTopicConfigs, 
 use kt_formats::wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
 
 use super::shared::{count_each, error_fields, raw_ids, text};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::config::{Props, describe};
 use crate::metadata::topics::{self, NewTopic, PlannedTopic};
 use crate::metadata::{MetadataImage, RequestError, names};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 /// First version with THROTTLING_QUOTA_EXCEEDED.

@@ -7,8 +7,8 @@ use kt_formats::wire::protocol::StrBytes;
 
 use super::shared::{check_acls_changeable, error_fields, text};
 use crate::acl::{Acl, AclFilter, manage};
+use crate::api::request::RequestContext;
 use crate::metadata::RequestError;
-use crate::request::RequestContext;
 
 pub async fn handle(cx: &RequestContext, req: DeleteAclsRequest) -> DeleteAclsResponse {
     let filters: Vec<AclFilter> = req.filters.iter().map(filter).collect();

@@ -4,7 +4,7 @@
 use kt_formats::wire::messages::delete_groups_response::DeletableGroupResult;
 use kt_formats::wire::messages::{DeleteGroupsRequest, DeleteGroupsResponse};
 
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::error::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: DeleteGroupsRequest) -> DeleteGroupsResponse {

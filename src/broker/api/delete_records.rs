@@ -8,9 +8,9 @@ use kt_formats::wire::messages::delete_records_response::{DeleteRecordsPartition
 use kt_formats::wire::messages::{DeleteRecordsRequest, DeleteRecordsResponse};
 use tokio::time::Instant;
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::{RequestError, names};
 use crate::replica::Partition;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 /// The offset with which a request deletes all committed records.

@@ -7,8 +7,8 @@ use kt_formats::wire::messages::{DeleteShareGroupOffsetsRequest, DeleteShareGrou
 use uuid::Uuid;
 
 use super::shared::text;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::RequestError;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: DeleteShareGroupOffsetsRequest) -> DeleteShareGroupOffsetsResponse {

@@ -3,7 +3,7 @@
 use kt_formats::wire::messages::{DeleteShareGroupStateRequest, DeleteShareGroupStateResponse};
 
 use super::share_state::answer;
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 
 pub async fn handle(cx: &RequestContext, req: DeleteShareGroupStateRequest) -> DeleteShareGroupStateResponse {
     answer(cx, req).await

@@ -9,9 +9,9 @@ use kt_formats::wire::messages::{DeleteTopicsRequest, DeleteTopicsResponse, Topi
 use uuid::Uuid;
 
 use super::shared::{error_fields, topic_name};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::config::key;
 use crate::metadata::{MetadataImage, MetadataRecord, RequestError};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 /// First version with THROTTLING_QUOTA_EXCEEDED.

@@ -8,8 +8,8 @@ use kt_formats::wire::protocol::StrBytes;
 
 use super::shared::{error_fields, text};
 use crate::acl::{Acl, AclFilter};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::RequestError;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: DescribeAclsRequest) -> DescribeAclsResponse {

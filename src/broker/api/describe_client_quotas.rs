@@ -7,9 +7,9 @@ use kt_formats::wire::messages::describe_client_quotas_response::{EntityData, En
 use kt_formats::wire::messages::{DescribeClientQuotasRequest, DescribeClientQuotasResponse};
 
 use super::shared::text;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::RequestError;
 use crate::metadata::image::QuotaEntity;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 /// The filter for one part of a quota entity, which must be present.

@@ -5,9 +5,9 @@ use kt_formats::wire::messages::describe_cluster_response::DescribeClusterBroker
 use kt_formats::wire::messages::{BrokerId, DescribeClusterRequest, DescribeClusterResponse};
 
 use super::shared::text;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::RequestError;
 use crate::metadata::record::EndPoint;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 /// The kinds of endpoints: their codes and names.

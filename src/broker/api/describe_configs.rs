@@ -8,11 +8,11 @@ use kt_formats::wire::messages::describe_configs_response::{
 use kt_formats::wire::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 
 use super::shared::text;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::config::describe::{self, Entry, Source};
-use crate::loggers;
 use crate::metadata::image::config_resource::{BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP, TOPIC};
 use crate::metadata::{RequestError, names};
-use crate::request::{Operation, RequestContext, Resource};
+use crate::node::loggers;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: DescribeConfigsRequest) -> DescribeConfigsResponse {

@@ -8,8 +8,8 @@ use kt_formats::wire::messages::describe_delegation_token_response::{
 use kt_formats::wire::messages::{DescribeDelegationTokenRequest, DescribeDelegationTokenResponse};
 
 use super::shared::{principal_parts, text};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::record::DelegationTokenRecord;
-use crate::request::{Operation, RequestContext, Resource};
 use crate::token::Tokens;
 use kt_formats::wire::ErrorCode;
 

@@ -4,9 +4,9 @@
 use kt_formats::wire::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
 use kt_formats::wire::messages::{DescribeGroupsRequest, DescribeGroupsResponse};
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::classic::{ClassicGroup, State};
 use crate::group::shard::Group;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::error::ErrorCode;
 
 /// First version that can return the client's authorized operations.

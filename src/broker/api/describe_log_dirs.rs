@@ -11,8 +11,8 @@ use kt_formats::wire::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse
 use kt_formats::wire::protocol::StrBytes;
 
 use super::shared::{text, topic_name};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::replica::Partition;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, files};
 

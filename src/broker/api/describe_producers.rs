@@ -5,8 +5,8 @@ use kt_formats::wire::messages::describe_producers_response::{PartitionResponse,
 use kt_formats::wire::messages::{DescribeProducersRequest, DescribeProducersResponse, ProducerId};
 
 use super::shared::error_fields;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::RequestError;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::log::ActiveProducer;
 
 pub async fn handle(cx: &RequestContext, req: DescribeProducersRequest) -> DescribeProducersResponse {

@@ -6,8 +6,8 @@ use kt_formats::wire::messages::{BrokerId, DescribeQuorumRequest, DescribeQuorum
 use uuid::Uuid;
 
 use super::shared::text;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::raft::ReplicaKey;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 const TOPIC: &str = "__cluster_metadata";

@@ -13,9 +13,9 @@ use kt_formats::wire::messages::{DescribeShareGroupOffsetsRequest, DescribeShare
 use uuid::Uuid;
 
 use super::shared::{text, topic_name};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::share::NamedAssignment;
 use crate::metadata::RequestError;
-use crate::request::{Operation, RequestContext, Resource};
 use crate::share::coordinator::ShareState;
 use crate::share::latest_offsets;
 use kt_formats::TopicPartition;

@@ -8,9 +8,9 @@ use kt_formats::wire::messages::{
 };
 
 use super::shared::{broker_ids, topic_name};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::config::key;
 use crate::metadata::{PartitionImage, TopicImage, names};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: DescribeTopicPartitionsRequest) -> DescribeTopicPartitionsResponse {

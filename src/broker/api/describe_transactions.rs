@@ -6,7 +6,7 @@ use kt_formats::wire::messages::{
 };
 
 use super::shared::{text, topic_name};
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::txn::state::TransactionMetadata;
 
 pub async fn handle(cx: &RequestContext, req: DescribeTransactionsRequest) -> DescribeTransactionsResponse {

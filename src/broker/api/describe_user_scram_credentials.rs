@@ -9,8 +9,8 @@ use kt_formats::wire::messages::describe_user_scram_credentials_response::{
 use kt_formats::wire::messages::{DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse};
 
 use super::shared::text;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::MetadataImage;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(

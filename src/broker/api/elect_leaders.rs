@@ -5,8 +5,8 @@ use kt_formats::wire::messages::elect_leaders_response::{PartitionResult, Replic
 use kt_formats::wire::messages::{ElectLeadersRequest, ElectLeadersResponse};
 
 use super::shared::{error_fields, topic_name};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::RequestError;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 const PREFERRED: i8 = 0;

@@ -4,7 +4,7 @@ use kt_formats::wire::messages::end_quorum_epoch_response::{PartitionData, Topic
 use kt_formats::wire::messages::{BrokerId, EndQuorumEpochRequest, EndQuorumEpochResponse};
 
 use super::quorum::{self, metadata_topic};
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: EndQuorumEpochRequest) -> EndQuorumEpochResponse {

@@ -4,7 +4,7 @@
 use kt_formats::wire::messages::{EndTxnRequest, EndTxnResponse, ProducerId};
 
 use super::shared::fenced_error;
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::txn::shard::EndRequest;
 use crate::txn::state::{EPOCH_BUMP_VERSION, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, ProducerIdAndEpoch};
 use kt_formats::wire::ErrorCode;

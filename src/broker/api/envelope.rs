@@ -7,8 +7,8 @@ use kt_formats::wire::frame::decode_request_header;
 use kt_formats::wire::messages::{EnvelopeRequest, EnvelopeResponse};
 
 use super::Dispatch;
-use crate::forwarding::{address_from_bytes, is_forwardable, principal_from_bytes};
-use crate::request::{ConnectionInfo, Operation, RequestContext, Resource};
+use crate::api::request::{ConnectionInfo, Operation, RequestContext, Resource};
+use crate::node::forwarding::{address_from_bytes, is_forwardable, principal_from_bytes};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: EnvelopeRequest) -> EnvelopeResponse {

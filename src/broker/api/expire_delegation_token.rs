@@ -2,7 +2,7 @@
 
 use kt_formats::wire::messages::{ExpireDelegationTokenRequest, ExpireDelegationTokenResponse};
 
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: ExpireDelegationTokenRequest) -> ExpireDelegationTokenResponse {

@@ -10,6 +10,7 @@ use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use uuid::Uuid;
 
 use super::fetch_reply::{FetchReply, TopicReply};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::config::key;
 use crate::quota::Kind;
 use crate::replica::fetch::{FetchParams, Isolation, PartitionData, PartitionFetch, fetch};
@@ -17,7 +18,6 @@ use crate::replica::fetch_session::{
     INVALID_SESSION_ID, ReportedState, SessionContext, SessionKey, SessionPartition, SessionRequest,
 };
 use crate::replica::preferred::Reader;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 

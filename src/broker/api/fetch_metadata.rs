@@ -10,10 +10,10 @@ use tokio::time::Instant;
 
 use super::quorum::{self, metadata_topic};
 use super::shared::text;
+use crate::api::request::RequestContext;
 use crate::metadata::log::TOPIC_ID;
 use crate::raft::node::{Fetched, Status};
 use crate::raft::{LogEnd, ReplicaKey};
-use crate::request::RequestContext;
 use kt_formats::wire::ErrorCode;
 
 /// First version that names topics by id.

@@ -6,8 +6,8 @@ use kt_formats::wire::messages::{BrokerId, ProducerId, ResponseHeader};
 use uuid::Uuid;
 
 use super::Reply;
+use crate::net::response::Response;
 use crate::replica::fetch::PartitionData;
-use crate::response::Response;
 use kt_formats::log::FileSlice;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::frame::{FrameError, encode};

@@ -6,8 +6,8 @@ use kt_formats::wire::messages::fetch_snapshot_response::{
 use kt_formats::wire::messages::{BrokerId, FetchSnapshotRequest, FetchSnapshotResponse};
 
 use super::quorum::{self, metadata_topic};
+use crate::api::request::RequestContext;
 use crate::raft::LogEnd;
-use crate::request::RequestContext;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: FetchSnapshotRequest) -> FetchSnapshotResponse {

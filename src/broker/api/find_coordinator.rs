@@ -4,9 +4,9 @@
 use kt_formats::wire::messages::find_coordinator_response::Coordinator;
 use kt_formats::wire::messages::{FindCoordinatorRequest, FindCoordinatorResponse};
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::names;
 use crate::node::Node;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::log::log_dir::uuid_from_text;
 use kt_formats::wire::error::ErrorCode;
 

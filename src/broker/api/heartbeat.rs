@@ -2,7 +2,7 @@
 
 use kt_formats::wire::messages::{HeartbeatRequest, HeartbeatResponse};
 
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::error::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: HeartbeatRequest) -> HeartbeatResponse {

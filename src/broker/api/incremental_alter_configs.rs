@@ -5,12 +5,12 @@ use kt_formats::wire::messages::incremental_alter_configs_response::AlterConfigs
 use kt_formats::wire::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse};
 
 use super::shared::{altered_resource, check_config_keys, count_each, error_fields};
-use crate::forwarding::{forward_request, must_forward};
-use crate::loggers;
+use crate::api::request::{Operation, RequestContext};
 use crate::metadata::configs::{self, Op, Resource};
 use crate::metadata::image::config_resource::{BROKER, BROKER_LOGGER};
 use crate::metadata::{MetadataImage, RequestError};
-use crate::request::{Operation, RequestContext};
+use crate::node::forwarding::{forward_request, must_forward};
+use crate::node::loggers;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: IncrementalAlterConfigsRequest) -> IncrementalAlterConfigsResponse {

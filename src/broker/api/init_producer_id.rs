@@ -4,7 +4,7 @@
 
 use kt_formats::wire::messages::{InitProducerIdRequest, InitProducerIdResponse, ProducerId};
 
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::txn::shard::InitRequest;
 use crate::txn::state::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, ProducerIdAndEpoch};
 use kt_formats::wire::ErrorCode;

@@ -3,7 +3,7 @@
 use kt_formats::wire::messages::{InitializeShareGroupStateRequest, InitializeShareGroupStateResponse};
 
 use super::share_state::answer;
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 
 pub async fn handle(cx: &RequestContext, req: InitializeShareGroupStateRequest) -> InitializeShareGroupStateResponse {
     answer(cx, req).await

@@ -4,8 +4,8 @@
 use bytes::Bytes;
 use kt_formats::wire::messages::{JoinGroupRequest, JoinGroupResponse};
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::classic::{JoinRequest, Protocol};
-use crate::request::{Operation, RequestContext, Resource};
 
 /// First version with a rebalance timeout. Earlier ones use the session timeout.
 const SEPARATE_REBALANCE_TIMEOUT: i16 = 1;

@@ -4,7 +4,7 @@
 use kt_formats::wire::messages::leave_group_response::MemberResponse;
 use kt_formats::wire::messages::{LeaveGroupRequest, LeaveGroupResponse};
 
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::error::ErrorCode;
 
 /// First version with a list of members and a result for each.

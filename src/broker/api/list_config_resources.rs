@@ -4,9 +4,9 @@ use kt_formats::wire::messages::list_config_resources_response::ConfigResource;
 use kt_formats::wire::messages::{ListConfigResourcesRequest, ListConfigResourcesResponse};
 
 use super::shared::text;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::MetadataImage;
 use crate::metadata::image::config_resource::{BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP, TOPIC};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 const ALL: [i8; 5] = [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP];

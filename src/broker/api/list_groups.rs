@@ -6,7 +6,7 @@ use kt_formats::wire::messages::list_groups_response::ListedGroup;
 use kt_formats::wire::messages::{ListGroupsRequest, ListGroupsResponse};
 use kt_formats::wire::protocol::StrBytes;
 
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 
 /// First version that returns group states.
 const STATES: i16 = 4;

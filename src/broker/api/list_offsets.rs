@@ -7,10 +7,10 @@ use kt_formats::wire::messages::list_offsets_request::{ListOffsetsPartition, Lis
 use kt_formats::wire::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use kt_formats::wire::messages::{BrokerId, ListOffsetsRequest, ListOffsetsResponse};
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::RequestError;
 use crate::replica::Partition;
 use crate::replica::replication::epoch_start;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 const LATEST: i64 = -1;

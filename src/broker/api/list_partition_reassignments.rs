@@ -8,7 +8,7 @@ use kt_formats::wire::messages::list_partition_reassignments_response::{
 use kt_formats::wire::messages::{ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse};
 
 use super::shared::{broker_ids, text, topic_name};
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 
 pub async fn handle(cx: &RequestContext, req: ListPartitionReassignmentsRequest) -> ListPartitionReassignmentsResponse {
     let answer = ListPartitionReassignmentsResponse::default().with_error_message(None);

@@ -5,7 +5,7 @@ use kt_formats::wire::messages::list_transactions_response::TransactionState as 
 use kt_formats::wire::messages::{ListTransactionsRequest, ListTransactionsResponse, ProducerId, TransactionalId};
 
 use super::shared::text;
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::txn::shard::Filter;
 use crate::txn::state::TransactionState;
 use kt_formats::wire::ErrorCode;

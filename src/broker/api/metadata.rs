@@ -12,9 +12,9 @@ use kt_formats::wire::protocol::StrBytes;
 use uuid::Uuid;
 
 use super::shared::{broker_ids, forbids_auto_creation, topic_name};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::config::key;
 use crate::metadata::{PartitionImage, TopicImage, names};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: MetadataRequest) -> MetadataResponse {

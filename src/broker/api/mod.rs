@@ -1,22 +1,24 @@
 //! The APIs of Kafka 4.3.1, in the same versions. Each API has a row in [`TABLE`], which is what ApiVersions
 //! advertises, and a module with its handler.
 
+pub mod faults;
+pub mod request;
+
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use kt_formats::wire::api::ApiKey;
-use kt_formats::wire::messages;
 use kt_formats::wire::protocol::{Encodable, Request, VersionRange};
+use kt_formats::wire::{ErrorCode, messages};
 
-use super::api_faults::Effect;
-use super::forwarding::{forward, is_for_controller, must_forward};
 use super::metadata::RequestError;
 use super::node::Node;
-use super::request::{ConnectionInfo, RequestContext};
-use super::response::Response;
-use kt_formats::wire::ErrorCode;
+use crate::api::faults::Effect;
+use crate::api::request::{ConnectionInfo, RequestContext};
+use crate::net::response::Response;
+use crate::node::forwarding::{forward, is_for_controller, must_forward};
 use kt_formats::wire::frame::{
     FrameError, decode, decode_request_header, decode_response, encode_request, encode_response,
 };

@@ -6,8 +6,8 @@ use kt_formats::wire::messages::{OffsetCommitRequest, OffsetCommitResponse};
 
 use super::commit_filter::{CommitFilter, RequestedOffset};
 use super::shared::{TOPIC_IDS_IN_OFFSETS, resolve_topic};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::offsets::OffsetCommit;
-use crate::request::{Operation, RequestContext, Resource};
 
 /// Earlier versions can set how long to keep the offsets; -1 leaves that to the broker.
 const NO_RETENTION_TIME: i16 = 5;

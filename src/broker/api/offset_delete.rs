@@ -3,7 +3,7 @@
 use kt_formats::wire::messages::offset_delete_response::{OffsetDeleteResponsePartition, OffsetDeleteResponseTopic};
 use kt_formats::wire::messages::{OffsetDeleteRequest, OffsetDeleteResponse};
 
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::error::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: OffsetDeleteRequest) -> OffsetDeleteResponse {

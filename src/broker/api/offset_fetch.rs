@@ -15,9 +15,9 @@ use kt_formats::wire::protocol::StrBytes;
 use uuid::Uuid;
 
 use super::shared::{TOPIC_IDS_IN_OFFSETS, resolve_topic, topic_name};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::offsets::TopicOffsets;
 use crate::group::records::OffsetAndMetadata;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::error::ErrorCode;
 
 /// First version with an error for the group.

@@ -5,8 +5,8 @@ use kt_formats::wire::messages::offset_for_leader_epoch_request::{OffsetForLeade
 use kt_formats::wire::messages::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};
 use kt_formats::wire::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::RequestError;
-use crate::request::{Operation, RequestContext, Resource};
 
 pub async fn handle(cx: &RequestContext, req: OffsetForLeaderEpochRequest) -> OffsetForLeaderEpochResponse {
     let answer = |topic: &OffsetForLeaderTopic| {

@@ -16,11 +16,11 @@ use kt_formats::wire::messages::{ProduceRequest, ProduceResponse};
 use tokio::time::Instant;
 
 use super::shared::{resolve_topic, text};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::names;
 use crate::quota::Kind;
 use crate::replica::Partition;
 use crate::replica::partition::AppendError;
-use crate::request::{Operation, RequestContext, Resource};
 use crate::txn::state::ProducerIdAndEpoch;
 use crate::txn::{Verification, begin_verification};
 use kt_formats::TopicPartition;

@@ -3,8 +3,8 @@
 use kt_formats::wire::messages::TopicName;
 
 use super::shared::topic_name;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::names::CLUSTER_METADATA;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 pub fn metadata_topic() -> TopicName {

@@ -3,10 +3,10 @@
 
 use uuid::Uuid;
 
+use crate::api::request::RequestContext;
 use crate::metadata::RequestError;
 use crate::metadata::quorum::VoterEndpoint;
 use crate::raft::ReplicaKey;
-use crate::request::RequestContext;
 use kt_formats::wire::ErrorCode;
 
 /// The voter in a request.

@@ -3,7 +3,7 @@
 use kt_formats::wire::messages::{ReadShareGroupStateRequest, ReadShareGroupStateResponse};
 
 use super::share_state::answer;
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 
 pub async fn handle(cx: &RequestContext, req: ReadShareGroupStateRequest) -> ReadShareGroupStateResponse {
     answer(cx, req).await

@@ -4,7 +4,7 @@
 use kt_formats::wire::messages::{ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse};
 
 use super::share_state::answer;
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 
 pub async fn handle(cx: &RequestContext, req: ReadShareGroupStateSummaryRequest) -> ReadShareGroupStateSummaryResponse {
     answer(cx, req).await

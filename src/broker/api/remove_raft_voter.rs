@@ -4,8 +4,8 @@ use kt_formats::wire::messages::{RemoveRaftVoterRequest, RemoveRaftVoterResponse
 
 use super::raft_voters::{Voter, check};
 use super::shared::error_fields;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::raft::membership;
-use crate::request::{Operation, RequestContext, Resource};
 
 pub async fn handle(cx: &RequestContext, req: RemoveRaftVoterRequest) -> RemoveRaftVoterResponse {
     let removed = async {

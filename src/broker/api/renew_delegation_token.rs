@@ -2,8 +2,8 @@
 
 use kt_formats::wire::messages::{RenewDelegationTokenRequest, RenewDelegationTokenResponse};
 
+use crate::api::request::RequestContext;
 use crate::metadata::MetadataRecord;
-use crate::request::RequestContext;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: RenewDelegationTokenRequest) -> RenewDelegationTokenResponse {

@@ -4,7 +4,7 @@
 use kt_formats::wire::messages::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 use kt_formats::wire::protocol::StrBytes;
 
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(_cx: &RequestContext, _req: SaslAuthenticateRequest) -> SaslAuthenticateResponse {

@@ -3,7 +3,7 @@
 
 use kt_formats::wire::messages::{SaslHandshakeRequest, SaslHandshakeResponse};
 
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(_cx: &RequestContext, _req: SaslHandshakeRequest) -> SaslHandshakeResponse {

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::share_fetch::{acknowledge_all, acknowledgements, session_key};
 use super::shared::text;
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 use crate::share::GroupSettings;
 use crate::share::session::FINAL_EPOCH;
 use kt_formats::wire::ErrorCode;

@@ -12,8 +12,8 @@ use kt_formats::wire::messages::share_fetch_response::{
 use kt_formats::wire::messages::{ShareFetchRequest, ShareFetchResponse};
 
 use super::shared::text;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::config::key;
-use crate::request::{Operation, RequestContext, Resource};
 use crate::share::GroupSettings;
 use crate::share::fetch::{ShareFetch, ShareFetched};
 use crate::share::partition::{AckBatch, AckError};

@@ -6,10 +6,10 @@ use kt_formats::wire::messages::share_group_describe_response::{
 use kt_formats::wire::messages::{ShareGroupDescribeRequest, ShareGroupDescribeResponse};
 
 use super::shared::{HIDDEN_TOPICS, check_topics_visible, describe_group, text, topic_name};
+use crate::api::request::{RequestContext, Resource};
 use crate::group::shard::Group;
 use crate::group::share::{ASSIGNOR_NAME, ShareGroup, ShareMember};
 use crate::metadata::{MetadataImage, RequestError};
-use crate::request::{RequestContext, Resource};
 
 pub async fn handle(cx: &RequestContext, req: ShareGroupDescribeRequest) -> ShareGroupDescribeResponse {
     let image = cx.image();

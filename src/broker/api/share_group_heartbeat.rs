@@ -7,10 +7,10 @@
 use kt_formats::wire::messages::share_group_heartbeat_response::{Assignment as WireAssignment, TopicPartitions};
 use kt_formats::wire::messages::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::GroupError;
 use crate::group::consumer::Assignment;
 use crate::group::share::{ShareHeartbeat, ShareHeartbeatReply};
-use crate::request::{Operation, RequestContext, Resource};
 use crate::share::manager::id_partitions;
 use kt_formats::features::SHARE_VERSION;
 use kt_formats::wire::ErrorCode;

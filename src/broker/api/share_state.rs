@@ -1,6 +1,6 @@
 //! What the APIs of the share coordinator (83 to 87) have in common. Brokers call them.
 
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::share::coordinator::{ByTopic, ShareKey, StateRequest};
 use kt_formats::wire::ErrorCode;
 

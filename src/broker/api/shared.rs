@@ -1,17 +1,16 @@
 //! Helpers that several APIs share.
 
-use std::collections::HashMap;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 
 use kt_formats::wire::messages::{BrokerId, TopicName};
 use kt_formats::wire::protocol::StrBytes;
 use uuid::Uuid;
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::shard::Group;
 use crate::metadata::image::config_resource;
 use crate::metadata::{MetadataImage, RequestError, names};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::features::{GROUP_VERSION, SHARE_VERSION, STREAMS_VERSION};
 use kt_formats::wire::ErrorCode;
 

@@ -1,19 +1,18 @@
 //! StreamsGroupDescribe (89), v0. Returns the state, epochs, topology and members of streams groups, with each member's
 //! current and target tasks.
 
-use kt_formats::wire::messages::GroupId;
+use kt_formats::wire::messages::{GroupId, StreamsGroupDescribeRequest, StreamsGroupDescribeResponse};
 
 use super::shared::{check_topics_visible, describe_group, text};
+use crate::api::request::{RequestContext, Resource};
 use crate::group::shard::Group;
 use crate::group::streams::tasks::{TaskSet, to_wire};
 use crate::group::streams::{StreamsGroup, StreamsMember};
 use crate::metadata::RequestError;
-use crate::request::{RequestContext, Resource};
 use kt_formats::wire::messages::streams_group_describe_response::{
     Assignment, DescribedGroup, Member, Subtopology, Topology as DescribedTopology,
 };
 use kt_formats::wire::messages::streams_group_heartbeat_request::Topology;
-use kt_formats::wire::messages::{StreamsGroupDescribeRequest, StreamsGroupDescribeResponse};
 
 pub async fn handle(cx: &RequestContext, req: StreamsGroupDescribeRequest) -> StreamsGroupDescribeResponse {
     let groups = req.group_ids.into_iter().map(|group_id| {

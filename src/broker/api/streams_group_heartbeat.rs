@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 use kt_formats::wire::protocol::StrBytes;
 
 use super::shared::{text, topic_name};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::GroupError;
 use crate::group::streams::tasks::{TaskSet, from_wire, to_wire};
 use crate::group::streams::topology::{InternalTopic, MISSING_INTERNAL_TOPICS};
 use crate::group::streams::{StreamsHeartbeat, StreamsHeartbeatReply};
 use crate::metadata::RequestError;
 use crate::metadata::topics::NewTopic;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::features::STREAMS_VERSION;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::streams_group_heartbeat_response::{

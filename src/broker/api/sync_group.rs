@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use kt_formats::wire::messages::{SyncGroupRequest, SyncGroupResponse};
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::classic::SyncRequest;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::error::ErrorCode;
 
 /// First version that must name the protocol, so that a member with another one is detected (KIP-559).

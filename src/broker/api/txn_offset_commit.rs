@@ -7,10 +7,10 @@ use kt_formats::wire::messages::txn_offset_commit_response::{
 use kt_formats::wire::messages::{TxnOffsetCommitRequest, TxnOffsetCommitResponse};
 
 use super::commit_filter::{CommitFilter, RequestedOffset};
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::group::offsets::OffsetCommit;
 use crate::metadata::names;
 use crate::replica::TxnProducer;
-use crate::request::{Operation, RequestContext, Resource};
 use crate::txn::state::ProducerIdAndEpoch;
 use crate::txn::{Verification, begin_verification};
 use kt_formats::TopicPartition;

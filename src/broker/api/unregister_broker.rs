@@ -4,7 +4,7 @@
 use kt_formats::wire::messages::{UnregisterBrokerRequest, UnregisterBrokerResponse};
 
 use super::shared::error_fields;
-use crate::request::{Operation, RequestContext, Resource};
+use crate::api::request::{Operation, RequestContext, Resource};
 
 pub async fn handle(cx: &RequestContext, req: UnregisterBrokerRequest) -> UnregisterBrokerResponse {
     let id = req.broker_id.0;

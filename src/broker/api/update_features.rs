@@ -5,12 +5,12 @@ use kt_formats::wire::messages::update_features_response::UpdatableFeatureResult
 use kt_formats::wire::messages::{UpdateFeaturesRequest, UpdateFeaturesResponse};
 
 use super::shared::error_fields;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::config::{Props, key};
 use crate::metadata::bootstrap::{FEATURES, KRAFT_VERSION};
 use crate::metadata::configs::prepare_elr;
 use crate::metadata::{MetadataImage, MetadataRecord, RequestError};
 use crate::raft::membership;
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::features::{ELR_VERSION, Feature, METADATA_VERSION};
 use kt_formats::wire::ErrorCode;
 

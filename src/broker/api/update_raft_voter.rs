@@ -6,9 +6,9 @@ use kt_formats::wire::messages::{BrokerId, UpdateRaftVoterRequest, UpdateRaftVot
 
 use super::raft_voters::{Voter, check, check_listener};
 use super::shared::text;
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::RequestError;
 use crate::metadata::quorum::{self, VoterEndpoint};
-use crate::request::{Operation, RequestContext, Resource};
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: UpdateRaftVoterRequest) -> UpdateRaftVoterResponse {

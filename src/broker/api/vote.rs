@@ -4,8 +4,8 @@ use kt_formats::wire::messages::vote_response::{PartitionData, TopicData};
 use kt_formats::wire::messages::{BrokerId, VoteRequest, VoteResponse};
 
 use super::quorum::{self, metadata_topic};
+use crate::api::request::RequestContext;
 use crate::raft::state::{self, LogEnd, ReplicaKey};
-use crate::request::RequestContext;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: VoteRequest) -> VoteResponse {

@@ -4,7 +4,7 @@
 use kt_formats::wire::messages::{WriteShareGroupStateRequest, WriteShareGroupStateResponse};
 
 use super::share_state::answer;
-use crate::request::RequestContext;
+use crate::api::request::RequestContext;
 
 pub async fn handle(cx: &RequestContext, req: WriteShareGroupStateRequest) -> WriteShareGroupStateResponse {
     answer(cx, req).await

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
+use crate::api::request::{Operation, RequestContext, Resource};
 use crate::replica::TxnMarker;
-use crate::request::{Operation, RequestContext, Resource};
 use crate::txn::markers::{fail_all, write_markers};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;

@@ -1,8 +1,9 @@
 //! Tests of settings that concern a single broker of several.
 
 use kt_formats::wire::messages::alter_configs_request::{AlterConfigsResource, AlterableConfig};
-use kt_formats::wire::messages::incremental_alter_configs_request as incremental;
-use kt_formats::wire::messages::{AlterConfigsRequest, IncrementalAlterConfigsRequest};
+use kt_formats::wire::messages::{
+    AlterConfigsRequest, IncrementalAlterConfigsRequest, incremental_alter_configs_request as incremental,
+};
 
 use super::client::text;
 use super::testing::{TIMEOUT, client};

@@ -3,9 +3,8 @@
 //! the directory of one is lost.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use super::invalid;
 use crate::metadata::log::stored_voters;

@@ -10,22 +10,22 @@ use tokio::task::JoinHandle;
 use uuid::Uuid;
 
 use super::{Nodes, discovery, failed, invalid};
-use crate::api_faults::ApiFaults;
-use crate::clock::Clock;
+use crate::api::faults::ApiFaults;
 use crate::config::{BrokerConfig, Endpoint, Props, key};
 use crate::control::ControlSocket;
 use crate::controller::{self, Controller};
-use crate::lifecycle::{self, Registration};
 use crate::link::{Dialer, Faults, Link, NODE_CLIENT_ID};
-use crate::listener::Listener;
 use crate::metadata::image::BrokerImage;
 use crate::metadata::log::MetadataLogConfig;
 use crate::metadata::names::CLUSTER_METADATA;
 use crate::metadata::quorum::{Quorum, Voter, VoterEndpoint};
+use crate::net::listener::Listener;
+use crate::node::lifecycle::{self, Registration};
+use crate::node::storage::Storage;
 use crate::node::{Node, NodeOptions, Parts, Roles};
 use crate::raft::{self, QuorumOptions, RaftNode, Timeouts};
 use crate::replica::{self, ReplicaManager};
-use crate::storage::Storage;
+use crate::tasks::clock::Clock;
 use kt_formats::log::log_dir::{META_PROPERTIES_FILE, MetaProperties};
 use kt_formats::spawn;
 
@@ -295,7 +295,7 @@ pub(super) async fn join(node: &Arc<Node>, nodes: Weak<Nodes>) -> io::Result<Vec
     node.tidy_dirs();
     let mut tasks = vec![
         spawn(lifecycle::run(node.clone())),
-        spawn(crate::background::run(node.clone())),
+        spawn(crate::node::background::run(node.clone())),
         spawn(replica::mover::run(node.clone())),
         spawn(replica::fetcher::run(node.clone())),
         spawn(replica::isr::run(node.clone())),

@@ -2,7 +2,7 @@
 //!
 //! ```no_run
 //! # async fn example() -> std::io::Result<()> {
-//! use kt_broker::Cluster;
+//! use crate::Cluster;
 //!
 //! let cluster = Cluster::builder().topic("orders", 3).start().await?;
 //! println!("bootstrap.servers={}", cluster.bootstrap_servers());
@@ -51,7 +51,7 @@ use super::metadata::record::ScramCredentialRecord;
 use super::metadata::topics::NewTopic;
 use super::metadata::{MetadataRecord, RequestError};
 use super::node::{Node, NodeOptions};
-use super::release::Release;
+use crate::node::release::Release;
 use kt_formats::wire::sasl::{ScramCredential, ScramMechanism};
 use member::{BoundNode, Shared};
 pub(crate) use nodes::Nodes;

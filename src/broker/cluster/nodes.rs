@@ -11,12 +11,12 @@ use tokio::task::JoinHandle;
 
 use super::invalid;
 use super::member::{self, BoundNode, Member, Shared};
-use crate::api_faults::ApiFaults;
-use crate::clock::Clock;
+use crate::api::faults::ApiFaults;
 use crate::config::BrokerConfig;
 use crate::control::StandIn;
 use crate::link::Faults;
 use crate::node::Node;
+use crate::tasks::clock::Clock;
 
 /// What it takes to start a node again.
 #[derive(Debug)]

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use super::nodes::Nodes;
 use super::{ClusterBuilder, failed, invalid};
-use crate::api_faults::ApiFaults;
+use crate::api::faults::ApiFaults;
 use crate::control::{Answer, ClusterState, Command, ControlError};
 use crate::link::Faults;
-use crate::maintenance::{Maintenance, MaintenanceResult, maintain};
 use crate::node::Node;
+use crate::node::maintenance::{Maintenance, MaintenanceResult, maintain};
 
 /// A running cluster. Dropping it has the effect of [`Cluster::kill`].
 #[derive(Debug)]

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::maintenance::MaintenanceResult;
+use crate::node::maintenance::MaintenanceResult;
 
 #[derive(Debug, Clone, PartialEq)]
 pub enum Answer {

@@ -11,8 +11,8 @@ use kt_formats::wire::api::ApiKey;
 use super::ControlError;
 use super::parse::{Words, parse};
 use super::words::{duration_text, quoted, split};
-use crate::api_faults::ApiFault;
-use crate::maintenance::Maintenance;
+use crate::api::faults::ApiFault;
+use crate::node::maintenance::Maintenance;
 
 /// Every command with what it does.
 pub const VOCABULARY: &[(&str, &str)] = &[

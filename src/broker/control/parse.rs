@@ -10,8 +10,8 @@ use kt_formats::wire::api::ApiKey;
 use super::ControlError;
 use super::command::{Command, Condition, Healed, Led, OPTIONS, VOCABULARY, View};
 use super::words::duration;
-use crate::api_faults::{ApiFault, Effect};
-use crate::maintenance::Maintenance;
+use crate::api::faults::{ApiFault, Effect};
+use crate::node::maintenance::Maintenance;
 
 /// How long to wait by default.
 const TIMEOUT: Duration = Duration::from_secs(30);

@@ -9,10 +9,10 @@ use futures_util::future::BoxFuture;
 use super::command::{Command, Healed, Led, View};
 use super::survey::Survey;
 use super::{Answer, ClusterState, ControlError};
-use crate::background;
 use crate::cluster::Nodes;
 use crate::link::faults::Condition;
-use crate::maintenance::{Maintenance, MaintenanceResult, maintain};
+use crate::node::background;
+use crate::node::maintenance::{Maintenance, MaintenanceResult, maintain};
 use kt_formats::wire::ErrorCode;
 
 impl Nodes {

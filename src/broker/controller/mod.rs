@@ -23,11 +23,11 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::clock::Clock;
 use crate::config::{BrokerConfig, SharedConfig, key};
 use crate::metadata::{MetadataImage, MetadataRecord, RequestError};
 use crate::node::Node;
 use crate::raft::RaftNode;
+use crate::tasks::clock::Clock;
 use kt_formats::wire::ErrorCode;
 use sessions::Sessions;
 

@@ -9,7 +9,7 @@ use crate::config::{BrokerConfig, key};
 use crate::metadata::image::{BrokerImage, TopicImage, config_resource};
 use crate::metadata::record::PartitionChange;
 use crate::metadata::{MetadataImage, PartitionImage};
-use crate::planted::{Bug, is_planted};
+use crate::tasks::planted::{Bug, is_planted};
 
 /// The leader id of a partition without a leader.
 pub(crate) const NO_LEADER: i32 = -1;

@@ -1,7 +1,6 @@
 //! Settings of the group coordinator (Kafka: `GroupCoordinatorConfig`).
 
-use crate::config::BrokerConfig;
-use crate::config::{Key, key};
+use crate::config::{BrokerConfig, Key, key};
 
 /// The defaults are Kafka's, except for `initial_rebalance_delay_ms`.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -18,7 +18,7 @@ use crate::coordinator::alarm::Alarm;
 use crate::coordinator::{Clock, CoordinatorLog, Runtime, TurnOutcome};
 use crate::metadata::{Delta, MetadataImage, names};
 use crate::replica::TxnMarker;
-use crate::shutdown::ShutdownSignal;
+use crate::tasks::shutdown::ShutdownSignal;
 use kt_formats::wire::error::ErrorCode;
 
 /// Runs the shards of the partitions this node leads.

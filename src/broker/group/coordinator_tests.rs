@@ -19,7 +19,7 @@ use super::streams::StreamsHeartbeat;
 use crate::coordinator::memory_log::MemoryLog;
 use crate::coordinator::partition_for;
 use crate::metadata::{MetadataImage, MetadataRecord};
-use crate::shutdown::Shutdown;
+use crate::tasks::shutdown::Shutdown;
 use kt_formats::wire::error::ErrorCode;
 
 pub(super) struct World {

@@ -13,9 +13,9 @@ use tokio_rustls::TlsConnector;
 
 use super::LinkError;
 use super::connection::{Connection, Stream};
-use crate::authn::jaas_options;
 use crate::config::BrokerConfig;
-use crate::tls;
+use crate::security::authn::jaas_options;
+use crate::security::tls;
 
 /// What a client of one listener needs.
 pub(super) struct Security {

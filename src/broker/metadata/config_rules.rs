@@ -4,8 +4,7 @@
 use super::RequestError;
 use crate::config::dynamic_keys::{CLUSTER_WIDE, PER_BROKER};
 use crate::config::topic::{TopicConfig, topic_key};
-use crate::config::{BROKER_CONFIGS, BrokerConfig, ConfigError, GROUP_CONFIGS, Props, TOPIC_CONFIGS, Value};
-use crate::config::{Key, key};
+use crate::config::{BROKER_CONFIGS, BrokerConfig, ConfigError, GROUP_CONFIGS, Key, Props, TOPIC_CONFIGS, Value, key};
 use kt_formats::wire::ErrorCode;
 
 fn invalid<T>(message: impl Into<String>) -> Result<T, RequestError> {

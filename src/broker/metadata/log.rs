@@ -1,10 +1,9 @@
 //! `__cluster_metadata-0`: the log of the quorum and its snapshots (Kafka: `KafkaRaftLog`, `FileQuorumStateStore`,
 //! KIP-595, KIP-630).
 
-use std::fs;
-use std::io;
 use std::path::Path;
 use std::sync::Arc;
+use std::{fs, io};
 
 use bytes::Bytes;
 use serde_json::{Value, json};
@@ -15,8 +14,7 @@ use super::names::CLUSTER_METADATA;
 use super::quorum::{ControlRecord, Quorum};
 use super::record::MetadataRecord;
 use super::snapshot::{self, Snapshot};
-use crate::config::BrokerConfig;
-use crate::config::{Key, key};
+use crate::config::{BrokerConfig, Key, key};
 use crate::raft::{Election, LogEnd, ReplicaKey};
 use crate::replica::truncation;
 use kt_formats::TopicPartition;

@@ -1,9 +1,8 @@
 //! The voters of a dynamic quorum (KIP-853; Kafka: `VoterSet`, `VoterSetHistory`). Control records in the metadata log
 //! hold them, and the start of every snapshot repeats them.
 
-use std::fmt;
-use std::io;
 use std::path::Path;
+use std::{fmt, io};
 
 use uuid::Uuid;
 

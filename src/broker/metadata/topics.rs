@@ -10,8 +10,7 @@ use super::image::{BrokerImage, config_resource};
 use super::placement::Placer;
 use super::record::{MetadataRecord, PartitionRecord};
 use super::{MetadataImage, RequestError, config_rules, names};
-use crate::config::{BrokerConfig, Props};
-use crate::config::{Key, key};
+use crate::config::{BrokerConfig, Key, Props, key};
 use kt_formats::wire::ErrorCode;
 
 /// Kafka's limit on the partitions that one request can create (`MAX_PARTITIONS_PER_BATCH`).

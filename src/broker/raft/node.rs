@@ -18,12 +18,12 @@ use parking_lot::{MappedMutexGuard, Mutex, MutexGuard, RwLock};
 use tokio::sync::watch;
 
 use super::state::{Call, Election, LogEnd, Progress, Raft, ReplicaKey, Timeouts, VoteRequest, Voters};
-use crate::clock::Clock;
 use crate::metadata::builder::ImageBuilder;
 use crate::metadata::log::{Continuation, Entry, MetadataLog, MetadataLogConfig};
 use crate::metadata::quorum::{ControlRecord, Voter};
 use crate::metadata::{Delta, MetadataImage, MetadataRecord, RequestError, bootstrap};
-use crate::planted::{Bug, is_planted};
+use crate::tasks::clock::Clock;
+use crate::tasks::planted::{Bug, is_planted};
 use kt_formats::internal_topic::control::ControlType;
 use kt_formats::internal_topic::record::control::{LeaderChangeMessage, leader_change_message};
 use kt_formats::wire::ErrorCode;

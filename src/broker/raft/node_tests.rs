@@ -8,13 +8,13 @@ use parking_lot::RwLock;
 use uuid::Uuid;
 
 use super::{QuorumOptions, RaftNode, Timeouts};
-use crate::clock::Clock;
 use crate::config::{BrokerConfig, Props};
 use crate::controller::Controller;
 use crate::metadata::log::MetadataLogConfig;
 use crate::metadata::quorum::Voter;
 use crate::metadata::record::RegisterBroker;
 use crate::metadata::{MetadataRecord, snapshot};
+use crate::tasks::clock::Clock;
 
 fn config() -> MetadataLogConfig {
     MetadataLogConfig {

@@ -8,7 +8,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use uuid::Uuid;
 
-use crate::planted::{Bug, is_planted};
+use crate::tasks::planted::{Bug, is_planted};
 use kt_formats::wire::ErrorCode;
 
 /// A node, and the id of its metadata directory. The id is nil if unknown, as in static quorums.

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use super::replication::FollowerFetch;
 use super::{Partition, ReplicaManager, Waiter};
 use crate::metadata::RequestError;
-use crate::shutdown::ShutdownSignal;
+use crate::tasks::shutdown::ShutdownSignal;
 use kt_formats::TopicPartition;
 use kt_formats::log::{AbortedTxn, FetchData};
 use kt_formats::wire::ErrorCode;
@@ -285,7 +285,7 @@ mod tests {
     use crate::metadata::record::PartitionRecord;
     use crate::metadata::{MetadataImage, MetadataRecord};
     use crate::replica::manager::tests::{image, manager};
-    use crate::shutdown::Shutdown;
+    use crate::tasks::shutdown::Shutdown;
     use kt_formats::log::AppendOrigin;
     use kt_formats::record::{BatchOptions, RecordBatchBuilder};
     use uuid::Uuid;

@@ -12,7 +12,7 @@ use super::dir_health::DirHealth;
 use super::progress::{ActiveBrokers, Progress};
 use super::waiters::{Waiter, Waiters};
 use crate::metadata::{PartitionImage, RequestError};
-use crate::planted::{Bug, is_planted};
+use crate::tasks::planted::{Bug, is_planted};
 use kt_formats::TopicPartition;
 use kt_formats::log::{AppendInfo, AppendOptions, LogError, PartitionLog};
 use kt_formats::wire::ErrorCode;

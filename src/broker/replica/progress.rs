@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::partition::Leadership;
-use crate::planted::{Bug, is_planted};
+use crate::tasks::planted::{Bug, is_planted};
 
 /// How far a follower has copied the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

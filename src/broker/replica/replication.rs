@@ -6,9 +6,8 @@ use bytes::Bytes;
 
 use super::partition::Leadership;
 use super::progress::LagContext;
-use super::truncation;
-use super::{Partition, Waiter};
-use crate::planted::{Bug, is_planted};
+use super::{Partition, Waiter, truncation};
+use crate::tasks::planted::{Bug, is_planted};
 use kt_formats::log::{LogError, PartitionLog};
 use kt_formats::record::Batches;
 use kt_formats::wire::ErrorCode;

@@ -1,6 +1,6 @@
 //! Where a follower cuts off its log when it differs from the leader's (KIP-101, KIP-279, KIP-595).
 
-use crate::planted::{Bug, is_planted};
+use crate::tasks::planted::{Bug, is_planted};
 use kt_formats::log::PartitionLog;
 
 /// Returns the offset from which the leader has other records. `leader_epoch` is the latest epoch in which both may

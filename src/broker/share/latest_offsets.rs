@@ -2,14 +2,13 @@
 
 use std::collections::HashMap;
 
-use kt_formats::join_all;
 use kt_formats::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kt_formats::wire::messages::{BrokerId, ListOffsetsRequest, TopicName};
 use kt_formats::wire::protocol::StrBytes;
+use kt_formats::{TopicPartition, join_all};
 
 use crate::link::leaders::by_topic;
 use crate::node::Node;
-use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
 /// The timestamp that stands for the end.

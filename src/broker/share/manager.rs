@@ -4,7 +4,7 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Weak};
 
-use kt_formats::join_all;
+use kt_formats::{TopicPartition, join_all};
 use parking_lot::Mutex;
 use uuid::Uuid;
 
@@ -19,8 +19,7 @@ use crate::group::share::NamedAssignment;
 use crate::metadata::{Delta, MetadataImage, names};
 use crate::node::Node;
 use crate::replica::{Partition, fetch::Isolation};
-use crate::shutdown::ShutdownSignal;
-use kt_formats::TopicPartition;
+use crate::tasks::shutdown::ShutdownSignal;
 use kt_formats::wire::ErrorCode;
 
 /// The share partitions that this broker leads.

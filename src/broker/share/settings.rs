@@ -1,7 +1,6 @@
 //! The effective settings of a share group: its own (`kafka-configs --entity-type groups`), else the broker's.
 
-use crate::config::Props;
-use crate::config::{Key, key};
+use crate::config::{Key, Props, key};
 use crate::metadata::image::config_resource;
 use crate::node::Node;
 use crate::replica::fetch::Isolation;

@@ -22,7 +22,7 @@ use rand::RngExt;
 use rand::rngs::StdRng;
 use tempfile::TempDir;
 
-use crate::planted::{Bug, plant};
+use crate::tasks::planted::{Bug, plant};
 
 /// What went wrong in a schedule.
 type Violation = String;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::clock::Clock;
+use crate::tasks::clock::Clock;
 
 #[derive(Debug)]
 pub(super) struct Timeline<E> {

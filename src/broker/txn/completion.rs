@@ -11,8 +11,8 @@ use tokio::sync::oneshot;
 use super::coordinator::TransactionCoordinator;
 use super::shard::DecidedTransaction;
 use crate::coordinator::Commit;
-use crate::planted::{Bug, is_planted};
 use crate::replica::TxnMarker;
+use crate::tasks::planted::{Bug, is_planted};
 use kt_formats::wire::ErrorCode;
 
 /// How long to wait before sending markers again to a partition that did not accept them.

@@ -1,7 +1,6 @@
 //! Settings of the transaction coordinator (Kafka: `TransactionConfig`).
 
-use crate::config::BrokerConfig;
-use crate::config::key;
+use crate::config::{BrokerConfig, key};
 
 /// Settings of the transaction coordinator. The defaults are Kafka's.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -18,8 +18,8 @@ use super::state::{ProducerIdAndEpoch, TransactionMetadata, TransactionState, Tx
 use crate::coordinator::{
     Clock, CoordinatorLog, CoordinatorShard, Entry, KeyValue, Malformed, Runtime, TurnOutcome, Writes,
 };
-use crate::planted::{Bug, is_planted};
-use crate::shutdown::ShutdownSignal;
+use crate::tasks::planted::{Bug, is_planted};
+use crate::tasks::shutdown::ShutdownSignal;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::protocol::MessageError;

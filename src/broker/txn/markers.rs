@@ -6,13 +6,12 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use futures_util::FutureExt;
-use kt_formats::join_all;
+use kt_formats::{TopicPartition, join_all};
 
 use crate::link::leaders::by_topic;
 use crate::metadata::names;
 use crate::node::Node;
 use crate::replica::TxnMarker;
-use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use kt_formats::wire::messages::{ProducerId, TopicName, WriteTxnMarkersRequest};

@@ -7,17 +7,17 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 use super::producer::{Attempt, Produced};
-use crate::background::flush_rolled;
-use crate::clock::Clock;
 use crate::config::BrokerConfig;
 use crate::controller::brokers::Heartbeat;
-use crate::lifecycle::wants_fence;
 use crate::metadata::MetadataImage;
-use crate::planted::{Bug, is_planted};
+use crate::node::background::flush_rolled;
+use crate::node::lifecycle::wants_fence;
 use crate::replica::checkpoints::{self, CheckpointKind};
 use crate::replica::manager::LogDir;
 use crate::replica::{Partition, ReplicaManager};
 use crate::sim::{Run, Violation};
+use crate::tasks::clock::Clock;
+use crate::tasks::planted::{Bug, is_planted};
 use kt_formats::TopicPartition;
 
 pub(super) struct Broker {

@@ -9,7 +9,6 @@ use uuid::Uuid;
 
 use super::broker::directory;
 use super::{BROKERS, topic_id};
-use crate::clock::Clock;
 use crate::config::{BrokerConfig, Props};
 use crate::controller::Controller;
 use crate::controller::brokers::Heartbeat;
@@ -22,6 +21,7 @@ use crate::metadata::{MetadataImage, MetadataRecord, PartitionImage};
 use crate::raft::{QuorumOptions, RaftNode, Timeouts};
 use crate::replica::replication::{IsrOutcome, IsrState};
 use crate::sim::{Run, Violation};
+use crate::tasks::clock::Clock;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 

@@ -1,9 +1,9 @@
 //! The simulated partitions in `cargo test`.
 
 use super::{MAX_RECOVERY_MS, Simulation, TOPIC, schedule};
-use crate::planted::Bug;
 use crate::sim::disk::Failure;
 use crate::sim::{SMOKE, explore, must_find};
+use crate::tasks::planted::Bug;
 use kt_formats::TopicPartition;
 
 #[test]

@@ -9,13 +9,13 @@ use std::task::{Context, Poll, Waker};
 use uuid::Uuid;
 
 use super::message::{Answer, Fetch, Reply, Request};
-use crate::clock::Clock;
 use crate::metadata::log::MetadataLogConfig;
 use crate::metadata::quorum::Voter;
 use crate::metadata::{MetadataRecord, RequestError};
 use crate::raft::state::Call as Due;
 use crate::raft::{QuorumOptions, RaftNode, Timeouts};
 use crate::sim::Run;
+use crate::tasks::clock::Clock;
 
 pub(super) const TIMEOUTS: Timeouts = Timeouts {
     election_ms: 100,

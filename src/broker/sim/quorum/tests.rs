@@ -1,8 +1,8 @@
 //! The simulated quorum in `cargo test`.
 
 use super::schedule;
-use crate::planted::Bug;
 use crate::sim::{SMOKE, explore, must_find};
+use crate::tasks::planted::Bug;
 
 #[test]
 fn a_quorum_never_loses_what_it_has_committed() {

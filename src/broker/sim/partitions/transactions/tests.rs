@@ -1,8 +1,8 @@
 //! The simulated transactions in `cargo test`.
 
 use super::schedule;
-use crate::planted::Bug;
 use crate::sim::{SMOKE, explore, must_find};
+use crate::tasks::planted::Bug;
 
 #[test]
 fn readers_see_all_of_a_transaction_or_nothing() {

@@ -12,14 +12,14 @@ use rand::{RngExt, SeedableRng};
 use tokio::sync::oneshot;
 
 use super::coordinator::coordinator;
-use crate::clock::Clock;
 use crate::metadata::MetadataImage;
 use crate::replica::ReplicaManager;
-use crate::shutdown::Shutdown;
 use crate::sim::Run;
 use crate::sim::network::Network;
 use crate::sim::partitions::{Simulation, TIMEOUT_MS};
 use crate::sim::tasks::Task;
+use crate::tasks::clock::Clock;
+use crate::tasks::shutdown::Shutdown;
 use crate::txn::TransactionCoordinator;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;

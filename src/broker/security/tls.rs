@@ -5,14 +5,14 @@ use std::io;
 use kt_formats::wire::tls::{ClientAuth, TlsMaterial, server_config_choosing};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-use super::config::BrokerConfig;
+use crate::config::BrokerConfig;
 
-pub(super) fn invalid(why: impl ToString) -> io::Error {
+pub(crate) fn invalid(why: impl ToString) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidInput, why.to_string())
 }
 
 /// Returns a listener's setting: `listener.name.NAME.KEY`, else `KEY`.
-pub(super) fn setting<'a>(config: &'a BrokerConfig, listener: &str, key: &str) -> Option<&'a str> {
+pub(crate) fn setting<'a>(config: &'a BrokerConfig, listener: &str, key: &str) -> Option<&'a str> {
     let props = config.static_props();
     let listener_key = format!("listener.name.{}.{key}", listener.to_ascii_lowercase());
     props.get(&listener_key).or_else(|| props.get(key)).map(String::as_str)
@@ -30,7 +30,7 @@ fn material(config: &BrokerConfig, listener: &str) -> io::Result<TlsMaterial> {
 ///
 /// # Errors
 /// A certificate or key is missing or unreadable.
-pub(super) fn acceptor(config: &BrokerConfig, listener: &str) -> io::Result<TlsAcceptor> {
+pub(crate) fn acceptor(config: &BrokerConfig, listener: &str) -> io::Result<TlsAcceptor> {
     let TlsMaterial {
         trusted,
         identity,
@@ -60,7 +60,7 @@ pub(super) fn acceptor(config: &BrokerConfig, listener: &str) -> io::Result<TlsA
 ///
 /// # Errors
 /// A certificate or key is unreadable.
-pub(super) fn connector(config: &BrokerConfig, listener: &str) -> io::Result<TlsConnector> {
+pub(crate) fn connector(config: &BrokerConfig, listener: &str) -> io::Result<TlsConnector> {
     let config = material(config, listener)?.client_config();
     Ok(TlsConnector::from(config.map_err(|e| invalid_listener(listener, e))?))
 }

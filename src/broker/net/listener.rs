@@ -12,14 +12,13 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream, lookup_host};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-use super::authn::{Authentication, SaslSettings};
-use super::config::{BrokerConfig, Endpoint};
 use super::connection::{self, ConnectionError};
-use super::node::Node;
-use super::request::{ANONYMOUS, ConnectionInfo};
-use super::tls;
-use super::x500::{MappingRules, distinguished_name};
-use crate::config::{Key, key};
+use crate::api::request::{ANONYMOUS, ConnectionInfo};
+use crate::config::{BrokerConfig, Endpoint, Key, key};
+use crate::node::Node;
+use crate::security::authn::{Authentication, SaslSettings};
+use crate::security::tls;
+use crate::security::x500::{MappingRules, distinguished_name};
 
 /// A bound listener.
 #[derive(Debug)]

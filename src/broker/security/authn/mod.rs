@@ -17,9 +17,9 @@ use kt_formats::wire::messages::{
 };
 use kt_formats::wire::protocol::{Encodable, StrBytes};
 
-use super::connection::ConnectionError;
-use super::node::Node;
-use super::request::RequestContext;
+use crate::api::request::RequestContext;
+use crate::net::connection::ConnectionError;
+use crate::node::Node;
 use exchange::Exchange;
 pub use exchange::Identity;
 use kt_formats::wire::ErrorCode;

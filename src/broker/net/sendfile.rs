@@ -6,7 +6,7 @@ use rustix::net::{SendFlags, send};
 use tokio::io::{AsyncWriteExt, Interest};
 use tokio::net::TcpStream;
 
-use crate::response::Connection;
+use crate::net::response::Connection;
 use kt_formats::log::FileSlice;
 
 impl Connection for TcpStream {

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use super::metadata::RequestError;
-use super::metadata::configs::Op;
+use crate::metadata::RequestError;
+use crate::metadata::configs::Op;
 use kt_formats::wire::ErrorCode;
 
 const ROOT: &str = "root";

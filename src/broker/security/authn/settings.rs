@@ -8,10 +8,9 @@ use super::jwks::JwksEndpoint;
 use super::oauth::{Jwks, TokenChecks, UnsecuredChecks};
 use super::{OAUTHBEARER, PLAIN};
 use crate::config::def::split_list;
-use crate::config::key;
-use crate::config::{BrokerConfig, Endpoint};
+use crate::config::{BrokerConfig, Endpoint, key};
 use crate::node::Node;
-use crate::tls::{invalid, setting};
+use crate::security::tls::{invalid, setting};
 use kt_formats::wire::jaas::JaasEntry;
 use kt_formats::wire::sasl::ScramMechanism;
 

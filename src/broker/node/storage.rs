@@ -1,24 +1,22 @@
 //! The broker's log directories: checks their owner and locks them while in use (Kafka: `MetaPropertiesEnsemble`,
 //! `kafka-storage format`). New directories are formatted automatically.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use uuid::Uuid;
 
-use super::config::BrokerConfig;
-use super::metadata::names::CLUSTER_METADATA;
-use super::metadata::topics::new_topic_id;
-use super::replica::manager::LogDir;
-use crate::config::key;
+use crate::config::{BrokerConfig, key};
+use crate::metadata::names::CLUSTER_METADATA;
+use crate::metadata::topics::new_topic_id;
+use crate::replica::manager::LogDir;
 use kt_formats::log::log_dir::{
     DirLock, MetaProperties, PARTITION_METADATA_FILE, PartitionDir, mark_clean_shutdown, partition_dirs,
     take_clean_shutdown,
 };
 
 #[derive(Debug)]
-pub(super) struct Storage {
+pub(crate) struct Storage {
     node_id: i32,
     cluster_id: String,
     dirs: Vec<LogDir>,
@@ -34,7 +32,7 @@ impl Storage {
     ///
     /// # Errors
     /// Fails if a directory is in use or belongs to another cluster or node, or if none is usable.
-    pub(super) fn open(config: &BrokerConfig, new_cluster_id: &str) -> io::Result<Self> {
+    pub(crate) fn open(config: &BrokerConfig, new_cluster_id: &str) -> io::Result<Self> {
         let paths: Vec<PathBuf> = config.log_dirs().iter().map(PathBuf::from).collect();
         let metadata_dir = config
             .str(key!("metadata.log.dir"))
@@ -98,40 +96,40 @@ impl Storage {
         })
     }
 
-    pub(super) fn node_id(&self) -> i32 {
+    pub(crate) fn node_id(&self) -> i32 {
         self.node_id
     }
 
-    pub(super) fn cluster_id(&self) -> &str {
+    pub(crate) fn cluster_id(&self) -> &str {
         &self.cluster_id
     }
 
-    pub(super) fn log_dirs(&self) -> &[LogDir] {
+    pub(crate) fn log_dirs(&self) -> &[LogDir] {
         &self.dirs
     }
 
-    pub(super) fn metadata_dir(&self) -> &Path {
+    pub(crate) fn metadata_dir(&self) -> &Path {
         &self.metadata_dir
     }
 
-    pub(super) fn metadata_directory_id(&self) -> Uuid {
+    pub(crate) fn metadata_directory_id(&self) -> Uuid {
         self.metadata_directory_id
     }
 
     /// The epoch of the broker's last run, if that ended cleanly in all directories, and -1 otherwise.
-    pub(super) fn previous_epoch(&self) -> i64 {
+    pub(crate) fn previous_epoch(&self) -> i64 {
         let mut epochs = self.dirs.iter().map(|d| d.previous_epoch);
         let first = epochs.next().flatten();
         first.filter(|_| epochs.all(|epoch| epoch == first)).unwrap_or(-1)
     }
 
-    pub(super) fn clean_shutdown(&self) -> bool {
+    pub(crate) fn clean_shutdown(&self) -> bool {
         let mut online = self.dirs.iter().filter(|d| d.failure.is_none());
         online.all(|d| d.clean_shutdown)
     }
 
     /// Marks a clean shutdown, so that the next start need not check the logs of these directories.
-    pub(super) fn mark_clean(dirs: &[LogDir], broker_epoch: i64) -> io::Result<()> {
+    pub(crate) fn mark_clean(dirs: &[LogDir], broker_epoch: i64) -> io::Result<()> {
         dirs.iter().try_for_each(|d| mark_clean_shutdown(&d.path, broker_epoch))
     }
 }

@@ -12,9 +12,9 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
 use parking_lot::Mutex;
 
+use crate::api::request::RequestContext;
 use crate::control::CLIENT_ID;
 use crate::link::NODE_CLIENT_ID;
-use crate::request::RequestContext;
 
 /// What happens to a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

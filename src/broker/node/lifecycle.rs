@@ -13,14 +13,14 @@ use kt_formats::wire::protocol::StrBytes;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use crate::backoff::Backoff;
 use crate::config::{Endpoint, key};
 use crate::controller::brokers::BrokerState;
 use crate::metadata::bootstrap::{FEATURES, KRAFT_VERSION};
 use crate::metadata::{MetadataImage, RequestError};
 use crate::node::Node;
-use crate::planted::{Bug, is_planted};
 use crate::replica::ReplicaManager;
+use crate::tasks::backoff::Backoff;
+use crate::tasks::planted::{Bug, is_planted};
 use kt_formats::wire::ErrorCode;
 
 /// The longest pause before a failed registration or heartbeat is repeated.

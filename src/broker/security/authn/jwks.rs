@@ -13,8 +13,7 @@ use serde_json::Value;
 use tokio::sync::Notify;
 
 use super::oauth::Jwt;
-use crate::config::BrokerConfig;
-use crate::config::{self, key};
+use crate::config::{self, BrokerConfig, key};
 use crate::node::Node;
 
 /// Size limit for a JWKS. A few kilobytes are usual.

@@ -8,14 +8,14 @@ use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::protocol::StrBytes;
 use parking_lot::Mutex;
 
-use super::acl::authorizer::Requester;
-use super::acl::binding::{CLUSTER_NAME, acl_resource};
-use super::config::SecurityProtocol;
-use super::metadata::{MetadataImage, RequestError};
-use super::node::Node;
-use super::quota::Client;
-use super::replica::{Partition, ReplicaManager};
-use super::request_memory::Reservation;
+use crate::acl::authorizer::Requester;
+use crate::acl::binding::{CLUSTER_NAME, acl_resource};
+use crate::config::SecurityProtocol;
+use crate::metadata::{MetadataImage, RequestError};
+use crate::net::request_memory::Reservation;
+use crate::node::Node;
+use crate::quota::Client;
+use crate::replica::{Partition, ReplicaManager};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
@@ -284,7 +284,7 @@ impl RequestContext {
         self.refusal.get().copied().unwrap_or(resource.authorization_error())
     }
 
-    /// Refuses everything that the client asks for, with this error. See [`crate::api_faults`].
+    /// Refuses everything that the client asks for, with this error. See [`crate::api::faults`].
     pub(crate) fn refuse_with(&self, error: ErrorCode) {
         let _ = self.refusal.set(error);
     }

@@ -8,16 +8,16 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::io::{AsyncRead, BufReader};
 
-use super::api::{self, Dispatch};
-use super::authn::Authentication;
-use super::node::Node;
-use super::quota::Kind;
-use super::quota::throttle::{self, Timed};
-use super::request::{ConnectionInfo, RequestContext};
 use super::request_memory::{RequestMemory, Reservation};
 use super::response::{Connection, Response};
+use crate::api::request::{ConnectionInfo, RequestContext};
+use crate::api::{self, Dispatch};
 use crate::config::key;
-use crate::shutdown::ShutdownSignal;
+use crate::node::Node;
+use crate::quota::Kind;
+use crate::quota::throttle::{self, Timed};
+use crate::security::authn::Authentication;
+use crate::tasks::shutdown::ShutdownSignal;
 use kt_formats::wire::frame::{FrameError, decode_request_header, read_content, read_length};
 
 /// Large enough to read an ordinary client's small requests with one system call.

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use super::metadata::RequestError;
-use super::node::Node;
-use super::replica::{Partition, cleaner};
+use super::Node;
+use crate::metadata::RequestError;
+use crate::replica::{Partition, cleaner};
 use kt_formats::log::LogError;
 use kt_formats::wire::ErrorCode;
 

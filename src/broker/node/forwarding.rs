@@ -7,17 +7,16 @@ use std::time::Duration;
 use bytes::{BufMut, Bytes, BytesMut};
 use kt_formats::internal_topic::keyed::read_value;
 use kt_formats::wire::api::ApiKey;
-use kt_formats::wire::frame::encode;
+use kt_formats::wire::frame::{FrameError, decode_response, encode};
 use kt_formats::wire::messages::{DefaultPrincipalData, EnvelopeRequest, RequestHeader};
 use kt_formats::wire::protocol::{Request, StrBytes};
 use tokio::time::Instant;
 
 use crate::api::Dispatch;
-use crate::backoff::Backoff;
-use crate::request::RequestContext;
-use crate::response::Response;
+use crate::api::request::RequestContext;
+use crate::net::response::Response;
+use crate::tasks::backoff::Backoff;
 use kt_formats::wire::ErrorCode;
-use kt_formats::wire::frame::{FrameError, decode_response};
 
 /// How long to look for an active controller before the client has to try again.
 const TIMEOUT: Duration = Duration::from_secs(30);

@@ -12,14 +12,13 @@ use kt_formats::wire::messages::{AssignReplicasToDirsRequest, BrokerId, assign_r
 use tokio::time::{Instant, sleep_until};
 use uuid::Uuid;
 
-use super::lifecycle;
-use super::metadata::names;
-use super::node::Node;
-use super::planted::{Bug, is_planted};
-use super::replica::checkpoints::{self, CheckpointKind};
-use super::replica::dir_health::DiskFailure;
-use super::replica::{Partition, cleaner};
+use super::{Node, lifecycle};
 use crate::config::{Key, key};
+use crate::metadata::names;
+use crate::replica::checkpoints::{self, CheckpointKind};
+use crate::replica::dir_health::DiskFailure;
+use crate::replica::{Partition, cleaner};
+use crate::tasks::planted::{Bug, is_planted};
 use kt_formats::log::{LogError, PartitionLog};
 use kt_formats::wire::ErrorCode;
 
@@ -68,7 +67,7 @@ struct Task {
 }
 
 /// Runs the tasks until the broker stops.
-pub(super) async fn run(node: Arc<Node>) {
+pub(crate) async fn run(node: Arc<Node>) {
     let mut tasks = [
         task(
             &node,
@@ -166,7 +165,7 @@ async fn remove_expired_tokens(node: Arc<Node>) {
     }
     let removed = node
         .controller()
-        .change(|image| Ok((super::token::expire_tokens(image, node.now_ms()), ())))
+        .change(|image| Ok((crate::token::expire_tokens(image, node.now_ms()), ())))
         .await;
     if let Err(e) = removed {
         node.log(&format!("cannot remove expired delegation tokens: {}", e.text()));
@@ -289,7 +288,7 @@ fn clean(node: &Node) {
 
 fn flush(node: &Node) {
     for partition in node.replicas().partitions() {
-        // A failure is kept and reported by [`super::replica::dir_health`].
+        // A failure is kept and reported by [`crate::replica::dir_health`].
         let _ = partition.health().check(flush_rolled(&partition));
     }
     for_each_log(node, "flush", |log, now_ms| {
@@ -330,9 +329,9 @@ mod tests {
     use kt_formats::TopicPartition;
     use kt_formats::log::OpenOptions;
 
-    use super::super::replica::dir_health::DirHealth;
-    use super::super::replica::partition::Leadership;
     use super::*;
+    use crate::replica::dir_health::DirHealth;
+    use crate::replica::partition::Leadership;
 
     /// Returns a partition in `dir`, and the health of that directory.
     fn partition(dir: &std::path::Path) -> (Partition, Arc<DirHealth>) {

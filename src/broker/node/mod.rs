@@ -1,5 +1,13 @@
 //! One broker of a cluster: its configuration, its partitions and its view of the metadata (Kafka: `BrokerServer`).
 
+pub(crate) mod background;
+pub(crate) mod forwarding;
+pub(crate) mod lifecycle;
+pub(crate) mod loggers;
+pub(crate) mod maintenance;
+pub mod release;
+pub(crate) mod storage;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -13,30 +21,30 @@ use parking_lot::Mutex;
 
 use super::acl::Authorizer;
 use super::api;
-use super::api_faults::ApiFaults;
-use super::clock::Clock;
 use super::config::{BrokerConfig, ConfigError, Endpoint, Props, SecurityProtocol, SharedConfig};
 use super::controller::Controller;
 use super::coordinator::{self, CoordinatorTopic};
 use super::group::{GroupCoordinator, GroupCoordinatorConfig, cluster_of};
-use super::lifecycle::Registration;
 use super::link::{Link, Peer};
-use super::listener::Connections;
 use super::metadata::image::config_resource;
 use super::metadata::topics::NewTopic;
 use super::metadata::{Delta, MetadataImage, RequestError, names};
 use super::quota::Quotas;
 use super::raft::{Publisher, RaftNode};
-use super::release::Release;
 use super::replica::fetch_session::FetchSessions;
 use super::replica::{ReplicaManager, checkpoints};
-use super::request_memory::RequestMemory;
 use super::share::SharePartitionManager;
 use super::share::coordinator::ShareCoordinator;
-use super::shutdown::{Shutdown, ShutdownSignal};
 use super::token::Tokens;
 use super::txn::{NodeServices, TransactionConfig, TransactionCoordinator};
+use crate::api::faults::ApiFaults;
 use crate::config::{Key, key};
+use crate::net::listener::Connections;
+use crate::net::request_memory::RequestMemory;
+use crate::node::lifecycle::Registration;
+use crate::node::release::Release;
+use crate::tasks::clock::Clock;
+use crate::tasks::shutdown::{Shutdown, ShutdownSignal};
 use kt_formats::wire::ErrorCode;
 
 /// How long to wait for an answer from the controller.

@@ -3,7 +3,7 @@
 
 use fancy_regex::Regex;
 
-use super::config::ConfigError;
+use crate::config::ConfigError;
 use kt_formats::wire::tls::{Der, dotted, subject};
 
 const SET: u8 = 0x31;

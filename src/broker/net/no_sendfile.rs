@@ -1,0 +1,3 @@
+//! Plain connections on systems without Linux's `sendfile`.
+
+impl crate::net::response::Connection for tokio::net::TcpStream {}
