@@ -7,7 +7,7 @@ use std::net::IpAddr;
 
 use super::binding::{Acl, WILDCARD, WILDCARD_PRINCIPAL, acl_resource, operation, pattern_type, permission};
 use super::image::AclsImage;
-use crate::api::request::Operation;
+use super::operation::Operation;
 use crate::config::{BrokerConfig, ConfigError, key};
 
 /// The only supported authorizer.

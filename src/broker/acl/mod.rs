@@ -5,6 +5,7 @@ pub mod authorizer;
 pub mod binding;
 pub mod image;
 pub mod manage;
+pub(crate) mod operation;
 
 pub use authorizer::Authorizer;
 pub use binding::{Acl, AclFilter};

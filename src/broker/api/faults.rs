@@ -12,9 +12,10 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
 use parking_lot::Mutex;
 
-use crate::api::request::RequestContext;
-use crate::control::CLIENT_ID;
 use crate::link::NODE_CLIENT_ID;
+
+/// The `client.id` of `kt broker-ctl`, which faults spare.
+pub const CLIENT_ID: &str = "kt-broker-ctl";
 
 /// What happens to a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,6 +42,15 @@ pub struct ApiFault {
     pub probability: f64,
 }
 
+/// What decides whether a fault applies to a request.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Call<'a> {
+    pub api: ApiKey,
+    pub client_id: &'a str,
+    /// Whether it came through a controller's listener.
+    pub is_to_controller: bool,
+}
+
 impl ApiFault {
     /// Affects every request of all clients.
     pub fn new(api: ApiKey, effect: Effect) -> Self {
@@ -53,15 +63,15 @@ impl ApiFault {
         }
     }
 
-    fn affects(&self, cx: &RequestContext) -> bool {
-        let is_node = cx.client_id().starts_with(NODE_CLIENT_ID);
+    fn affects(&self, call: Call<'_>) -> bool {
+        let is_node = call.client_id.starts_with(NODE_CLIENT_ID);
         let is_meant = match &self.client {
-            Some(client) => cx.client_id() == client,
-            None => !is_node && cx.client_id() != CLIENT_ID,
+            Some(client) => call.client_id == client,
+            None => !is_node && call.client_id != CLIENT_ID,
         };
         // The broker that forwarded a client's request to the controller has already decided about it.
-        let is_forwarded = cx.connection.is_controller && !is_node;
-        cx.api_key == self.api && is_meant && !is_forwarded
+        let is_forwarded = call.is_to_controller && !is_node;
+        call.api == self.api && is_meant && !is_forwarded
     }
 }
 
@@ -135,12 +145,12 @@ impl ApiFaults {
     }
 
     /// Decides what happens to a request.
-    pub(crate) fn trigger(&self, cx: &RequestContext) -> Option<Effect> {
+    pub(crate) fn trigger(&self, call: Call<'_>) -> Option<Effect> {
         if !self.is_active.load(Ordering::Relaxed) {
             return None;
         }
         let mut faults = self.faults.lock();
-        let is_triggered = |fault: &ApiFault| fault.affects(cx) && rand::random::<f64>() < fault.probability;
+        let is_triggered = |fault: &ApiFault| fault.affects(call) && rand::random::<f64>() < fault.probability;
         let at = faults.iter().position(is_triggered)?;
         let effect = faults[at].effect;
         if let Some(times) = &mut faults[at].times {

@@ -320,7 +320,11 @@ pub(crate) async fn call_locally<R: Request>(node: &Arc<Node>, request: &R) -> R
 /// # Errors
 /// The request is malformed. The connection must be closed.
 pub async fn dispatch(cx: &RequestContext, body: Bytes) -> Result<Dispatch, FrameError> {
-    let fault = cx.node.api_faults().trigger(cx);
+    let fault = cx.node.api_faults().trigger(faults::Call {
+        api: cx.api_key,
+        client_id: cx.client_id(),
+        is_to_controller: cx.connection.is_controller,
+    });
     if let Some(Effect::Fail(error)) = fault {
         cx.refuse_with(error);
     }

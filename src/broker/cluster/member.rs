@@ -20,9 +20,10 @@ use crate::metadata::log::MetadataLogConfig;
 use crate::metadata::names::CLUSTER_METADATA;
 use crate::metadata::quorum::{Quorum, Voter, VoterEndpoint};
 use crate::net::listener::Listener;
-use crate::node::lifecycle::{self, Registration};
+use crate::node::assembly::Parts;
+use crate::node::registration::Registration;
 use crate::node::storage::Storage;
-use crate::node::{Node, NodeOptions, Parts, Roles};
+use crate::node::{Node, NodeOptions, Roles, lifecycle};
 use crate::raft::{self, QuorumOptions, RaftNode, Timeouts};
 use crate::replica::{self, ReplicaManager};
 use crate::tasks::clock::Clock;
@@ -199,7 +200,7 @@ impl Member {
             .map(|l| spawn(l.run(node.clone())))
             .collect();
         tasks.push(spawn(raft::driver::run(node.clone())));
-        tasks.push(spawn(controller::run(node.clone())));
+        tasks.push(spawn(controller::periodic::run(node.clone())));
         if roles.is_controller {
             tasks.push(spawn(lifecycle::register_controller(node.clone())));
             tasks.push(spawn(raft::membership::run(node.clone())));

@@ -33,8 +33,7 @@ pub use socket::{connect, connect_to_stand_in};
 use crate::cluster::Nodes;
 use crate::metadata::RequestError;
 
-/// The `client.id` of `kt broker-ctl`.
-pub const CLIENT_ID: &str = "kt-broker-ctl";
+pub use crate::api::faults::CLIENT_ID;
 
 /// Why a command was not carried out.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -6,6 +6,7 @@
 //! - `alarm`: when a timer task wakes up next
 
 pub(crate) mod alarm;
+mod log;
 #[cfg(test)]
 pub(crate) mod memory_log;
 pub mod runtime;
@@ -14,6 +15,7 @@ mod runtime_tests;
 pub mod shard;
 pub mod topic;
 
+pub use log::{CoordinatorLog, Entry, KeyValue, partition_for};
 pub use runtime::{Clock, Commit, Runtime, TurnOutcome};
 pub use shard::{CoordinatorShard, Malformed, Writes};
-pub use topic::{CoordinatorLog, CoordinatorTopic, Entry, KeyValue, partition_for};
+pub use topic::CoordinatorTopic;

@@ -16,8 +16,8 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
+use super::log::{CoordinatorLog, Entry, KeyValue, partition_for};
 use super::shard::{CoordinatorShard, Writes};
-use super::topic::{CoordinatorLog, Entry, KeyValue, partition_for};
 use crate::replica::TxnMarker;
 use kt_formats::wire::ErrorCode;
 

@@ -1,6 +1,6 @@
 //! What a coordinator keeps for one partition of its topic (Kafka: `CoordinatorShard`).
 
-use super::topic::{Entry, KeyValue};
+use super::log::{Entry, KeyValue};
 use crate::replica::TxnProducer;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::protocol::MessageError;

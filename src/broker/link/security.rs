@@ -14,7 +14,7 @@ use tokio_rustls::TlsConnector;
 use super::LinkError;
 use super::connection::{Connection, Stream};
 use crate::config::BrokerConfig;
-use crate::security::authn::jaas_options;
+use crate::security::jaas::jaas_options;
 use crate::security::tls;
 
 /// What a client of one listener needs.

@@ -1,13 +1,11 @@
 //! Accepts connections (Kafka: `SocketServer.Acceptor`).
 
-use std::collections::HashMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpSocket, TcpStream, lookup_host};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
@@ -19,6 +17,8 @@ use crate::node::Node;
 use crate::security::authn::{Authentication, SaslSettings};
 use crate::security::tls;
 use crate::security::x500::{MappingRules, distinguished_name};
+
+pub use super::connections::Connections;
 
 /// A bound listener.
 #[derive(Debug)]
@@ -235,10 +235,6 @@ fn principal(certificate: &[u8], rules: &MappingRules) -> Result<String, Connect
         None => Err(ConnectionError::Protocol(format!("No rules apply to {name}"))),
     }
 }
-
-/// Counts open connections by IP address.
-#[derive(Debug, Default)]
-pub struct Connections(Mutex<HashMap<IpAddr, usize>>);
 
 /// An admitted connection. It counts as open until this is dropped.
 #[derive(Debug)]

@@ -1,6 +1,7 @@
 //! Connections of clients: accepting them, reading requests within a memory limit, and writing responses.
 
 pub mod connection;
+pub(crate) mod connections;
 pub mod listener;
 pub(crate) mod request_memory;
 pub(crate) mod response;

@@ -2,7 +2,7 @@
 //! `BrokerLifecycleManager`, `ControllerRegistrationManager`; KIP-631, KIP-919).
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use kt_formats::wire::messages::{
@@ -11,7 +11,6 @@ use kt_formats::wire::messages::{
 };
 use kt_formats::wire::protocol::StrBytes;
 use tokio::time::Instant;
-use uuid::Uuid;
 
 use crate::config::{Endpoint, key};
 use crate::controller::brokers::BrokerState;
@@ -29,30 +28,6 @@ const RETRY: Duration = Duration::from_millis(20);
 /// How long a controlled shutdown may take, and how long it continues without an answer from a controller.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 const CONTROLLER_SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// What identifies this run of the broker.
-#[derive(Debug)]
-pub(crate) struct Registration {
-    incarnation_id: Uuid,
-    /// The offset of the registration in the metadata log, or -1 until there is one.
-    epoch: AtomicI64,
-    /// The epoch of the last run, if it ended cleanly.
-    previous_epoch: i64,
-}
-
-impl Registration {
-    pub(crate) fn new(previous_epoch: i64) -> Self {
-        Self {
-            incarnation_id: Uuid::new_v4(),
-            epoch: AtomicI64::new(-1),
-            previous_epoch,
-        }
-    }
-
-    pub(crate) fn epoch(&self) -> i64 {
-        self.epoch.load(Ordering::Relaxed)
-    }
-}
 
 fn text(s: &str) -> StrBytes {
     StrBytes::from_string(s.to_owned())

@@ -12,9 +12,8 @@ use uuid::Uuid;
 
 use super::Partition;
 use super::dir_health::DirHealth;
-use super::mover::discard;
 use super::partition::Leadership;
-use super::placement::{Placement, check_not_foreign, rename_to_stray};
+use super::placement::{Placement, check_not_foreign, discard, rename_to_stray};
 use super::progress::ActiveBrokers;
 use super::throttle::Throttles;
 use crate::config::topic::TopicConfig;

@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use super::checkpoints::{self, CheckpointKind};
 use super::partition::{COPY_BYTES, FutureLog};
-use super::placement::{check_not_foreign, discard_dir, rename_to_stray};
+use super::placement::{check_not_foreign, discard, discard_dir, rename_to_stray};
 use super::{Partition, ReplicaManager};
 use crate::metadata::image::config_resource;
 use crate::node::Node;
 use kt_formats::TopicPartition;
+use kt_formats::log::LogError;
 use kt_formats::log::log_dir::{PartitionDir, partition_dirs};
-use kt_formats::log::{LogError, PartitionLog};
 use kt_formats::wire::ErrorCode;
 
 /// Bytes per second that moves may copy. A dynamic setting.
@@ -205,13 +205,6 @@ fn copy(partition: &Partition, now_ms: i64) -> Result<Step, LogError> {
     });
     future.health.check(flushed)?;
     Ok(Step::Copied(records.len()))
-}
-
-/// Deletes a log in the background, or at the next start if the broker stops before that.
-pub(super) fn discard(log: PartitionLog) {
-    if let Ok(dir) = log.mark_deleted() {
-        std::thread::spawn(move || std::fs::remove_dir_all(dir));
-    }
 }
 
 fn absolute(path: &Path) -> PathBuf {

@@ -11,7 +11,7 @@ use super::{Partition, ReplicaManager};
 use crate::config::BrokerConfig;
 use crate::metadata::RequestError;
 use kt_formats::TopicPartition;
-use kt_formats::log::log_dir;
+use kt_formats::log::{PartitionLog, log_dir};
 use kt_formats::wire::ErrorCode;
 
 /// Chooses directories for the replicas of one metadata change.
@@ -130,5 +130,12 @@ impl ReplicaManager {
             Some((partition, dir))
         };
         self.partitions().into_iter().filter_map(placed).collect()
+    }
+}
+
+/// Deletes a log in the background, or at the next start if the broker stops before that.
+pub(super) fn discard(log: PartitionLog) {
+    if let Ok(dir) = log.mark_deleted() {
+        std::thread::spawn(move || std::fs::remove_dir_all(dir));
     }
 }

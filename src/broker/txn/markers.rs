@@ -8,6 +8,7 @@ use std::sync::Arc;
 use futures_util::FutureExt;
 use kt_formats::{TopicPartition, join_all};
 
+pub(crate) use super::services::WriteResults;
 use crate::link::leaders::by_topic;
 use crate::metadata::names;
 use crate::node::Node;
@@ -16,9 +17,6 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use kt_formats::wire::messages::{ProducerId, TopicName, WriteTxnMarkersRequest};
 use kt_formats::wire::protocol::StrBytes;
-
-/// Each partition with the answer of its leader.
-pub type WriteResults = Vec<(TopicPartition, Result<(), ErrorCode>)>;
 
 /// Writes a marker to partitions, whichever brokers lead them, with one request to each other broker.
 pub async fn send_markers(node: &Arc<Node>, partitions: Vec<TopicPartition>, marker: TxnMarker) -> WriteResults {

@@ -18,6 +18,7 @@ pub mod coordinator;
 #[cfg(test)]
 mod coordinator_tests;
 pub(crate) mod markers;
+mod node_services;
 pub mod records;
 mod services;
 pub mod shard;
@@ -28,5 +29,6 @@ mod verify;
 
 pub use config::TransactionConfig;
 pub use coordinator::TransactionCoordinator;
-pub use services::{NodeServices, TransactionServices};
+pub use node_services::NodeServices;
+pub use services::TransactionServices;
 pub use verify::{Verification, begin_verification};

@@ -27,7 +27,6 @@ use kt_formats::wire::api::{ApiKey, constant_name};
 use kt_formats::wire::frame::{decode, encode_response};
 use kt_formats::wire::sasl::{OAUTHBEARER, PLAIN};
 pub use settings::SaslSettings;
-pub(crate) use settings::jaas_options;
 
 /// Time limit for authentication.
 const AUTHENTICATION_TIMEOUT: Duration = Duration::from_secs(30);

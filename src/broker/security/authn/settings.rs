@@ -10,8 +10,8 @@ use super::{OAUTHBEARER, PLAIN};
 use crate::config::def::split_list;
 use crate::config::{BrokerConfig, Endpoint, key};
 use crate::node::Node;
+use crate::security::jaas::jaas_options;
 use crate::security::tls::{invalid, setting};
-use kt_formats::wire::jaas::JaasEntry;
 use kt_formats::wire::sasl::ScramMechanism;
 
 /// A listener's SASL settings. Debug output contains no passwords.
@@ -117,23 +117,6 @@ impl SaslSettings {
             (most, left) => most.or(left),
         }
     }
-}
-
-/// Returns the options of a listener's login module for a mechanism. Without a module, there are none.
-///
-/// # Errors
-/// The setting is malformed.
-pub(crate) fn jaas_options(
-    config: &BrokerConfig,
-    listener: &str,
-    mechanism: &str,
-) -> io::Result<BTreeMap<String, String>> {
-    let key = format!("{}.sasl.jaas.config", mechanism.to_ascii_lowercase());
-    let Some(text) = setting(config, listener, &key).or_else(|| setting(config, listener, "sasl.jaas.config")) else {
-        return Ok(BTreeMap::new());
-    };
-    let entry = JaasEntry::parse(text).map_err(|e| invalid(format!("listener {listener}, {key}: {e}")))?;
-    Ok(entry.options.into_iter().collect())
 }
 
 /// Whether this is Kafka's class for signed tokens, in either of the packages it has been in.
