@@ -216,6 +216,9 @@ fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
             p
         }
     };
+    if cfg!(debug_assertions) && tool.names[0].starts_with("perf-test ") {
+        ui.print_err(perf_test::DEBUG_BUILD)?;
+    }
     runtime::block_on(shutdown::interruptible((tool.run)(ui, Line { tool, words, options })))?
 }
 

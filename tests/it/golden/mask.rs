@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 
 use fancy_regex::{Captures, Regex};
+use kt::cli::perf_test::DEBUG_BUILD;
 
 use super::scenario::Case;
 use crate::support::Outcome;
@@ -124,7 +125,7 @@ pub fn mask_output(case: &Case, placeholders: &Placeholders, outcome: &Outcome) 
     MaskedOutput {
         exit: outcome.exit,
         stdout: side(&outcome.stdout),
-        stderr: side(&outcome.stderr),
+        stderr: side(outcome.err().replacen(&format!("{DEBUG_BUILD}\n"), "", 1).as_bytes()),
     }
 }
 

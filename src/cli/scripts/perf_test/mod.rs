@@ -19,6 +19,10 @@ pub mod summary;
 use crate::CliError;
 use kt_client::ApiError;
 
+/// What a test says before it runs without optimization.
+pub const DEBUG_BUILD: &str =
+    "warning: this is a debug build of kt, which is much slower; measure with a release build";
+
 /// The error of Java's `KafkaProducer` or `KafkaConsumer` constructor. Java checks the bootstrap servers late, and
 /// wraps an error there as the cause of another.
 pub fn construction_error(what: &str, e: ApiError) -> CliError {
