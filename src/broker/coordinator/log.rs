@@ -1,7 +1,6 @@
 //! What a coordinator needs of the topic that stores its state.
 
 use bytes::Bytes;
-use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 
 use crate::replica::{TxnMarker, TxnProducer};

@@ -223,6 +223,7 @@ mod tests {
     }
 
     #[test]
+    #[expect(clippy::arc_with_non_send_sync, reason = "the maps of an image are in an `Arc`")]
     fn a_change_copies_one_entry_however_many_there_are() {
         let copies = Rc::new(Cell::new(0));
         let (mut spare, mut current) = (Spare::default(), Arc::new(BTreeMap::new()));

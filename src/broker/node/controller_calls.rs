@@ -15,7 +15,6 @@ use crate::config::{BrokerConfig, Key, key};
 use crate::link::Peer;
 use crate::metadata::topics::NewTopic;
 use crate::metadata::{RequestError, names};
-use crate::raft::Publisher;
 use kt_formats::wire::ErrorCode;
 
 /// How long to wait for an answer from the controller.

@@ -16,7 +16,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kt_formats::wire::protocol::Request;
 use parking_lot::Mutex;
 
 use super::acl::Authorizer;
@@ -26,7 +25,7 @@ use super::group::GroupCoordinator;
 use super::link::{Link, Peer};
 use super::metadata::MetadataImage;
 use super::quota::Quotas;
-use super::raft::{Publisher, RaftNode};
+use super::raft::RaftNode;
 use super::replica::fetch_session::FetchSessions;
 use super::replica::{ReplicaManager, checkpoints};
 use super::share::SharePartitionManager;

@@ -6,60 +6,60 @@ use std::path::Path;
 
 use super::lookup::Command;
 use super::tool::{Grammar, KAFKA_VERSION, Line, Tool};
-use super::{completions, lookup as commands, old_options, overview, reference};
+use super::{completions, lookup, old_options, overview, reference};
 use crate::args::opts::{self, Arity, Opt, OptError, Parsed};
 use crate::args::spelling::closest;
 use crate::args::{argv, common, help};
 use crate::process::{runtime, shutdown};
-use crate::scripts::{jvm_scripts, run_class};
+use crate::scripts::{self, jvm_scripts, run_class};
 use crate::ui::table;
 use crate::{CliError, CliResult, Invocation, Ui};
 
 /// All scripts that `kt` can run, sorted by name.
 #[rustfmt::skip] // one per line
 pub static TOOLS: &[&Tool] = &[
-    &crate::scripts::acls::TOOL,
-    &crate::scripts::schema_console::AVRO_CONSUMER,
-    &crate::scripts::schema_console::AVRO_PRODUCER,
-    &crate::scripts::broker_api_versions::TOOL,
-    &crate::scripts::client_metrics::TOOL,
-    &crate::scripts::cluster::TOOL,
-    &crate::scripts::configs::TOOL,
-    &crate::scripts::console_consumer::TOOL,
-    &crate::scripts::console_producer::TOOL,
-    &crate::scripts::console_share_consumer::TOOL,
-    &crate::scripts::consumer_groups::TOOL,
-    &crate::scripts::delegation_tokens::TOOL,
-    &crate::scripts::delete_records::TOOL,
-    &crate::scripts::dump_log::TOOL,
-    &crate::scripts::features::TOOL,
-    &crate::scripts::get_offsets::TOOL,
-    &crate::scripts::groups::TOOL,
-    &crate::scripts::schema_console::JSON_SCHEMA_CONSUMER,
-    &crate::scripts::schema_console::JSON_SCHEMA_PRODUCER,
-    &crate::scripts::leader_election::TOOL,
-    &crate::scripts::log_dirs::TOOL,
-    &crate::scripts::perf_test::consumer::TOOL,
-    &crate::scripts::perf_test::e2e_latency::TOOL,
-    &crate::scripts::metadata_quorum::TOOL,
-    &crate::scripts::metadata_shell::TOOL,
-    &crate::scripts::perf_test::producer::TOOL,
-    &crate::scripts::schema_console::PROTOBUF_CONSUMER,
-    &crate::scripts::schema_console::PROTOBUF_PRODUCER,
-    &crate::scripts::reassign_partitions::TOOL,
-    &crate::scripts::replica_verification::TOOL,
-    &crate::scripts::server_start::TOOL,
-    &crate::scripts::server_stop::TOOL,
-    &crate::scripts::perf_test::share_consumer::TOOL,
-    &crate::scripts::storage::TOOL,
-    &crate::scripts::share_groups::TOOL,
-    &crate::scripts::streams_application_reset::TOOL,
-    &crate::scripts::streams_groups::TOOL,
-    &crate::scripts::topics::TOOL,
-    &crate::scripts::transactions::TOOL,
-    &crate::scripts::verifiable_consumer::TOOL,
-    &crate::scripts::verifiable_producer::TOOL,
-    &crate::scripts::verifiable_share_consumer::TOOL,
+    &scripts::acls::TOOL,
+    &scripts::schema_console::AVRO_CONSUMER,
+    &scripts::schema_console::AVRO_PRODUCER,
+    &scripts::broker_api_versions::TOOL,
+    &scripts::client_metrics::TOOL,
+    &scripts::cluster::TOOL,
+    &scripts::configs::TOOL,
+    &scripts::console_consumer::TOOL,
+    &scripts::console_producer::TOOL,
+    &scripts::console_share_consumer::TOOL,
+    &scripts::consumer_groups::TOOL,
+    &scripts::delegation_tokens::TOOL,
+    &scripts::delete_records::TOOL,
+    &scripts::dump_log::TOOL,
+    &scripts::features::TOOL,
+    &scripts::get_offsets::TOOL,
+    &scripts::groups::TOOL,
+    &scripts::schema_console::JSON_SCHEMA_CONSUMER,
+    &scripts::schema_console::JSON_SCHEMA_PRODUCER,
+    &scripts::leader_election::TOOL,
+    &scripts::log_dirs::TOOL,
+    &scripts::perf_test::consumer::TOOL,
+    &scripts::perf_test::e2e_latency::TOOL,
+    &scripts::metadata_quorum::TOOL,
+    &scripts::metadata_shell::TOOL,
+    &scripts::perf_test::producer::TOOL,
+    &scripts::schema_console::PROTOBUF_CONSUMER,
+    &scripts::schema_console::PROTOBUF_PRODUCER,
+    &scripts::reassign_partitions::TOOL,
+    &scripts::replica_verification::TOOL,
+    &scripts::server_start::TOOL,
+    &scripts::server_stop::TOOL,
+    &scripts::perf_test::share_consumer::TOOL,
+    &scripts::storage::TOOL,
+    &scripts::share_groups::TOOL,
+    &scripts::streams_application_reset::TOOL,
+    &scripts::streams_groups::TOOL,
+    &scripts::topics::TOOL,
+    &scripts::transactions::TOOL,
+    &scripts::verifiable_consumer::TOOL,
+    &scripts::verifiable_producer::TOOL,
+    &scripts::verifiable_share_consumer::TOOL,
 ];
 
 /// Runs the command that argv names and returns its exit code.
@@ -103,7 +103,7 @@ pub fn main(argv: Vec<OsString>) -> u8 {
 
 /// Runs the command that the words after `kt` name. Also returns the tool, for the end of an error message.
 fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResult) {
-    match commands::find(words) {
+    match lookup::find(words) {
         Ok(Command::Tool(tool, words)) => {
             let (tool, words) = run_class::resolve(tool, words);
             (Some(tool), run_tool(ui, tool, words))
@@ -217,7 +217,7 @@ fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
         }
     };
     if cfg!(debug_assertions) && tool.names[0].starts_with("perf-test ") {
-        ui.print_err(perf_test::DEBUG_BUILD)?;
+        ui.print_err(scripts::perf_test::DEBUG_BUILD)?;
     }
     runtime::block_on(shutdown::interruptible((tool.run)(ui, Line { tool, words, options })))?
 }
@@ -310,17 +310,17 @@ mod tests {
 
     #[test]
     fn actions_and_topics_need_no_dashes() {
-        let topics = &crate::scripts::topics::TOOL;
+        let topics = &scripts::topics::TOOL;
         assert_eq!(parsed_options(topics, "list"), "--list");
         assert_eq!(parsed_options(topics, "describe orders"), "--describe --topic orders");
         assert_eq!(parsed_options(topics, "--describe orders"), "--describe --topic orders");
         assert_eq!(parsed_options(topics, "--create list"), "--create --topic list");
-        assert_eq!(parsed_options(&crate::scripts::groups::TOOL, ""), "--list");
+        assert_eq!(parsed_options(&scripts::groups::TOOL, ""), "--list");
     }
 
     #[test]
     fn the_word_after_an_action_is_its_value_if_it_needs_one() {
-        let groups = &crate::scripts::consumer_groups::TOOL;
+        let groups = &scripts::consumer_groups::TOOL;
         assert_eq!(parsed_options(groups, "validate-regex ("), "--validate-regex (");
         assert_eq!(
             parsed_options(groups, "validate-regex"),
@@ -330,7 +330,7 @@ mod tests {
 
     #[test]
     fn what_cannot_be_understood_is_named() {
-        let topics = &crate::scripts::topics::TOOL;
+        let topics = &scripts::topics::TOOL;
         let choice = "choose one action: list, describe, create, alter or delete";
         assert_eq!(parsed_options(topics, ""), choice);
         assert_eq!(parsed_options(topics, "--list --delete"), choice);
@@ -339,9 +339,6 @@ mod tests {
             "there is no option --crate; did you mean --create?"
         );
         assert_eq!(parsed_options(topics, "--topic"), "--topic needs a value");
-        assert_eq!(
-            parsed_options(&crate::scripts::log_dirs::TOOL, "x"),
-            "unexpected argument 'x'"
-        );
+        assert_eq!(parsed_options(&scripts::log_dirs::TOOL, "x"), "unexpected argument 'x'");
     }
 }

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::args::opts::OptError;
 use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::lang as java;
+use crate::java::lang;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
@@ -210,7 +210,7 @@ async fn change_expiry(ui: &mut Ui, admin: &Admin, p: &Parsed, action: &Opt) -> 
             "Calling {action} token operation with hmac :{hmac} , {action}-time-period :{period_ms}"
         )?;
     }
-    let secret = java::base64_decode(hmac).map_err(CliError::illegal_argument)?;
+    let secret = lang::base64_decode(hmac).map_err(CliError::illegal_argument)?;
     let expiry = match renews {
         true => admin.renew_delegation_token(&secret, period_ms).await,
         false => admin.expire_delegation_token(&secret, period_ms).await,
@@ -313,7 +313,7 @@ fn bracketed(principals: &[Principal]) -> String {
 }
 
 fn principals(p: &Parsed, option: &Opt) -> CliResult<Vec<Principal>> {
-    let parsed = p.values(option).map(|text| java::trim(text).parse());
+    let parsed = p.values(option).map(|text| lang::trim(text).parse());
     parsed.collect::<Result<_, _>>().map_err(CliError::Exception)
 }
 

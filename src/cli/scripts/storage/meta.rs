@@ -8,7 +8,7 @@ use kt_formats::internal_topic::uuid_text;
 use kt_formats::log::log_dir::META_PROPERTIES_FILE;
 use uuid::Uuid;
 
-use crate::java::lang as java;
+use crate::java::lang;
 
 /// Which cluster and node a directory belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,12 +42,12 @@ impl Meta {
         let key = if version == 0 { "broker.id" } else { "node.id" };
         let node_id = match props.get(key) {
             Some(id) => {
-                Some(java::parse_int(id).map_err(|_| fail(format!("Unable to read {key} as a base-10 number.")))?)
+                Some(lang::parse_int(id).map_err(|_| fail(format!("Unable to read {key} as a base-10 number.")))?)
             }
             None if version == 0 => None,
             None => return Err(fail(format!("Failed to find {key}"))),
         };
-        let directory_id = match props.get("directory.id").map(java::parse_uuid) {
+        let directory_id = match props.get("directory.id").map(lang::parse_uuid) {
             Some(Err(why)) => return Err(fail(format!("Unable to read directory.id as a Uuid: {why}"))),
             id => id.and_then(Result::ok),
         };

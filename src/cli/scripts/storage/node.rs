@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kt_broker::config::{BrokerConfig, Key};
 
 use super::listeners::{ADVERTISED_LISTENERS, CONTROLLER_LISTENERS, LISTENERS, Listener, Protocols, config_exception};
-use crate::java::lang as java;
+use crate::java::lang;
 use crate::{CliError, CliResult};
 
 pub const ROLES: Key = Key::checked("process.roles");
@@ -217,12 +217,12 @@ pub fn voters(entries: &[String]) -> CliResult<Voters> {
     const FORM: &str = "Each entry should be in the form `{id}@{host}:{port}`.";
     let mut voters = BTreeMap::new();
     for entry in entries {
-        let [id, address] = java::split(entry, '@')[..] else {
+        let [id, address] = lang::split(entry, '@')[..] else {
             return Err(config_exception(format!(
                 "Invalid configuration value for {VOTERS}. {FORM}"
             )));
         };
-        let id = java::parse_int(id)
+        let id = lang::parse_int(id)
             .map_err(|_| config_exception(format!("Failed to parse voter ID as an integer from {id}")))?;
         let address = address.rsplit_once(':').and_then(|(host, port)| {
             let host = host.trim_start_matches('[').trim_end_matches(']');

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig};
 
-use crate::java::lang as java;
+use crate::java::lang;
 use crate::{CliError, CliResult};
 use kt_broker::metadata::record::ScramCredentialRecord;
 use kt_formats::wire::sasl::{MAX_ITERATIONS, MIN_ITERATIONS, ScramCredential, ScramMechanism, random_text};
@@ -40,7 +40,7 @@ fn parse_credential(text: &str) -> Result<ScramCredentialRecord, String> {
         .strip_suffix(']')
         .ok_or("Expected configuration string to end with ]")?;
     let mut parts = BTreeMap::new();
-    for part in java::split(list, ',') {
+    for part in lang::split(list, ',') {
         let (name, value) = part
             .split_once('=')
             .ok_or_else(|| format!("No equals sign found in SCRAM component: {part}"))?;
@@ -56,7 +56,7 @@ fn parse_credential(text: &str) -> Result<ScramCredentialRecord, String> {
     let salt = parts.remove("salt").map(|salt| decode("salt", salt)).transpose()?;
     let iterations = match parts.remove("iterations") {
         None => i64::from(MIN_ITERATIONS),
-        Some(n) => i64::from(java::parse_int(n).map_err(|_| format!("Failed to parse iterations count: {n}"))?),
+        Some(n) => i64::from(lang::parse_int(n).map_err(|_| format!("Failed to parse iterations count: {n}"))?),
     };
     let salted = match (parts.remove("password"), parts.remove("saltedpassword"), &salt) {
         (Some(password), _, _) => Err(password),

@@ -1,6 +1,6 @@
 //! Parses `--initial-controllers` (Kafka: `DynamicVoters`): `id@host:port:directory-id,...`.
 
-use crate::java::lang as java;
+use crate::java::lang;
 use crate::{CliError, CliResult};
 use kt_broker::metadata::quorum::{Voter, VoterEndpoint};
 
@@ -33,7 +33,7 @@ fn parse_voter(text: &str, listener: &str) -> Result<Voter, String> {
     if id.is_empty() {
         return Err("Invalid @ at beginning of dynamic voter string.".to_owned());
     }
-    let id = java::parse_int(id).map_err(|_| "Failed to parse node id in dynamic voter string.")?;
+    let id = lang::parse_int(id).map_err(|_| "Failed to parse node id in dynamic voter string.")?;
     if id < 0 {
         return Err(format!("Invalid negative node id {id} in dynamic voter string."));
     }
@@ -51,10 +51,10 @@ fn parse_voter(text: &str, listener: &str) -> Result<Voter, String> {
     };
     let rest = rest.strip_prefix(':').ok_or("Port section must start with a colon.")?;
     let (port, directory_id) = rest.split_once(':').ok_or("No colon following port could be found.")?;
-    let port = java::parse_int(port).map_err(|_| "Failed to parse port in dynamic voter string.")?;
+    let port = lang::parse_int(port).map_err(|_| "Failed to parse port in dynamic voter string.")?;
     let port = u16::try_from(port).map_err(|_| format!("Invalid port {port} in dynamic voter string."))?;
     let directory_id =
-        java::parse_uuid(directory_id).map_err(|_| "Failed to parse directory ID in dynamic voter string.")?;
+        lang::parse_uuid(directory_id).map_err(|_| "Failed to parse directory ID in dynamic voter string.")?;
     Ok(Voter::new(
         id,
         directory_id,

@@ -6,7 +6,7 @@ use super::options::opt;
 use super::warn;
 use crate::args::time::java_date_time;
 use crate::java::hash::hash_map_order;
-use crate::java::lang as java;
+use crate::java::lang;
 use crate::java::lang::parse_int;
 use crate::shared::group_tools::plan;
 use crate::shared::group_tools::scenario::{time_ago, time_of_reset};
@@ -199,8 +199,8 @@ fn parse_plan(text: &str) -> Result<Positions, BadPlan> {
         return Err(BadPlan::Format("Error parsing reset plan CSV file. It is empty,"));
     }
     let mut plan: HashMap<TopicPartition, i64> = HashMap::new();
-    for line in java::split(text, '\n') {
-        let [topic, partition, offset] = java::split(line, ',')[..] else {
+    for line in lang::split(text, '\n') {
+        let [topic, partition, offset] = lang::split(line, ',')[..] else {
             let text = "Reset plan CSV file is not following the format `TOPIC,PARTITION,OFFSET`.";
             return Err(BadPlan::Format(text));
         };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::log_config;
-use crate::java::lang as java;
+use crate::java::lang;
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
 use kt_client::ApiError;
 
@@ -201,10 +201,10 @@ impl TopicArgs {
 /// Parses `1:2,2:3`: the replicas of partition 0, then those of partition 1.
 fn parse_assignment(text: &str) -> Result<BTreeMap<i32, Vec<i32>>, ApiError> {
     let mut all: BTreeMap<i32, Vec<i32>> = BTreeMap::new();
-    for (partition, list) in (0i32..).zip(java::split(text, ',')) {
-        let brokers = java::split(list, ':')
+    for (partition, list) in (0i32..).zip(lang::split(text, ',')) {
+        let brokers = lang::split(list, ':')
             .into_iter()
-            .map(|id| java::parse_int(id.trim_matches(|c: char| c <= ' ')))
+            .map(|id| lang::parse_int(id.trim_matches(|c: char| c <= ' ')))
             .collect::<Result<Vec<i32>, String>>()
             .map_err(|e| ApiError::with_class("java.lang.NumberFormatException", e))?;
         let duplicates: std::collections::BTreeSet<i32> = brokers

@@ -17,6 +17,7 @@ const MAX_DEPTH: usize = 32;
 type Result<T> = std::result::Result<T, InvalidSchema>;
 
 /// A field or a group.
+#[expect(clippy::large_enum_variant, reason = "it is only returned, never stored")]
 enum Member {
     Field(Field),
     Group(Group),
