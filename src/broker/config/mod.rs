@@ -83,7 +83,7 @@ const REMOVED_KEYS: &[&str] = &[
 /// Keys that only the authorizer reads. DescribeConfigs treats them as undefined, as Kafka does.
 const AUTHORIZER_KEYS: &[&str] = &["allow.everyone.if.no.acl.found", "super.users"];
 
-/// The name of an existing server.properties key, made by [`key!`].
+/// The name of an existing server.properties key, made by `key!`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Key(&'static str);
 
@@ -92,7 +92,7 @@ impl Key {
         self.0
     }
 
-    /// Called by [`key!`] at compile time, so a misspelled name does not compile.
+    /// Called by `key!` at compile time, so a misspelled name does not compile.
     pub const fn checked(name: &'static str) -> Self {
         assert!(
             BROKER_CONFIGS.defines(name) || INTERNAL_CONFIGS.defines(name),

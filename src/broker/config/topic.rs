@@ -89,12 +89,12 @@ pub fn synonyms(name: &str) -> &'static [(Key, i64)] {
         .map_or(&[], |(_, broker)| broker)
 }
 
-/// The name of an existing topic configuration, made by [`topic_key!`].
+/// The name of an existing topic configuration, made by `topic_key!`.
 #[derive(Clone, Copy, Debug)]
 pub struct TopicKey(&'static str);
 
 impl TopicKey {
-    /// Called by [`topic_key!`] at compile time, so a misspelled name does not compile.
+    /// Called by `topic_key!` at compile time, so a misspelled name does not compile.
     pub const fn checked(name: &'static str) -> Self {
         assert!(TOPIC_CONFIGS.defines(name), "topics have no such configuration");
         Self(name)

@@ -1,8 +1,8 @@
 //! Observes, breaks and repairs a running cluster. These all use the same commands, [`Command`]:
 //!
 //! - [`crate::Cluster::run`], in the same process
-//! - `kt broker-ctl`, over a Unix socket in each log directory ([`socket`])
-//! - tests in any language, by HTTP ([`http`])
+//! - `kt broker-ctl`, over a Unix socket in each log directory (`socket`)
+//! - tests in any language, by HTTP (`http`)
 
 mod answer;
 mod command;

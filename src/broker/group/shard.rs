@@ -1,6 +1,6 @@
 //! The groups and offsets of one partition of `__consumer_offsets` (Kafka: `GroupCoordinatorShard`).
 //!
-//! A state machine: each call gets the time from a [`Turn`], changes the groups, and adds to the turn the records to
+//! A state machine: each call gets the time from a `Turn`, changes the groups, and adds to the turn the records to
 //! append and the parked requests to answer. [`Shard::replay`] rebuilds the same state from the records alone.
 
 use std::collections::{BTreeSet, HashMap, HashSet};

@@ -1,7 +1,7 @@
 //! `kafka-broker-api-versions.sh` (Kafka: `org.apache.kafka.tools.BrokerApiVersionsCommand`): lists the API versions
 //! that each broker supports, and the ones that Kafka 4.3.1 clients would use.
 //!
-//! `-o json|jsonl|csv|table` (only as `kt broker-api-versions`) prints rows of [`VERSIONS`]. `usable_version` is null if
+//! `-o json|jsonl|csv|table` (only as `kt broker-api-versions`) prints rows of `VERSIONS`. `usable_version` is null if
 //! there is none. `min_version` and `max_version` are null if the broker lacks the API.
 
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! `kafka-client-metrics.sh` (Kafka: `ClientMetricsCommand`, KIP-714): manages subscriptions to the metrics that clients
 //! push to brokers.
 //!
-//! With `-o json|jsonl|csv|table` (only as `kt client-metrics`), `--list` prints rows of [`NAMES`], `--describe` of
-//! [`SUBSCRIPTIONS`], and `--alter` and `--delete` one of [`CHANGES`].
+//! With `-o json|jsonl|csv|table` (only as `kt client-metrics`), `--list` prints rows of `NAMES`, `--describe` of
+//! `SUBSCRIPTIONS`, and `--alter` and `--delete` one of `CHANGES`.
 
 use std::future::Future;
 use std::time::Duration;

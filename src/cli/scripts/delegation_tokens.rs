@@ -1,8 +1,8 @@
 //! `kafka-delegation-tokens.sh` (Kafka: `DelegationTokenCommand`, KIP-48): creates, renews, expires and describes
 //! delegation tokens.
 //!
-//! With `-o json|jsonl|csv|table` (only as `kt delegation-tokens`), `--describe` prints a row of [`TOKENS`] per token, and
-//! the other actions print one of [`CHANGES`]. Times are in UTC.
+//! With `-o json|jsonl|csv|table` (only as `kt delegation-tokens`), `--describe` prints a row of `TOKENS` per token, and
+//! the other actions print one of `CHANGES`. Times are in UTC.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -1,6 +1,6 @@
 //! `kafka-leader-election.sh` (Kafka: `LeaderElectionCommand`, KIP-460): elects new leaders for partitions.
 //!
-//! `-o json|jsonl|csv|table` (only as `kt leader-election`) prints a row of [`ELECTIONS`] per partition.
+//! `-o json|jsonl|csv|table` (only as `kt leader-election`) prints a row of `ELECTIONS` per partition.
 
 use serde_json::json;
 

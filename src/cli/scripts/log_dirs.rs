@@ -1,6 +1,6 @@
 //! `kafka-log-dirs.sh` (Kafka: `org.apache.kafka.tools.LogDirsCommand`): lists the replicas on each broker.
 //!
-//! `-o json|jsonl|csv|table` (only as `kt log-dirs`) prints a row of [`REPLICAS`] per replica. A directory that cannot
+//! `-o json|jsonl|csv|table` (only as `kt log-dirs`) prints a row of `REPLICAS` per replica. A directory that cannot
 //! be read has a row with `error` set and nulls from `topic` on. `size` is in bytes, `offset_lag` in records.
 
 use serde_json::{Value, json};

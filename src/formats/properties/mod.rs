@@ -1,7 +1,7 @@
 //! Java's `.properties` format (`java.util.Properties`), for clients, brokers and `meta.properties`.
 //!
 //! `#` and `!` start a comment, a backslash at the end of a line continues it, and `=`, `:` or white space ends a key.
-//! [`Encoding`] turns a file into text, [`parse`] turns text into entries, and [`line`] writes one.
+//! [`Encoding`] turns a file into text, [`parse`] turns text into entries, and [`line()`] writes one.
 
 mod encoding;
 

@@ -99,7 +99,7 @@ pub fn size_of_long(value: i64) -> usize {
     (64 - (raw | 1).leading_zeros() as usize).div_ceil(7)
 }
 
-/// Returns the encoded size of `value` in [`write`].
+/// Returns the encoded size of `value` in [`write()`].
 pub fn size_of(value: i32) -> usize {
     size_of_long(i64::from(value))
 }

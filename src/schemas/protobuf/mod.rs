@@ -1,15 +1,15 @@
 //! Protobuf: schemas as the registry reads, prints and compares them.
 //!
-//! - [`parser`], [`lexer`], [`options`]: from text to a [`tree`]
-//! - [`protoc`]: the same as `protoc` does it, with all its checks
-//! - [`features`], [`groups`]: what editions and groups mean
+//! - `parser`, `lexer`, `options`: from text to a `tree`
+//! - `protoc`: the same as `protoc` does it, with all its checks
+//! - `features`, `groups`: what editions and groups mean
 //! - [`print`]: from a tree to the text that is stored
-//! - [`forms`], [`descriptor`]: the other forms that the registry returns
-//! - [`pool`], [`known`]: the types that a schema can name
-//! - [`data`]: the records themselves
-//! - [`indexes`], [`warnings`]: which message a record is, and what is doubtful about it
-//! - [`disk`]: schemas in files that import others
-//! - [`compatibility`]: what one schema cannot read of another's records
+//! - `forms`, `descriptor`: the other forms that the registry returns
+//! - `pool`, `known`: the types that a schema can name
+//! - `data`: the records themselves
+//! - `indexes`, `warnings`: which message a record is, and what is doubtful about it
+//! - `disk`: schemas in files that import others
+//! - `compatibility`: what one schema cannot read of another's records
 
 use std::sync::Arc;
 

@@ -10,7 +10,7 @@
 //!                              +----------------------------------- Stable
 //! ```
 //!
-//! The group is a state machine without a clock or I/O. Each event comes with a [`Turn`] that has the current time and
+//! The group is a state machine without a clock or I/O. Each event comes with a `Turn` that has the current time and
 //! collects the resulting records and replies. [`ClassicGroup::next_deadline_ms`] returns when
 //! [`ClassicGroup::on_timeout`] is due.
 

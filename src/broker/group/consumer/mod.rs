@@ -6,7 +6,7 @@
 //! target assignment was computed. A *member epoch* is the target epoch that the member has reached. A partition moves
 //! only after its former owner has revoked it.
 //!
-//! Persistent state changes only in [`ConsumerGroup::replay`]. Events write records and replay them.
+//! Persistent state changes only in `ConsumerGroup::replay`. Events write records and replay them.
 //!
 //! Some members may use the classic protocol (`classic_members`). The group was a classic one before, and becomes one
 //! again when its last member using the consumer protocol leaves.

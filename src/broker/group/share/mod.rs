@@ -5,7 +5,7 @@
 //! state. The group returns the partitions to initialize. The caller initializes them and then calls
 //! [`ShareGroup::mark_initialized`].
 //!
-//! Persistent state changes only in [`ShareGroup::replay`]. Events write records and replay them.
+//! Persistent state changes only in `ShareGroup::replay`. Events write records and replay them.
 
 mod assignor;
 mod heartbeat;

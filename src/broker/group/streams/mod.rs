@@ -4,7 +4,7 @@
 //! Epochs and reconciliation work as in `group::consumer`, with tasks instead of partitions. An active task moves only
 //! after its former owner has revoked it, and a process has a task in only one role.
 //!
-//! Persistent state changes only in [`StreamsGroup::replay`]. Events write records and replay them.
+//! Persistent state changes only in `StreamsGroup::replay`. Events write records and replay them.
 //!
 //! Not implemented: warm-up tasks, which the assignor of Kafka 4.3 does not use either, and the delay of the first
 //! assignment (`streams.initial.rebalance.delay.ms`), because tests should not wait for members they did not start.

@@ -1,7 +1,7 @@
 //! `kafka-acls.sh` (Kafka: `org.apache.kafka.tools.AclCommand`): lists, adds and removes ACLs.
 //!
-//! With `-o json|jsonl|csv|table` (only as `kt acls`), `--list` prints a row of [`ACLS`] per ACL, and `--add` and
-//! `--remove` a row of [`CHANGES`] per ACL added or removed.
+//! With `-o json|jsonl|csv|table` (only as `kt acls`), `--list` prints a row of `ACLS` per ACL, and `--add` and
+//! `--remove` a row of `CHANGES` per ACL added or removed.
 
 mod confirm;
 mod options;

@@ -1,8 +1,8 @@
 //! `kafka-configs.sh` (Kafka: `kafka.admin.ConfigCommand`): shows and changes configurations of topics, brokers, broker
 //! loggers, groups and client metrics, quotas of users, clients and IP addresses, and SCRAM credentials of users.
 //!
-//! With `-o json|jsonl|csv|table` (only as `kt configs`), `--describe` prints rows of [`describe::CONFIGS`], or
-//! of [`describe::QUOTAS`] for users, clients and ips. Describing a missing entity exits 1 as `kt configs`.
+//! With `-o json|jsonl|csv|table` (only as `kt configs`), `--describe` prints rows of `describe::CONFIGS`, or
+//! of `describe::QUOTAS` for users, clients and ips. Describing a missing entity exits 1 as `kt configs`.
 
 mod alter;
 mod altered;

@@ -1,7 +1,7 @@
 //! `kafka-console-producer.sh` (Kafka: `ConsoleProducer`): sends lines from standard input as records.
 //!
 //! Options that the script lacks: `--file` with a progress bar, `--input-format jsonl`, which reads the output of
-//! `kt console-consumer -o jsonl` without loss, and those of [`record_format`](crate::records::record_format).
+//! `kt console-consumer -o jsonl` without loss, and those of [`record_format`].
 
 mod input;
 pub mod lines;

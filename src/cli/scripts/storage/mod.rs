@@ -1,7 +1,7 @@
 //! `kafka-storage.sh`: formats the directories of a node, and shows what they belong to (Kafka: `StorageTool`).
 //!
-//! [`server_config`] and [`node`] check server.properties as Kafka does. [`levels`] determines the feature levels of a new
-//! cluster, and [`format`](mod@format) writes the directories through `kt_broker`.
+//! `server_config` and `node` check server.properties as Kafka does. `levels` determines the feature levels of a new
+//! cluster, and `format` writes the directories through `kt_broker`.
 
 mod format;
 mod info;

@@ -1,7 +1,7 @@
 //! `kafka-topics.sh` (Kafka: `org.apache.kafka.tools.TopicCommand`): manages topics.
 //!
 //! With `-o json|jsonl|csv|table` (only as `kt topics`), `--describe` prints a row per partition
-//! ([`describe::PARTITIONS`]), or per topic with `--topics-with-overrides` ([`describe::OVERRIDES`]).
+//! (`describe::PARTITIONS`), or per topic with `--topics-with-overrides` (`describe::OVERRIDES`).
 
 mod changes;
 mod describe;
