@@ -5,7 +5,7 @@ branding:
   color: gray-dark
 inputs:
   broker:
-    description: Options of `kt broker`, such as `--topic orders:3 --nodes 3`
+    description: Options of `kt broker`, such as `--topic orders:3 --nodes 3`, on one line or several
     default: ""
   port:
     description: Port of the (first) broker
@@ -33,7 +33,8 @@ runs:
         export KT_DOWNLOAD_URL=${DOWNLOAD_URL:-$RELEASES/download/v$version} KT_INSTALL_DIR=$RUNNER_TEMP/kt
         sh "$source/src/dist/install.sh"
         echo "$KT_INSTALL_DIR" >> "$GITHUB_PATH"
-        read -ra options <<< "$BROKER"
+        # All lines. Without a delimiter, `read` ends with 1.
+        read -rd '' -a options <<< "$BROKER" || true
         servers=$(PATH=$KT_INSTALL_DIR:$PATH sh "$source/src/dist/start-broker.sh" --port "$PORT" "${options[@]}")
         echo "bootstrap-servers=$servers" >> "$GITHUB_OUTPUT"
         printf '%s\n' "KT_BOOTSTRAP_SERVER=$servers" "BOOTSTRAP_SERVERS=$servers" >> "$GITHUB_ENV"

@@ -22,9 +22,15 @@ jobs:
       - name: Build, install and run all packages
         run: |
           sudo apt-get update
-          sudo apt-get install --yes qemu-user-static
+          sudo apt-get install --yes qemu-user-static busybox-static bash-static
           python3 src/dist/dist.py
+          src/image/build target/x86_64-unknown-linux-musl/shipped/kt
+          (cd target/dist && sha256sum kt-image.tar >> SHA256SUMS)
           python3 src/dist/test_dist.py
+      - name: Run the image
+        run: |
+          docker load --input target/dist/kt-image.tar
+          docker run --rm kt:latest kt dev --topic orders -- kt topics --describe --topic orders
       - name: Publish the files
         run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes target/dist/*
       - name: Let users of the action follow the major version
@@ -54,8 +60,10 @@ jobs:
       - uses: actions/checkout@v5
       - uses: ./
         with:
-          broker: --topic orders:3
-      - run: kt topics --describe --topic orders
+          broker: |
+            --topic orders:3
+            --topic payments
+      - run: kt topics --describe --topic payments
 
   homebrew:
     needs: packages

@@ -192,6 +192,10 @@ def write_npm(binaries):
         package = json.loads((work / "package.json").read_text())
         package["bin"] = {"kt": "bin/kt"}
         package["files"].append("bin")
+        # npm publishes from a workflow only if the package names the workflow's repository.
+        if repository := os.environ.get("GITHUB_REPOSITORY"):
+            url = f"git+{os.environ['GITHUB_SERVER_URL']}/{repository}.git"
+            package["repository"] = {"type": "git", "url": url, "directory": "src/testing/node"}
         (work / "package.json").write_text(json.dumps(package, indent=2))
         run("npm", "pack", "--silent", "--pack-destination", OUT, cwd=work)
 

@@ -111,6 +111,8 @@ class Packages(unittest.TestCase):
         need("npm")
         output("npm", "install", "--offline", "--prefix", self.place, package(f"kt-kafka-{VERSION}.tgz"))
         self.try_out(self.place / "node_modules/.bin/kt")
+        if repository := os.environ.get("GITHUB_REPOSITORY"):
+            self.assertIn(f"/{repository}.git", (self.place / "node_modules/kt-kafka/package.json").read_text())
 
     def test_homebrew_installs_the_formula(self):
         need("brew")

@@ -8,6 +8,8 @@ mod examples;
 mod extensions;
 mod find_records;
 mod generated;
+#[cfg(target_os = "linux")]
+mod github_action;
 mod idle_consumer;
 mod jvm_scripts;
 mod output;
