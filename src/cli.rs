@@ -5,42 +5,45 @@
 pub use kt_cli::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui, main};
 
 #[doc(hidden)]
-pub use kt_cli::args::{argv, extensions, spelling};
+pub use crate::old_names::cli::ui::Manner;
 #[doc(hidden)]
-pub use kt_cli::commands::{broker, broker_ctl, container, context, dev, install_links, ready, status, tour};
+pub use crate::old_names::cli::{
+    argv, connect, context, multicall, perf_test, reassign_partitions, ui, verifiable_events,
+};
+#[doc(hidden)]
+pub use kt_cli::args::{extensions, spelling};
+#[doc(hidden)]
+pub use kt_cli::commands::{broker, broker_ctl, container, dev, install_links, ready, status, tour};
 #[cfg(feature = "schemas")]
 #[doc(hidden)]
 pub use kt_cli::commands::{schema, schema_registry};
 #[doc(hidden)]
 pub use kt_cli::connect::{contexts_file, patience, properties_file, protection};
 #[doc(hidden)]
-pub use kt_cli::dispatch::{
-    completions, generate, lookup as commands, multicall, native, old_options, overview, reference, tool,
-};
+pub use kt_cli::dispatch::{completions, generate, lookup as commands, native, old_options, overview, reference, tool};
 #[doc(hidden)]
 pub use kt_cli::process::{files, runtime, shutdown, system};
 #[doc(hidden)]
 pub use kt_cli::scripts::{
     acls, broker_api_versions, client_metrics, cluster, configs, console_consumer, console_producer,
     console_share_consumer, consumer_groups, delegation_tokens, delete_records, dump_log, features, get_offsets,
-    groups, jvm_scripts, leader_election, log_dirs, metadata_quorum, metadata_shell, perf_test, reassign_partitions,
-    replica_verification, run_class, schema_console, server_start, server_stop, share_groups, storage,
-    streams_application_reset, streams_groups, topics, transactions, verifiable_consumer, verifiable_producer,
-    verifiable_share_consumer,
+    groups, jvm_scripts, leader_election, log_dirs, metadata_quorum, metadata_shell, replica_verification, run_class,
+    schema_console, server_start, server_stop, share_groups, storage, streams_application_reset, streams_groups,
+    topics, transactions, verifiable_consumer, verifiable_producer, verifiable_share_consumer,
 };
 #[doc(hidden)]
-pub use kt_cli::shared::{feature_levels, group_tools, lag, verifiable_events};
+pub use kt_cli::shared::{feature_levels, group_tools, lag};
 #[doc(hidden)]
 pub use kt_cli::ui::{error, layout, table, terminal};
-#[doc(hidden)]
-pub use kt_cli::{connect, ui};
 
 #[doc(hidden)]
 pub mod compat {
     pub use kt_cli::args::{argparse, common, help, key_values, opts, time};
     pub use kt_cli::java::{
-        date_format, deserialize, hash as java_hash, jackson, json_value, lang as java, pattern as java_pattern, re2,
-        regex as java_regex, windowed,
+        date_format, deserialize, jackson, json_value, lang as java, pattern as java_pattern, re2, regex as java_regex,
+        windowed,
     };
     pub use kt_cli::ui::tabbed;
+
+    pub use crate::old_names::cli::java_hash;
 }

@@ -1,12 +1,21 @@
 //! `kt`: Apache Kafka's command-line tools and a Kafka cluster in one binary.
 //!
 //! To start a broker in a test, see [`broker`]. The package `kt-broker` contains only that part.
+// Unit tests also get the dependencies of tests/it, and with musl the binary has one of its own.
+#![cfg_attr(not(any(test, target_env = "musl")), warn(unused_crate_dependencies))]
 
 #[cfg(feature = "cli")]
 pub mod cli;
+mod old_names;
 
-pub use kt_broker as broker;
-pub use kt_client as client;
-pub use kt_formats::{TopicPartition, internal_topic, log, record, wire};
+pub use kt_formats::{TopicPartition, record};
+// The documentation shows the packages, without the old names.
 #[cfg(feature = "schemas")]
 pub use kt_schemas as schemas;
+#[cfg(not(doc))]
+pub use old_names::{broker, client, internal_topic, log, wire};
+#[cfg(doc)]
+pub use {
+    kt_broker as broker, kt_client as client,
+    kt_formats::{internal_topic, log, wire},
+};

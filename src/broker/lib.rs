@@ -2,6 +2,7 @@
 //!
 //! [`Cluster`] is the entry point for other projects' tests. Internal dependencies:
 //! `cluster -> net -> api -> node -> {replica, group, txn, metadata}`.
+#![warn(unused_crate_dependencies)]
 
 pub mod acl;
 pub mod api;

@@ -2,6 +2,7 @@
 //!
 //! A script is a static [`Tool`]: its names, its option table and its run function. [`dispatch::multicall::TOOLS`] lists
 //! them all; dispatch, help, completions, man pages and `kt install-links` derive from that table.
+#![warn(unused_crate_dependencies)]
 
 pub mod args;
 pub mod commands;

@@ -25,6 +25,7 @@
 //!
 //! A method's `Err` means that the whole call failed, for example with a timeout or a wrong password. Batch calls
 //! return [`admin::Items`], with a `Result` for each item. Both use [`ApiError`].
+#![warn(unused_crate_dependencies)]
 
 #[cfg(feature = "librdkafka")]
 pub mod acked;

@@ -1,5 +1,6 @@
 //! Kafka's formats: record batches, the files of a log, the records of internal topics, and the wire protocol. Also the
 //! features that determine which of them a cluster uses.
+#![warn(unused_crate_dependencies)]
 
 pub mod features;
 pub mod files;
@@ -15,6 +16,9 @@ mod tasks;
 pub mod text;
 mod topic_partition;
 pub mod wire;
+
+// It is a dependency only to choose the zlib of flate2.
+use libz_sys as _;
 
 #[doc(hidden)]
 pub use fuzz_rounds::fuzz_rounds;

@@ -1,5 +1,6 @@
 //! Writes the source of `kt-messages` from the message definitions in Apache Kafka's jars: `just messages`. The test
 //! fails if the source is stale.
+#![warn(unused_crate_dependencies)]
 
 mod definition;
 mod files;

@@ -5,6 +5,7 @@
 //! encoded ([`Encodable`]) and decoded ([`Decodable`]) in every version, and has a field table ([`Message::SCHEMA`]).
 //!
 //! Malformed bytes never cause a panic, and a message never makes the decoder reserve more memory than it has bytes.
+#![warn(unused_crate_dependencies)]
 
 #[macro_use]
 mod define;

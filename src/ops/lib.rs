@@ -1,3 +1,4 @@
 //! What `kt` can do with a cluster, without a terminal or a command line. Commands parse, call this, and print.
+#![warn(unused_crate_dependencies)]
 
 pub mod records;

@@ -7,6 +7,7 @@
 //! - `registry` (feature `registry`): a server that stores schemas
 //! - [`framing`]: which schema a record was written with
 //! - [`value`]: JSON as Java's tools read and print it
+#![warn(unused_crate_dependencies)]
 
 pub mod avro;
 #[cfg(feature = "client")]

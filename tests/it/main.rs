@@ -12,6 +12,7 @@ mod every_tool;
 mod golden;
 mod interop;
 mod older;
+mod promises;
 #[cfg(feature = "schemas")]
 mod records;
 mod registry;

@@ -161,12 +161,10 @@ fn browser() -> Option<PathBuf> {
     all.into_iter().find(|file| file.is_file())
 }
 
+#[kt_needs::browser]
 #[test]
 fn a_report_opens_in_a_browser() {
-    let Some(browser) = browser() else {
-        println!("skipped: opening the report needs chromium or chrome");
-        return;
-    };
+    let browser = browser().expect("Chromium or Chrome");
     let broker = AnyBroker::get();
     let home = tempfile::tempdir().expect("a temp dir");
     let topic = unique("perf-report");

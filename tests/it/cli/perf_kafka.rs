@@ -3,15 +3,12 @@
 use serde_json::Value;
 
 use crate::support::Outcome;
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::process::run_kt;
 
+#[kt_needs::java]
 #[test]
 fn transactional_records_are_all_counted_and_a_share_group_gets_each_once() {
-    if !kafka::available() {
-        println!("skipped: Apache Kafka needs Java and Maven");
-        return;
-    }
     let settings = [
         "offsets.topic",
         "transaction.state.log",

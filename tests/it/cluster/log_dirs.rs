@@ -396,11 +396,9 @@ fn the_tools_move_replicas_between_directories() {
 }
 
 /// Kafka finds moved replicas and completes a move that `kt` started, and the other way round.
+#[kt_needs::java]
 #[test]
 fn moves_continue_in_kafka_and_back() {
-    if !kafka::available() {
-        return;
-    }
     const RECORDS: usize = 5_000;
     let dirs = Dirs::new();
     let broker = dirs.start(&[]);

@@ -12,7 +12,6 @@ use rdkafka::producer::{BaseProducer, BaseRecord, DeliveryResult, Producer, Prod
 use rdkafka::{ClientConfig, ClientContext, Statistics};
 
 use crate::support::broker::Broker;
-use crate::support::kafka;
 use crate::support::process::run_kt;
 use crate::support::rdkafka as client;
 use crate::support::tools::Tools;
@@ -129,11 +128,9 @@ fn a_client_over_its_request_quota_is_throttled() {
 }
 
 /// Java's producer does not send while it is throttled (KIP-219), and reports the throttle time in its metrics.
+#[kt_needs::java]
 #[test]
 fn java_pauses_for_the_throttle_time() {
-    if !kafka::available() {
-        return;
-    }
     let broker = Broker::with(&WINDOWS);
     client::create_topic(broker.bootstrap(), "t", 1);
     set(

@@ -249,11 +249,9 @@ fn java_keystores_and_principal_mapping_rules_work() {
 }
 
 /// keytool reads the PKCS12 stores that `--tls` writes.
+#[kt_needs::java]
 #[test]
 fn keytool_lists_the_written_stores() {
-    if !kafka::available() {
-        return;
-    }
     let made = Broker::with_args(&["--tls"]);
     for (store, entry) in [
         ("tls-ca.p12", "trustedCertEntry"),

@@ -2,7 +2,7 @@
 
 use super::secure_client::Client;
 use crate::support::broker::Broker;
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::tools::Tools;
 use crate::support::{free_ports, tests_dir};
 
@@ -100,11 +100,9 @@ fn kafka_opts_names_the_trust_and_key_stores() {
     client.does_the_everyday_job("stores");
 }
 
+#[kt_needs::java]
 #[test]
 fn kafka_takes_the_same_key_from_its_own_tool_and_from_kt() {
-    if !kafka::available() {
-        return;
-    }
     let [inner, controller, tls12, tls13] = free_ports(4).try_into().expect("four ports");
     let listeners = format!("PLAINTEXT://127.0.0.1:{inner},TLS12://127.0.0.1:{tls12},TLS13://127.0.0.1:{tls13}");
     let mut settings = vec![

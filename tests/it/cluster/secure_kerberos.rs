@@ -6,7 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use super::secure_client::Client;
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::process::Process;
 use crate::support::{Outcome, free_ports, wait_until};
 
@@ -100,16 +100,9 @@ fn kerberized_kafka(realm: &Realm) -> (Kafka, u16) {
     (Kafka::start(1, &settings), port)
 }
 
+#[kt_needs::kerberos]
 #[test]
 fn tickets_come_from_a_keytab_or_a_cache() {
-    if !["krb5kdc", "kadmin.local", "kinit"]
-        .iter()
-        .all(|name| program(name).is_some())
-        || !kafka::available()
-    {
-        eprintln!("skipped: this needs Java, Maven, and the packages krb5-kdc, krb5-admin-server and krb5-user");
-        return;
-    }
     let mut realm = Realm::start();
     let (_kafka, port) = kerberized_kafka(&realm);
     let kafka_opts = format!("-Djava.security.krb5.conf={}", realm.path("krb5.conf"));

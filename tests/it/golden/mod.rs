@@ -240,33 +240,30 @@ fn kt_on_kt_broker() {
     });
 }
 
+#[kt_needs::java]
 #[test]
 fn kt_on_kafka() {
-    if kafka::available() {
-        corner(Corner {
-            kafka_tools: false,
-            kafka_broker: true,
-        });
-    }
+    corner(Corner {
+        kafka_tools: false,
+        kafka_broker: true,
+    });
 }
 
+#[kt_needs::java]
 #[test]
 fn kafka_tools_on_kt_broker() {
-    if kafka::available() {
-        corner(Corner {
-            kafka_tools: true,
-            kafka_broker: false,
-        });
-    }
+    corner(Corner {
+        kafka_tools: true,
+        kafka_broker: false,
+    });
 }
 
 /// Checks that the recordings still match Kafka's output: some of them, all with `KT_NIGHTLY=1`.
+#[kt_needs::java]
 #[test]
 fn kafka_tools_on_kafka() {
-    if kafka::available() {
-        corner(Corner {
-            kafka_tools: true,
-            kafka_broker: true,
-        });
-    }
+    corner(Corner {
+        kafka_tools: true,
+        kafka_broker: true,
+    });
 }

@@ -15,7 +15,7 @@ use rdkafka::types::RDKafkaErrorCode;
 
 use crate::support::broker::Broker;
 use crate::support::copy_dir;
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::rdkafka::{self as client, LIMIT};
 
 /// Small limits, so that there are metadata snapshots and several segments.
@@ -166,9 +166,6 @@ fn has_snapshot(data: &Path) -> bool {
 
 /// Kafka writes, `kt` serves that and writes more, and Kafka serves the result.
 fn move_to_kt_and_back(kafka_is_killed: bool, kt_is_killed: bool) {
-    if !kafka::available() {
-        return;
-    }
     let work = tempfile::tempdir().expect("a temp dir");
     let data = work.path().join("data");
     let kafka = Kafka::start(1, &settings());
@@ -199,22 +196,22 @@ fn move_to_kt_and_back(kafka_is_killed: bool, kt_is_killed: bool) {
     assert_eq!(observe(&kafka.brokers[0], 2 * RECORDS), grown, "Kafka on kt's data");
 }
 
+#[kt_needs::java]
 #[test]
 fn data_moves_from_kafka_to_kt_and_back() {
     move_to_kt_and_back(false, false);
 }
 
+#[kt_needs::java]
 #[test]
 fn data_of_killed_brokers_moves_from_kafka_to_kt_and_back() {
     move_to_kt_and_back(true, true);
 }
 
 /// Kafka serves a directory that `kt` created, including its metadata snapshot.
+#[kt_needs::java]
 #[test]
 fn kafka_serves_what_kt_wrote() {
-    if !kafka::available() {
-        return;
-    }
     let work = tempfile::tempdir().expect("a temp dir");
     let data = work.path().join("data");
     let kt = Broker::on(&data, &SETTINGS).expect("kt broker");

@@ -17,7 +17,7 @@ use super::java_groups::{count_words, run};
 use super::librdkafka_transactions::{LIMIT, consumer, producer, send, values};
 use crate::support::broker::Broker;
 use crate::support::copy_dir;
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::rdkafka::create_topic;
 use crate::support::tools::Tools;
 
@@ -240,11 +240,9 @@ fn dump(kafka_tools: &Tools, data: &Path) {
     }
 }
 
+#[kt_needs::java]
 #[test]
 fn the_state_of_all_coordinators_moves_to_kafka_and_back() {
-    if !kafka::available() {
-        return;
-    }
     let directory = tempfile::tempdir().expect("a temp dir");
     let (data, kafka_tools) = (directory.path().join("data"), Tools::kafka(directory.path()));
     let settings: Vec<String> = SETTINGS.iter().map(|(k, v)| format!("{k}={v}")).collect();

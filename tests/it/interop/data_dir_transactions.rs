@@ -10,7 +10,7 @@ use rdkafka::topic_partition_list::{Offset, TopicPartitionList};
 use super::librdkafka_transactions::{LIMIT, consumer, producer, send, values};
 use crate::support::broker::Broker;
 use crate::support::copy_dir;
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::rdkafka::create_topic;
 
 const SETTINGS: [(&str, &str); 6] = [
@@ -77,11 +77,9 @@ fn check(bootstrap: &str, rounds: i64) {
     assert_eq!(offset, Offset::Offset(10 * rounds));
 }
 
+#[kt_needs::java]
 #[test]
 fn open_transactions_move_from_kafka_to_kt_and_back() {
-    if !kafka::available() {
-        return;
-    }
     let directory = tempfile::tempdir().expect("a temp dir");
     let data = directory.path().join("data");
     let settings: Vec<String> = SETTINGS.iter().map(|(k, v)| format!("{k}={v}")).collect();

@@ -9,7 +9,7 @@ use kt_formats::wire::messages::{ApiVersionsRequest, TopicName};
 use kt_formats::wire::protocol::StrBytes;
 
 use crate::support::broker::Broker;
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::process::run_kt;
 use crate::support::wire::{Wire, wait_for_leader};
 use crate::support::{copy_dir, free_ports, rdkafka as client};
@@ -130,11 +130,9 @@ fn kt_broker_starts_with_the_users_and_levels_of_a_formatted_directory() {
 }
 
 /// The directory moves from `kt` to Kafka, to `kt` and back to Kafka.
+#[kt_needs::java]
 #[test]
 fn kafka_starts_with_the_users_and_levels_of_a_formatted_directory() {
-    if !kafka::available() {
-        return;
-    }
     let work = tempfile::tempdir().expect("a temp dir");
     let data = work.path().join("data");
     let ports = free_ports(2);

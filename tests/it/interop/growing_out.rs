@@ -21,9 +21,7 @@ use super::librdkafka_transactions::{LIMIT, consumer, producer, send, values};
 use crate::support::load::Load;
 use crate::support::process::{Process, run_kt};
 use crate::support::tools::SCRIPTS;
-use crate::support::{
-    SetOnDrop, free_port_range, is_nightly, kafka, kt, rdkafka as client, root, tests_dir, wait_until,
-};
+use crate::support::{SetOnDrop, free_port_range, is_nightly, kt, rdkafka as client, root, tests_dir, wait_until};
 
 const TOPIC: &str = "orders";
 const PARTITIONS: i32 = 4;
@@ -133,12 +131,9 @@ fn offsets() -> TopicPartitionList {
     offsets
 }
 
+#[kt_needs::java]
 #[test]
 fn apache_kafka_takes_over_a_cluster_of_kt_while_clients_work() {
-    if !kafka::available() {
-        println!("skipped: Apache Kafka needs Java and Maven");
-        return;
-    }
     let port = free_port_range(106);
     let servers = |ids: std::ops::Range<u16>| {
         let all: Vec<String> = ids.map(|id| format!("127.0.0.1:{}", port + id - 1)).collect();

@@ -7,8 +7,8 @@ use rand::{RngExt, SeedableRng};
 use rdkafka::message::Message;
 
 use crate::support::broker::Broker;
+use crate::support::rdkafka as client;
 use crate::support::tools::Tools;
-use crate::support::{kafka, rdkafka as client};
 
 const KEYS: usize = 10_000;
 
@@ -32,11 +32,9 @@ fn partitions(bootstrap: &str, topic: &str, count: usize) -> BTreeMap<String, i3
         .collect()
 }
 
+#[kt_needs::java]
 #[test]
 fn ten_thousand_keys_go_to_the_partitions_of_the_java_producer() {
-    if !kafka::available() {
-        return;
-    }
     let broker = Broker::start();
     let work = tempfile::tempdir().expect("a temp dir");
     let (input, count) = lines();

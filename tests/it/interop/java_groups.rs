@@ -2,7 +2,6 @@
 //! exactly_once_v2 in both group protocols (tests/kafka/WordCount.java).
 
 use crate::support::broker::{AnyBroker, Broker};
-use crate::support::kafka;
 use crate::support::tools::java_program;
 
 /// The output of the share consumers on Apache Kafka 4.3.1.
@@ -41,18 +40,14 @@ pub(super) fn count_words(bootstrap: &str, app: &str, protocol: &str, words: &[&
     run("WordCount.java", &[&[bootstrap, app, protocol, state], words].concat())
 }
 
+#[kt_needs::java]
 #[test]
 fn java_share_consumers_acknowledge_release_and_reject() {
-    if kafka::available() {
-        assert_eq!(run("ShareGroups.java", &[AnyBroker::get().bootstrap(), "life"]), SHARED);
-    }
+    assert_eq!(run("ShareGroups.java", &[AnyBroker::get().bootstrap(), "life"]), SHARED);
 }
 
 /// The counts, and the transactions that wrote them, survive a killed broker.
 fn words_are_counted_once(protocol: &str) {
-    if !kafka::available() {
-        return;
-    }
     let directory = tempfile::tempdir().expect("a temp dir");
     let data = directory.path().join("data");
     let broker = Broker::on(&data, &[]).expect("a broker");
@@ -65,11 +60,13 @@ fn words_are_counted_once(protocol: &str) {
     assert_eq!(second, "{a=3, b=3, c=1, d=1} by 8\n");
 }
 
+#[kt_needs::java]
 #[test]
 fn kafka_streams_counts_exactly_once_in_a_classic_group() {
     words_are_counted_once("classic");
 }
 
+#[kt_needs::java]
 #[test]
 fn kafka_streams_counts_exactly_once_in_a_streams_group() {
     words_are_counted_once("streams");

@@ -1,7 +1,6 @@
 //! Transactions of Kafka's Java clients (tests/kafka/Transactions.java).
 
 use crate::support::broker::Broker;
-use crate::support::kafka;
 use crate::support::tools::java_program;
 
 /// The program's output on Apache Kafka 4.3.1.
@@ -28,11 +27,9 @@ fn run(bootstrap: &str) {
     );
 }
 
+#[kt_needs::java]
 #[test]
 fn a_java_producer_commits_aborts_copies_and_is_fenced() {
-    if !kafka::available() {
-        return;
-    }
     match std::env::var("KT_TEST_BOOTSTRAP") {
         Ok(named) => run(&named),
         Err(_) => run(Broker::start().bootstrap()),
@@ -40,9 +37,8 @@ fn a_java_producer_commits_aborts_copies_and_is_fenced() {
 }
 
 /// On a broker that does not raise the epoch with each transaction (KIP-890).
+#[kt_needs::java]
 #[test]
 fn a_java_producer_does_the_same_on_an_older_broker() {
-    if kafka::available() {
-        run(Broker::with_args(&["--as-version", "3.9"]).bootstrap());
-    }
+    run(Broker::with_args(&["--as-version", "3.9"]).bootstrap());
 }

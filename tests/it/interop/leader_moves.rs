@@ -13,7 +13,7 @@ use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::{MetadataRequest, TopicName};
 use tokio::time::timeout;
 
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::process::run_kt;
 use crate::support::rdkafka as client;
 use crate::support::wire::Wire;
@@ -109,12 +109,9 @@ fn number(value: Option<&[u8]>) -> usize {
 /// The leaders of the two partitions in each round.
 const ROUNDS: [[i32; 2]; 4] = [[1, 2], [2, 1], [1, 1], [2, 2]];
 
+#[kt_needs::java]
 #[tokio::test]
 async fn consumers_follow_partitions_that_move() {
-    if !kafka::available() {
-        println!("skipped: Apache Kafka needs Java and Maven");
-        return;
-    }
     let mut cluster = TwoBrokers::start();
     let starts = [0, 1].map(|partition| {
         let partition = TopicPartition {

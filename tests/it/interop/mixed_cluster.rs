@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use crate::support::load::Load;
 use crate::support::nodes::Kind::{self, Kafka, Kt};
 use crate::support::nodes::Nodes;
-use crate::support::{SetOnDrop, is_nightly, kafka, rdkafka as client};
+use crate::support::{SetOnDrop, is_nightly, rdkafka as client};
 
 const TOPIC: &str = "mixed";
 const PARTITIONS: i32 = 6;
@@ -71,11 +71,8 @@ fn assert_survives(mix: &[Kind]) {
     );
 }
 
+#[kt_needs::java]
 #[test]
 fn kt_and_kafka_replicate_and_replace_each_other() {
-    if !kafka::available() {
-        println!("skipped: Apache Kafka needs Java and Maven");
-        return;
-    }
     mixes().iter().for_each(|mix| assert_survives(mix));
 }

@@ -8,8 +8,8 @@ use rdkafka::client::{Client, DefaultClientContext};
 use rdkafka::types::RDKafkaType;
 
 use super::Desk;
+use crate::support::tests_dir;
 use crate::support::tools::java_program;
-use crate::support::{kafka, tests_dir};
 
 fn table() -> String {
     std::fs::read_to_string(tests_dir("fixtures").join("client_settings/accepted.txt")).expect("the table")
@@ -59,11 +59,9 @@ fn kt_accepts_exactly_what_java_accepts() {
     assert!(table.lines().count() > 400);
 }
 
+#[kt_needs::java]
 #[test]
 fn the_table_is_what_java_says() {
-    if !kafka::available() {
-        return;
-    }
     let dir = tempfile::tempdir().expect("a temp dir");
     let java = java_program(dir.path(), "ClientSettings.java", &[]);
     assert_eq!(java.out(), table(), "{}", java.err());

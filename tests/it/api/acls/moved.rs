@@ -9,7 +9,7 @@ use super::granted::{ALLOW, DENY, LITERAL, PREFIXED, topic_acl};
 use super::{AUTHORIZER, text};
 use crate::api::tokens;
 use crate::support::broker::Broker;
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::wait_until;
 use crate::support::wire::Wire;
 
@@ -52,11 +52,9 @@ fn list(wire: &mut Wire) -> Vec<String> {
     rows
 }
 
+#[kt_needs::java]
 #[test]
 fn acls_move_between_kafka_and_kt() {
-    if !kafka::available() {
-        return;
-    }
     let settings = [AUTHORIZER, SUPER_USERS, SNAPSHOTS].map(|(k, v)| format!("{k}={v}"));
     let work = tempfile::tempdir().expect("a temp dir");
     let data = work.path().join("data");

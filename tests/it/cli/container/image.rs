@@ -41,23 +41,9 @@ impl Drop for Podman<'_> {
     }
 }
 
-fn can_run_containers() -> bool {
-    let works = |program: &str, words: &[&str]| {
-        let mut command = Command::new(program);
-        command.args(words).stdout(Stdio::null()).stderr(Stdio::null());
-        command.status().is_ok_and(|status| status.success())
-    };
-    let is_root = || works("test", &["-w", "/"]);
-    let has_shells = || Path::new("/bin/busybox").exists() && Path::new("/bin/bash-static").exists();
-    works("podman", &["--version"]) && works("runc", &["--version"]) && is_root() && has_shells()
-}
-
+#[kt_needs::containers]
 #[test]
 fn the_image_starts_and_passes_health_checks() {
-    if !can_run_containers() {
-        eprintln!("skipped: needs root, podman, runc, busybox-static and bash-static");
-        return;
-    }
     let dir = tempfile::tempdir().expect("a temp dir");
     let path = |name: &str| dir.path().join(name).to_str().expect("a temp dir in UTF-8").to_owned();
     let (binary, archive) = (path("kt"), path("image.tar"));

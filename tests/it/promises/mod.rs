@@ -1,0 +1,8 @@
+//! The two promises: a program that was written for a release keeps working, and what a release stored opens whole.
+//!
+//! tests/releases has what each release offered and stored, and says how to add a release.
+
+mod interface;
+mod paths;
+mod programs;
+mod stored;

@@ -1,0 +1,54 @@
+//! The public paths of each release. This module compiles as long as they exist.
+//!
+//! It names modules, items, variants, and methods without type parameters. It does not check signatures or fields. Of
+//! 703e3dd6 it has those that exist today; docs/upgrading.md tells about the others.
+
+#![allow(unused_imports, deprecated)]
+
+/// `paths!(a::b: C, d)` is `use a::b::{C, d}`.
+macro_rules! paths {
+    ($($parent:ident)::+: $($name:ident),+ $(,)?) => {
+        use $($parent)::+::{$($name as _),+};
+    };
+}
+
+/// `methods!(a::B: c, D)` names the method `a::B::c` and the constant `a::B::D`.
+macro_rules! methods {
+    ($($owner:ident)::+: $($name:ident),+ $(,)?) => {
+        const _: fn() = || {
+            use $($owner)::+ as Owner;
+            $(let _ = &Owner::$name;)+
+        };
+    };
+}
+
+mod of_703e3dd6 {
+    include!("703e3dd6.rs");
+}
+
+mod of_77549b17_through_kt {
+    #[cfg(feature = "schemas")]
+    use kt::schemas;
+    use kt::{broker, client, internal_topic, log, record, wire};
+
+    include!("77549b17/broker.rs");
+    include!("77549b17/client.rs");
+    include!("77549b17/formats.rs");
+    #[cfg(feature = "schemas")]
+    include!("77549b17/schemas.rs");
+    include!("77549b17/rest.rs");
+}
+
+mod of_77549b17_by_package {
+    use kt_broker as broker;
+    use kt_client as client;
+    use kt_formats::{internal_topic, log, record, wire};
+    #[cfg(feature = "schemas")]
+    use kt_schemas as schemas;
+
+    include!("77549b17/broker.rs");
+    include!("77549b17/client.rs");
+    include!("77549b17/formats.rs");
+    #[cfg(feature = "schemas")]
+    include!("77549b17/schemas.rs");
+}
