@@ -65,9 +65,9 @@ bench-control:
 broker *ARGS:
     cargo run --release -- broker --port 9092 {{ARGS}}
 
-# Run every tool against a temporary broker.
+# Run the everyday tools against a temporary broker.
 tour:
-    cargo run --release -- tour
+    cargo run -- tour
 
 # Run another client's tests against a kt broker. NAME is a directory of tests/compat, or all. Needs the network.
 compat NAME *ARGS:

@@ -1,0 +1,3 @@
+# shellcheck shell=bash
+echo password=secret > secrets.properties
+unset KT_BOOTSTRAP_SERVER KT_CLIENT_CONFIG
