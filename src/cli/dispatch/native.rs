@@ -54,7 +54,7 @@ enum Native {
         #[command(flatten)]
         output: OutputArgs,
     },
-    /// See every tool at work on a temporary broker, or how a cluster replaces a dead one
+    /// See the everyday tools at work on a temporary broker, or how a cluster replaces a dead one
     Tour(tour::Args),
     /// See what is wrong with a cluster, and what to do next
     Status(status::Args),

@@ -3,12 +3,12 @@
 use std::fmt::Write;
 
 use super::{multicall, native};
-use crate::ui::table::{Kind, Shape};
+use crate::ui::table::Shape;
 
 const INTRODUCTION: &str = "\
 # JSON output
 
-Every command of `kt` prints its result as data if you ask for it with `-o`:
+The commands on this page print their results as data if you ask for it with `-o`:
 
 | | |
 | --- | --- |
@@ -26,42 +26,35 @@ anything failed, the command exits with 1 and also prints the message to stderr.
 
 `kt status` and the performance tests print a single object.
 
-`verifiable-producer` and `verifiable-consumer` always print the events of Kafka's scripts, which have field names of
-their own.
+The other commands have no such result. The console producers print nothing, and the `verifiable-*` tools always print the
+events of Kafka's scripts, which have field names of their own.
 ";
 
-/// Examples by command and [`Shape::action`]. Shapes without one get a generic example.
-#[rustfmt::skip] // one per line
-const EXAMPLES: &[(&str, &str, &str)] = &[
-    ("broker", "", "kt broker --port 0 -o json | jq -r '.[].bootstrap_servers'"),
-    ("broker-api-versions", "", "kt broker-api-versions -o json | jq '.[] | select(.api == \"Produce\") | .max_version'"),
-    ("broker-ctl", "compact or retain", "kt broker-ctl compact orders -o json | jq 'map(.bytes_before - .bytes_after) | add'"),
-    ("configs", "--describe", "kt configs describe --entity-type topics --all -o json | jq '.[] | select(.name == \"retention.ms\") | {entity, value}'"),
-    ("configs", "--describe of users, clients and ips", "kt configs describe --entity-type users -o json | jq '.[] | select(.name == \"producer_byte_rate\") | {user, value}'"),
-    ("console-consumer", "", "kt console-consumer orders --stop-at-end -o jsonl | jq -r 'select(.key == \"alice\") | .value'"),
-    ("consumer-groups", "--describe", "kt consumer-groups describe --all-groups -o json | jq 'map(select(.lag > 1000)) | map(.group) | unique'"),
-    ("consumer-groups", "--describe --members", "kt consumer-groups describe billing --members -o json | jq -r '.[] | \"\\(.host) \\(.partitions)\"'"),
-    ("consumer-groups", "--describe --state", "kt consumer-groups describe --all-groups --state -o json | jq -r '.[] | select(.members == 0) | .group'"),
-    ("consumer-groups", "--list", "kt consumer-groups list -o json | jq -r '.[] | select(.state == \"Empty\") | .group'"),
-    ("consumer-groups", "--reset-offsets", "kt consumer-groups reset-offsets billing --all-topics --to-latest --dry-run -o json | jq 'map(.change) | add'"),
-    ("context list", "", "kt context list -o json | jq -r '.[] | select(.protected) | .name'"),
-    ("context show", "", "kt context show -o json | jq -r '.[].bootstrap_server'"),
-    ("dump-log", "--print-data-log or --deep-iteration", "kt dump-log --print-data-log 00000000000000000000.log -o jsonl | kt console-producer --topic restored --input-format jsonl"),
-    ("dump-log", "--verify, or of a directory", "kt dump-log --verify /var/lib/kafka -o json | jq '.[] | select(.health != \"ok\")'"),
-    ("dump-log", "without these options", "kt dump-log 00000000000000000000.log -o jsonl | jq -s 'map(.size) | add'"),
-    ("get-offsets", "", "kt get-offsets orders -o json | jq 'map(.offset) | add'"),
-    ("groups", "", "kt groups -o json | jq 'group_by(.type) | map({(.[0].type): length}) | add'"),
-    ("log-dirs", "", "kt log-dirs -o json | jq 'group_by(.broker) | map({broker: .[0].broker, bytes: (map(.size) | add)})'"),
-    ("perf-test compare", "", "kt perf-test compare before.json after.json -o json | jq -r '.[] | select(.better == \"a\") | .figure'"),
-    ("perf-test consumer", "-o json or jsonl", "kt perf-test consumer --topic orders --num-records 1000000 -o json | jq '.records_per_sec'"),
-    ("reassign-partitions", "--generate", "kt reassign-partitions generate --topics-to-move-json-file topics.json --broker-list 1,2,3 -o json | jq '{version: 1, partitions: map({topic, partition, replicas: .new_replicas})}' > plan.json"),
-    ("reassign-partitions", "--list", "kt reassign-partitions list -o json | jq length"),
-    ("reassign-partitions", "--verify", "kt reassign-partitions verify --reassignment-json-file plan.json -o json | jq 'all(.state == \"completed\")'"),
-    ("status", "", "kt status -o json | jq -r '.problems[].what'"),
-    ("topics", "--create", "kt topics create orders -o json | jq -r '.[].topic_id'"),
-    ("topics", "--describe", "kt topics describe -o json | jq '.[] | select(.leader == null) | {topic, partition}'"),
-    ("topics", "--describe --topics-with-overrides", "kt topics describe --topics-with-overrides -o json | jq -r '.[] | select(.configs[\"cleanup.policy\"] == \"compact\") | .topic'"),
-];
+/// The example of one shape.
+struct Example {
+    command: &'static str,
+    /// As in [`Shape::action`].
+    action: &'static str,
+    /// Why the test of the manual leaves it out.
+    not_run: Option<&'static str>,
+    code: &'static str,
+}
+
+fn examples() -> impl Iterator<Item = Example> {
+    include_str!("reference_examples.txt")
+        .split("\n\n")
+        .filter_map(|paragraph| {
+            let (title, rest) = paragraph.trim_end().strip_prefix('[')?.split_once('\n')?;
+            let (command, action) = title.split_once(']')?;
+            let marked = rest.strip_prefix("not run: ").and_then(|rest| rest.split_once('\n'));
+            Some(Example {
+                command,
+                action: action.trim(),
+                not_run: marked.map(|(reason, _)| reason),
+                code: marked.map_or(rest, |(_, code)| code),
+            })
+        })
+}
 
 /// All shapes with the commands that print them, sorted by command.
 pub fn shapes() -> Vec<(&'static str, &'static Shape)> {
@@ -87,9 +80,10 @@ pub fn page() -> String {
         // Writing to a string cannot fail.
         let _ = writeln!(page, "\n## `kt {command}`");
         let prints = |other: &str, shape: &Shape| all.iter().any(|(c, s)| *c == other && std::ptr::eq(*s, shape));
-        let same = all.iter().map(|(other, _)| *other).take_while(|other| *other < command);
-        let mut same = same.filter(|other| section.iter().all(|(_, shape)| prints(other, shape)));
-        if let Some(same) = same.next() {
+        // Of the commands that print the same, the one with the examples gets the tables.
+        let mut described = examples().map(|example| example.command);
+        let same = described.find(|other| section.iter().all(|(_, shape)| prints(other, shape)));
+        if let Some(same) = same.filter(|same| *same != command) {
             let _ = writeln!(page, "\nThe same as `kt {same}`.");
             continue;
         }
@@ -115,27 +109,12 @@ fn describe(page: &mut String, command: &str, shape: &Shape) {
         let meaning = c.meaning.replace('|', "\\|").replace('<', "\\<");
         let _ = writeln!(page, "| `{}` | {} | {meaning} |", c.name, c.kind.json_name());
     }
-    let _ = writeln!(page, "\n```sh\n{}\n```", example(command, shape));
-}
-
-fn example(command: &str, shape: &Shape) -> String {
-    let written = EXAMPLES
-        .iter()
-        .find(|(c, action, _)| *c == command && *action == shape.action);
-    if let Some((_, _, example)) = written {
-        return (*example).to_owned();
+    if let Some(example) = examples().find(|e| e.command == command && e.action == shape.action) {
+        if let Some(reason) = example.not_run {
+            let _ = write!(page, "\n<!-- not run: {reason} -->");
+        }
+        let _ = writeln!(page, "\n```sh\n{}\n```", example.code);
     }
-    // If there are several actions, the example shows the first one.
-    let first = shape.action.split(',').next().unwrap_or_default();
-    let options: Vec<&str> = first.split(' ').take_while(|word| word.starts_with("--")).collect();
-    let options = options.join(" ");
-    let line = format!("kt {command} {options}");
-    let filter = match shape.columns {
-        [.., last] if last.kind == Kind::Error => ".[] | select(.error)".to_owned(),
-        [first, ..] => format!(".[].{}", first.name),
-        [] => ".".to_owned(),
-    };
-    format!("{} -o json | jq '{filter}'", line.trim_end())
 }
 
 #[cfg(test)]
@@ -178,14 +157,24 @@ mod tests {
     }
 
     #[test]
+    fn every_table_has_an_example() {
+        let page = page();
+        assert_eq!(page.matches("| field |").count(), page.matches("```sh").count());
+    }
+
+    #[test]
     fn examples_belong_to_a_shape_and_use_its_fields() {
-        for (command, action, example) in EXAMPLES {
+        for Example {
+            command, action, code, ..
+        } in examples()
+        {
             let all = shapes();
-            let found = all.iter().find(|(c, shape)| c == command && shape.action == *action);
+            let found = all.iter().find(|(c, shape)| *c == command && shape.action == action);
             let (_, shape) = found.unwrap_or_else(|| panic!("no shape for {command} {action}"));
-            let jq = example.split_once("jq ").map_or("", |(_, jq)| jq);
+            let jq = code.split_once("jq ").and_then(|(_, rest)| rest.split('\'').nth(1));
+            let jq = jq.unwrap_or_default();
             for field in fields(jq) {
-                assert!(shape.columns.iter().any(|c| c.name == field), "{example}: {field}");
+                assert!(shape.columns.iter().any(|c| c.name == field), "{code}: {field}");
             }
         }
         assert_eq!(fields(".[] | select(.a.b > 1) | {x: .c}"), ["a", "c"]);

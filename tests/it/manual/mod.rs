@@ -104,7 +104,11 @@ fn every_variable_is_explained() {
     find_variables(&root().join("src"), &name, &mut variables);
     assert!(variables.contains("KT_PAGER") && variables.contains("NO_COLOR"));
     let pages = ["docs/configuration.md", "docs/development.md"].map(|path| Page::read(root().join(path)));
-    let mentions = |page: &Page, name: &str| ["`", "="].iter().any(|end| page.text.contains(&format!("`{name}{end}")));
+    let mentions = |page: &Page, name: &str| {
+        ["`", "="]
+            .iter()
+            .any(|end| page.text.contains(&format!("`{name}{end}")))
+    };
     variables.retain(|name| !pages.iter().any(|page| mentions(page, name)));
     assert!(variables.is_empty(), "docs/configuration.md lacks {variables:?}");
 }

@@ -98,16 +98,30 @@ pub fn run(page: &Page) -> Result<(), String> {
         return Ok(());
     }
     let prepare = |name: &str| fs::read_to_string(tests_dir("it/manual/prepare").join(format!("{name}.sh")));
-    let (all, own) = (prepare("all").expect("all.sh"), prepare(page.name()).unwrap_or_default());
+    let (all, own) = (
+        prepare("all").expect("all.sh"),
+        prepare(page.name()).unwrap_or_default(),
+    );
     let options = own.lines().find_map(|line| line.strip_prefix("# kt dev: "));
-    fs::write(home.join("page.sh"), format!("set -euxo pipefail\n{all}{own}{commands}")).expect("a script");
+    fs::write(
+        home.join("page.sh"),
+        format!("set -euxo pipefail\n{all}{own}{commands}"),
+    )
+    .expect("a script");
 
     let system = env::var_os("PATH").unwrap_or_default();
     let first = [home.join(".local/bin"), kt().parent().expect("a directory").to_owned()];
     let path = env::join_paths(first.into_iter().chain(env::split_paths(&system))).expect("a PATH");
     let log = fs::File::create(home.join("page.log")).expect("a log");
     let child = Command::new(kt())
-        .args(["dev", "--data-dir", "cluster", "--control", "127.0.0.1:0", "--schema-registry"])
+        .args([
+            "dev",
+            "--data-dir",
+            "cluster",
+            "--control",
+            "127.0.0.1:0",
+            "--schema-registry",
+        ])
         .args(options.unwrap_or_default().split_whitespace())
         .args(["--", "bash", "page.sh"])
         .current_dir(home)
@@ -136,6 +150,9 @@ fn a_failure_inside_a_pipe_fails_the_page_and_names_its_block() {
         text: "# Broken\n\n```sh\nkt topics describe no-such-topic | cat\nkt topics list\n```\n".to_owned(),
     };
     let error = run(&page).expect_err("the topic does not exist");
-    assert!(error.contains("broken.md:3: kt topics describe no-such-topic"), "{error}");
+    assert!(
+        error.contains("broken.md:3: kt topics describe no-such-topic"),
+        "{error}"
+    );
     assert!(!error.contains("kt topics list"), "{error}");
 }

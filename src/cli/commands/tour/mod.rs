@@ -10,7 +10,8 @@ use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 
 use super::broker::{ClusterArgs, start};
-use crate::connect::BOOTSTRAP_VARIABLE;
+use super::broker_ctl::CONTROL_VARIABLE;
+use crate::connect::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
 use crate::{CliError, CliResult, Ui};
 use kt_broker::Cluster;
 use kt_broker::control::{Answer, Command as Control, View};
@@ -33,7 +34,7 @@ const fn step(description: &'static str, words: &'static [&'static str]) -> Step
 /// What a tour is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum Subject {
-    /// Every tool once.
+    /// Topics, records, groups, settings, performance and files.
     Tools,
     /// Three brokers, one of which dies and comes back.
     Replication,
@@ -131,6 +132,9 @@ impl Tour<'_> {
         let mut child = Command::new(std::env::current_exe()?)
             .args(&words)
             .env(BOOTSTRAP_VARIABLE, self.cluster.bootstrap_servers())
+            // These belong to another cluster, whose nodes the tour must not kill.
+            .env_remove(CONFIG_VARIABLE)
+            .env_remove(CONTROL_VARIABLE)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .kill_on_drop(true)

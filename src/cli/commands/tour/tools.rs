@@ -1,4 +1,4 @@
-//! `kt tour`: every tool once.
+//! `kt tour`: the everyday tools, once each.
 
 use super::{Step, step};
 

@@ -36,4 +36,4 @@ exec 3> >(kt console-producer payments --atomic --timeout 0 --command-property t
     --command-property transaction.timeout.ms=600000)
 echo paid >&3
 kt console-consumer payments --partition 0 --offset 0 --max-messages 1
-exec 4> >(kt broker --port 0 --until-eof)
+exec 4> >(kt broker --port 0 --data-dir listed --until-eof)
