@@ -1,0 +1,2 @@
+# shellcheck shell=bash
+# kt dev: --nodes 3
