@@ -19,7 +19,7 @@ The commands on this page print their results as data if you ask for it with `-o
 | `-o kafka` | the text of Kafka's script, the default in pipes and files |
 
 Field names do not change between releases, but there may be new ones. A field that does not apply is `null`.
-Warnings and progress go to stderr.
+Warnings and progress go to stderr. In CSV, text that a spreadsheet would take for a formula gets a `'` before it.
 
 Commands that change something print a row for each thing they changed, and `error` says why a change failed. If
 anything failed, the command exits with 1 and also prints the message to stderr.
