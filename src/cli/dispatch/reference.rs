@@ -75,15 +75,20 @@ pub fn is_registered(shape: &'static Shape) -> bool {
 pub fn page() -> String {
     let mut page = INTRODUCTION.to_owned();
     let all = shapes();
+    let prints = |other: &str, shape: &Shape| all.iter().any(|(c, s)| *c == other && std::ptr::eq(*s, shape));
+    // Of the commands that print the same, the one with the examples gets the tables, and the others follow it.
+    let mut sections = Vec::new();
     for section in all.chunk_by(|a, b| a.0 == b.0) {
+        let mut described = examples().map(|example| example.command);
+        let same = described.find(|other| section.iter().all(|(_, shape)| prints(other, shape)));
+        sections.push((same.unwrap_or(section[0].0), section));
+    }
+    sections.sort_by_key(|(same, section)| (*same, *same != section[0].0));
+    for (same, section) in sections {
         let command = section[0].0;
         // Writing to a string cannot fail.
         let _ = writeln!(page, "\n## `kt {command}`");
-        let prints = |other: &str, shape: &Shape| all.iter().any(|(c, s)| *c == other && std::ptr::eq(*s, shape));
-        // Of the commands that print the same, the one with the examples gets the tables.
-        let mut described = examples().map(|example| example.command);
-        let same = described.find(|other| section.iter().all(|(_, shape)| prints(other, shape)));
-        if let Some(same) = same.filter(|same| *same != command) {
+        if same != command {
             let _ = writeln!(page, "\nThe same as `kt {same}`.");
             continue;
         }
