@@ -13,6 +13,7 @@ fn main() {
     for (name, found) in [
         ("JAVA", java),
         ("KERBEROS", java && kerberos),
+        ("JQ", ["jq", "curl"].into_iter().all(is_installed)),
         ("BROWSER", browsers.into_iter().any(is_installed)),
         ("CONTAINERS", containers && succeeds("test", &["-w", "/"])),
     ] {

@@ -18,6 +18,12 @@ pub fn kerberos(_: TokenStream, test: TokenStream) -> TokenStream {
     ignore_unless(env!("HAS_KERBEROS"), what, test)
 }
 
+/// The test runs shell commands with `jq` and `curl`.
+#[proc_macro_attribute]
+pub fn jq(_: TokenStream, test: TokenStream) -> TokenStream {
+    ignore_unless(env!("HAS_JQ"), "jq and curl", test)
+}
+
 /// The test opens a page.
 #[proc_macro_attribute]
 pub fn browser(_: TokenStream, test: TokenStream) -> TokenStream {

@@ -35,6 +35,7 @@ fn the_examples_work() {
     run_pages(|page| !needs_jq_or_curl(page));
 }
 
+#[kt_needs::jq]
 #[test]
 fn the_examples_with_jq_and_curl_work() {
     run_pages(needs_jq_or_curl);
