@@ -14,6 +14,7 @@ pub mod properties;
 pub mod record;
 mod tasks;
 pub mod text;
+pub mod topic_name;
 mod topic_partition;
 pub mod wire;
 

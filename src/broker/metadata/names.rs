@@ -3,38 +3,14 @@
 use std::ops::Bound;
 
 use super::{MetadataImage, RequestError};
+use kt_formats::topic_name;
 use kt_formats::wire::ErrorCode;
 
-const MAX_NAME_LENGTH: usize = 249;
-
-pub const GROUP_METADATA: &str = "__consumer_offsets";
-pub const TRANSACTION_STATE: &str = "__transaction_state";
-pub const SHARE_GROUP_STATE: &str = "__share_group_state";
-pub const CLUSTER_METADATA: &str = "__cluster_metadata";
-
-/// Whether the topic belongs to one of Kafka's coordinators.
-pub fn is_internal(name: &str) -> bool {
-    matches!(name, GROUP_METADATA | TRANSACTION_STATE | SHARE_GROUP_STATE)
-}
+pub use kt_formats::topic_name::{CLUSTER_METADATA, GROUP_METADATA, SHARE_GROUP_STATE, TRANSACTION_STATE, is_internal};
 
 /// Checks a topic name. The messages are Kafka's.
 pub fn validate(name: &str) -> Result<(), RequestError> {
-    let legal = |c: u8| c.is_ascii_alphanumeric() || matches!(c, b'.' | b'_' | b'-');
-    let problem = match name {
-        "" => "the empty string is not allowed".to_owned(),
-        "." | ".." => format!("'{name}' is not allowed"),
-        _ if name.len() > MAX_NAME_LENGTH => {
-            format!("the length of '{name}' is longer than the max allowed length {MAX_NAME_LENGTH}")
-        }
-        _ if !name.bytes().all(legal) => {
-            format!("'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'")
-        }
-        _ => return Ok(()),
-    };
-    Err(RequestError::new(
-        ErrorCode::INVALID_TOPIC_EXCEPTION,
-        format!("Topic name is invalid: {problem}"),
-    ))
+    topic_name::validate(name).map_err(|why| RequestError::new(ErrorCode::INVALID_TOPIC_EXCEPTION, why))
 }
 
 /// Rejects a name that differs from an existing one only in `.` and `_`, because metric names do not distinguish them.

@@ -4,6 +4,8 @@ use fancy_regex::{Regex, RegexBuilder};
 
 use super::pattern::translate;
 
+pub use kt_formats::topic_name::is_internal;
+
 /// How often a pattern may go back in one text. Java has no limit, and would take hours over some patterns.
 const MAX_STEPS: usize = 20_000_000;
 
@@ -184,14 +186,6 @@ impl TopicFilter {
     pub fn allows(&self, topic: &str, exclude_internal: bool) -> bool {
         self.try_allows(topic, exclude_internal).unwrap_or(false)
     }
-}
-
-/// Kafka's `Topic.isInternal`.
-pub fn is_internal(topic: &str) -> bool {
-    matches!(
-        topic,
-        "__consumer_offsets" | "__transaction_state" | "__share_group_state"
-    )
 }
 
 #[cfg(test)]

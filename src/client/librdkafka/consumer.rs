@@ -61,8 +61,8 @@ pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
 pub fn exclude_internal_topics(config: &mut DataConfig) {
     let excludes = config.props.get("exclude.internal.topics");
     if excludes.is_none_or(|v| v.eq_ignore_ascii_case("true")) {
-        let internal = "^__consumer_offsets$,^__transaction_state$,^__share_group_state$";
-        config.rdkafka.set("topic.blacklist", internal);
+        let internal = kt_formats::topic_name::INTERNAL.map(|name| format!("^{name}$"));
+        config.rdkafka.set("topic.blacklist", internal.join(","));
     }
 }
 

@@ -96,19 +96,7 @@ async fn with_timeout<T>(seconds: u64, call: impl Future<Output = T>) -> CliResu
 
 /// Kafka's `Topic.validate`.
 fn validate_topic(name: &str) -> CliResult {
-    let is_legal = |b: u8| b.is_ascii_alphanumeric() || b"._-".contains(&b);
-    let why = match name {
-        "" => "the empty string is not allowed".to_string(),
-        "." | ".." => format!("'{name}' is not allowed"),
-        _ if name.encode_utf16().count() > 249 => {
-            format!("the length of '{name}' is longer than the max allowed length 249")
-        }
-        _ if !name.bytes().all(is_legal) => {
-            format!("'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'")
-        }
-        _ => return Ok(()),
-    };
-    Err(CliError::illegal_argument(format!("Topic name is invalid: {why}")))
+    kt_formats::topic_name::validate(name).map_err(CliError::illegal_argument)
 }
 
 fn is_unsupported(e: &ApiError) -> bool {
