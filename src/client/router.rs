@@ -15,8 +15,8 @@ use super::changes::{Changes, is_change};
 use super::waits::{self, Wait};
 use bytes::{Bytes, BytesMut};
 use futures_util::future::BoxFuture;
+use kt_formats::Backoff;
 use kt_formats::wire::protocol::{Request, VersionRange};
-use rand::RngExt;
 use tokio::time::Instant;
 
 use super::config::ClientConfig;
@@ -139,7 +139,7 @@ impl Router {
                 // If a node refused, the next call returns its error.
                 _ => return reach::reached(),
             }
-            backoff.wait(Instant::now() + FOREVER).await;
+            back_off(&mut backoff, Instant::now() + FOREVER).await;
         }
     }
 
@@ -188,7 +188,7 @@ impl Router {
                 Some(Err(e)) if !e.is_retriable() => return Err(e),
                 Some(Err(_)) => {}
             }
-            if !backoff.wait(spec.deadline).await {
+            if !back_off(&mut backoff, spec.deadline).await {
                 return Err(no_node());
             }
         }
@@ -402,7 +402,7 @@ impl Attempts {
             return Err(error);
         };
         self.tries = self.tries.saturating_add(1);
-        if self.tries > max_retries || !self.backoff.wait(self.spec.deadline).await {
+        if self.tries > max_retries || !back_off(&mut self.backoff, self.spec.deadline).await {
             return Err(self.timed_out(error));
         }
         Ok(())
@@ -422,40 +422,18 @@ impl Attempts {
             self.spec.name,
             now + left,
             self.tries,
-            now + self.backoff.next_ms(),
+            now + self.backoff.due().as_millis(),
             self.tries
         ))
         .caused_by(cause)
     }
 }
 
-/// Exponential backoff with Kafka's factor of 2 and 20% jitter.
-#[derive(Debug)]
-struct Backoff {
-    next: Duration,
-    max: Duration,
-}
-
-impl Backoff {
-    fn new(first: Duration, max: Duration) -> Self {
-        Self {
-            next: first.min(max),
-            max,
-        }
-    }
-
-    fn next_ms(&self) -> u128 {
-        self.next.as_millis()
-    }
-
-    /// Sleeps until the next attempt is due. Returns `false` if the deadline comes first.
-    async fn wait(&mut self, deadline: Instant) -> bool {
-        let pause = self.next.mul_f64(rand::rng().random_range(0.8..=1.2)).min(self.max);
-        self.next = (self.next * 2).min(self.max);
-        let until = Instant::now() + pause;
-        tokio::time::sleep_until(until.min(deadline)).await;
-        until < deadline
-    }
+/// Sleeps until the next attempt is due. Returns `false` if the deadline comes first.
+async fn back_off(backoff: &mut Backoff, deadline: Instant) -> bool {
+    let until = Instant::now() + backoff.take_jittered();
+    tokio::time::sleep_until(until.min(deadline)).await;
+    until < deadline
 }
 
 /// Returns the future's output, or `None` at the deadline.

@@ -2,6 +2,7 @@
 //! features that determine which of them a cluster uses.
 #![warn(unused_crate_dependencies)]
 
+mod backoff;
 pub mod features;
 pub mod files;
 mod fuzz_rounds;
@@ -21,6 +22,7 @@ pub mod wire;
 // It is a dependency only to choose the zlib of flate2.
 use libz_sys as _;
 
+pub use backoff::Backoff;
 #[doc(hidden)]
 pub use fuzz_rounds::fuzz_rounds;
 pub use java_duration::java_duration_ms;

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use crate::api::Dispatch;
 use crate::api::request::RequestContext;
 use crate::net::response::Response;
-use crate::tasks::backoff::Backoff;
+use kt_formats::Backoff;
 use kt_formats::wire::ErrorCode;
 
 /// How long to look for an active controller before the client has to try again.

@@ -18,8 +18,8 @@ use crate::metadata::bootstrap::{FEATURES, KRAFT_VERSION};
 use crate::metadata::{MetadataImage, RequestError};
 use crate::node::Node;
 use crate::replica::ReplicaManager;
-use crate::tasks::backoff::Backoff;
 use crate::tasks::planted::{Bug, is_planted};
+use kt_formats::Backoff;
 use kt_formats::wire::ErrorCode;
 
 /// The longest pause before a failed registration or heartbeat is repeated.

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use kt_formats::Backoff;
 use kt_formats::wire::http;
 use kt_formats::wire::tls::TlsMaterial;
 use serde_json::Value;
@@ -28,8 +29,8 @@ impl Retries {
     fn pause(&self, failures: u32, elapsed: Duration) -> Option<Duration> {
         match *self {
             Self::Doubling { first, limit } => {
-                let pause = first.saturating_mul(2_u32.saturating_pow(failures - 1));
-                Some(pause.min(limit.saturating_sub(elapsed))).filter(|pause| !pause.is_zero())
+                let pause = Backoff::new(first, limit.saturating_sub(elapsed)).before(failures - 1);
+                Some(pause).filter(|pause| !pause.is_zero())
             }
             Self::Counted { retries, pause } => (failures <= retries).then_some(pause),
         }

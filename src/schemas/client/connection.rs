@@ -10,6 +10,7 @@ use ureq::http::{HeaderName, HeaderValue};
 use super::login::Login;
 use super::settings::{PREFIX, URL};
 use super::{ClientError, Settings};
+use kt_formats::Backoff;
 
 /// The settings that are obeyed. Each may also begin with [`PREFIX`].
 const OBEYED: [&str; 18] = [
@@ -68,8 +69,7 @@ impl Default for Retries {
 impl Retries {
     /// The longest wait before a retry, counted from 0. The client waits a random part of it.
     pub fn longest_wait(&self, retry: u32) -> Duration {
-        let doubled = self.first_wait.saturating_mul(2_u32.saturating_pow(retry));
-        doubled.min(self.longest_wait)
+        Backoff::new(self.first_wait, self.longest_wait).before(retry)
     }
 }
 

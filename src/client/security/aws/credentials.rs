@@ -3,6 +3,7 @@
 
 use std::time::{Duration, Instant};
 
+use kt_formats::Backoff;
 use kt_formats::wire::jaas::JaasEntry;
 use parking_lot::Mutex;
 use pollster::block_on;
@@ -164,9 +165,7 @@ impl Chain {
                 all.reasons.extend(failures.reasons);
                 return found;
             }
-            let backoff = FIRST_BACKOFF
-                .saturating_mul(2_u32.saturating_pow(retries))
-                .min(self.max_backoff);
+            let backoff = Backoff::new(FIRST_BACKOFF, self.max_backoff).before(retries);
             std::thread::sleep(backoff.mul_f64(rand::random()));
             retries += 1;
         }
