@@ -1,7 +1,22 @@
 //! Hashes passwords into keys: PBKDF2 (RFC 8018) and the older derivation of PKCS#12 (RFC 7292, appendix B).
 
-use ring::digest::{Context, SHA1_FOR_LEGACY_USE_ONLY, SHA256, SHA384, SHA512, SHA512_256};
+use hmac::{Hmac, KeyInit, Mac};
 use sha2::Digest;
+
+/// Evaluates an expression in which the given name stands for the type of a [`Hash`].
+macro_rules! with_digest {
+    ($hash:expr, $name:ident => $body:expr) => {
+        with_digest!($hash, $name => $body, Sha1: sha1, Sha224: sha2, Sha256: sha2, Sha384: sha2, Sha512: sha2, Sha512_256: sha2)
+    };
+    ($hash:expr, $name:ident => $body:expr, $($kind:ident: $package:ident),+) => {
+        match $hash {
+            $(Hash::$kind => {
+                type $name = $package::$kind;
+                $body
+            })+
+        }
+    };
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Hash {
@@ -26,21 +41,6 @@ pub(super) enum Purpose {
     Key = 1,
     Iv = 2,
     Mac = 3,
-}
-
-/// HMAC with one key.
-#[derive(Debug)]
-pub(super) struct Hmac {
-    hash: Hash,
-    inner: Vec<u8>,
-    outer: Vec<u8>,
-}
-
-impl Hmac {
-    pub fn sign(&self, data: &[u8]) -> Vec<u8> {
-        let inner = self.hash.digest(&[&self.inner, data]);
-        self.hash.digest(&[&self.outer, &inner])
-    }
 }
 
 impl Hash {
@@ -74,17 +74,7 @@ impl Hash {
     }
 
     fn digest(self, parts: &[&[u8]]) -> Vec<u8> {
-        let algorithm = match self {
-            Self::Sha1 => &SHA1_FOR_LEGACY_USE_ONLY,
-            Self::Sha224 => return sha2::Sha224::digest(parts.concat()).to_vec(),
-            Self::Sha256 => &SHA256,
-            Self::Sha384 => &SHA384,
-            Self::Sha512 => &SHA512,
-            Self::Sha512_256 => &SHA512_256,
-        };
-        let mut context = Context::new(algorithm);
-        parts.iter().for_each(|part| context.update(part));
-        context.finish().as_ref().to_vec()
+        with_digest!(self, D => D::digest(parts.concat()).to_vec())
     }
 
     const fn block_len(self) -> usize {
@@ -94,35 +84,16 @@ impl Hash {
         }
     }
 
-    pub fn hmac(self, key: &[u8]) -> Hmac {
-        let mut block = match key.len() > self.block_len() {
-            true => self.digest(&[key]),
-            false => key.to_vec(),
-        };
-        block.resize(self.block_len(), 0);
-        Hmac {
-            hash: self,
-            inner: block.iter().map(|b| b ^ 0x36).collect(),
-            outer: block.iter().map(|b| b ^ 0x5c).collect(),
-        }
+    pub fn hmac(self, key: &[u8], data: &[u8]) -> Vec<u8> {
+        with_digest!(self, D => {
+            let hmac = Hmac::<D>::new_from_slice(key).expect("HMAC takes keys of any length");
+            hmac.chain_update(data).finalize().into_bytes().to_vec()
+        })
     }
 
     pub fn pbkdf2(self, password: &[u8], salt: Salt<'_>, len: usize) -> Vec<u8> {
-        let hmac = self.hmac(password);
-        let mut key = Vec::new();
-        for block in 1u32.. {
-            if key.len() >= len {
-                break;
-            }
-            let mut round = hmac.sign(&[salt.bytes, &block.to_be_bytes()].concat());
-            let mut sum = round.clone();
-            for _ in 1..salt.iterations {
-                round = hmac.sign(&round);
-                sum.iter_mut().zip(&round).for_each(|(sum, byte)| *sum ^= byte);
-            }
-            key.extend(sum);
-        }
-        key.truncate(len);
+        let mut key = vec![0; len];
+        with_digest!(self, D => pbkdf2::pbkdf2_hmac::<D>(password, salt.bytes, salt.iterations, &mut key));
         key
     }
 

@@ -152,7 +152,7 @@ impl Reader {
             (hash, key.unwrap_or_default())
         };
         let hash = hash.ok_or_else(|| PbeError::Unsupported(der::dotted(kind.0)))?;
-        match hash.hmac(&key).sign(data) == digest {
+        match hash.hmac(&key, data) == digest {
             true => Ok(()),
             false => Err(PbeError::WrongPassword),
         }

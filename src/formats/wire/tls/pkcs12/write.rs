@@ -89,7 +89,7 @@ fn store(safes: &[Vec<u8>], password: &Password) -> Vec<u8> {
         },
         32,
     );
-    let digest = encode(OCTET_STRING, &Hash::Sha256.hmac(&key).sign(&safes));
+    let digest = encode(OCTET_STRING, &Hash::Sha256.hmac(&key, &safes));
     let mac = sequence(&[
         &sequence(&[&sequence(&[&encode(OID, SHA256), &[0x05, 0]]), &digest]),
         &encode(OCTET_STRING, &bytes),
