@@ -32,9 +32,11 @@ pub use kt_cli::scripts::{
     topics, transactions, verifiable_consumer, verifiable_producer, verifiable_share_consumer,
 };
 #[doc(hidden)]
-pub use kt_cli::shared::{feature_levels, group_tools, lag};
+pub use kt_cli::shared::{feature_levels, group_tools};
 #[doc(hidden)]
 pub use kt_cli::ui::{error, layout, table, terminal};
+#[doc(hidden)]
+pub use kt_ops::lag;
 
 #[doc(hidden)]
 pub mod compat {

@@ -1,4 +1,7 @@
 //! What `kt` can do with a cluster, without a terminal or a command line. Commands parse, call this, and print.
 #![warn(unused_crate_dependencies)]
 
+pub mod health;
+pub mod lag;
 pub mod records;
+pub mod status;

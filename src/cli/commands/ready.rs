@@ -9,7 +9,6 @@ use crate::args::time::parse_duration;
 use crate::connect::patience::{self, MAX_LIMIT};
 use crate::connect::{Access, ServerArgs, Target};
 use crate::process::shutdown::{self, ShutdownSignal};
-use crate::shared::health::{self, Quorum};
 use crate::ui::count;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
@@ -20,6 +19,7 @@ use kt_client::probe::{Finding, Servers};
 use kt_client::produce::OutgoingRecord;
 use kt_client::{ApiError, ConnectConfig, needs, waits};
 use kt_formats::TopicPartition;
+use kt_ops::health::{self, Quorum};
 
 #[derive(Debug, clap::Args)]
 pub struct Args {

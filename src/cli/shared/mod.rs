@@ -2,8 +2,6 @@
 
 pub mod feature_levels;
 pub mod group_tools;
-pub(crate) mod health;
 pub(crate) mod json_layouts;
-pub mod lag;
 pub mod plan_file;
 pub mod verifiable_events;

@@ -1,7 +1,5 @@
 //! `kt status`: what is wrong with a cluster, and what to do next. The first command in an incident.
 
-mod disks;
-mod gather;
 mod report;
 
 use std::time::Duration;
@@ -10,6 +8,7 @@ use crate::args::time::parse_duration;
 use crate::connect::{Access, ServerArgs, patience};
 use crate::ui::Format;
 use crate::{CliError, CliResult, Ui};
+use kt_ops::status;
 pub use report::STATUS;
 
 #[derive(Debug, clap::Args)]
@@ -38,10 +37,10 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let target = args.server.choose(ui)?.open(ui, Access::Read)?;
     let admin = target.admin(ui).await?;
     loop {
-        let status = gather::Status {
+        let status = status::Status {
             servers: target.bootstrap_servers().to_owned(),
             chosen_by: target.source().to_string(),
-            ..gather::status(&admin, patience::given(&ui.common)?).await?
+            ..status::status(&admin, patience::given(&ui.common)?).await?
         };
         let problems = report::problems(&status);
         if args.watch.is_some() && ui.out_is_terminal() {

@@ -2,14 +2,14 @@
 
 use serde_json::json;
 
-use super::disks::Disk;
-use super::gather::Status;
 use crate::args::time::short_duration;
-use crate::shared::health::Quorum;
 use crate::ui::table::{self, Shape};
 use crate::ui::{Format, count};
 use crate::{CliError, CliResult, Ui};
 use kt_client::waits::{self, brief};
+use kt_ops::health::Quorum;
+use kt_ops::status::Status;
+use kt_ops::status::disks::Disk;
 
 /// How many groups, disks and topics the text shows.
 const MAX_ITEMS: usize = 5;

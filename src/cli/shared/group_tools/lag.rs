@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 
-use crate::shared::lag::record_ages;
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
+use kt_ops::lag::record_ages;
 
 /// A committed offset, and how many records follow it.
 #[derive(Clone, Debug)]

@@ -1,12 +1,13 @@
 //! Asks the cluster for everything that `kt status` reports. Independent questions are asked at the same time.
 
+pub mod disks;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
-use super::disks::{self, Disks};
-use crate::CliResult;
-use crate::shared::health::{self, Quorum};
-use crate::shared::lag::record_ages;
+use crate::health::{self, Quorum};
+use crate::lag::record_ages;
+use disks::Disks;
 use kt_client::ApiError;
 use kt_client::admin::{
     Admin, ConfigResource, ConfigSource, DescribeClusterOptions, DescribeConfigsOptions, GroupState, GroupType,
@@ -76,7 +77,7 @@ pub struct GroupLag {
 ///
 /// # Errors
 /// The cluster or its topics cannot be described. Other failures leave out a part of the status.
-pub async fn status(admin: &Admin, wait: Option<Duration>) -> CliResult<Status> {
+pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, ApiError> {
     let (cluster, topics) = tokio::join!(
         admin.describe_cluster(DescribeClusterOptions::default()),
         describe_all(admin)
