@@ -2,7 +2,7 @@
 //!
 //! ```no_run
 //! # async fn example() -> std::io::Result<()> {
-//! use crate::Cluster;
+//! use kt_broker::Cluster;
 //!
 //! let cluster = Cluster::builder().topic("orders", 3).start().await?;
 //! println!("bootstrap.servers={}", cluster.bootstrap_servers());
