@@ -48,9 +48,11 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         .env("BOOTSTRAP_SERVERS", &servers)
         .env(CONFIG_VARIABLE, config_file.path())
         .kill_on_drop(true);
-    if let Some(address) = control {
-        command.env(CONTROL_VARIABLE, address.to_string());
-    }
+    match control {
+        Some(address) => command.env(CONTROL_VARIABLE, address.to_string()),
+        // An inherited address would belong to another cluster.
+        None => command.env_remove(CONTROL_VARIABLE),
+    };
     if let Some(url) = broker::schema_registry_url(&cluster) {
         command.env("SCHEMA_REGISTRY_URL", url);
     }
