@@ -31,8 +31,11 @@ impl Pattern {
         Self(Arc::new(matches))
     }
 
-    /// Returns the names that match now, sorted.
-    pub(super) async fn find(&self, admin: &Admin, props: &Properties) -> Result<Vec<String>, ApiError> {
+    /// Returns the names that match now, sorted. `props` are a consumer's.
+    ///
+    /// # Errors
+    /// The cluster does not answer, or the pattern cannot decide.
+    pub async fn find(&self, admin: &Admin, props: &Properties) -> Result<Vec<String>, ApiError> {
         let excludes = props.get("exclude.internal.topics");
         let with_internal = excludes.is_some_and(|v| v.eq_ignore_ascii_case("false"));
         let mut names = Vec::new();

@@ -136,6 +136,7 @@ fn a_pattern_has_javas_syntax_and_leaves_out_internal_topics() {
             let out = b.ok(&format!("console-consumer --include {pattern} {how}"), "");
             assert_eq!(out.lines().collect::<Vec<_>>(), expected, "{pattern} {how}");
         }
+        b.ok(&format!("perf-test consumer --include {pattern} --num-records 1"), "");
     }
 }
 

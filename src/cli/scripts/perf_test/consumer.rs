@@ -14,14 +14,17 @@ use crate::args::key_values;
 use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::java::date_format::JavaDateFormat;
+use crate::java::regex::JavaRegex;
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, runs};
+use kt_client::admin::Admin;
 use kt_client::fetch::membership::{Change, Member};
 use kt_client::fetch::{FetchSettings, Fetched, Fetcher};
 use kt_client::props::Properties;
-use kt_client::{ApiError, topic_name};
+use kt_client::{ApiError, ConnectConfig, topic_name};
 use kt_formats::TopicPartition;
 use kt_formats::record::RecordError;
+use kt_ops::records::Pattern;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-consumer-perf-test",
@@ -117,27 +120,27 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     if test.interval_ms <= 0 {
         return Err(CliError::failed("Reporting interval must be greater than 0."));
     }
-    let topic = match (opts.value(opt::TOPIC)?, opts.value(opt::INCLUDE)?) {
-        (Some(topic), _) => topic.to_owned(),
-        (None, pattern) => format!("^({})$", pattern.unwrap_or_default()),
+    let topics = match (opts.value(opt::TOPIC)?, opts.value(opt::INCLUDE)?) {
+        (Some(topic), _) => vec![topic.to_owned()],
+        (None, pattern) => matching_topics(&props, pattern.unwrap_or_default()).await?,
     };
     check_names(&props, opts.value(opt::TOPIC)?)?;
     if let Some(extensions) = extensions {
-        let (test, props, topic) = (&test, &props, topic.as_str());
+        let (test, props, topics) = (&test, &props, topics.as_slice());
         return consumer_extensions::run(
             ui,
             consumer_extensions::Job {
                 opts,
                 test,
                 props,
-                topic,
+                topics,
                 extensions,
             },
         )
         .await;
     }
     let (start, started) = (Local::now(), Instant::now());
-    let mut reader = Reader::join(&props, &topic).map_err(|e| construction_error("consumer", e))?;
+    let mut reader = Reader::join(&props, &topics).map_err(|e| construction_error("consumer", e))?;
     let mut recorder = Recorder::new("consumer");
     let read = test.consume(ui, &mut reader, &mut recorder).await?;
     let (end, elapsed) = (Local::now(), started.elapsed());
@@ -191,6 +194,16 @@ fn check(ui: &mut Ui, opts: &Parsed) -> CliResult {
         }
     }
     Ok(())
+}
+
+/// The topics that match `--include` when the test begins.
+async fn matching_topics(props: &Properties, pattern: &str) -> CliResult<Vec<String>> {
+    let invalid = |why| CliError::failed(format!("--include '{pattern}' is not a regular expression: {why}"));
+    let regex = JavaRegex::new(pattern).map_err(invalid)?;
+    let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;
+    Ok(Pattern::new(move |name| regex.try_matches(name))
+        .find(&admin, props)
+        .await?)
 }
 
 /// Returns the errors of Java's consumer for an empty group id and for illegal topic names.
@@ -270,11 +283,12 @@ pub(super) enum Event {
 }
 
 impl Reader {
-    /// Joins the group in `props` and subscribes to a topic, or to all that match if `topic` starts with `^`.
-    pub(super) fn join(props: &Properties, topic: &str) -> Result<Self, ApiError> {
+    /// Joins the group in `props` and subscribes to topics.
+    pub(super) fn join(props: &Properties, topics: &[String]) -> Result<Self, ApiError> {
+        let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
         let settings = FetchSettings::from_props(props);
         Ok(Self {
-            member: Member::join(props, &[topic], settings.reset)?,
+            member: Member::join(props, &topics, settings.reset)?,
             fetcher: None,
             fetches: Fetches::default(),
             joining: Instant::now(),

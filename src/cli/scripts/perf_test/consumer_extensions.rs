@@ -104,7 +104,7 @@ pub(super) struct Job<'a> {
     pub opts: &'a Parsed,
     pub test: &'a Test,
     pub props: &'a Properties,
-    pub topic: &'a str,
+    pub topics: &'a [String],
     pub extensions: ExtensionOptions,
 }
 
@@ -117,7 +117,7 @@ pub(super) async fn run(ui: &mut Ui, job: Job<'_>) -> CliResult {
         opts,
         test,
         props,
-        topic,
+        topics,
         extensions,
     } = job;
     let wanted = match (opts.has(opt::NUM_RECORDS) || opts.has(opt::MESSAGES), test.wanted()) {
@@ -142,7 +142,7 @@ pub(super) async fn run(ui: &mut Ui, job: Job<'_>) -> CliResult {
         if let (Some(id), true) = (props.get("client.id").map(str::to_owned), extensions.clients > 1) {
             props.set("client.id", format!("{id}-{}", index + 1));
         }
-        let reader = Reader::join(&props, topic).map_err(|e| construction_error("consumer", e))?;
+        let reader = Reader::join(&props, topics).map_err(|e| construction_error("consumer", e))?;
         reads.push(runtime.spawn(read(shared.clone(), reader)));
     }
     let counted = shared.clone();
