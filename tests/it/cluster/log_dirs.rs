@@ -311,12 +311,13 @@ fn kills_at_random_moments_of_a_move_lose_nothing() {
             "round {round}"
         );
         assert_holds(broker.bootstrap(), DELETED..RECORDS);
-        let live = |dir: &Path| usize::from(dir.join("t-0").is_dir());
-        assert_eq!(live(&dirs.a) + live(&dirs.b), 1, "round {round}");
         until("no move is in progress", || {
             let futures = describe(&mut wire).results.into_iter().flat_map(|d| d.topics);
             !futures.flat_map(|t| t.partitions).any(|p| p.is_future_key)
         });
+        // The last step of a resumed move renames the copy first, and the original then.
+        let live = |dir: &Path| usize::from(dir.join("t-0").is_dir());
+        until("one directory is left", || live(&dirs.a) + live(&dirs.b) == 1);
     }
 }
 
