@@ -3,7 +3,7 @@
 //! It names modules, items, variants, and methods without type parameters. It does not check signatures or fields. Of
 //! 703e3dd6 it has those that exist today; docs/upgrading.md tells about the others.
 
-#![allow(unused_imports, deprecated)]
+#![allow(clippy::unsafe_removed_from_name, unused_imports, deprecated)]
 
 /// `paths!(a::b: C, d)` is `use a::b::{C, d}`.
 macro_rules! paths {
