@@ -84,8 +84,8 @@ impl<'a> Record<'a> {
             partition: partition.partition,
             offset: raw.offset,
             timestamp: match raw.timestamp_type {
-                // As in message format 0.
-                TimestampType::CreateTime if raw.timestamp == -1 => Timestamp::None,
+                // Message format 0 has none. Records of the old formats come without a size.
+                TimestampType::CreateTime if raw.timestamp == -1 && raw.size_in_bytes == 0 => Timestamp::None,
                 TimestampType::CreateTime => Timestamp::Create(raw.timestamp),
                 TimestampType::LogAppendTime => Timestamp::LogAppend(raw.timestamp),
             },

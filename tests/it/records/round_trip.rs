@@ -54,7 +54,10 @@ fn bytes(random: &mut StdRng) -> Bytes {
 fn sample(random: &mut StdRng) -> Sample {
     let header_count = random.random_range(0..4);
     Sample {
-        timestamp: random.random_range(1..i64::MAX) >> random.random_range(0..40) | 1,
+        timestamp: match random.random_ratio(1, 20) {
+            true => -1,
+            false => random.random_range(1..i64::MAX) >> random.random_range(0..40) | 1,
+        },
         key: bytes(random),
         value: bytes(random),
         headers: (0..header_count)
