@@ -3,11 +3,9 @@
 use fancy_regex::{Regex, RegexBuilder};
 
 use super::pattern::translate;
+use kt_ops::records::MAX_REGEX_STEPS;
 
 pub use kt_formats::topic_name::is_internal;
-
-/// How often a pattern may go back in one text. Java has no limit, and would take hours over some patterns.
-const MAX_STEPS: usize = 20_000_000;
 
 /// A pattern with its text, for errors.
 #[derive(Debug)]
@@ -18,7 +16,7 @@ struct Compiled {
 
 impl Compiled {
     fn new(pattern: &str, translated: &str) -> Result<Self, String> {
-        let regex = RegexBuilder::new(translated).backtrack_limit(MAX_STEPS).build();
+        let regex = RegexBuilder::new(translated).backtrack_limit(MAX_REGEX_STEPS).build();
         Ok(Self {
             regex: regex.map_err(|e| e.to_string())?,
             pattern: pattern.to_owned(),

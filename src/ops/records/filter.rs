@@ -4,8 +4,9 @@ use fancy_regex::{Regex, RegexBuilder};
 
 use super::record::Received;
 
-/// How often a regular expression may go back in one field. A search takes at least one step for each character.
-const MAX_STEPS: usize = 20_000_000;
+/// How often a user's regular expression may go back in one text. A search takes at least one step for each character.
+/// Java has no limit, and would take hours over some patterns.
+pub const MAX_REGEX_STEPS: usize = 20_000_000;
 
 /// A condition that a record must meet.
 #[derive(Debug)]
@@ -55,7 +56,7 @@ impl Filter {
         let test = if text.as_bytes()[at] == b'=' {
             Test::Equals(pattern.to_string())
         } else {
-            let regex = RegexBuilder::new(pattern).backtrack_limit(MAX_STEPS).build();
+            let regex = RegexBuilder::new(pattern).backtrack_limit(MAX_REGEX_STEPS).build();
             Test::Matches(regex.map_err(|e| format!("filter '{text}': {e}"))?)
         };
         Ok(Self {

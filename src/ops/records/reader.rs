@@ -19,7 +19,7 @@ use super::partitions::Partitions;
 /// How long a range waits for records before it asks whether they can still come.
 const SILENCE: Duration = Duration::from_secs(1);
 
-/// The size of a response without `fetch.max.bytes`. A reader holds about three. Java's 50 MiB are no faster.
+/// The size of a response without `fetch.max.bytes`. Java's is 50 MiB, but a reader holds about three.
 const RESPONSE_BYTES: i32 = 8 << 20;
 
 /// What to read of each partition.
