@@ -41,11 +41,10 @@ pub use kt_ops::lag;
 #[doc(hidden)]
 pub mod compat {
     pub use kt_cli::args::{argparse, common, help, key_values, opts, time};
-    pub use kt_cli::java::{
-        date_format, deserialize, jackson, json_value, lang as java, pattern as java_pattern, re2, regex as java_regex,
-        windowed,
-    };
+    pub use kt_cli::records::windowed;
+    pub use kt_cli::shared::json_value;
     pub use kt_cli::ui::tabbed;
+    pub use kt_java::{date_format, jackson, lang as java, pattern as java_pattern, re2};
 
-    pub use crate::old_names::cli::java_hash;
+    pub use crate::old_names::cli::{deserialize, java_hash, java_regex};
 }

@@ -8,7 +8,6 @@ pub mod args;
 pub mod commands;
 pub mod connect;
 pub mod dispatch;
-pub mod java;
 pub mod process;
 pub mod records;
 pub mod scripts;

@@ -23,7 +23,7 @@ impl OffsetReset {
             "latest" => Some(Self::Latest),
             "none" => Some(Self::None),
             other => {
-                let ms = kt_formats::java_duration_ms(other.strip_prefix("by_duration:")?).ok()?;
+                let ms = kt_java::duration::java_duration_ms(other.strip_prefix("by_duration:")?).ok()?;
                 (ms >= 0).then_some(Self::ByDuration { ms })
             }
         }

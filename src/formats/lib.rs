@@ -7,8 +7,6 @@ pub mod features;
 pub mod files;
 mod fuzz_rounds;
 pub mod internal_topic;
-mod java_duration;
-mod java_hash;
 pub mod log;
 pub mod printable;
 pub mod properties;
@@ -25,7 +23,7 @@ use libz_sys as _;
 pub use backoff::Backoff;
 #[doc(hidden)]
 pub use fuzz_rounds::fuzz_rounds;
-pub use java_duration::java_duration_ms;
-pub use java_hash::java_hash;
+#[doc(hidden)]
+pub use kt_java::{duration::java_duration_ms, hash::java_hash};
 pub use tasks::{join_all, spawn};
 pub use topic_partition::TopicPartition;

@@ -15,9 +15,20 @@ pub mod context {
     pub use kt_cli::connect::contexts_file::{Context, Contexts};
 }
 
+pub mod deserialize {
+    pub use kt_java::deserialize::*;
+    pub use kt_java::number::{java_double, java_float};
+}
+
 pub mod java_hash {
-    pub use kt_cli::java::hash::hash_map_order_with_capacity as hash_map_order_from;
-    pub use kt_cli::java::hash::*;
+    pub use kt_java::hash::hash_map_order_with_capacity as hash_map_order_from;
+    pub use kt_java::hash::*;
+}
+
+pub mod java_regex {
+    pub use kt_cli::shared::topic_filter::TopicFilter;
+    pub use kt_formats::topic_name::is_internal;
+    pub use kt_java::regex::*;
 }
 
 pub mod multicall {
@@ -45,8 +56,8 @@ pub mod reassign_partitions {
     pub use kt_cli::scripts::reassign_partitions::*;
 
     pub mod plan {
-        pub use kt_cli::java::hash::duplicates;
         pub use kt_cli::scripts::reassign_partitions::plan::*;
+        pub use kt_java::hash::duplicates;
     }
 }
 

@@ -4,8 +4,8 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 
 use crate::replica::{TxnMarker, TxnProducer};
-use kt_formats::java_hash;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::java_hash;
 
 /// A record's key, and its value unless it is a tombstone.
 pub type KeyValue = (Bytes, Option<Bytes>);

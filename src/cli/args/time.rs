@@ -8,7 +8,7 @@ use std::time::Duration;
 use chrono::{DateTime, FixedOffset, NaiveDate, SecondsFormat, TimeZone};
 
 pub use grammar::{parse_time, record_timestamp};
-pub use kt_formats::java_duration_ms;
+pub use kt_java::duration::java_duration_ms;
 
 /// Parses a duration on the command line of `kt TOOL`: `30s`, `5m`, `1h 30m`, milliseconds, or `PT1H30M` as in Java.
 ///

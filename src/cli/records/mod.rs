@@ -2,3 +2,4 @@
 
 pub mod json_record;
 pub mod record_format;
+pub mod windowed;

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use crate::connect::{Access, Target, log_failed_login, warn_unused};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::hash::{JavaHash, hash_map_order};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Opt, Tool, Ui, runs};
@@ -16,6 +15,7 @@ use kt_client::admin::NodeInfo;
 use kt_client::config::Address;
 use kt_client::{AdminError, ClientConfig};
 use kt_formats::wire::api::VersionRange;
+use kt_java::hash::{JavaHash, hash_map_order};
 
 crate::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server(s) to use for bootstrapping").help("REQUIRED: the Kafka servers to connect to, host:port, comma-separated."),

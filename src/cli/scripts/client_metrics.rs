@@ -12,8 +12,6 @@ use uuid::Uuid;
 
 use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::hash::hash_map_order;
-use crate::java::lang::parse_int;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
@@ -22,6 +20,8 @@ use kt_client::admin::{
     Admin, AlterConfigOp, ConfigEntry, ConfigResource, DescribeConfigsOptions, Items, ResourceType,
 };
 use kt_formats::internal_topic::uuid_text;
+use kt_java::hash::hash_map_order;
+use kt_java::lang::parse_int;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-client-metrics",

@@ -8,7 +8,6 @@ use crate::args::argparse::{Command, Invoked, Number, Program, Spec};
 use crate::args::opts;
 use crate::connect::{Access, Target, report_request};
 use crate::dispatch::tool::{Grammar, Line, Purpose};
-use crate::java::hash::hash_map_order;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Opt, Tool, Ui};
@@ -16,6 +15,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_client::router::NodeInfo;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-cluster",

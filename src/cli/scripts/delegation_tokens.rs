@@ -12,12 +12,12 @@ use serde_json::{Value, json};
 use crate::args::opts::OptError;
 use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::lang;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, CreateDelegationTokenOptions, DelegationToken, Principal};
+use kt_java::lang;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-delegation-tokens",

@@ -10,8 +10,6 @@ use serde_json::{Value, json};
 use crate::args::time::{describe_time, parse_time};
 use crate::connect::{Access, Target};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::hash::hash_map_order;
-use crate::java::jackson;
 use crate::shared::json_layouts::{Deletion, Partitions};
 use crate::shared::plan_file;
 use crate::ui::table::{self, Shape, Sheet};
@@ -21,6 +19,8 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, OffsetInfo, OffsetSpec};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
+use kt_java::jackson;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-delete-records",

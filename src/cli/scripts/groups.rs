@@ -7,12 +7,12 @@ use serde_json::json;
 
 use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::hash::hash_map_order;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{GroupListing, GroupState, GroupType, ListGroupsOptions};
+use kt_java::hash::hash_map_order;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-groups",

@@ -8,10 +8,8 @@ use crate::args::opts;
 use crate::args::opts::OptError;
 use crate::connect::{Access, Choice, ConnectionOptions, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::hash::{duplicates, hash_map_order};
-use crate::java::jackson;
-use crate::java::json_value::{array, field, integer, missing, object, string};
 use crate::shared::json_layouts::{Election, Partitions};
+use crate::shared::json_value::{array, field, integer, missing, object, string};
 use crate::shared::plan_file;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
@@ -21,6 +19,8 @@ use kt_client::admin::{ElectionType, Items};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::{duplicates, hash_map_order};
+use kt_java::jackson;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-leader-election",

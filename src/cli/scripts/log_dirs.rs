@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 
 use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::hash::{hash_map_order, hash_map_order_with_capacity};
-use crate::java::lang::parse_int;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui, runs};
 use kt_client::admin::{ClusterDescription, DescribeClusterOptions, LogDirDescription};
 use kt_client::{AdminError, ApiError};
+use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
+use kt_java::lang::parse_int;
 
 crate::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: The server(s) to use for bootstrapping").help("REQUIRED: the Kafka servers to connect to, host:port, comma-separated."),

@@ -12,6 +12,7 @@ use kt_formats::wire::messages::{
 };
 
 use super::*;
+use kt_java::hash::JavaHash;
 
 /// Kafka: `KafkaPrincipal`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -19,6 +20,13 @@ pub struct Principal {
     /// `User`
     pub principal_type: String,
     pub name: String,
+}
+
+impl JavaHash for Principal {
+    fn java_hash(&self) -> i32 {
+        let principal_type = self.principal_type.java_hash();
+        principal_type.wrapping_mul(31).wrapping_add(self.name.java_hash())
+    }
 }
 
 /// As in Java: `User:alice`.

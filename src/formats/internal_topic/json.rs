@@ -3,6 +3,9 @@
 
 use serde_json::Value;
 
+#[doc(hidden)]
+pub use kt_java::number::java_double;
+
 pub fn write(value: &Value, out: &mut Vec<u8>) {
     match value {
         Value::Null => out.extend_from_slice(b"null"),
@@ -59,23 +62,4 @@ pub fn write_string(text: &str, out: &mut Vec<u8>) {
         }
     }
     out.push(b'"');
-}
-
-/// Formats like `Double.toString`: in plain notation between 10^-3 and 10^7, otherwise in scientific notation. Prints
-/// the fewest digits that identify the number, as Java 19 and later do. Older versions sometimes print one more.
-pub fn java_double(x: f64) -> String {
-    if x.is_nan() {
-        return "NaN".to_owned();
-    }
-    if x.is_infinite() {
-        return if x > 0.0 { "Infinity" } else { "-Infinity" }.to_owned();
-    }
-    if x == 0.0 || (1e-3..1e7).contains(&x.abs()) {
-        return format!("{x:?}");
-    }
-    let text = format!("{x:E}");
-    match text.split_once('E') {
-        Some((digits, exponent)) if !digits.contains('.') => format!("{digits}.0E{exponent}"),
-        _ => text,
-    }
 }

@@ -10,12 +10,10 @@ use serde_json::Value;
 
 use super::{CURLY_QUOTES, is_invisible};
 
+pub use kt_java::jackson::{CONTAINER_VALUES, MAX_VALUES};
+
 /// How deep arrays and objects may be nested. It is the limit of `serde_json`.
 pub const MAX_DEPTH: usize = 127;
-/// How many values a document may have. In memory, each takes up to fifty times the size of its text.
-pub const MAX_VALUES: usize = 4_000_000;
-/// How many more values an array or an object counts for, as it takes that much more memory.
-pub const CONTAINER_VALUES: usize = 4;
 
 /// What is wrong with a document. Lines and columns count characters, from 1.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,12 +1,9 @@
 //! Conditions on a record's key, value or headers.
 
 use fancy_regex::{Regex, RegexBuilder};
+use kt_java::regex::MAX_REGEX_STEPS;
 
 use super::record::Received;
-
-/// How often a user's regular expression may go back in one text. A search takes at least one step for each character.
-/// Java has no limit, and would take hours over some patterns.
-pub const MAX_REGEX_STEPS: usize = 20_000_000;
 
 /// A condition that a record must meet.
 #[derive(Debug)]

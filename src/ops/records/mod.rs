@@ -36,7 +36,7 @@ mod subscription;
 mod topics;
 
 pub use chunk::{Chunk, Times};
-pub use filter::{Filter, MAX_REGEX_STEPS};
+pub use filter::Filter;
 pub use gap::{Cause, Gap};
 pub use partitions::{Partitions, Patience};
 pub use reader::{Event, Range, Reader};

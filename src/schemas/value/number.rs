@@ -90,43 +90,17 @@ impl From<f64> for super::Value {
 
 /// Prints a number as Java's `Double.toString` does. Like Jackson, puts quotes around NaN and infinity.
 pub fn push_f64(text: &mut String, number: f64) {
-    push_java(text, &format!("{number:e}"), (1e-3..1e7).contains(&number.abs()));
+    let quote = if number.is_finite() { "" } else { "\"" };
+    text.push_str(quote);
+    kt_java::number::push(text, number);
+    text.push_str(quote);
 }
 
 /// Prints a number as Java's `Float.toString` does.
 pub fn push_f32(text: &mut String, number: f32) {
-    push_java(text, &format!("{number:e}"), (1e-3..1e7).contains(&number.abs()));
-}
-
-/// Java writes an exponent only for large and small numbers, and always a digit after the point.
-fn push_java(text: &mut String, scientific: &str, plain: bool) {
-    let Some((mantissa, exponent)) = scientific.split_once('e') else {
-        text.push_str(match scientific {
-            "inf" => "\"Infinity\"",
-            "-inf" => "\"-Infinity\"",
-            _ => "\"NaN\"",
-        });
-        return;
-    };
-    let (sign, unsigned) = mantissa.strip_prefix('-').map_or(("", mantissa), |rest| ("-", rest));
-    let (first, rest) = unsigned.split_once('.').unwrap_or((unsigned, ""));
-    let exponent: i32 = exponent.parse().unwrap_or(0);
-    text.push_str(sign);
-    if !plain && unsigned != "0" {
-        let rest = if rest.is_empty() { "0" } else { rest };
-        let _ = write!(text, "{first}.{rest}E{exponent}");
-    } else if exponent < 0 {
-        text.push_str("0.");
-        (1..-exponent).for_each(|_| text.push('0'));
-        text.push_str(first);
-        text.push_str(rest);
-    } else {
-        let whole = (exponent as usize).min(rest.len());
-        text.push_str(first);
-        text.push_str(&rest[..whole]);
-        (whole..exponent as usize).for_each(|_| text.push('0'));
-        text.push('.');
-        text.push_str(if whole == rest.len() { "0" } else { &rest[whole..] });
+    match number.is_finite() {
+        true => kt_java::number::push(text, number),
+        false => push_f64(text, number.into()),
     }
 }
 

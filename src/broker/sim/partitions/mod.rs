@@ -57,7 +57,7 @@ const ROUND_MS: i64 = 20;
 
 /// The id of a topic.
 fn topic_id(name: &str) -> Uuid {
-    Uuid::from_u128(2 + u128::from(kt_formats::java_hash(name).unsigned_abs()))
+    Uuid::from_u128(2 + u128::from(kt_java::hash::java_hash(name).unsigned_abs()))
 }
 
 #[derive(Debug)]

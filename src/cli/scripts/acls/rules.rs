@@ -6,12 +6,12 @@ use indexmap::IndexSet;
 
 use super::options::opt;
 use crate::args::opts::OptError;
-use crate::java::hash::hash_map_order;
-use crate::java::lang::trim;
 use crate::{CliError, CliResult, Opt, Parsed};
 use kt_client::admin::{
     AccessControlEntry, AclOperation, AclPermission, AclResourceType, PatternType, Principal, ResourcePattern,
 };
+use kt_java::hash::hash_map_order;
+use kt_java::lang::trim;
 
 /// ACLs by resource. Kafka's tool uses maps whose order varies from run to run. These are sorted.
 pub type Rules = BTreeMap<ResourcePattern, BTreeSet<AccessControlEntry>>;

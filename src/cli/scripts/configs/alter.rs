@@ -5,10 +5,10 @@ use std::time::Duration;
 use super::changes::{Changes, scram_credential};
 use super::options::{EntityType, Request};
 use super::{altered, describe, is_unsupported, quotas, resource, with_timeout};
-use crate::java::lang::parse_double;
 use crate::ui::Format;
 use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::admin::{Admin, AlterConfigOp, ConfigResource, QuotaAlteration, ScramAlteration, ScramMechanism};
+use kt_java::lang::parse_double;
 
 pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed, request: &Request) -> CliResult {
     if request.types.len() != request.names.len() {

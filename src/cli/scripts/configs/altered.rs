@@ -5,10 +5,10 @@ use serde_json::{Value, json};
 use super::changes::Changes;
 use super::describe::{CLIENT_ID, ENTITY, ENTITY_TYPE, IP, USER};
 use super::options::{EntityType, Request};
-use crate::java::lang::parse_double;
 use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
 use kt_client::config_def;
+use kt_java::lang::parse_double;
 
 const CHANGE: Column = table::text("change", "set or deleted");
 

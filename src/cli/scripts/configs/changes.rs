@@ -2,10 +2,10 @@
 
 use super::options::opt;
 use crate::connect::properties_file;
-use crate::java::hash::hash_map_order;
 use crate::{CliError, CliResult, Invocation, Parsed};
 use kt_client::admin::ScramMechanism;
 use kt_client::props::Properties;
+use kt_java::hash::hash_map_order;
 
 /// The default number of iterations of a SCRAM credential.
 const DEFAULT_SCRAM_ITERATIONS: i32 = 4096;
@@ -130,7 +130,7 @@ pub fn scram_credential(mechanism: ScramMechanism, text: &str) -> CliResult<(i32
         .ok_or_else(invalid)?;
     let iterations = match iterations {
         None | Some("-1") => DEFAULT_SCRAM_ITERATIONS,
-        Some(digits) => crate::java::lang::parse_int(digits).map_err(CliError::illegal_argument)?,
+        Some(digits) => kt_java::lang::parse_int(digits).map_err(CliError::illegal_argument)?,
     };
     if iterations < MIN_SCRAM_ITERATIONS {
         return Err(CliError::illegal_argument(format!(

@@ -4,7 +4,6 @@ use serde_json::Value;
 
 use super::options::{EntityType, Request, opt};
 use super::{quotas, resource, validate_topic, with_timeout};
-use crate::java::hash::hash_map_order;
 use crate::ui::Format;
 use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Ui};
@@ -12,6 +11,7 @@ use kt_client::admin::{
     Admin, ConfigEntry, ConfigSource, DescribeClusterOptions, DescribeConfigsOptions, ListGroupsOptions, ResourceType,
 };
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 pub const ENTITY_TYPE: Column = table::text("entity_type", "topic, broker, broker-logger, client-metric or group")
     .headed("TYPE")
@@ -168,7 +168,7 @@ async fn all_entities(admin: &Admin, entity_type: EntityType) -> CliResult<Vec<S
 /// per level, whose nodes list their own items before those of their children.
 fn scala_set_order(mut names: Vec<String>) -> Vec<String> {
     fn scrambled(name: &str) -> u32 {
-        let code = kt_formats::java_hash(name).cast_unsigned();
+        let code = kt_java::hash::java_hash(name).cast_unsigned();
         let h = code.wrapping_add(!(code << 9));
         let h = h ^ (h >> 14);
         let h = h.wrapping_add(h << 4);

@@ -17,11 +17,11 @@ use std::time::Duration;
 
 use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::lang::parse_int;
 use crate::{CliError, CliResult, Tool, Ui, runs};
 use kt_client::ApiError;
 use kt_client::admin::{ConfigResource, ResourceType};
 use kt_formats::wire::ErrorCode;
+use kt_java::lang::parse_int;
 pub use names::names_for;
 pub use options::EntityType;
 use options::opt;

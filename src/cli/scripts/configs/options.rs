@@ -2,8 +2,8 @@
 
 use std::net::ToSocketAddrs;
 
-use crate::java::lang::parse_int;
 use crate::{CliError, CliResult, Invocation, Opt, Parsed};
+use kt_java::lang::parse_int;
 
 crate::options! {
     ADD_CONFIG = Opt::value("add-config", "String").help(super::super::names::ADD_CONFIG_HELP),

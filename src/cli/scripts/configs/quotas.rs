@@ -2,10 +2,10 @@
 
 use super::options::{EntityType, Request};
 use super::with_timeout;
-use crate::java::deserialize::java_double;
-use crate::java::hash::{JavaHash, hash_map_order_with_capacity};
 use crate::{CliError, CliResult};
 use kt_client::admin::{Admin, QuotaEntity, QuotaFilter, QuotaMatch};
+use kt_java::hash::{JavaHash, hash_map_order_with_capacity};
+use kt_java::number::java_double;
 
 /// The quotas of users and clients (Kafka: `QuotaConfig.isClientOrUserQuotaConfig`).
 pub const CLIENT_QUOTAS: [&str; 4] = [

@@ -8,10 +8,10 @@ use kt_client::props::Properties;
 use kt_ops::records::Decoder;
 
 use super::formatter::{FormatError, Received};
-use crate::java::deserialize::Deserializer;
-use crate::java::windowed::{Configured, Unusable};
 use crate::records::record_format::Reader;
+use crate::records::windowed::{Configured, Unusable};
 use crate::{CliError, CliResult};
+use kt_java::deserialize::Deserializer;
 
 /// Decodes with schemas.
 #[derive(Debug)]

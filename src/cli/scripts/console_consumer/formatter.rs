@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::io::{self, Write};
 
-use crate::java::windowed::Configured;
+use crate::records::windowed::Configured;
 use kt_client::props::Properties;
 
 pub use kt_ops::records::{Decoded, Received, Timestamp};

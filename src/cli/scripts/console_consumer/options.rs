@@ -3,10 +3,10 @@
 use crate::args::key_values::{self, merge};
 use crate::args::opts::OUTPUT;
 use crate::connect::{Access, Choice, ConnectionOptions, Target, properties_file};
-use crate::java::hash::hash_map_order;
 use crate::records::record_format::options as format;
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
 use kt_client::props::Properties;
+use kt_java::hash::hash_map_order;
 
 pub const DEFAULT_FORMATTER: &str = "org.apache.kafka.tools.consumer.DefaultMessageFormatter";
 

@@ -8,7 +8,6 @@ use super::options::{Start, opt};
 use crate::args::spelling::closest;
 use crate::args::time::parse_time;
 use crate::connect::patience;
-use crate::java::regex::JavaRegex;
 use crate::{CliError, CliResult, Opt, Parsed};
 use kt_client::admin::Admin;
 use kt_client::produce::wait_on_metadata;
@@ -16,6 +15,7 @@ use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig, fetch};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::regex::JavaRegex;
 use kt_ops::records::{
     Chunk, Event, Gap, Partitions, Patience, Pattern, Range, Reader, Sink, Subscription, Times, Topics,
 };

@@ -1,7 +1,7 @@
 //! Parses a line of input into a record (Kafka: `LineMessageReader`).
 
-use crate::java::regex::JavaSplit;
 use kt_client::props::Properties;
+use kt_java::regex::JavaSplit;
 
 /// Names and nullable values.
 pub type Headers = Vec<(String, Option<Vec<u8>>)>;

@@ -3,13 +3,13 @@
 use serde_json::json;
 
 use super::options::opt;
-use crate::java::hash::hash_map_order;
 use crate::shared::group_tools::deletion::{Selection, delete_offsets};
 use crate::shared::group_tools::{Service, print_error};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
 use kt_client::AdminError;
+use kt_java::hash::hash_map_order;
 
 pub(super) static DELETED: Shape = Shape {
     action: "--delete",

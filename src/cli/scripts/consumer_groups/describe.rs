@@ -6,7 +6,6 @@ use serde_json::json;
 
 use super::options::opt;
 use super::{Service, print};
-use crate::java::hash::hash_map_order;
 use crate::shared::group_tools::lag::{Position, time_lags};
 use crate::shared::group_tools::{committed_offsets, first_error, future_failed, print_error};
 use crate::ui::Format;
@@ -15,6 +14,7 @@ use crate::{CliError, CliResult, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupDescription, GroupState, IsolationLevel, MemberDescription, OffsetSpec};
 use kt_formats::TopicPartition;
+use kt_java::hash::hash_map_order;
 
 /// One partition of a group (Kafka: `PartitionAssignmentState`).
 #[derive(Clone, Debug)]

@@ -11,13 +11,13 @@ pub mod print;
 mod reset;
 
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::re2;
 use crate::shared::group_tools::groups::Kind;
 use crate::shared::group_tools::reset::RESET;
 use crate::shared::group_tools::{Service, deletion, print_failure};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Tool, Ui};
+use kt_java::re2;
 use options::{Action, opt};
 
 pub static TOOL: Tool = Tool {

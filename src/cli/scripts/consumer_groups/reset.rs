@@ -2,7 +2,6 @@
 
 use super::options::opt;
 use super::{Service, print};
-use crate::java::hash::hash_map_order;
 use crate::shared::group_tools::future_failed;
 use crate::shared::group_tools::partitions::{check_partitions, partitions_of_topics};
 use crate::shared::group_tools::reset::{NewOffsets, finish, old_offsets, print_all};
@@ -11,6 +10,7 @@ use crate::shared::group_tools::undo::UndoFile;
 use crate::{CliError, CliResult, Ui};
 use kt_client::admin::GroupState;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let p = service.options;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::java::hash::hash_map_order;
 use crate::{CliResult, Ui};
+use kt_java::hash::hash_map_order;
 
 use super::java;
 

@@ -4,12 +4,12 @@ use serde_json::json;
 
 use super::options::{disable, update};
 use crate::args::argparse::Namespace;
-use crate::java::hash::hash_map_order;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
 use kt_client::admin::{Admin, UpgradeType};
 use kt_formats::features::{FEATURES, METADATA_VERSION, MetadataVersion};
+use kt_java::hash::hash_map_order;
 
 pub(super) static UPDATES: Shape = Shape {
     action: "upgrade, downgrade, disable",

@@ -8,13 +8,13 @@ use uuid::Uuid;
 use super::describe::endpoint_text;
 use super::options::{DRY_RUN, remove};
 use crate::args::argparse::Namespace;
-use crate::java::lang::{parse_int, parse_uuid, split};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape};
 use crate::{CliError, CliResult, Ui};
 use kt_client::admin::{Admin, RaftVoterEndpoint};
 use kt_client::props::Properties;
 use kt_formats::internal_topic::uuid_text;
+use kt_java::lang::{parse_int, parse_uuid, split};
 
 pub(super) static ADDED: Shape = Shape {
     action: "add-controller",

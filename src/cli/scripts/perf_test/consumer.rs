@@ -13,8 +13,6 @@ use super::{construction_error, summary};
 use crate::args::key_values;
 use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::dispatch::tool::{Line, Purpose, Tool};
-use crate::java::date_format::JavaDateFormat;
-use crate::java::regex::JavaRegex;
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, runs};
 use kt_client::admin::Admin;
@@ -24,6 +22,8 @@ use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig, topic_name};
 use kt_formats::TopicPartition;
 use kt_formats::record::RecordError;
+use kt_java::date_format::JavaDateFormat;
+use kt_java::regex::JavaRegex;
 use kt_ops::records::Pattern;
 
 pub static TOOL: Tool = Tool {

@@ -13,7 +13,6 @@ use super::recorder::Recorder;
 use super::{construction_error, recorder, summary};
 use crate::connect::{Access, Target};
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
-use crate::java::deserialize::java_double;
 use crate::process::shutdown;
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, runs};
 use kt_client::acked::{AckedProducer, Reports};
@@ -24,6 +23,7 @@ use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, ConnectConfig, librdkafka, needs, record_size};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::number::java_double;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-e2e-latency",

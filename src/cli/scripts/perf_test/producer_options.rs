@@ -258,7 +258,7 @@ fn read_payloads(ui: &mut Ui, file: &str, delimiter: &str) -> CliResult<Vec<Vec<
         return Err(CliError::failed(text));
     }
     let delimiter = if delimiter == "\\n" { "\n" } else { delimiter };
-    let split = crate::java::regex::JavaSplit::new(delimiter).map_err(CliError::failed)?;
+    let split = kt_java::regex::JavaSplit::new(delimiter).map_err(CliError::failed)?;
     let text = match ui.invocation {
         Invocation::Script => String::from_utf8_lossy(&bytes),
         // A delimiter of the user's own may have line ends in it.

@@ -15,13 +15,13 @@ use super::{recorder, summary};
 use crate::args::key_values;
 use crate::connect::{Access, Choice, ConnectionOptions, log_invalid_topic};
 use crate::dispatch::tool::{Line, Purpose, Tool};
-use crate::java::date_format::JavaDateFormat;
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, runs};
 use kt_client::props::Properties;
 use kt_client::share::{AcknowledgeType, ShareBatch, ShareConsumer, ShareSettings};
 use kt_client::{ApiError, ConnectConfig, topic_name};
 use kt_formats::wire::ErrorCode;
+use kt_java::date_format::JavaDateFormat;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-share-consumer-perf-test",

@@ -9,7 +9,6 @@ use super::generate::{Broker, place_replicas};
 use super::options::{Action, opt};
 use super::plan::{self, Plan, ReplicaKey, joined};
 use super::{cancel, execute, operation_failed, verify};
-use crate::java::hash::hash_map_order;
 use crate::shared::json_layouts::{Partitions, Reassignment, TopicsToMove};
 use crate::shared::plan_file;
 use crate::ui::Format;
@@ -19,6 +18,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions, TopicPartitionReplica};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 pub(super) static REASSIGNMENTS: Shape = Shape {
     action: "--list",

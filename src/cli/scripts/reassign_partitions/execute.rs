@@ -9,13 +9,13 @@ use super::actions::{assignment, current_log_dirs, read_plan, replicas_of_topics
 use super::options::opt;
 use super::plan::{self, Plan, joined};
 use super::{command_failed, terse, throttle};
-use crate::java::hash::hash_map_order;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliResult, Parsed, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions, PartitionReassignment, TopicPartitionReplica};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 pub(super) static EXECUTED: Shape = Shape {
     action: "--execute",

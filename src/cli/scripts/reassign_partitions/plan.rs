@@ -8,11 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use indexmap::IndexSet;
 use serde_json::{Value, json};
 
-use crate::java::hash::{duplicates, hash_map_order};
-use crate::java::jackson;
-use crate::java::json_value::{array, field, integer, list, missing, object, string};
+use crate::shared::json_value::{array, field, integer, list, missing, object, string};
 use kt_client::admin::{PartitionReassignment, TopicPartitionReplica};
 use kt_formats::TopicPartition;
+use kt_java::hash::{duplicates, hash_map_order};
+use kt_java::jackson;
 
 /// A plan: the new replicas of each partition, and their log directories if given.
 #[derive(Debug, Default)]

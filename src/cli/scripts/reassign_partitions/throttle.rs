@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use indexmap::IndexSet;
 
 use super::plan::{Move, Plan, joined, topic_throttles};
-use crate::java::hash::hash_map_order;
 use crate::{CliResult, Ui};
 use kt_client::admin::{Admin, AlterConfigOp, ConfigResource, DescribeClusterOptions, ResourceType};
 use kt_formats::TopicPartition;
+use kt_java::hash::hash_map_order;
 
 const BROKER_RATES: [&str; 2] = [
     "leader.replication.throttled.rate",

@@ -16,8 +16,7 @@ use super::console_producer::options::validate_bootstrap;
 use crate::args::time::parse_time;
 use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::hash::hash_map_order;
-use crate::java::regex::{JavaRegex, TopicFilter};
+use crate::shared::topic_filter::TopicFilter;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
@@ -26,6 +25,8 @@ use kt_client::admin::{Admin, DescribeClusterOptions, IsolationLevel, Items, Off
 use kt_client::fetch::replica::{ReplicaBatches, ReplicaFetchLimits, ReplicaPosition, fetch_from_replica};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
+use kt_java::hash::hash_map_order;
+use kt_java::regex::JavaRegex;
 use verifier::{Difference, Fetched, Partition};
 
 pub static TOOL: Tool = Tool {

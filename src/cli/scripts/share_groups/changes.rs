@@ -6,7 +6,6 @@ use serde_json::json;
 
 use super::options::opt;
 use super::print;
-use crate::java::hash::hash_map_order;
 use crate::scripts::consumer_groups::print::new_offsets;
 use crate::shared::group_tools::partitions::{check_partitions, partitions_of_topics};
 use crate::shared::group_tools::reset::{NewOffsets, failed_commit, print_all};
@@ -19,6 +18,7 @@ use kt_client::admin::{GroupListing, GroupState};
 use kt_client::{AdminError, ApiError};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 pub(super) static DELETED: Shape = Shape {
     action: "--delete",

@@ -4,12 +4,12 @@ use serde_json::json;
 
 use super::options::opt;
 use super::print;
-use crate::java::hash::hash_map_order;
 use crate::shared::group_tools::{Service, future_failed, print_error};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliResult, Ui};
 use kt_client::admin::{Admin, GroupDescription, GroupState, ShareOffsets};
+use kt_java::hash::hash_map_order;
 
 pub(super) static OFFSETS: Shape = Shape {
     action: "--describe",

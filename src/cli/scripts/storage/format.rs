@@ -12,7 +12,6 @@ use super::meta::{Meta, verify};
 use super::server_config::ServerConfig;
 use super::{opt, runtime_exception, scram, voters};
 use crate::args::argparse::Namespace;
-use crate::java::hash::{hash_map_order, hash_map_order_with_capacity};
 use crate::ui::Format;
 use crate::ui::table::{Shape, Sheet, text};
 use crate::{CliError, CliResult, Ui};
@@ -22,6 +21,7 @@ use kt_broker::metadata::{MetadataRecord, bootstrap};
 use kt_formats::features::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
 use kt_formats::internal_topic::uuid_text;
 use kt_formats::log::log_dir::{META_PROPERTIES_FILE, MetaProperties};
+use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
 
 pub static FORMATTED: Shape = Shape {
     action: super::FORMAT,

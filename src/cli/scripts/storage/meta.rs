@@ -8,7 +8,7 @@ use kt_formats::internal_topic::uuid_text;
 use kt_formats::log::log_dir::META_PROPERTIES_FILE;
 use uuid::Uuid;
 
-use crate::java::lang;
+use kt_java::lang;
 
 /// Which cluster and node a directory belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]

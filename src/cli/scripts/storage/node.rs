@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use kt_broker::config::{BrokerConfig, Key};
 
 use super::listeners::{ADVERTISED_LISTENERS, CONTROLLER_LISTENERS, LISTENERS, Listener, Protocols, config_exception};
-use crate::java::lang;
 use crate::{CliError, CliResult};
+use kt_java::lang;
 
 pub const ROLES: Key = Key::checked("process.roles");
 pub const VOTERS: Key = Key::checked("controller.quorum.voters");

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig};
 
-use crate::java::lang;
 use crate::{CliError, CliResult};
 use kt_broker::metadata::record::ScramCredentialRecord;
 use kt_formats::wire::sasl::{MAX_ITERATIONS, MIN_ITERATIONS, ScramCredential, ScramMechanism, random_text};
+use kt_java::lang;
 
 /// Java's decoder accepts text with and without padding.
 const BASE64: GeneralPurpose = GeneralPurpose::new(

@@ -1,8 +1,8 @@
 //! Parses `--initial-controllers` (Kafka: `DynamicVoters`): `id@host:port:directory-id,...`.
 
-use crate::java::lang;
 use crate::{CliError, CliResult};
 use kt_broker::metadata::quorum::{Voter, VoterEndpoint};
+use kt_java::lang;
 
 /// Parses the voters of a new quorum, which listen at `listener`, and sorts them by ID.
 ///

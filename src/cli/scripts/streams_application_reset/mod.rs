@@ -15,7 +15,6 @@ use serde_json::json;
 use super::streams_groups::internal_topics::is_inferred;
 use crate::connect::{Access, Choice, ConnectionOptions, DEFAULT_BOOTSTRAP_SERVER};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::hash::hash_map_order;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Parsed, Tool, Ui};
@@ -24,6 +23,7 @@ use kt_client::props::Properties;
 use kt_client::{AdminError, ApiError};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 use options::{list, opt};
 use positions::{Given, Seeker, latest};
 

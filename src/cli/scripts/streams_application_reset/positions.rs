@@ -5,15 +5,15 @@ use std::collections::{HashMap, HashSet};
 use super::options::opt;
 use super::warn;
 use crate::args::time::java_date_time;
-use crate::java::hash::hash_map_order;
-use crate::java::lang;
-use crate::java::lang::parse_int;
 use crate::shared::group_tools::plan;
 use crate::shared::group_tools::scenario::{time_ago, time_of_reset};
 use crate::shared::plan_file;
 use crate::{CliError, CliResult, Invocation, Parsed, Ui};
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
+use kt_java::hash::hash_map_order;
+use kt_java::lang;
+use kt_java::lang::parse_int;
 
 type Positions = Vec<(TopicPartition, i64)>;
 

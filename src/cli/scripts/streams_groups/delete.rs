@@ -7,7 +7,6 @@ use serde_json::json;
 use super::internal_topics;
 use super::options::opt;
 use super::reset::committed_inputs;
-use crate::java::hash::hash_map_order;
 use crate::shared::group_tools::deletion::{Selection, delete_offsets};
 use crate::shared::group_tools::{Service, first_error, future_failed, print_error};
 use crate::ui::Format;
@@ -16,6 +15,7 @@ use crate::{CliError, CliResult, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{GroupListing, GroupState};
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 pub(super) static DELETED: Shape = Shape {
     action: "--delete",

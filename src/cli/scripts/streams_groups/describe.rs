@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 
 use super::options::opt;
 use super::{consumed_topics, print};
-use crate::java::hash::hash_map_order;
 use crate::shared::group_tools::lag::{Position, time_lags};
 use crate::shared::group_tools::{Service, committed_offsets, first_error, future_failed, print_error};
 use crate::ui::Format;
@@ -14,6 +13,7 @@ use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
 use kt_client::admin::{GroupState, IsolationLevel, OffsetSpec, StreamsGroupDescription, TaskIds};
 use kt_formats::TopicPartition;
+use kt_java::hash::hash_map_order;
 
 pub(super) static OFFSETS: Shape = Shape {
     action: "--describe",

@@ -2,7 +2,6 @@
 
 use super::options::opt;
 use super::{consumed_topics, internal_topics, print, source_topics};
-use crate::java::hash::hash_map_order;
 use crate::shared::group_tools::partitions::{check_partitions, partitions_of_topics};
 use crate::shared::group_tools::reset::{NewOffsets, finish, old_offsets, print_all};
 use crate::shared::group_tools::scenario::{self, Scope};
@@ -13,6 +12,7 @@ use kt_client::AdminError;
 use kt_client::admin::{GroupState, StreamsGroupDescription};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 /// A group's description, or `GROUP_ID_NOT_FOUND`.
 type Described = Result<StreamsGroupDescription, AdminError>;

@@ -7,8 +7,6 @@ use serde_json::{Map, Value};
 
 use super::existing_topics;
 use super::options::opt;
-use crate::java::hash::{hash_map_order, hash_map_order_with_capacity};
-use crate::java::lang::{parse_int, parse_uuid};
 use crate::ui::Format;
 use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Ui};
@@ -18,6 +16,8 @@ use kt_client::admin::{
 };
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
+use kt_java::lang::{parse_int, parse_uuid};
 
 /// The default of `--partition-size-limit-per-response`.
 const PARTITIONS_PER_RESPONSE: i32 = 2000;

@@ -1,11 +1,11 @@
 //! Validates the topic configurations of `kafka-topics.sh --create --config` before anything is sent (Kafka:
 //! `LogConfig.validate`, `ConfigDef`).
 
-use crate::java::deserialize::java_double;
-use crate::java::hash::hash_map_order;
-use crate::java::lang::parse_double;
 use kt_client::ApiError;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
+use kt_java::lang::parse_double;
+use kt_java::number::java_double;
 
 #[derive(Clone, Copy)]
 enum Kind {

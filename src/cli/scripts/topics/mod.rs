@@ -10,12 +10,13 @@ mod options;
 
 use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::java::regex::{TopicFilter, is_internal};
+use crate::shared::topic_filter::TopicFilter;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Tool, Ui, runs};
 use kt_client::ApiError;
 use kt_client::admin::Admin;
+use kt_formats::topic_name::is_internal;
 use options::{Action, opt};
 
 pub static TOOL: Tool = Tool {

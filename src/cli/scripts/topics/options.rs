@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::log_config;
-use crate::java::lang;
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
 use kt_client::ApiError;
+use kt_java::lang;
 
 crate::options! {
     ALTER = Opt::flag("alter").help("Add partitions to a topic. (Use kafka-configs to change configurations.)"),

@@ -7,13 +7,13 @@ use serde_json::json;
 use super::options::command::opt;
 use super::{because, now_ms};
 use crate::args::argparse::Namespace;
-use crate::java::hash::{hash_map_order, hash_map_order_with_capacity};
 use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{Format, tabbed};
 use crate::{CliError, CliResult, Ui};
 use kt_client::admin::{Admin, ListTransactionsOptions, ProducerState, TransactionDescription};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
 
 pub(super) static HANGING: Shape = Shape {
     action: "find-hanging",

@@ -5,12 +5,12 @@ use serde_json::json;
 use super::options::command::opt;
 use super::{because, now_ms, partition_of};
 use crate::args::argparse::Namespace;
-use crate::java::hash::hash_map_order;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{Format, tabbed};
 use crate::{CliResult, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, ListTransactionsOptions, ProducerState};
+use kt_java::hash::hash_map_order;
 
 pub(super) static TRANSACTIONS: Shape = Shape {
     action: "list",

@@ -6,13 +6,13 @@ use std::io::{self, Write};
 use serde_json::json;
 
 use super::{Service, or_dash, partitions, print_error, widest};
-use crate::java::hash::hash_map_order;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
 use kt_client::AdminError;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 pub static DELETED_OFFSETS: Shape = Shape {
     action: "--delete-offsets",

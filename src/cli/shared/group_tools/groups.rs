@@ -5,10 +5,10 @@ use std::collections::HashSet;
 use super::options::opt;
 use super::{Service, future_failed};
 use crate::CliResult;
-use crate::java::hash::hash_map_order;
 use kt_client::AdminError;
 use kt_client::admin::{GroupListing, GroupState, GroupType, Items, ListGroupsOptions};
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 /// The groups that a tool works on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

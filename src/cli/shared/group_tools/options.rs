@@ -1,8 +1,8 @@
 //! Options that the tools for groups share, and checks of their combinations.
 
 use crate::args::opts::OptError;
-use crate::java::hash::{JavaHash, hash_map_order};
 use crate::{CliError, CliResult, Opt, Parsed};
+use kt_java::hash::{JavaHash, hash_map_order};
 
 crate::options! {
     ALL_GROUPS = Opt::flag("all-groups"),

@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 
 use super::{first_error, future_failed};
-use crate::java::hash::hash_map_order;
 use crate::{CliError, CliResult};
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 /// Kafka's `parseTopicsWithPartitions`: `topic:0,1`.
 ///

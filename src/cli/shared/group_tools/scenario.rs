@@ -9,11 +9,11 @@ use super::options::{SCENARIOS, opt};
 use super::reset::old_offsets;
 use super::{Service, first_error, future_failed, longs, plan, runtime_exception};
 use crate::args::time::{describe_time, java_date_time, java_duration_ms, parse_duration, parse_time};
-use crate::java::hash::hash_map_order;
 use crate::shared::plan_file;
 use crate::{CliError, CliResult, Invocation, Ui};
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
+use kt_java::hash::hash_map_order;
 
 type Offsets = Vec<(TopicPartition, i64)>;
 

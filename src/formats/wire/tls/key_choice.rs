@@ -25,7 +25,7 @@ pub struct Alternatives {
 pub(super) fn in_java_order(mut keys: Vec<(String, Identity)>) -> Vec<Identity> {
     let buckets = (keys.len() * 4).div_ceil(3).next_power_of_two().max(16);
     keys.sort_by_key(|(alias, _)| {
-        let hash = crate::java_hash(&alias.to_lowercase()).cast_unsigned();
+        let hash = kt_java::hash::java_hash(&alias.to_lowercase()).cast_unsigned();
         (hash ^ (hash >> 16)) as usize % buckets
     });
     keys.into_iter().map(|(_, identity)| identity).collect()

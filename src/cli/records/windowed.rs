@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use kt_client::props::Properties;
 
-use super::deserialize::Deserializer;
+use kt_java::deserialize::Deserializer;
 
 const PACKAGE: &str = "org.apache.kafka.streams.kstream.";
 const INNER_CLASS: &str = "windowed.inner.deserializer.class";

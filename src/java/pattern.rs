@@ -383,7 +383,7 @@ impl Translator {
 
 #[cfg(test)]
 mod tests {
-    use crate::java::regex::JavaRegex;
+    use crate::regex::JavaRegex;
 
     /// The expected topics are the output of `kafka-topics.sh --list --topic PATTERN`.
     #[test]

@@ -5,7 +5,10 @@ use std::fmt;
 
 use serde_json::{Map, Number, Value};
 
-use kt_formats::text::json::{CONTAINER_VALUES, MAX_VALUES};
+/// How many values a document may have. In memory, each takes up to fifty times the size of its text.
+pub const MAX_VALUES: usize = 4_000_000;
+/// How many more values an array or an object counts for, as it takes that much more memory.
+pub const CONTAINER_VALUES: usize = 4;
 
 /// Jackson's `StreamReadConstraints`.
 const MAX_DEPTH: usize = 1000;

@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
+use crate::number::{java_double, java_float};
+
 /// The deserializers of `org.apache.kafka.common.serialization`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Deserializer {
@@ -116,46 +118,6 @@ fn escaped(data: &[u8]) -> String {
     out
 }
 
-/// `Double.toString`: the shortest digits that parse back to the same value, in Java's notation.
-pub fn java_double(d: f64) -> String {
-    java_notation(d, &format!("{:e}", d.abs()))
-}
-
-/// `Float.toString`.
-pub fn java_float(f: f32) -> String {
-    java_notation(f64::from(f), &format!("{:e}", f.abs()))
-}
-
-/// Converts Rust's `d.ddde±n` to Java's notation: plain from 10^-3 to 10^7, else `d.dddE±n`, always with a fraction.
-fn java_notation(value: f64, scientific: &str) -> String {
-    if value.is_nan() {
-        return "NaN".to_string();
-    }
-    let sign = if value.is_sign_negative() { "-" } else { "" };
-    if value.is_infinite() {
-        return format!("{sign}Infinity");
-    }
-    let (mantissa, exponent) = scientific.split_once('e').unwrap_or((scientific, "0"));
-    let exponent: i32 = exponent.parse().unwrap_or(0);
-    let digits = mantissa.replace('.', "");
-    if value == 0.0 {
-        return format!("{sign}0.0");
-    }
-    let fraction = |s: &str| if s.is_empty() { "0".to_string() } else { s.to_string() };
-    match exponent {
-        -3..=-1 => {
-            let zeros = "0".repeat(usize::try_from(-exponent - 1).unwrap_or(0));
-            format!("{sign}0.{zeros}{digits}")
-        }
-        0..=6 => {
-            let whole = usize::try_from(exponent).unwrap_or(0) + 1;
-            let padded = format!("{digits:0<whole$}");
-            format!("{sign}{}.{}", &padded[..whole], fraction(&padded[whole..]))
-        }
-        _ => format!("{sign}{}.{}E{exponent}", &digits[..1], fraction(&digits[1..])),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -197,25 +159,5 @@ mod tests {
         );
         assert_eq!(text("UUID", b"x").unwrap_err(), "Error parsing data into UUID");
         assert!(Deserializer::by_class("no.such.Deser").is_none());
-    }
-
-    #[test]
-    fn java_prints_doubles_in_two_notations() {
-        for (d, s) in [
-            (0.0, "0.0"),
-            (-0.0, "-0.0"),
-            (1.0, "1.0"),
-            (0.001, "0.001"),
-            (0.00012, "1.2E-4"),
-            (1234567.0, "1234567.0"),
-            (12345678.9, "1.23456789E7"),
-            (100.25, "100.25"),
-            (f64::NAN, "NaN"),
-            (f64::NEG_INFINITY, "-Infinity"),
-            (f64::MIN_POSITIVE, "2.2250738585072014E-308"),
-        ] {
-            assert_eq!(java_double(d), s);
-        }
-        assert_eq!(java_float(0.1), "0.1");
     }
 }

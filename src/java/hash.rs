@@ -5,37 +5,26 @@ use std::hash::Hash;
 
 use indexmap::IndexSet;
 
-use kt_client::admin::Principal;
-use kt_formats::TopicPartition;
-
 /// Java's `hashCode()`.
 pub trait JavaHash {
     fn java_hash(&self) -> i32;
 }
 
+/// Java's `String.hashCode()`, which also determines the partition of a key in a coordinator's topic.
+pub fn java_hash(text: &str) -> i32 {
+    text.encode_utf16()
+        .fold(0i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
+}
+
 impl JavaHash for str {
     fn java_hash(&self) -> i32 {
-        kt_formats::java_hash(self)
+        java_hash(self)
     }
 }
 
 impl JavaHash for String {
     fn java_hash(&self) -> i32 {
         self.as_str().java_hash()
-    }
-}
-
-impl JavaHash for TopicPartition {
-    fn java_hash(&self) -> i32 {
-        let partition = 31i32.wrapping_add(self.partition);
-        partition.wrapping_mul(31).wrapping_add(self.topic.java_hash())
-    }
-}
-
-impl JavaHash for Principal {
-    fn java_hash(&self) -> i32 {
-        let principal_type = self.principal_type.java_hash();
-        principal_type.wrapping_mul(31).wrapping_add(self.name.java_hash())
     }
 }
 
@@ -59,27 +48,19 @@ pub fn hash_map_order<T, K: JavaHash + ?Sized>(items: Vec<T>, key: impl Fn(&T) -
 /// Like [`hash_map_order`], for a map created with `new HashMap<>(capacity)`, whose table can be smaller.
 pub fn hash_map_order_with_capacity<T, K: JavaHash + ?Sized>(
     capacity: usize,
-    items: Vec<T>,
+    mut items: Vec<T>,
     key: impl Fn(&T) -> &K,
 ) -> Vec<T> {
-    let order = bucket_order(capacity, items.iter().map(|item| key(item).java_hash()).collect());
-    let mut items: Vec<Option<T>> = items.into_iter().map(Some).collect();
-    order.into_iter().filter_map(|i| items[i].take()).collect()
-}
-
-/// The positions of keys with these hash codes, in iteration order. Not generic, so that it is compiled only once.
-fn bucket_order(capacity: usize, hashes: Vec<i32>) -> Vec<usize> {
     let mut capacity = capacity.max(1).next_power_of_two();
-    while hashes.len() * 4 > capacity * 3 {
+    while items.len() * 4 > capacity * 3 {
         capacity *= 2;
     }
-    let mut order: Vec<usize> = (0..hashes.len()).collect();
     // Keys in the same bucket stay in insertion order, even when the table grows, so the sort must be stable.
-    order.sort_by_key(|&i| {
-        let h = hashes[i].cast_unsigned();
+    items.sort_by_cached_key(|item| {
+        let h = key(item).java_hash().cast_unsigned();
         (h ^ (h >> 16)) as usize & (capacity - 1)
     });
-    order
+    items
 }
 
 /// The items that occur more than once, without repetition, in the order of Java's sets.
@@ -147,8 +128,8 @@ mod tests {
     }
 
     #[test]
-    fn groups_and_partitions_are_in_kafkas_order() {
-        // From recordings of --delete --all-groups and --reset-offsets.
+    fn groups_are_in_kafkas_order() {
+        // From recordings of --delete --all-groups.
         let mut groups: Vec<String> = [
             "g-consumer",
             "cg-words",
@@ -165,11 +146,5 @@ mod tests {
         let printed = groups.clone();
         groups.sort();
         assert_eq!(hash_map_order(groups, |g| g), printed);
-        let partitions: Vec<_> = (0..3).map(|p| TopicPartition::new("grp", p)).collect();
-        let order: Vec<i32> = hash_map_order(partitions, |tp| tp)
-            .iter()
-            .map(|tp| tp.partition)
-            .collect();
-        assert_eq!(order, [1, 2, 0]);
     }
 }

@@ -1,0 +1,15 @@
+//! Java's behaviour that shows in Kafka's tools and brokers: properties, regular expressions, hash order, the formats of
+//! numbers and dates, and Jackson's errors.
+#![warn(unused_crate_dependencies)]
+
+pub mod date_format;
+pub mod deserialize;
+pub mod duration;
+pub mod hash;
+pub mod jackson;
+pub mod lang;
+pub mod number;
+pub mod pattern;
+pub mod properties;
+pub mod re2;
+pub mod regex;
