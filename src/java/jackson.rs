@@ -3,13 +3,12 @@
 
 use std::fmt;
 
-use serde_json::{Map, Number, Value};
+use serde_json::Value;
+
+use crate::json::{self, Builder, Fault, MAX_NUMBER, Rules};
 
 /// How many values a document may have. In memory, each takes up to fifty times the size of its text.
 pub const MAX_VALUES: usize = 4_000_000;
-/// How many more values an array or an object counts for, as it takes that much more memory.
-pub const CONTAINER_VALUES: usize = 4;
-
 /// Jackson's `StreamReadConstraints`.
 const MAX_DEPTH: usize = 1000;
 
@@ -39,23 +38,51 @@ pub fn parse(text: &str) -> Result<Option<Value>, JsonError> {
             class: PARSE,
         });
     }
-    let mut reader = Reader {
-        text: text.chars().collect(),
-        at: 0,
-        open: Vec::new(),
-        values: 0,
-    };
-    reader.skip_blanks()?;
-    match reader.peek() {
-        None => Ok(None),
-        Some(c @ ('}' | ']')) => {
-            let what = if c == '}' { "Object" } else { "Array" };
-            Err(reader.error(
-                reader.at,
-                format!("Unexpected close marker '{c}': no open {what} to close"),
-            ))
-        }
-        Some(_) => reader.value().map(Some),
+    let source = Source(text);
+    match json::parse_first(text, RULES, &Tree) {
+        Ok((value, end)) => match (&value, source.char_at(end)) {
+            (Value::Array(_) | Value::Object(_) | Value::String(_), _) | (_, None) => Ok(Some(value)),
+            (_, Some(c)) => source.after_scalar(end, c, None).map_or(Ok(Some(value)), Err),
+        },
+        Err(_) if text.chars().all(is_blank) => Ok(None),
+        Err(e) => Err(source.explain(&e)),
+    }
+}
+
+const RULES: Rules = Rules {
+    allows_comments: false,
+    is_exact: false,
+    max_depth: MAX_DEPTH,
+    max_values: MAX_VALUES,
+};
+
+struct Tree;
+
+impl Builder for Tree {
+    type Value = Value;
+
+    fn null(&self) -> Value {
+        Value::Null
+    }
+
+    fn boolean(&self, value: bool) -> Value {
+        value.into()
+    }
+
+    fn number(&self, text: &str) -> Value {
+        text.parse().map_or(Value::Null, Value::Number)
+    }
+
+    fn string(&self, text: String) -> Value {
+        text.into()
+    }
+
+    fn array(&self, items: Vec<Value>) -> Value {
+        items.into()
+    }
+
+    fn object(&self, entries: Vec<(String, Value)>) -> Value {
+        entries.into_iter().collect()
     }
 }
 
@@ -63,27 +90,183 @@ const PARSE: &str = "com.fasterxml.jackson.core.JsonParseException";
 const END: &str = "com.fasterxml.jackson.core.io.JsonEOFException";
 const A_VALUE: &str = "(JSON String, Number, Array, Object or token 'null', 'true' or 'false')";
 
-struct Reader {
-    text: Vec<char>,
-    at: usize,
-    /// The open objects (`{`) and arrays (`[`), with their start positions.
-    open: Vec<(char, usize)>,
-    /// How many values were read.
-    values: usize,
+fn is_blank(c: char) -> bool {
+    matches!(c, ' ' | '\t' | '\n' | '\r')
 }
 
-type Read<T> = Result<T, JsonError>;
+fn is_in_word(c: char) -> bool {
+    c.is_alphanumeric() || c == '_' || c == '$'
+}
 
-impl Reader {
-    fn peek(&self) -> Option<char> {
-        self.text.get(self.at).copied()
+fn beyond_limit(what: &str, found: usize, most: usize, getter: &str) -> JsonError {
+    JsonError {
+        message: format!(
+            "{what} ({found}) exceeds the maximum allowed ({most}, from `StreamReadConstraints.{getter}()`)"
+        ),
+        class: "com.fasterxml.jackson.core.exc.StreamConstraintsException",
+    }
+}
+
+/// A text whose errors are put into Jackson's words. Positions count bytes.
+struct Source<'a>(&'a str);
+
+impl Source<'_> {
+    fn explain(&self, e: &json::Error) -> JsonError {
+        const IN_ESCAPE: &str = " in character escape sequence";
+        let at = e.at;
+        match (&e.fault, self.char_at(at)) {
+            (Fault::TooDeep, _) => {
+                beyond_limit("Document nesting depth", MAX_DEPTH + 1, MAX_DEPTH, "getMaxNestingDepth")
+            }
+            (Fault::LongNumber(digits), _) => {
+                beyond_limit("Number value length", *digits, MAX_NUMBER, "getMaxNumberLength")
+            }
+            (Fault::TooManyValues, _) => self.error(
+                at,
+                format!("The document is too large: kt reads at most {MAX_VALUES} values"),
+            ),
+            (Fault::OpenString, _) if e.is_in_key => self.ended(" in field name"),
+            (Fault::OpenString, _) => self.ended(": was expecting closing quote for a string value"),
+            (Fault::ControlCharacter, Some(c)) => {
+                let (code, what) = (u32::from(c), if e.is_in_key { "name" } else { "string value" });
+                let why = format!("has to be escaped using backslash to be included in {what}");
+                self.error(
+                    at,
+                    format!("Illegal unquoted character ((CTRL-CHAR, code {code})): {why}"),
+                )
+            }
+            (Fault::UnknownEscape, None) => self.ended(IN_ESCAPE),
+            (Fault::UnknownEscape, Some(c)) => self.error(
+                at,
+                format!("Unrecognized character escape '{c}' (code {})", u32::from(c)),
+            ),
+            (Fault::ExpectedHexDigits, _) => {
+                match self.0[at..]
+                    .char_indices()
+                    .skip(1)
+                    .find(|(_, c)| !c.is_ascii_hexdigit())
+                {
+                    Some((n, c)) => self.unexpected(at + n, c, ": expected a hex-digit for character escape sequence"),
+                    None => self.ended(IN_ESCAPE),
+                }
+            }
+            (Fault::LeadingZero, _) => {
+                let zero = self.0[..at].trim_end_matches(|c: char| c.is_ascii_digit()).len();
+                self.error(zero + 1, "Invalid numeric value: Leading zeroes not allowed")
+            }
+            (Fault::ExpectedDigit, c) => self.missing_digit(at, c),
+            (Fault::AfterNumber | Fault::ExpectedComma, Some(c)) => self
+                .after_scalar(at, c, e.inside)
+                .unwrap_or_else(|| self.between_tokens(e)),
+            _ => self.between_tokens(e),
+        }
+    }
+
+    /// The error if `c` makes another word of `true`, `false` or `null`, or touches a number at the top.
+    fn after_scalar(&self, at: usize, c: char, inside: Option<usize>) -> Option<JsonError> {
+        let word = self.0[..at].trim_end_matches(|c: char| c.is_ascii_alphabetic()).len();
+        if word < at {
+            return is_in_word(c).then(|| self.unknown_word(word));
+        }
+        (inside.is_none() && !is_blank(c))
+            .then(|| self.unexpected(at, c, ": Expected space separating root-level values"))
+    }
+
+    /// The error where a value, a name or a separator should begin.
+    fn between_tokens(&self, e: &json::Error) -> JsonError {
+        let (what, closer) = if e.is_in_object(self.0) {
+            ("Object", '}')
+        } else {
+            ("Array", ']')
+        };
+        let start = self.location(e.inside.unwrap_or(0));
+        // After a separator or a name, a value or a name must follow.
+        let may_close = matches!(e.fault, Fault::ExpectedComma | Fault::AfterNumber)
+            || self.0[..e.at].trim_end_matches(is_blank).ends_with(['{', '[']);
+        let Some(c) = self.char_at(e.at) else {
+            return self.ended(match may_close {
+                true => format!(": expected close marker for {what} (start marker at {start})"),
+                false => format!(" within/between {what} entries"),
+            });
+        };
+        let why = match (c, &e.fault) {
+            (..' ', _) => {
+                let why = "only regular white space (\\r, \\n, \\t) is allowed between tokens";
+                return self.error(
+                    e.at + 1,
+                    format!("Illegal character ((CTRL-CHAR, code {})): {why}", u32::from(c)),
+                );
+            }
+            ('/', _) => {
+                ": maybe a (non-standard) comment? (not recognized as one since Feature 'ALLOW_COMMENTS' not enabled for \
+                 parser)"
+            }
+            ('}' | ']', _) if e.inside.is_none() => {
+                let what = if c == '}' { "Object" } else { "Array" };
+                return self.error(e.at, format!("Unexpected close marker '{c}': no open {what} to close"));
+            }
+            ('}' | ']', _) if may_close => {
+                let why = format!("expected '{closer}' (for {what} starting at {start})");
+                return self.error(e.at, format!("Unexpected close marker '{c}': {why}"));
+            }
+            (_, Fault::ExpectedKey) => ": was expecting double-quote to start field name",
+            (_, Fault::ExpectedColon) => ": was expecting a colon to separate field name and value",
+            _ if e.fault != Fault::ExpectedValue => &format!(": was expecting comma to separate {what} entries"),
+            ('+', _) => {
+                let why = " in numeric value: JSON spec does not allow numbers to have plus signs: enable \
+                           `JsonReadFeature.ALLOW_LEADING_PLUS_SIGN_FOR_NUMBERS` to allow";
+                return self.unexpected(e.at + 1, c, why);
+            }
+            _ if c.is_alphabetic() || c == '_' || c == '$' => return self.unknown_word(e.at),
+            _ => &format!(": expected a valid value {A_VALUE}"),
+        };
+        self.unexpected(e.at, c, why)
+    }
+
+    /// The error if `c` is where a number needs a digit.
+    fn missing_digit(&self, at: usize, c: Option<char>) -> JsonError {
+        let before = &self.0[..at];
+        let unsigned = before.strip_suffix(['+', '-']).unwrap_or(before);
+        let (mark, what) = match c {
+            _ if before.ends_with('.') => (at - 1, "Decimal point"),
+            _ if unsigned.ends_with(['e', 'E']) => (unsigned.len() - 1, "Exponent indicator"),
+            None => return self.ended("No digit following sign"),
+            Some('I') => return self.non_standard(at - 1, self.end_of_word(at)),
+            Some(c) => {
+                let why = " in numeric value: expected digit (0-9) to follow minus sign, for valid numeric value";
+                return self.unexpected(at, c, why);
+            }
+        };
+        let c = c.or(self.char_at(mark)).unwrap_or_default();
+        self.unexpected(mark, c, &format!(" in numeric value: {what} not followed by a digit"))
+    }
+
+    fn unknown_word(&self, start: usize) -> JsonError {
+        let end = self.end_of_word(start);
+        match &self.0[start..end] {
+            "NaN" | "Infinity" => self.non_standard(start, end),
+            word => self.error(start, format!("Unrecognized token '{word}': was expecting {A_VALUE}")),
+        }
+    }
+
+    fn non_standard(&self, start: usize, end: usize) -> JsonError {
+        let how = "enable `JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS` to allow";
+        self.error(end, format!("Non-standard token '{}': {how}", &self.0[start..end]))
+    }
+
+    fn end_of_word(&self, start: usize) -> usize {
+        self.0.len() - self.0[start..].trim_start_matches(is_in_word).len()
+    }
+
+    fn char_at(&self, at: usize) -> Option<char> {
+        self.0[at..].chars().next()
     }
 
     /// `[Source: ...; line: 1, column: 2]`
     fn location(&self, at: usize) -> String {
-        let before = &self.text[..at.min(self.text.len())];
-        let line = before.iter().filter(|c| **c == '\n').count() + 1;
-        let column = at - before.iter().rposition(|c| *c == '\n').map_or(0, |n| n + 1) + 1;
+        let before = &self.0[..at];
+        let line = before.matches('\n').count() + 1;
+        let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
         let source = "REDACTED (`StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION` disabled)";
         format!("[Source: {source}; line: {line}, column: {column}]")
     }
@@ -98,7 +281,7 @@ impl Reader {
     fn ended(&self, message: impl fmt::Display) -> JsonError {
         JsonError {
             class: END,
-            ..self.error(self.text.len(), format!("Unexpected end-of-input{message}"))
+            ..self.error(self.0.len(), format!("Unexpected end-of-input{message}"))
         }
     }
 
@@ -110,321 +293,6 @@ impl Reader {
             String::new()
         };
         self.error(at, format!("Unexpected character ('{c}' (code {code}{hex})){why}"))
-    }
-
-    fn skip_blanks(&mut self) -> Read<()> {
-        while let Some(c) = self.peek() {
-            match c {
-                ' ' | '\t' | '\n' | '\r' => self.at += 1,
-                c if c < ' ' => {
-                    let code = u32::from(c);
-                    let why = "only regular white space (\\r, \\n, \\t) is allowed between tokens";
-                    return Err(self.error(
-                        self.at + 1,
-                        format!("Illegal character ((CTRL-CHAR, code {code})): {why}"),
-                    ));
-                }
-                '/' => {
-                    let why = ": maybe a (non-standard) comment? (not recognized as one since Feature 'ALLOW_COMMENTS' \
-                               not enabled for parser)";
-                    return Err(self.unexpected(self.at, c, why));
-                }
-                _ => break,
-            }
-        }
-        Ok(())
-    }
-
-    /// Peeks at the next character of the open object or array. `between` is true after a separator or a field name,
-    /// where a value or name must follow.
-    fn next_inside(&mut self, between: bool) -> Read<char> {
-        self.skip_blanks()?;
-        let (kind, start) = self.open.last().copied().unwrap_or_default();
-        let what = if kind == '{' { "Object" } else { "Array" };
-        self.peek().ok_or_else(|| match between {
-            true => self.ended(format!(" within/between {what} entries")),
-            false => self.ended(format!(
-                ": expected close marker for {what} (start marker at {})",
-                self.location(start)
-            )),
-        })
-    }
-
-    /// Consumes `c` if it closes the open object or array, and returns whether it does.
-    fn closes(&mut self, c: char) -> Read<bool> {
-        let Some((kind, start)) = self.open.last().copied() else {
-            return Ok(false);
-        };
-        let (closer, what) = if kind == '{' { ('}', "Object") } else { (']', "Array") };
-        if c == closer {
-            self.at += 1;
-            self.open.pop();
-            return Ok(true);
-        }
-        if matches!(c, '}' | ']') {
-            let location = self.location(start);
-            return Err(self.error(
-                self.at,
-                format!("Unexpected close marker '{c}': expected '{closer}' (for {what} starting at {location})"),
-            ));
-        }
-        Ok(false)
-    }
-
-    fn begin(&mut self, kind: char) -> Read<()> {
-        self.values += CONTAINER_VALUES;
-        self.open.push((kind, self.at));
-        self.at += 1;
-        if self.open.len() <= MAX_DEPTH {
-            return Ok(());
-        }
-        let depth = self.open.len();
-        Err(JsonError {
-            message: format!(
-                "Document nesting depth ({depth}) exceeds the maximum allowed ({MAX_DEPTH}, from \
-                 `StreamReadConstraints.getMaxNestingDepth()`)"
-            ),
-            class: "com.fasterxml.jackson.core.exc.StreamConstraintsException",
-        })
-    }
-
-    fn value(&mut self) -> Read<Value> {
-        self.values += 1;
-        if self.values > MAX_VALUES {
-            let why = format!("The document is too large: kt reads at most {MAX_VALUES} values");
-            return Err(self.error(self.at, why));
-        }
-        match self.peek().unwrap_or_default() {
-            '{' => self.object(),
-            '[' => self.array(),
-            '"' => self
-                .string("was expecting closing quote for a string value", "string value")
-                .map(Value::from),
-            '-' | '0'..='9' => self.number(),
-            c => self.word(c),
-        }
-    }
-
-    fn object(&mut self) -> Read<Value> {
-        self.begin('{')?;
-        let mut map = Map::new();
-        let c = self.next_inside(false)?;
-        if self.closes(c)? {
-            return Ok(map.into());
-        }
-        loop {
-            match self.next_inside(true)? {
-                '"' => {}
-                c => return Err(self.unexpected(self.at, c, ": was expecting double-quote to start field name")),
-            }
-            let name = self.string("", "name")?;
-            match self.next_inside(true)? {
-                ':' => self.at += 1,
-                c => {
-                    let why = ": was expecting a colon to separate field name and value";
-                    return Err(self.unexpected(self.at, c, why));
-                }
-            }
-            self.next_inside(true)?;
-            let value = self.value()?;
-            map.insert(name, value);
-            if self.is_last_entry("Object")? {
-                return Ok(map.into());
-            }
-        }
-    }
-
-    fn array(&mut self) -> Read<Value> {
-        self.begin('[')?;
-        let mut items = Vec::new();
-        let c = self.next_inside(false)?;
-        if self.closes(c)? {
-            return Ok(items.into());
-        }
-        loop {
-            self.next_inside(true)?;
-            items.push(self.value()?);
-            if self.is_last_entry("Array")? {
-                return Ok(items.into());
-            }
-        }
-    }
-
-    /// Parses what follows an entry. Returns true at the end, false after a comma.
-    fn is_last_entry(&mut self, what: &str) -> Read<bool> {
-        let c = self.next_inside(false)?;
-        if self.closes(c)? {
-            return Ok(true);
-        }
-        if c != ',' {
-            let why = format!(": was expecting comma to separate {what} entries");
-            return Err(self.unexpected(self.at, c, &why));
-        }
-        self.at += 1;
-        Ok(false)
-    }
-
-    /// Parses a field name or a string value, starting at its quote.
-    fn string(&mut self, at_end: &str, what: &str) -> Read<String> {
-        self.at += 1;
-        let mut units: Vec<u16> = Vec::new();
-        loop {
-            let Some(c) = self.peek() else {
-                return Err(self.ended(match at_end {
-                    "" => " in field name".to_string(),
-                    text => format!(": {text}"),
-                }));
-            };
-            match c {
-                '"' => {
-                    self.at += 1;
-                    return Ok(String::from_utf16_lossy(&units));
-                }
-                '\\' => {
-                    self.at += 1;
-                    units.push(self.escape()?);
-                }
-                c if c < ' ' => {
-                    let code = u32::from(c);
-                    return Err(self.error(
-                        self.at,
-                        format!(
-                            "Illegal unquoted character ((CTRL-CHAR, code {code})): has to be escaped using backslash to be \
-                             included in {what}"
-                        ),
-                    ));
-                }
-                c => {
-                    units.extend_from_slice(c.encode_utf16(&mut [0; 2]));
-                    self.at += 1;
-                }
-            }
-        }
-    }
-
-    /// Parses an escape, after its backslash.
-    fn escape(&mut self) -> Read<u16> {
-        let ended = " in character escape sequence";
-        let c = self.peek().ok_or_else(|| self.ended(ended))?;
-        let plain = match c {
-            'b' => '\u{8}',
-            't' => '\t',
-            'n' => '\n',
-            'f' => '\u{c}',
-            'r' => '\r',
-            '"' | '/' | '\\' => c,
-            'u' => {
-                let mut unit = 0;
-                for _ in 0..4 {
-                    self.at += 1;
-                    let c = self.peek().ok_or_else(|| self.ended(ended))?;
-                    let digit = c.to_digit(16).and_then(|d| u16::try_from(d).ok());
-                    let why = ": expected a hex-digit for character escape sequence";
-                    unit = unit * 16 + digit.ok_or_else(|| self.unexpected(self.at, c, why))?;
-                }
-                self.at += 1;
-                return Ok(unit);
-            }
-            c => {
-                let code = u32::from(c);
-                return Err(self.error(self.at, format!("Unrecognized character escape '{c}' (code {code})")));
-            }
-        };
-        self.at += 1;
-        Ok(u16::try_from(u32::from(plain)).unwrap_or_default())
-    }
-
-    fn digits(&mut self) -> usize {
-        let from = self.at;
-        while self.peek().is_some_and(|c| c.is_ascii_digit()) {
-            self.at += 1;
-        }
-        self.at - from
-    }
-
-    fn number(&mut self) -> Read<Value> {
-        let start = self.at;
-        if self.peek() == Some('-') {
-            self.at += 1;
-            match self.peek() {
-                None => return Err(self.ended("No digit following sign")),
-                Some('I') => return Err(self.non_standard(start)),
-                Some(c) if !c.is_ascii_digit() => {
-                    let why = " in numeric value: expected digit (0-9) to follow minus sign, for valid numeric value";
-                    return Err(self.unexpected(self.at, c, why));
-                }
-                Some(_) => {}
-            }
-        }
-        let first = self.at;
-        if self.digits() > 1 && self.text[first] == '0' {
-            return Err(self.error(first + 1, "Invalid numeric value: Leading zeroes not allowed"));
-        }
-        if self.peek() == Some('.') {
-            self.at += 1;
-            if self.digits() == 0 {
-                let c = self.peek().unwrap_or('.');
-                let why = " in numeric value: Decimal point not followed by a digit";
-                return Err(self.unexpected(self.at - 1, c, why));
-            }
-        }
-        if matches!(self.peek(), Some('e' | 'E')) {
-            let e = self.at;
-            self.at += 1;
-            if matches!(self.peek(), Some('+' | '-')) {
-                self.at += 1;
-            }
-            if self.digits() == 0 {
-                let c = self.peek().unwrap_or(self.text[e]);
-                let why = " in numeric value: Exponent indicator not followed by a digit";
-                return Err(self.unexpected(e, c, why));
-            }
-        }
-        match self.peek() {
-            Some(c) if self.open.is_empty() && !matches!(c, ' ' | '\t' | '\n' | '\r') => {
-                Err(self.unexpected(self.at, c, ": Expected space separating root-level values"))
-            }
-            _ => {
-                let text: String = self.text[start..self.at].iter().collect();
-                let number: Option<Number> = text.parse().ok();
-                Ok(number.map_or(Value::Null, Value::Number))
-            }
-        }
-    }
-
-    /// Parses `true`, `false` or `null`. Anything else is an error.
-    fn word(&mut self, c: char) -> Read<Value> {
-        let start = self.at;
-        if c == '+' {
-            let why = " in numeric value: JSON spec does not allow numbers to have plus signs: enable \
-                       `JsonReadFeature.ALLOW_LEADING_PLUS_SIGN_FOR_NUMBERS` to allow";
-            return Err(self.unexpected(start + 1, c, why));
-        }
-        if !(c.is_alphabetic() || c == '_' || c == '$') {
-            return Err(self.unexpected(start, c, &format!(": expected a valid value {A_VALUE}")));
-        }
-        match self.identifier().as_str() {
-            "true" => Ok(Value::Bool(true)),
-            "false" => Ok(Value::Bool(false)),
-            "null" => Ok(Value::Null),
-            "NaN" | "Infinity" => Err(self.non_standard(start)),
-            word => Err(self.error(start, format!("Unrecognized token '{word}': was expecting {A_VALUE}"))),
-        }
-    }
-
-    fn identifier(&mut self) -> String {
-        let start = self.at;
-        while self.peek().is_some_and(|c| c.is_alphanumeric() || c == '_' || c == '$') {
-            self.at += 1;
-        }
-        self.text[start..self.at].iter().collect()
-    }
-
-    fn non_standard(&mut self, start: usize) -> JsonError {
-        self.identifier();
-        let word: String = self.text[start..self.at].iter().collect();
-        let how = "enable `JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS` to allow";
-        self.error(self.at, format!("Non-standard token '{word}': {how}"))
     }
 }
 
@@ -466,6 +334,12 @@ mod tests {
             ("{\"a\":01}", "Invalid numeric value: Leading zeroes not allowed\n at [1, column: 7]".into()),
             ("{\"a\":1.}", "Unexpected character ('}' (code 125)) in numeric value: Decimal point not followed by a digit\n at [1, column: 7]".into()),
             ("\u{feff}{}", format!("Unexpected character ('\u{feff}' (code 65279 / 0xfeff)): {value}\n at [1, column: 1]")),
+            ("[truer]", format!("Unrecognized token 'truer': {token}\n at [1, column: 2]")),
+            ("nulls", format!("Unrecognized token 'nulls': {token}\n at [1, column: 1]")),
+            ("1,", "Unexpected character (',' (code 44)): Expected space separating root-level values\n at [1, column: 2]".into()),
+            ("[\"é\",1x]", "Unexpected character ('x' (code 120)): was expecting comma to separate Array entries\n at [1, column: 7]".into()),
+            ("[1e+]", "Unexpected character (']' (code 93)) in numeric value: Exponent indicator not followed by a digit\n at [1, column: 3]".into()),
+            ("\"\\u1é\"", "Unexpected character ('é' (code 233)): expected a hex-digit for character escape sequence\n at [1, column: 5]".into()),
             ("", "The input string shouldn't be empty\n at [Source: UNKNOWN; byte offset: #UNKNOWN]".into()),
         ] {
             assert_eq!(message(text), want, "{text:?}");

@@ -10,7 +10,8 @@ use serde_json::Value;
 
 use super::{CURLY_QUOTES, is_invisible};
 
-pub use kt_java::jackson::{CONTAINER_VALUES, MAX_VALUES};
+pub use kt_java::jackson::MAX_VALUES;
+pub use kt_java::json::CONTAINER_VALUES;
 
 /// How deep arrays and objects may be nested. It is the limit of `serde_json`.
 pub const MAX_DEPTH: usize = 127;

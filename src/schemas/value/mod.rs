@@ -4,10 +4,9 @@
 
 mod number;
 mod reader;
-mod scalars;
 mod writer;
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 pub use number::{Number, push_f32, push_f64};
 pub use reader::{Comments, MAX_DEPTH, read, read_exact, read_first};
@@ -85,8 +84,7 @@ impl FromIterator<(String, Value)> for Object {
 impl Object {
     /// Of several values with the same key, the last counts, but in the position of the first.
     fn new(entries: Vec<(String, Value)>) -> Self {
-        let keys: HashSet<&String> = entries.iter().map(|(key, _)| key).collect();
-        if keys.len() == entries.len() {
+        if kt_java::json::repeated_key(&entries).is_none() {
             return Self(entries);
         }
         let mut places = HashMap::with_capacity(entries.len());

@@ -1,6 +1,8 @@
-use std::collections::HashSet;
+//! Reads [`Value`]s with the parser of [`kt_java::json`].
 
-use super::{Object, Value};
+use kt_java::json::{self, Builder, Fault, MAX_NUMBER, Rules};
+
+use super::{Number, Object, Value};
 use crate::InvalidSchema;
 
 /// How deep lists and objects may nest. Jackson allows twice the depth, which would take more stack than threads have.
@@ -14,202 +16,99 @@ pub enum Comments {
 
 /// Reads a text that holds one value and nothing else.
 pub fn read(text: &str, comments: Comments) -> Result<Value, InvalidSchema> {
-    Reader::new(text, comments).whole()
+    let rules = Rules {
+        allows_comments: comments == Comments::Allowed,
+        ..RULES
+    };
+    json::parse(text, rules, &Tree { is_exact: false }).map_err(|e| explain(text, &e))
 }
 
 /// Like [`read`], but refuses what the value would lose: a key that is repeated, and half of a surrogate pair.
 pub fn read_exact(text: &str) -> Result<Value, InvalidSchema> {
-    let mut reader = Reader::new(text, Comments::Refused);
-    reader.is_exact = true;
-    reader.whole()
+    let is_exact = true;
+    json::parse(text, Rules { is_exact, ..RULES }, &Tree { is_exact }).map_err(|e| explain(text, &e))
 }
 
 /// Reads the first value of a text. What follows is ignored, as Jackson does.
 pub fn read_first(text: &str) -> Result<Value, InvalidSchema> {
-    Reader::new(text, Comments::Refused).value()
+    let first = json::parse_first(text, RULES, &Tree { is_exact: false });
+    first.map(|(value, _)| value).map_err(|e| explain(text, &e))
 }
 
-/// A list or an object that has not ended yet.
-enum Open {
-    Array(Vec<Value>),
-    /// The entries so far, and the key of the next.
-    Object(Vec<(String, Value)>, String),
+const RULES: Rules = Rules {
+    allows_comments: false,
+    is_exact: false,
+    max_depth: MAX_DEPTH,
+    max_values: usize::MAX,
+};
+
+struct Tree {
+    is_exact: bool,
 }
 
-pub(super) struct Reader<'a> {
-    pub(super) text: &'a str,
-    pub(super) at: usize,
-    comments: Comments,
-    pub(super) is_exact: bool,
-}
+impl Builder for Tree {
+    type Value = Value;
 
-impl<'a> Reader<'a> {
-    fn new(text: &'a str, comments: Comments) -> Self {
-        Self {
-            text,
-            at: 0,
-            comments,
-            is_exact: false,
-        }
+    fn null(&self) -> Value {
+        Value::Null
     }
 
-    fn whole(mut self) -> Result<Value, InvalidSchema> {
-        let value = self.value()?;
-        self.skip_blanks()?;
-        if self.at < self.text.len() {
-            return Err(self.error("unexpected text after the end of the value"));
-        }
-        Ok(value)
+    fn boolean(&self, value: bool) -> Value {
+        Value::Bool(value)
     }
 
-    fn object(&self, entries: Vec<(String, Value)>) -> Result<Object, InvalidSchema> {
-        if !self.is_exact {
-            return Ok(Object::new(entries));
-        }
-        let mut seen = HashSet::new();
-        match entries.iter().find(|(key, _)| !seen.insert(key)) {
-            Some((key, _)) => Err(self.error(&format!("the object has the key \"{key}\" twice"))),
-            None => Ok(Object(entries)),
-        }
-    }
-
-    pub(super) fn error(&self, reason: &str) -> InvalidSchema {
-        let before = &self.text.as_bytes()[..self.at];
-        let line = before.iter().filter(|&&byte| byte == b'\n').count() + 1;
-        let column = before.iter().rev().take_while(|&&byte| byte != b'\n').count() + 1;
-        InvalidSchema(format!("Invalid JSON at line {line}, column {column}: {reason}"))
-    }
-
-    pub(super) fn peek(&self) -> Option<u8> {
-        self.text.as_bytes().get(self.at).copied()
-    }
-
-    /// Takes the byte if it comes next.
-    pub(super) fn take(&mut self, byte: u8) -> bool {
-        let found = self.peek() == Some(byte);
-        self.at += usize::from(found);
-        found
-    }
-
-    fn take_word(&mut self, word: &str) -> bool {
-        let found = self.text.as_bytes()[self.at..].starts_with(word.as_bytes());
-        self.at += if found { word.len() } else { 0 };
-        found
-    }
-
-    fn skip_blanks(&mut self) -> Result<(), InvalidSchema> {
-        loop {
-            while matches!(self.peek(), Some(b' ' | b'\t' | b'\n' | b'\r')) {
-                self.at += 1;
-            }
-            if self.comments == Comments::Refused || self.peek() != Some(b'/') {
-                return Ok(());
-            }
-            let rest = &self.text[self.at..];
-            let length = match rest.as_bytes().get(1) {
-                Some(b'/') => rest.find('\n').unwrap_or(rest.len()),
-                Some(b'*') => {
-                    2 + rest[2..]
-                        .find("*/")
-                        .ok_or_else(|| self.error("the comment is not closed"))?
-                        + 2
-                }
-                _ => return Ok(()),
-            };
-            self.at += length;
-        }
-    }
-
-    /// Reads a value. Unfinished lists and objects are kept in a `Vec`, not on the call stack.
-    fn value(&mut self) -> Result<Value, InvalidSchema> {
-        let mut open: Vec<Open> = Vec::new();
-        loop {
-            self.skip_blanks()?;
-            let mut value = match self.peek() {
-                Some(b'{' | b'[') if open.len() == MAX_DEPTH => {
-                    return Err(self.error(&format!(
-                        "lists and objects are nested more than {MAX_DEPTH} levels deep"
-                    )));
-                }
-                Some(b'{') => {
-                    self.at += 1;
-                    self.skip_blanks()?;
-                    if !self.take(b'}') {
-                        open.push(Open::Object(Vec::new(), self.key()?));
-                        continue;
-                    }
-                    Value::Object(Object::default())
-                }
-                Some(b'[') => {
-                    self.at += 1;
-                    self.skip_blanks()?;
-                    if !self.take(b']') {
-                        open.push(Open::Array(Vec::new()));
-                        continue;
-                    }
-                    Value::Array(Vec::new())
-                }
-                _ => self.simple()?,
-            };
-            // The value may end the list or object around it, which may in turn end the one around that.
-            loop {
-                let Some(around) = open.pop() else { return Ok(value) };
-                self.skip_blanks()?;
-                value = match around {
-                    Open::Array(mut items) => {
-                        items.push(value);
-                        if self.take(b',') {
-                            open.push(Open::Array(items));
-                            break;
-                        }
-                        if !self.take(b']') {
-                            return Err(self.error("expected a comma or ]"));
-                        }
-                        Value::Array(items)
-                    }
-                    Open::Object(mut entries, key) => {
-                        entries.push((key, value));
-                        if self.take(b',') {
-                            self.skip_blanks()?;
-                            open.push(Open::Object(entries, self.key()?));
-                            break;
-                        }
-                        if !self.take(b'}') {
-                            return Err(self.error("expected a comma or }"));
-                        }
-                        Value::Object(self.object(entries)?)
-                    }
-                };
-            }
-        }
-    }
-
-    /// A value without others inside.
-    fn simple(&mut self) -> Result<Value, InvalidSchema> {
-        match self.peek() {
-            Some(b'"') => self.string().map(Value::String),
-            Some(b'-' | b'0'..=b'9') => self.number().map(Value::Number),
-            Some(_) if self.take_word("true") => Ok(Value::Bool(true)),
-            Some(_) if self.take_word("false") => Ok(Value::Bool(false)),
-            Some(_) if self.take_word("null") => Ok(Value::Null),
-            Some(_) => Err(self.error("expected a value")),
-            None => Err(self.error("unexpected end of the text")),
-        }
-    }
-
-    /// A key and the colon after it.
-    fn key(&mut self) -> Result<String, InvalidSchema> {
-        if self.peek() != Some(b'"') {
-            return Err(self.error("expected a key in quotes"));
-        }
-        let key = self.string()?;
-        self.skip_blanks()?;
-        if self.take(b':') {
-            Ok(key)
+    fn number(&self, text: &str) -> Value {
+        Value::Number(if self.is_exact {
+            Number::exact(text)
         } else {
-            Err(self.error("expected a colon"))
-        }
+            Number::new(text)
+        })
     }
+
+    fn string(&self, text: String) -> Value {
+        Value::String(text)
+    }
+
+    fn array(&self, items: Vec<Value>) -> Value {
+        Value::Array(items)
+    }
+
+    fn object(&self, entries: Vec<(String, Value)>) -> Value {
+        Value::Object(if self.is_exact {
+            Object(entries)
+        } else {
+            Object::new(entries)
+        })
+    }
+}
+
+fn explain(text: &str, error: &json::Error) -> InvalidSchema {
+    let reason = match &error.fault {
+        Fault::ExpectedValue if error.at == text.len() => "unexpected end of the text",
+        Fault::ExpectedValue => "expected a value",
+        Fault::ExpectedKey => "expected a key in quotes",
+        Fault::ExpectedColon => "expected a colon",
+        Fault::ExpectedComma if error.is_in_object(text) => "expected a comma or }",
+        Fault::ExpectedComma => "expected a comma or ]",
+        Fault::ExpectedEnd => "unexpected text after the end of the value",
+        Fault::ControlCharacter => "a control character in a string needs a backslash",
+        Fault::OpenString => "the string has no closing quote",
+        Fault::UnknownEscape => "unknown escape sequence",
+        Fault::ExpectedHexDigits => "expected four hexadecimal digits",
+        Fault::LeadingZero => "a number may not begin with 0",
+        Fault::AfterNumber => "expected a number",
+        Fault::ExpectedDigit => "expected a digit",
+        Fault::LongNumber(_) => &format!("a number has more than {MAX_NUMBER} digits"),
+        Fault::HalfOfPair(unit) => &format!("\\u{unit:04x} is only half of a character"),
+        Fault::RepeatedKey(key) => &format!("the object has the key \"{key}\" twice"),
+        Fault::OpenComment => "the comment is not closed",
+        Fault::TooDeep => &format!("lists and objects are nested more than {MAX_DEPTH} levels deep"),
+        Fault::TooManyValues => "there are too many values",
+    };
+    let before = &text.as_bytes()[..error.at];
+    let line = before.iter().filter(|&&byte| byte == b'\n').count() + 1;
+    let column = before.iter().rev().take_while(|&&byte| byte != b'\n').count() + 1;
+    InvalidSchema(format!("Invalid JSON at line {line}, column {column}: {reason}"))
 }
 
 #[cfg(test)]

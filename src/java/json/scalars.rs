@@ -1,14 +1,10 @@
 //! Strings and numbers in JSON.
 
-use super::Number;
-use super::reader::Reader;
-use crate::InvalidSchema;
+use super::{Fault, MAX_NUMBER, Reader};
 
-/// The longest number that Jackson reads.
-const MAX_NUMBER: usize = 1000;
-
-impl Reader<'_> {
-    pub(super) fn string(&mut self) -> Result<String, InvalidSchema> {
+impl<'a> Reader<'a> {
+    #[inline]
+    pub(super) fn string(&mut self) -> Result<String, Fault> {
         self.at += 1;
         let mut text = String::new();
         loop {
@@ -26,13 +22,13 @@ impl Reader<'_> {
                     return Ok(text);
                 }
                 Some(b'\\') => text.push(self.escape()?),
-                Some(_) => return Err(self.error("a control character in a string needs a backslash")),
-                None => return Err(self.error("the string has no closing quote")),
+                Some(_) => return Err(Fault::ControlCharacter),
+                None => return Err(Fault::OpenString),
             }
         }
     }
 
-    fn escape(&mut self) -> Result<char, InvalidSchema> {
+    fn escape(&mut self) -> Result<char, Fault> {
         self.at += 1;
         let escaped = match self.peek() {
             Some(letter @ (b'"' | b'\\' | b'/')) => char::from(letter),
@@ -42,14 +38,14 @@ impl Reader<'_> {
             Some(b'r') => '\r',
             Some(b't') => '\t',
             Some(b'u') => return self.unicode(),
-            _ => return Err(self.error("unknown escape sequence")),
+            _ => return Err(Fault::UnknownEscape),
         };
         self.at += 1;
         Ok(escaped)
     }
 
     /// Half of a surrogate pair becomes U+FFFD, because UTF-8 cannot encode it.
-    fn unicode(&mut self) -> Result<char, InvalidSchema> {
+    fn unicode(&mut self) -> Result<char, Fault> {
         let first = self.unit()?;
         let mut units = vec![first];
         if (0xd800..0xdc00).contains(&first) && self.text[self.at..].starts_with("\\u") {
@@ -63,13 +59,13 @@ impl Reader<'_> {
             }
         }
         match char::decode_utf16(units).next().and_then(Result::ok) {
-            None if self.is_exact => Err(self.error(&format!("\\u{first:04x} is only half of a character"))),
+            None if self.rules.is_exact => Err(Fault::HalfOfPair(first)),
             letter => Ok(letter.unwrap_or(char::REPLACEMENT_CHARACTER)),
         }
     }
 
     /// Four hexadecimal digits after the `u` at the current place.
-    fn unit(&mut self) -> Result<u16, InvalidSchema> {
+    fn unit(&mut self) -> Result<u16, Fault> {
         let digits = self.text.as_bytes().get(self.at + 1..self.at + 5).unwrap_or_default();
         let unit = digits.iter().try_fold(0, |unit, &digit| {
             Some(unit * 16 + char::from(digit).to_digit(16)? as u16)
@@ -79,17 +75,18 @@ impl Reader<'_> {
                 self.at += 5;
                 Ok(unit)
             }
-            _ => Err(self.error("expected four hexadecimal digits")),
+            _ => Err(Fault::ExpectedHexDigits),
         }
     }
 
-    pub(super) fn number(&mut self) -> Result<Number, InvalidSchema> {
+    #[inline]
+    pub(super) fn number(&mut self) -> Result<&'a str, Fault> {
         let start = self.at;
         self.take(b'-');
         let first = self.peek();
         let digits = self.digits()?;
         if first == Some(b'0') && digits > 1 {
-            return Err(self.error("a number may not begin with 0"));
+            return Err(Fault::LeadingZero);
         }
         if self.take(b'.') {
             self.digits()?;
@@ -98,30 +95,27 @@ impl Reader<'_> {
             let _sign = self.take(b'+') || self.take(b'-');
             self.digits()?;
         }
-        if self.at - start > MAX_NUMBER {
-            return Err(self.error(&format!("a number has more than {MAX_NUMBER} digits")));
+        let text = &self.text[start..self.at];
+        if text.len() > MAX_NUMBER {
+            return Err(Fault::LongNumber(text.bytes().filter(u8::is_ascii_digit).count()));
         }
         if self
             .peek()
             .is_some_and(|byte| byte.is_ascii_alphanumeric() || byte == b'.' || byte == b'_')
         {
-            return Err(self.error("expected a number"));
+            return Err(Fault::AfterNumber);
         }
-        let text = &self.text[start..self.at];
-        Ok(if self.is_exact {
-            Number::exact(text)
-        } else {
-            Number::new(text)
-        })
+        Ok(text)
     }
 
-    fn digits(&mut self) -> Result<usize, InvalidSchema> {
+    #[inline]
+    fn digits(&mut self) -> Result<usize, Fault> {
         let start = self.at;
         while self.peek().is_some_and(|byte| byte.is_ascii_digit()) {
             self.at += 1;
         }
         if self.at == start {
-            Err(self.error("expected a digit"))
+            Err(Fault::ExpectedDigit)
         } else {
             Ok(self.at - start)
         }
