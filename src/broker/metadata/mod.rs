@@ -9,7 +9,7 @@ mod error;
 pub mod image;
 pub(crate) mod log;
 pub mod names;
-mod placement;
+pub mod placement;
 pub mod quorum;
 pub mod record;
 pub(crate) mod snapshot;

@@ -1,73 +1,135 @@
-//! Chooses brokers for new partitions: as many racks as possible, then brokers in turn (Kafka: `StripedReplicaPlacer`).
-//! Kafka starts at a random broker. Starting at the number of the partition keeps runs reproducible.
+//! Chooses brokers for replicas: as many racks as possible, then brokers in turn (Kafka: `StripedReplicaPlacer`).
 
 use std::collections::BTreeMap;
+use std::ops::Range;
+
+use rand::RngExt;
+use rand::seq::SliceRandom;
 
 use super::MetadataImage;
 
-/// The brokers that new replicas can be on.
-#[derive(Debug)]
-pub(super) struct Placer<'a> {
-    /// Neighbours are in different racks, as far as possible.
-    live: Vec<Broker<'a>>,
-    fenced: Vec<Broker<'a>>,
-}
-
+/// A broker that replicas can be on.
 #[derive(Debug, Clone, Copy)]
-struct Broker<'a> {
-    id: i32,
+pub struct UsableBroker<'a> {
+    pub id: i32,
     /// Brokers without a rack count as one rack.
-    rack: Option<&'a str>,
+    pub rack: Option<&'a str>,
+    /// It leads nothing, and comes last in its rack.
+    pub is_fenced: bool,
 }
 
-impl<'a> Placer<'a> {
-    pub fn new(image: &'a MetadataImage) -> Self {
-        let usable = image.brokers.values().filter(|b| b.accepts_partitions());
-        let alternate = |is_fenced: bool| {
-            let mut racks: BTreeMap<Option<&str>, usize> = BTreeMap::new();
-            let mut all = Vec::new();
-            for broker in usable.clone().filter(|b| b.fenced == is_fenced) {
-                let rack = broker.rack.as_deref();
-                let place_in_rack = racks.entry(rack).or_default();
-                all.push((*place_in_rack, Broker { id: broker.id, rack }));
-                *place_in_rack += 1;
+#[derive(Debug, Default)]
+struct Rack {
+    live: Vec<i32>,
+    fenced: Vec<i32>,
+}
+
+/// Places the replicas of one topic.
+#[derive(Debug)]
+pub struct Placer {
+    /// The racks with a broker in service. The first broker of the first rack is the next leader.
+    racks: Vec<Rack>,
+    fenced_racks: Vec<Rack>,
+    factor: usize,
+}
+
+impl Placer {
+    /// Prepares to place `factor` replicas of each partition.
+    ///
+    /// # Errors
+    /// The message of Kafka's `InvalidReplicationFactorException`, if there are too few brokers.
+    pub fn new<'a>(brokers: impl IntoIterator<Item = UsableBroker<'a>>, factor: usize) -> Result<Self, String> {
+        let mut brokers: Vec<_> = brokers.into_iter().collect();
+        if brokers.iter().all(|broker| broker.is_fenced) {
+            return Err("All brokers are currently fenced, or have all their log directories cordoned.".to_owned());
+        }
+        if factor > brokers.len() {
+            return Err(format!(
+                "The target replication factor of {factor} cannot be reached because only {} broker(s) are registered \
+                 or some brokers have all their log directories cordoned.",
+                brokers.len()
+            ));
+        }
+        brokers.sort_unstable_by_key(|broker| broker.id);
+        let mut racks: BTreeMap<Option<&str>, Rack> = BTreeMap::new();
+        for broker in brokers {
+            let rack = racks.entry(broker.rack).or_default();
+            match broker.is_fenced {
+                true => rack.fenced.push(broker.id),
+                false => rack.live.push(broker.id),
             }
-            all.sort_by_key(|(place, broker)| (*place, broker.rack, broker.id));
-            all.into_iter().map(|(_, broker)| broker).collect()
+        }
+        let (fenced_racks, racks) = racks.into_values().partition(|rack| rack.live.is_empty());
+        Ok(Self {
+            racks,
+            fenced_racks,
+            factor,
+        })
+    }
+
+    /// Like [`Placer::new`], with the brokers of a cluster that accept partitions.
+    pub(super) fn of(image: &MetadataImage, factor: usize) -> Result<Self, String> {
+        let usable = image.brokers.values().filter(|broker| broker.accepts_partitions());
+        let usable = usable.map(|broker| UsableBroker {
+            id: broker.id,
+            rack: broker.rack.as_deref(),
+            is_fenced: broker.fenced,
+        });
+        Self::new(usable, factor)
+    }
+
+    /// Returns the replicas of the partitions with these numbers. They depend on nothing else, which keeps runs of the
+    /// embedded cluster reproducible.
+    pub fn in_turn(mut self, partitions: Range<usize>) -> Vec<Vec<i32>> {
+        (0..partitions.start).for_each(|_| self.advance(1));
+        partitions.map(|_| self.next(1)).collect()
+    }
+
+    /// Returns the replicas of this many partitions. Like Kafka, starts at a random rack and broker, and shuffles both
+    /// after as many partitions as there are brokers, so that replicas do not always pair up.
+    pub fn at_random(mut self, partitions: usize, random: &mut impl RngExt) -> Vec<Vec<i32>> {
+        self.racks
+            .iter_mut()
+            .for_each(|rack| start_anywhere(&mut rack.live, random));
+        start_anywhere(&mut self.racks, random);
+        let brokers: usize = self.racks.iter().map(|rack| rack.live.len()).sum();
+        let mut placed = Vec::with_capacity(partitions);
+        for partition in 1..=partitions {
+            placed.push(self.next(self.factor));
+            if partition % brokers == 0 {
+                self.racks.shuffle(random);
+                self.racks.iter_mut().for_each(|rack| rack.live.shuffle(random));
+            }
+        }
+        placed
+    }
+
+    /// Takes the first broker of each rack, then the second ones, and so on. Then calls [`Placer::advance`].
+    fn next(&mut self, racks: usize) -> Vec<i32> {
+        let all = || self.racks.iter().chain(&self.fenced_racks);
+        let layer = |depth: usize| {
+            let live = all().filter_map(move |rack| rack.live.get(depth));
+            live.chain(all().filter_map(move |rack| rack.fenced.get(depth.checked_sub(rack.live.len())?)))
         };
-        Self {
-            live: alternate(false),
-            fenced: alternate(true),
-        }
-    }
-
-    pub fn has_live_brokers(&self) -> bool {
-        !self.live.is_empty()
-    }
-
-    pub fn count(&self) -> usize {
-        self.live.len() + self.fenced.len()
-    }
-
-    /// Returns the replicas of a partition. The first one leads and is in service. There must be at least one
-    /// broker in service, and `factor` brokers in all.
-    pub fn place(&self, partition: usize, factor: usize) -> Vec<i32> {
-        let start = partition % self.live.len();
-        let (before, from) = self.live.split_at(start);
-        let mut left: Vec<Broker<'_>> = from.iter().chain(before).chain(&self.fenced).copied().collect();
-        let mut replicas = Vec::with_capacity(factor);
-        let mut used: BTreeMap<Option<&str>, usize> = BTreeMap::new();
-        while replicas.len() < factor {
-            let in_rack = |(_, b): &(usize, &Broker<'_>)| used.get(&b.rack).copied().unwrap_or(0);
-            let Some((at, _)) = left.iter().enumerate().min_by_key(in_rack) else {
-                break;
-            };
-            let next = left.remove(at);
-            *used.entry(next.rack).or_default() += 1;
-            replicas.push(next.id);
-        }
+        let replicas = (0..self.factor).flat_map(layer).take(self.factor).copied().collect();
+        self.advance(racks);
         replicas
     }
+
+    /// Makes the next partition start one rack later, and one broker later in each of the first `racks` racks, however
+    /// many replicas they had: that is what makes the leaders take turns.
+    fn advance(&mut self, racks: usize) {
+        self.racks
+            .iter_mut()
+            .take(racks)
+            .for_each(|rack| rack.live.rotate_left(1));
+        self.racks.rotate_left(1);
+    }
+}
+
+fn start_anywhere<T>(items: &mut [T], random: &mut impl RngExt) {
+    let start = random.random_range(0..items.len());
+    items.rotate_left(start);
 }
 
 #[cfg(test)]
@@ -92,15 +154,14 @@ mod tests {
     }
 
     fn placed(brokers: &[(i32, &str)], partitions: usize, factor: usize) -> Vec<Vec<i32>> {
-        let image = image(brokers);
-        let placer = Placer::new(&image);
-        (0..partitions).map(|p| placer.place(p, factor)).collect()
+        Placer::of(&image(brokers), factor).unwrap().in_turn(0..partitions)
     }
 
     #[test]
     fn brokers_without_racks_take_turns() {
         let brokers = [(1, ""), (2, ""), (3, "")];
         assert_eq!(placed(&brokers, 4, 2), [[1, 2], [2, 3], [3, 1], [1, 2]]);
+        assert_eq!(Placer::of(&image(&brokers), 2).unwrap().in_turn(4..5), [[2, 3]]);
     }
 
     #[test]
@@ -127,7 +188,9 @@ mod tests {
     fn fenced_brokers_come_last_but_a_rack_matters_more() {
         assert_eq!(placed(&[(1, "-"), (2, ""), (3, "")], 2, 3), [[2, 3, 1], [3, 2, 1]]);
         assert_eq!(placed(&[(1, "-a"), (2, "b"), (3, "b")], 1, 2), [[2, 1]]);
+        assert_eq!(placed(&[(1, "-a"), (2, "b"), (3, "c")], 2, 2), [[2, 3], [3, 2]]);
     }
+
     #[test]
     fn brokers_get_no_partitions_if_all_their_directories_are_cordoned() {
         let mut image = image(&[(1, ""), (2, ""), (3, "")]);
@@ -140,10 +203,7 @@ mod tests {
                 ..BrokerRegistrationChange::default()
             }));
         }
-        let placer = Placer::new(&image);
-        assert_eq!(
-            (placer.count(), placer.place(0, 2), placer.place(1, 2)),
-            (2, vec![1, 2], vec![2, 1])
-        );
+        assert_eq!(Placer::of(&image, 2).unwrap().in_turn(0..2), [[1, 2], [2, 1]]);
+        assert!(Placer::of(&image, 3).unwrap_err().contains("only 2 broker(s)"));
     }
 }

@@ -163,18 +163,7 @@ pub fn check_total(partitions: usize) -> Result<(), RequestError> {
 
 /// Assigns replicas to brokers.
 fn place(image: &MetadataImage, partitions: Range<i32>, factor: i32) -> Result<Vec<Vec<i32>>, String> {
-    let placer = Placer::new(image);
-    if !placer.has_live_brokers() {
-        return Err("All brokers are currently fenced, or have all their log directories cordoned.".to_owned());
-    }
-    if factor as usize > placer.count() {
-        return Err(format!(
-            "The target replication factor of {factor} cannot be reached because only {} broker(s) are registered \
-             or some brokers have all their log directories cordoned.",
-            placer.count()
-        ));
-    }
-    Ok(partitions.map(|p| placer.place(p as usize, factor as usize)).collect())
+    Ok(Placer::of(image, factor as usize)?.in_turn(partitions.start as usize..partitions.end as usize))
 }
 
 fn manual_assignment(image: &MetadataImage, topic: &NewTopic) -> Result<Vec<Vec<i32>>, RequestError> {

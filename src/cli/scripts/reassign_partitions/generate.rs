@@ -1,11 +1,9 @@
-//! Proposes an assignment that spreads replicas over brokers, alternating between racks (Kafka: `StripedReplicaPlacer`
-//! as the tool uses it). Makes no requests.
+//! Proposes an assignment that spreads replicas over brokers, alternating between racks. Makes no requests.
+
+use kt_broker::metadata::placement::{Placer, UsableBroker};
+use rand::RngExt;
 
 use crate::{CliError, CliResult};
-use std::collections::BTreeMap;
-
-use rand::RngExt;
-use rand::seq::SliceRandom;
 
 /// A broker to place replicas on.
 #[derive(Clone, Debug)]
@@ -14,8 +12,7 @@ pub struct Broker {
     pub rack: Option<String>,
 }
 
-/// Places `factor` replicas for each of `partitions` partitions. Like Kafka, starts at a random rack and
-/// broker, and shuffles both after as many partitions as there are brokers, so that replicas do not always pair up.
+/// Places `factor` replicas for each of `partitions` partitions. See [`Placer::at_random`].
 ///
 /// # Errors
 /// There are fewer brokers than replicas.
@@ -25,56 +22,14 @@ pub fn place_replicas(
     factor: usize,
     random: &mut impl RngExt,
 ) -> CliResult<Vec<Vec<i32>>> {
-    if brokers.is_empty() {
-        return Err(CliError::exception(
-            "org.apache.kafka.common.errors.InvalidReplicationFactorException",
-            "All brokers are currently fenced, or have all their log directories cordoned.",
-        ));
-    }
-    if factor > brokers.len() {
-        return Err(CliError::exception(
-            "org.apache.kafka.common.errors.InvalidReplicationFactorException",
-            format!(
-                "The target replication factor of {factor} cannot be reached because only {} broker(s) are registered or some \
-                 brokers have all their log directories cordoned.",
-                brokers.len()
-            ),
-        ));
-    }
-    let mut racks: BTreeMap<Option<&str>, Vec<i32>> = BTreeMap::new();
-    for b in brokers {
-        racks.entry(b.rack.as_deref()).or_default().push(b.id);
-    }
-    let mut racks: Vec<Vec<i32>> = racks.into_values().collect();
-    for rack in &mut racks {
-        rack.sort_unstable();
-        start_anywhere(rack, random);
-    }
-    start_anywhere(&mut racks, random);
-    let mut placed = Vec::with_capacity(partitions);
-    for partition in 1..=partitions {
-        placed.push(one_partition(&mut racks, factor));
-        if partition % brokers.len() == 0 {
-            racks.shuffle(random);
-            racks.iter_mut().for_each(|rack| rack.shuffle(random));
-        }
-    }
-    Ok(placed)
-}
-
-fn start_anywhere<T>(items: &mut [T], random: &mut impl RngExt) {
-    let start = random.random_range(0..items.len());
-    items.rotate_left(start);
-}
-
-/// Takes the first broker of each rack, then the second ones, and so on. The next partition starts one rack later, and
-/// only one broker later in each rack that was used, however many it gave: that is what makes the leaders take turns.
-fn one_partition(racks: &mut [Vec<i32>], factor: usize) -> Vec<i32> {
-    let layer = |depth: usize| racks.iter().filter_map(move |rack| rack.get(depth).copied());
-    let replicas = (0..factor).flat_map(layer).take(factor).collect();
-    racks.iter_mut().take(factor).for_each(|rack| rack.rotate_left(1));
-    racks.rotate_left(1);
-    replicas
+    let usable = brokers.iter().map(|broker| UsableBroker {
+        id: broker.id,
+        rack: broker.rack.as_deref(),
+        is_fenced: false,
+    });
+    let placer = Placer::new(usable, factor)
+        .map_err(|why| CliError::exception("org.apache.kafka.common.errors.InvalidReplicationFactorException", why))?;
+    Ok(placer.at_random(partitions, random))
 }
 
 #[cfg(test)]
