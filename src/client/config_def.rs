@@ -1,12 +1,20 @@
-//! The keys of AdminClientConfig, ProducerConfig and ConsumerConfig in Kafka 4.3.1, with their types and validators,
-//! and the `ConfigException` texts for invalid values (Kafka: `ConfigDef`).
+//! The keys of AdminClientConfig, ProducerConfig and ConsumerConfig in Kafka 4.3.1, with their types and validators.
+
+use kt_java::config_def::ConfigType::{
+    Boolean as Bool, Class, Double, Int, List, Long, Password, Short, String as Str,
+};
+use kt_java::config_def::Valid::{Any, AtLeast, Between, BetweenOr, Fraction, ListOf, NonEmpty, OneOf, OneOfAnyCase};
+use kt_java::config_def::{self, ConfigError, ConfigType, Valid};
 
 use super::error::ApiError;
-use super::offset_reset::OffsetReset as Strategy;
+use super::offset_reset::OffsetReset;
 use super::props::Properties;
 use super::{config_providers, java_class};
 
-/// The value types of Kafka's `ConfigDef.Type`.
+pub use kt_java::config_def::split_list as list;
+
+/// [`ConfigType`], under the names of earlier releases.
+#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Type {
     Bool,
@@ -34,33 +42,19 @@ impl Client {
     }
 }
 
-#[derive(Clone, Copy, Debug)]
-enum Check {
-    Any,
-    NonEmpty,
-    NoEmptyItem,
-    Min(f64),
-    Between(f64, f64),
-    OneOf(&'static [&'static str]),
-    OneOfIgnoreCase(&'static [&'static str]),
-    OffsetReset,
-    AcquireMode,
-    GzipLevel,
-}
-
 struct Key {
     name: &'static str,
-    ty: Type,
+    ty: ConfigType,
     clients: Client,
-    check: Check,
+    valid: Valid,
 }
 
-const fn key(name: &'static str, ty: Type, clients: u8, check: Check) -> Key {
+const fn key(name: &'static str, ty: ConfigType, clients: u8, valid: Valid) -> Key {
     Key {
         name,
         ty,
         clients: Client(clients),
-        check,
+        valid,
     }
 }
 
@@ -69,76 +63,75 @@ const PRODUCER: u8 = 2;
 const CONSUMER: u8 = 4;
 const ALL: u8 = 7;
 
-use Check::*;
-use Type::*;
+const NO_EMPTY_ITEM: Valid = ListOf(&[]);
 
 /// Sorted by name, for the binary search.
 #[rustfmt::skip]
 static KEYS: &[Key] = &[
     key("acks", Str, PRODUCER, OneOf(&["all", "-1", "0", "1"])),
     key("allow.auto.create.topics", Bool, CONSUMER, Any),
-    key("auto.commit.interval.ms", Int, CONSUMER, Min(0.0)),
-    key("auto.offset.reset", Str, CONSUMER, OffsetReset),
-    key("batch.size", Int, PRODUCER, Min(0.0)),
-    key("bootstrap.controllers", List, ADMIN, NoEmptyItem),
-    key("bootstrap.servers", List, ALL, NoEmptyItem),
-    key("buffer.memory", Long, PRODUCER, Min(0.0)),
+    key("auto.commit.interval.ms", Int, CONSUMER, AtLeast(0)),
+    key("auto.offset.reset", Str, CONSUMER, Any),
+    key("batch.size", Int, PRODUCER, AtLeast(0)),
+    key("bootstrap.controllers", List, ADMIN, NO_EMPTY_ITEM),
+    key("bootstrap.servers", List, ALL, NO_EMPTY_ITEM),
+    key("buffer.memory", Long, PRODUCER, AtLeast(0)),
     key("check.crcs", Bool, CONSUMER, Any),
     key("client.dns.lookup", Str, ALL, OneOf(&["use_all_dns_ips", "resolve_canonical_bootstrap_servers_only"])),
     key("client.id", Str, ALL, Any),
     key("client.rack", Str, CONSUMER, Any),
-    key("compression.gzip.level", Int, PRODUCER, GzipLevel),
-    key("compression.lz4.level", Int, PRODUCER, Between(1.0, 17.0)),
+    key("compression.gzip.level", Int, PRODUCER, BetweenOr(1, 9, -1)),
+    key("compression.lz4.level", Int, PRODUCER, Between(1, 17)),
     key("compression.type", Str, PRODUCER, OneOf(&["none", "gzip", "snappy", "lz4", "zstd"])),
-    key("compression.zstd.level", Int, PRODUCER, Between(-131072.0, 22.0)),
-    key("config.providers", List, ALL, NoEmptyItem),
+    key("compression.zstd.level", Int, PRODUCER, Between(-131072, 22)),
+    key("config.providers", List, ALL, NO_EMPTY_ITEM),
     key("connections.max.idle.ms", Long, ALL, Any),
-    key("default.api.timeout.ms", Int, ADMIN | CONSUMER, Min(0.0)),
-    key("delivery.timeout.ms", Int, PRODUCER, Min(0.0)),
+    key("default.api.timeout.ms", Int, ADMIN | CONSUMER, AtLeast(0)),
+    key("delivery.timeout.ms", Int, PRODUCER, AtLeast(0)),
     key("enable.auto.commit", Bool, CONSUMER, Any),
     key("enable.idempotence", Bool, PRODUCER, Any),
     key("enable.metrics.push", Bool, ALL, Any),
     key("exclude.internal.topics", Bool, CONSUMER, Any),
-    key("fetch.max.bytes", Int, CONSUMER, Min(0.0)),
-    key("fetch.max.wait.ms", Int, CONSUMER, Min(0.0)),
-    key("fetch.min.bytes", Int, CONSUMER, Min(0.0)),
+    key("fetch.max.bytes", Int, CONSUMER, AtLeast(0)),
+    key("fetch.max.wait.ms", Int, CONSUMER, AtLeast(0)),
+    key("fetch.min.bytes", Int, CONSUMER, AtLeast(0)),
     key("group.id", Str, CONSUMER, Any),
     key("group.instance.id", Str, CONSUMER, NonEmpty),
-    key("group.protocol", Str, CONSUMER, OneOfIgnoreCase(&["CONSUMER", "CLASSIC"])),
+    key("group.protocol", Str, CONSUMER, OneOfAnyCase(&["CONSUMER", "CLASSIC"])),
     key("group.remote.assignor", Str, CONSUMER, Any),
     key("heartbeat.interval.ms", Int, CONSUMER, Any),
-    key("interceptor.classes", List, PRODUCER | CONSUMER, NoEmptyItem),
+    key("interceptor.classes", List, PRODUCER | CONSUMER, NO_EMPTY_ITEM),
     key("internal.throw.on.fetch.stable.offset.unsupported", Bool, CONSUMER, Any),
     key("isolation.level", Str, CONSUMER, OneOf(&["read_committed", "read_uncommitted"])),
     key("key.deserializer", Class, CONSUMER, Any),
     key("key.serializer", Class, PRODUCER, Any),
-    key("linger.ms", Long, PRODUCER, Min(0.0)),
-    key("max.block.ms", Long, PRODUCER, Min(0.0)),
-    key("max.in.flight.requests.per.connection", Int, PRODUCER, Min(1.0)),
-    key("max.partition.fetch.bytes", Int, CONSUMER, Min(0.0)),
-    key("max.poll.interval.ms", Int, CONSUMER, Min(1.0)),
-    key("max.poll.records", Int, CONSUMER, Min(1.0)),
-    key("max.request.size", Int, PRODUCER, Min(0.0)),
-    key("metadata.max.age.ms", Long, ALL, Min(0.0)),
-    key("metadata.max.idle.ms", Long, PRODUCER, Min(5000.0)),
-    key("metadata.recovery.rebootstrap.trigger.ms", Long, ALL, Min(0.0)),
-    key("metadata.recovery.strategy", Str, ALL, OneOfIgnoreCase(&["REBOOTSTRAP", "NONE"])),
-    key("metric.reporters", List, ALL, NoEmptyItem),
-    key("metrics.num.samples", Int, ALL, Min(1.0)),
+    key("linger.ms", Long, PRODUCER, AtLeast(0)),
+    key("max.block.ms", Long, PRODUCER, AtLeast(0)),
+    key("max.in.flight.requests.per.connection", Int, PRODUCER, AtLeast(1)),
+    key("max.partition.fetch.bytes", Int, CONSUMER, AtLeast(0)),
+    key("max.poll.interval.ms", Int, CONSUMER, AtLeast(1)),
+    key("max.poll.records", Int, CONSUMER, AtLeast(1)),
+    key("max.request.size", Int, PRODUCER, AtLeast(0)),
+    key("metadata.max.age.ms", Long, ALL, AtLeast(0)),
+    key("metadata.max.idle.ms", Long, PRODUCER, AtLeast(5000)),
+    key("metadata.recovery.rebootstrap.trigger.ms", Long, ALL, AtLeast(0)),
+    key("metadata.recovery.strategy", Str, ALL, OneOfAnyCase(&["REBOOTSTRAP", "NONE"])),
+    key("metric.reporters", List, ALL, NO_EMPTY_ITEM),
+    key("metrics.num.samples", Int, ALL, AtLeast(1)),
     key("metrics.recording.level", Str, ALL, OneOf(&["INFO", "DEBUG", "TRACE"])),
-    key("metrics.sample.window.ms", Long, ALL, Min(0.0)),
-    key("partition.assignment.strategy", List, CONSUMER, NoEmptyItem),
+    key("metrics.sample.window.ms", Long, ALL, AtLeast(0)),
+    key("partition.assignment.strategy", List, CONSUMER, NO_EMPTY_ITEM),
     key("partitioner.adaptive.partitioning.enable", Bool, PRODUCER, Any),
-    key("partitioner.availability.timeout.ms", Long, PRODUCER, Min(0.0)),
+    key("partitioner.availability.timeout.ms", Long, PRODUCER, AtLeast(0)),
     key("partitioner.class", Class, PRODUCER, Any),
     key("partitioner.ignore.keys", Bool, PRODUCER, Any),
-    key("receive.buffer.bytes", Int, ALL, Min(-1.0)),
-    key("reconnect.backoff.max.ms", Long, ALL, Min(0.0)),
-    key("reconnect.backoff.ms", Long, ALL, Min(0.0)),
-    key("request.timeout.ms", Int, ALL, Min(0.0)),
-    key("retries", Int, ADMIN | PRODUCER, Between(0.0, 2147483647.0)),
-    key("retry.backoff.max.ms", Long, ALL, Min(0.0)),
-    key("retry.backoff.ms", Long, ALL, Min(0.0)),
+    key("receive.buffer.bytes", Int, ALL, AtLeast(-1)),
+    key("reconnect.backoff.max.ms", Long, ALL, AtLeast(0)),
+    key("reconnect.backoff.ms", Long, ALL, AtLeast(0)),
+    key("request.timeout.ms", Int, ALL, AtLeast(0)),
+    key("retries", Int, ADMIN | PRODUCER, Between(0, 2147483647)),
+    key("retry.backoff.max.ms", Long, ALL, AtLeast(0)),
+    key("retry.backoff.ms", Long, ALL, AtLeast(0)),
     key("sasl.client.callback.handler.class", Class, ALL, Any),
     key("sasl.jaas.config", Password, ALL, Any),
     key("sasl.kerberos.kinit.cmd", Str, ALL, Any),
@@ -150,19 +143,19 @@ static KEYS: &[Key] = &[
     key("sasl.login.class", Class, ALL, Any),
     key("sasl.login.connect.timeout.ms", Int, ALL, Any),
     key("sasl.login.read.timeout.ms", Int, ALL, Any),
-    key("sasl.login.refresh.buffer.seconds", Short, ALL, Between(0.0, 3600.0)),
-    key("sasl.login.refresh.min.period.seconds", Short, ALL, Between(0.0, 900.0)),
-    key("sasl.login.refresh.window.factor", Double, ALL, Between(0.5, 1.0)),
-    key("sasl.login.refresh.window.jitter", Double, ALL, Between(0.0, 0.25)),
+    key("sasl.login.refresh.buffer.seconds", Short, ALL, Between(0, 3600)),
+    key("sasl.login.refresh.min.period.seconds", Short, ALL, Between(0, 900)),
+    key("sasl.login.refresh.window.factor", Double, ALL, Fraction(0.5, 1.0)),
+    key("sasl.login.refresh.window.jitter", Double, ALL, Fraction(0.0, 0.25)),
     key("sasl.login.retry.backoff.max.ms", Long, ALL, Any),
     key("sasl.login.retry.backoff.ms", Long, ALL, Any),
     key("sasl.mechanism", Str, ALL, Any),
-    key("sasl.oauthbearer.assertion.algorithm", Str, ALL, OneOfIgnoreCase(&["ES256", "RS256"])),
+    key("sasl.oauthbearer.assertion.algorithm", Str, ALL, OneOfAnyCase(&["ES256", "RS256"])),
     key("sasl.oauthbearer.assertion.claim.aud", Str, ALL, Any),
-    key("sasl.oauthbearer.assertion.claim.exp.seconds", Int, ALL, Between(0.0, 86400.0)),
+    key("sasl.oauthbearer.assertion.claim.exp.seconds", Int, ALL, Between(0, 86400)),
     key("sasl.oauthbearer.assertion.claim.iss", Str, ALL, Any),
     key("sasl.oauthbearer.assertion.claim.jti.include", Bool, ALL, Any),
-    key("sasl.oauthbearer.assertion.claim.nbf.seconds", Int, ALL, Between(0.0, 3600.0)),
+    key("sasl.oauthbearer.assertion.claim.nbf.seconds", Int, ALL, Between(0, 3600)),
     key("sasl.oauthbearer.assertion.claim.sub", Str, ALL, Any),
     key("sasl.oauthbearer.assertion.file", Str, ALL, Any),
     key("sasl.oauthbearer.assertion.private.key.file", Str, ALL, Any),
@@ -184,12 +177,12 @@ static KEYS: &[Key] = &[
     key("sasl.oauthbearer.scope.claim.name", Str, ALL, Any),
     key("sasl.oauthbearer.sub.claim.name", Str, ALL, Any),
     key("sasl.oauthbearer.token.endpoint.url", Str, ALL, Any),
-    key("security.protocol", Str, ALL, OneOfIgnoreCase(&["SASL_SSL", "PLAINTEXT", "SSL", "SASL_PLAINTEXT"])),
+    key("security.protocol", Str, ALL, OneOfAnyCase(&["SASL_SSL", "PLAINTEXT", "SSL", "SASL_PLAINTEXT"])),
     key("security.providers", Str, ALL, Any),
-    key("send.buffer.bytes", Int, ALL, Min(-1.0)),
+    key("send.buffer.bytes", Int, ALL, AtLeast(-1)),
     key("session.timeout.ms", Int, CONSUMER, Any),
     key("share.acknowledgement.mode", Str, CONSUMER, OneOf(&["implicit", "explicit"])),
-    key("share.acquire.mode", Str, CONSUMER, AcquireMode),
+    key("share.acquire.mode", Str, CONSUMER, Any),
     key("socket.connection.setup.timeout.max.ms", Long, ALL, Any),
     key("socket.connection.setup.timeout.ms", Long, ALL, Any),
     key("ssl.cipher.suites", List, ALL, Any),
@@ -262,8 +255,9 @@ pub fn effective(props: &Properties) -> Result<Properties, ApiError> {
 pub fn validate(props: &Properties, client: Client) -> Result<(), ApiError> {
     for key in KEYS.iter().filter(|k| k.clients.overlaps(client)) {
         if let Some(value) = props.get(key.name) {
-            check_type(key, value.trim())?;
-            check_value(key, value.trim())?;
+            let parsed = config_def::parse(key.name, key.ty, key.valid, value.trim());
+            let checked = parsed.and_then(|_| check_mode(key.name, value.trim()));
+            checked.map_err(|e| ApiError::config(e.0))?;
             java_class::check(key.name, value)?;
         }
     }
@@ -272,73 +266,21 @@ pub fn validate(props: &Properties, client: Client) -> Result<(), ApiError> {
 
 /// `Invalid value VALUE for configuration NAME: WHY`.
 pub fn invalid(name: &str, value: &str, why: &str) -> ApiError {
-    ApiError::config(format!("Invalid value {value} for configuration {name}: {why}"))
+    ApiError::config(ConfigError::invalid(name, value, why).0)
 }
 
-fn check_type(key: &Key, value: &str) -> Result<(), ApiError> {
-    let (fits, ty) = match key.ty {
-        Int => (value.parse::<i32>().is_ok(), "INT"),
-        Short => (value.parse::<i16>().is_ok(), "SHORT"),
-        Long => (value.parse::<i64>().is_ok(), "LONG"),
-        Double => (value.parse::<f64>().is_ok(), "DOUBLE"),
-        Bool if value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false") => return Ok(()),
-        Bool => return Err(invalid(key.name, value, "Expected value to be either true or false")),
+/// Checks the keys that have a validator of their own.
+fn check_mode(name: &str, value: &str) -> Result<(), ConfigError> {
+    let rule = match name {
+        "auto.offset.reset" if OffsetReset::parse(value).is_none() => {
+            "The value must be either 'earliest', 'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'."
+        }
+        "share.acquire.mode" if !matches!(value.to_ascii_lowercase().as_str(), "batch_optimized" | "record_limit") => {
+            "The value must either be 'batch_optimized' or 'record_limit'."
+        }
         _ => return Ok(()),
     };
-    if fits {
-        Ok(())
-    } else {
-        Err(invalid(key.name, value, &format!("Not a number of type {ty}")))
-    }
-}
-
-fn check_value(key: &Key, value: &str) -> Result<(), ApiError> {
-    let number = || value.parse::<f64>().unwrap_or(f64::NAN);
-    let why = match key.check {
-        NonEmpty if value.is_empty() => "String must be non-empty".to_string(),
-        NoEmptyItem if !value.is_empty() && list(value).iter().any(String::is_empty) => {
-            return Err(ApiError::config(format!(
-                "Configuration '{}' values must not be empty.",
-                key.name
-            )));
-        }
-        Min(min) | Between(min, _) if number() < min => format!("Value must be at least {}", plain(key.ty, min)),
-        Between(_, max) if number() > max => format!("Value must be no more than {}", plain(key.ty, max)),
-        OneOf(all) if !all.contains(&value) => format!("String must be one of: {}", all.join(", ")),
-        OneOfIgnoreCase(all) if !all.iter().any(|one| one.eq_ignore_ascii_case(value)) => {
-            format!("String must be one of (case insensitive): {}", all.join(", "))
-        }
-        GzipLevel if number() != -1.0 && !(1.0..=9.0).contains(&number()) => {
-            "Value must be between 1 and 9 or equal to -1".to_string()
-        }
-        OffsetReset if Strategy::parse(value).is_none() => format!(
-            "Invalid value `{value}` for configuration auto.offset.reset. The value must be either 'earliest', \
-             'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'."
-        ),
-        AcquireMode if !matches!(value.to_ascii_lowercase().as_str(), "batch_optimized" | "record_limit") => format!(
-            "Invalid value `{value}` for configuration share.acquire.mode. The value must either be \
-             'batch_optimized' or 'record_limit'."
-        ),
-        _ => return Ok(()),
-    };
-    Err(invalid(key.name, value, &why))
-}
-
-/// Formats a bound as Java does: a double keeps its fraction.
-fn plain(ty: Type, bound: f64) -> String {
-    if ty == Double {
-        format!("{bound:?}")
-    } else {
-        format!("{}", bound as i64)
-    }
-}
-
-/// Parses a value of type LIST: splits at commas and trims the items. An empty value has no items.
-pub fn list(value: &str) -> Vec<String> {
-    if value.trim().is_empty() {
-        return Vec::new();
-    }
-    value.trim().split(',').map(|item| item.trim().to_string()).collect()
+    Err(ConfigError::invalid_mode(name, value, rule))
 }
 
 #[cfg(test)]

@@ -22,10 +22,7 @@ impl OffsetReset {
             "earliest" => Some(Self::Earliest),
             "latest" => Some(Self::Latest),
             "none" => Some(Self::None),
-            other => {
-                let ms = kt_java::duration::java_duration_ms(other.strip_prefix("by_duration:")?).ok()?;
-                (ms >= 0).then_some(Self::ByDuration { ms })
-            }
+            other => kt_java::config_def::by_duration_ms(other).map(|ms| Self::ByDuration { ms }),
         }
     }
 

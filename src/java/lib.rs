@@ -1,12 +1,14 @@
-//! Java's behaviour that shows in Kafka's tools and brokers: properties, regular expressions, hash order, the formats of
-//! numbers and dates, and Jackson's errors.
+//! Java's behaviour that shows in Kafka's tools and brokers: properties, `ConfigDef`, regular expressions, hash order,
+//! the formats of numbers and dates, and JSON as Jackson reads it.
 #![warn(unused_crate_dependencies)]
 
+pub mod config_def;
 pub mod date_format;
 pub mod deserialize;
 pub mod duration;
 pub mod hash;
 pub mod jackson;
+pub mod json;
 pub mod lang;
 pub mod number;
 pub mod pattern;

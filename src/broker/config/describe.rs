@@ -1,10 +1,11 @@
 //! The entries of DescribeConfigs: the effective value of a key, its source, and the values it would fall back to
 //! (Kafka: `ConfigHelper`).
 
-use super::def::{ConfigKey, ConfigType, Value, java_double};
+use super::def::{ConfigKey, ConfigType, Value};
 use super::topic::{TopicConfig, synonyms};
 use super::{BROKER_CONFIGS, BrokerConfig, GROUP_CONFIGS, Props, TOPIC_CONFIGS, dynamic_keys};
 use crate::metadata::config_rules::REPLICATION_QUOTAS;
+use kt_java::number::java_double;
 
 /// Where a value was set (Kafka: `ConfigSource`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,7 +50,6 @@ pub fn format_value(value: &Value) -> Option<String> {
         Value::Null => return None,
         Value::Boolean(b) => b.to_string(),
         Value::Number(n) => n.to_string(),
-        Value::Double(n) if *n == f64::MAX => "1.7976931348623157E308".to_owned(),
         Value::Double(n) => java_double(*n),
         Value::Text(s) => s.clone(),
         Value::List(items) => items.join(","),
@@ -137,7 +137,9 @@ pub fn topic(broker: &BrokerConfig, props: Option<&Props>) -> Vec<Entry> {
             ..known(key, format_value(&config.value_of(key)), all)
         }
     };
-    TOPIC_CONFIGS.keys().map(entry).collect()
+    let mut keys: Vec<_> = TOPIC_CONFIGS.keys().collect();
+    keys.sort_unstable_by_key(|key| key.name);
+    keys.into_iter().map(entry).collect()
 }
 
 fn known(key: &'static ConfigKey, value: Option<String>, synonyms: Vec<Synonym>) -> Entry {

@@ -199,7 +199,7 @@ fn parse_endpoint(
     text: &str,
     protocols: &HashMap<String, SecurityProtocol>,
 ) -> Result<Endpoint, ConfigError> {
-    let bad = |why: &str| ConfigError(format!("Invalid value {text} for configuration {key}: {why}"));
+    let bad = |why: &str| ConfigError::invalid(key, text, why);
     let (name, address) = text.split_once("://").ok_or_else(|| bad("expected NAME://HOST:PORT"))?;
     let name = name.to_ascii_uppercase();
     let (host, port) = address.rsplit_once(':').ok_or_else(|| bad("the port is missing"))?;

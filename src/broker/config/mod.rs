@@ -32,6 +32,9 @@ const INTERNAL_CONFIGS: ConfigDef = ConfigDef(&[broker_keys::INTERNAL]);
 /// Keys of a topic.
 pub const TOPIC_CONFIGS: ConfigDef = ConfigDef(&[topic_keys::TOPIC]);
 
+/// Keys of a topic that Kafka's brokers accept: [`TOPIC_CONFIGS`], and those for Kafka's own tests.
+pub const KAFKA_TOPIC_CONFIGS: ConfigDef = ConfigDef(&[topic_keys::TOPIC, topic_keys::TOPIC_INTERNAL]);
+
 /// Keys of a group.
 pub const GROUP_CONFIGS: ConfigDef = ConfigDef(&[topic_keys::GROUP]);
 

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::{BrokerConfig, Props, TOPIC_CONFIGS, Value};
+use super::{BrokerConfig, ConfigDef, ConfigError, Props, TOPIC_CONFIGS, Value};
 use crate::config::{ConfigKey, Key, key};
 use kt_formats::log::LogConfig;
 use kt_formats::record::{Compression, TimestampType};
@@ -87,6 +87,30 @@ pub fn synonyms(name: &str) -> &'static [(Key, i64)] {
         .iter()
         .find(|(topic, _)| *topic == name)
         .map_or(&[], |(_, broker)| broker)
+}
+
+/// Checks that a topic has keys of these names.
+///
+/// # Errors
+/// Kafka's message for the first that it lacks.
+pub fn check_names<'a>(def: ConfigDef, names: impl IntoIterator<Item = &'a String>) -> Result<(), ConfigError> {
+    match names.into_iter().find(|name| !def.defines(name)) {
+        Some(name) => Err(ConfigError(format!("Unknown topic config name: {name}"))),
+        None => Ok(()),
+    }
+}
+
+/// Checks `min.compaction.lag.ms` against `max.compaction.lag.ms`.
+///
+/// # Errors
+/// Kafka's message, if the first is larger.
+pub fn check_compaction_lags(min: i64, max: i64) -> Result<(), ConfigError> {
+    if min <= max {
+        return Ok(());
+    }
+    Err(ConfigError(format!(
+        "conflict topic config setting min.compaction.lag.ms ({min}) > max.compaction.lag.ms ({max})"
+    )))
 }
 
 /// The name of an existing topic configuration, made by `topic_key!`.

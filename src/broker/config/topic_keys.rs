@@ -2,41 +2,48 @@
 
 use super::def::{ConfigKey, Valid, config_keys};
 
+/// In the order in which Kafka defines and checks them.
 #[rustfmt::skip]
 pub(super) const TOPIC: &[ConfigKey] = config_keys! {
-    List "cleanup.policy" = Some("delete"), Medium, Valid::ListOf(&["compact", "delete"]), "What happens to old segments: delete, compact, or both.";
-    Int "compression.gzip.level" = Some("-1"), Medium, Valid::BetweenOr(1, 9, -1), "Compression level if the topic is stored with gzip.";
-    Int "compression.lz4.level" = Some("9"), Medium, Valid::Between(1, 17), "Compression level if the topic is stored with lz4.";
-    String "compression.type" = Some("producer"), Medium, Valid::OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]), "Codec of stored batches; producer keeps the producer's codec.";
-    Int "compression.zstd.level" = Some("3"), Medium, Valid::Between(-131072, 22), "Compression level if the topic is stored with zstd.";
-    Long "delete.retention.ms" = Some("86400000"), Medium, Valid::AtLeast(0), "How long tombstones are kept after compaction; a consumer that reads the whole topic must finish within this time.";
-    Long "file.delete.delay.ms" = Some("60000"), Medium, Valid::AtLeast(0), "How long a deleted file stays on disk.";
+    Int "segment.bytes" = Some("1073741824"), Medium, Valid::AtLeast(1048576), "Maximum size of a segment.";
+    Long "segment.ms" = Some("604800000"), Medium, Valid::AtLeast(1), "Milliseconds before a new segment is started.";
+    Long "segment.jitter.ms" = Some("0"), Medium, Valid::AtLeast(0), "Maximum random jitter in milliseconds that is subtracted from segment.ms.";
+    Int "segment.index.bytes" = Some("10485760"), Medium, Valid::AtLeast(4), "Maximum size of an index.";
     Long "flush.messages" = Some("9223372036854775807"), Medium, Valid::AtLeast(1), "Number of records after which a partition is flushed to disk; replication is usually the better protection.";
     Long "flush.ms" = Some("9223372036854775807"), Medium, Valid::AtLeast(0), "Maximum time a record stays unflushed.";
-    List "follower.replication.throttled.replicas" = Some(""), Medium, Valid::ThrottledReplicas, "Replicas whose replication is throttled on the follower, as partition:broker, or * for all.";
-    Int "index.interval.bytes" = Some("4096"), Medium, Valid::AtLeast(0), "Number of bytes in the log between entries of the offset index.";
-    List "leader.replication.throttled.replicas" = Some(""), Medium, Valid::ThrottledReplicas, "Replicas whose replication is throttled on the leader, as partition:broker, or * for all.";
-    Long "local.retention.bytes" = Some("-2"), Medium, Valid::AtLeast(-2), "Maximum size of a tiered partition on its brokers; -2 uses retention.bytes.";
-    Long "local.retention.ms" = Some("-2"), Medium, Valid::AtLeast(-2), "How long segments of a tiered partition are kept on its brokers; -2 uses retention.ms.";
-    Long "max.compaction.lag.ms" = Some("9223372036854775807"), Medium, Valid::AtLeast(1), "Maximum time a record stays uncompacted.";
-    Int "max.message.bytes" = Some("1048588"), Medium, Valid::AtLeast(0), "Maximum size of a record batch.";
-    Long "message.timestamp.after.max.ms" = Some("3600000"), Medium, Valid::AtLeast(0), "How far a record's timestamp can be ahead of the broker's clock.";
-    Long "message.timestamp.before.max.ms" = Some("9223372036854775807"), Medium, Valid::AtLeast(0), "How far a record's timestamp can be behind the broker's clock.";
-    String "message.timestamp.type" = Some("CreateTime"), Medium, Valid::OneOf(&["CreateTime", "LogAppendTime"]), "Whether record timestamps are set by the producer or by the broker.";
-    Double "min.cleanable.dirty.ratio" = Some("0.5"), Medium, Valid::Fraction(0.0, 1.0), "Minimum ratio of the dirty part to the whole log before it is compacted.";
-    Long "min.compaction.lag.ms" = Some("0"), Medium, Valid::AtLeast(0), "Minimum time a record stays uncompacted.";
-    Int "min.insync.replicas" = Some("1"), Medium, Valid::AtLeast(1), "Minimum number of in-sync replicas for writes with acks=all, or all replicas if there are fewer.";
-    Boolean "preallocate" = Some("false"), Medium, Valid::Any, "Whether segment files are preallocated.";
-    Boolean "remote.log.copy.disable" = Some("false"), Medium, Valid::Any, "Whether copying to tiered storage is disabled.";
-    Boolean "remote.log.delete.on.disable" = Some("false"), Medium, Valid::Any, "Whether tiered segments are deleted when tiering is disabled.";
-    Boolean "remote.storage.enable" = Some("false"), Medium, Valid::Any, "Whether the topic uses tiered storage; the embedded broker does not support it.";
     Long "retention.bytes" = Some("-1"), Medium, Valid::Any, "Maximum size of a partition before old segments are deleted; -1 means no limit.";
     Long "retention.ms" = Some("604800000"), Medium, Valid::AtLeast(-1), "Milliseconds before old segments are deleted; -1 means never.";
-    Int "segment.bytes" = Some("1073741824"), Medium, Valid::AtLeast(1048576), "Maximum size of a segment.";
-    Int "segment.index.bytes" = Some("10485760"), Medium, Valid::AtLeast(4), "Maximum size of an index.";
-    Long "segment.jitter.ms" = Some("0"), Medium, Valid::AtLeast(0), "Maximum random jitter in milliseconds that is subtracted from segment.ms.";
-    Long "segment.ms" = Some("604800000"), Medium, Valid::AtLeast(1), "Milliseconds before a new segment is started.";
+    Int "max.message.bytes" = Some("1048588"), Medium, Valid::AtLeast(0), "Maximum size of a record batch.";
+    Int "index.interval.bytes" = Some("4096"), Medium, Valid::AtLeast(0), "Number of bytes in the log between entries of the offset index.";
+    Long "delete.retention.ms" = Some("86400000"), Medium, Valid::AtLeast(0), "How long tombstones are kept after compaction; a consumer that reads the whole topic must finish within this time.";
+    Long "min.compaction.lag.ms" = Some("0"), Medium, Valid::AtLeast(0), "Minimum time a record stays uncompacted.";
+    Long "max.compaction.lag.ms" = Some("9223372036854775807"), Medium, Valid::AtLeast(1), "Maximum time a record stays uncompacted.";
+    Long "file.delete.delay.ms" = Some("60000"), Medium, Valid::AtLeast(0), "How long a deleted file stays on disk.";
+    Double "min.cleanable.dirty.ratio" = Some("0.5"), Medium, Valid::Between(0, 1), "Minimum ratio of the dirty part to the whole log before it is compacted.";
+    List "cleanup.policy" = Some("delete"), Medium, Valid::ListOf(&["compact", "delete"]), "What happens to old segments: delete, compact, or both.";
     Boolean "unclean.leader.election.enable" = Some("false"), Medium, Valid::Any, "Whether an out-of-sync replica can become the leader if no other replica can.";
+    Int "min.insync.replicas" = Some("1"), Medium, Valid::AtLeast(1), "Minimum number of in-sync replicas for writes with acks=all, or all replicas if there are fewer.";
+    String "compression.type" = Some("producer"), Medium, Valid::OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]), "Codec of stored batches; producer keeps the producer's codec.";
+    Int "compression.gzip.level" = Some("-1"), Medium, Valid::BetweenOr(1, 9, -1), "Compression level if the topic is stored with gzip.";
+    Int "compression.lz4.level" = Some("9"), Medium, Valid::Between(1, 17), "Compression level if the topic is stored with lz4.";
+    Int "compression.zstd.level" = Some("3"), Medium, Valid::Between(-131072, 22), "Compression level if the topic is stored with zstd.";
+    Boolean "preallocate" = Some("false"), Medium, Valid::Any, "Whether segment files are preallocated.";
+    String "message.timestamp.type" = Some("CreateTime"), Medium, Valid::OneOf(&["CreateTime", "LogAppendTime"]), "Whether record timestamps are set by the producer or by the broker.";
+    Long "message.timestamp.before.max.ms" = Some("9223372036854775807"), Medium, Valid::AtLeast(0), "How far a record's timestamp can be behind the broker's clock.";
+    Long "message.timestamp.after.max.ms" = Some("3600000"), Medium, Valid::AtLeast(0), "How far a record's timestamp can be ahead of the broker's clock.";
+    List "leader.replication.throttled.replicas" = Some(""), Medium, Valid::ThrottledReplicas, "Replicas whose replication is throttled on the leader, as partition:broker, or * for all.";
+    List "follower.replication.throttled.replicas" = Some(""), Medium, Valid::ThrottledReplicas, "Replicas whose replication is throttled on the follower, as partition:broker, or * for all.";
+    Boolean "remote.storage.enable" = Some("false"), Medium, Valid::Any, "Whether the topic uses tiered storage; the embedded broker does not support it.";
+    Long "local.retention.ms" = Some("-2"), Medium, Valid::AtLeast(-2), "How long segments of a tiered partition are kept on its brokers; -2 uses retention.ms.";
+    Long "local.retention.bytes" = Some("-2"), Medium, Valid::AtLeast(-2), "Maximum size of a tiered partition on its brokers; -2 uses retention.bytes.";
+    Boolean "remote.log.copy.disable" = Some("false"), Medium, Valid::Any, "Whether copying to tiered storage is disabled.";
+    Boolean "remote.log.delete.on.disable" = Some("false"), Medium, Valid::Any, "Whether tiered segments are deleted when tiering is disabled.";
+};
+
+/// What Kafka has for its own tests. The embedded broker does not.
+#[rustfmt::skip]
+pub(super) const TOPIC_INTERNAL: &[ConfigKey] = config_keys! {
+    Int "internal.segment.bytes" = None, Medium, Valid::Any, "Like segment.bytes, without a minimum.";
 };
 
 #[rustfmt::skip]

@@ -3,9 +3,10 @@
 
 use super::RequestError;
 use crate::config::dynamic_keys::{CLUSTER_WIDE, PER_BROKER};
-use crate::config::topic::{TopicConfig, topic_key};
+use crate::config::topic::{TopicConfig, check_compaction_lags, check_names, topic_key};
 use crate::config::{BROKER_CONFIGS, BrokerConfig, ConfigError, GROUP_CONFIGS, Key, Props, TOPIC_CONFIGS, Value, key};
 use kt_formats::wire::ErrorCode;
+use kt_java::config_def::{self, ConfigType, Valid};
 
 fn invalid<T>(message: impl Into<String>) -> Result<T, RequestError> {
     Err(RequestError::new(ErrorCode::INVALID_CONFIG, message))
@@ -23,25 +24,16 @@ impl From<ConfigError> for RequestError {
 
 /// Checks a topic's values, individually and in combination.
 pub fn validate_topic(broker: &BrokerConfig, props: &Props) -> Result<(), RequestError> {
-    for (name, value) in props {
-        match TOPIC_CONFIGS.get(name) {
-            None => return invalid(format!("Unknown topic config name: {name}")),
-            Some(key) => key.parse(Some(value))?,
-        };
-    }
+    check_names(TOPIC_CONFIGS, props.keys())?;
+    TOPIC_CONFIGS.validate(|name| props.get(name).map(String::as_str))?;
     let config = TopicConfig {
         broker,
         topic: Some(props),
     };
-    let (min, max) = (
+    check_compaction_lags(
         config.i64(topic_key!("min.compaction.lag.ms")),
         config.i64(topic_key!("max.compaction.lag.ms")),
-    );
-    if min > max {
-        return invalid(format!(
-            "conflict topic config setting min.compaction.lag.ms ({min}) > max.compaction.lag.ms ({max})"
-        ));
-    }
+    )?;
     if props.contains_key("remote.storage.enable") && config.bool(topic_key!("remote.storage.enable")) {
         return invalid(
             "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.",
@@ -184,21 +176,17 @@ pub fn validate_client_metrics(name: &str, props: &Props) -> Result<(), RequestE
     for (key, value) in props {
         match key.as_str() {
             "metrics" => {}
-            "interval.ms" => match value.trim().parse::<i32>() {
-                Ok(n) if (100..=3_600_000).contains(&n) => {}
-                Ok(n) => {
+            "interval.ms" => {
+                if let Value::Number(n) = config_def::parse(key, ConfigType::Int, Valid::Any, value)?
+                    && !(100..=3_600_000).contains(&n)
+                {
                     return invalid_request(format!(
                         "Invalid value {n} for interval.ms, interval must be between 100 and 3600000 (1 hour)"
                     ));
                 }
-                Err(_) => {
-                    return invalid(format!(
-                        "Invalid value {value} for configuration interval.ms: Not a number of type INT"
-                    ));
-                }
-            },
+            }
             "match" => {
-                for pattern in crate::config::def::split_list(value) {
+                for pattern in config_def::split_list(value) {
                     let is_legal = pattern.split_once('=').is_some_and(|(name, regex)| {
                         CLIENT_MATCHERS.contains(&name.trim()) && fancy_regex::Regex::new(regex.trim()).is_ok()
                     });
@@ -250,7 +238,7 @@ pub fn validate_broker(current: Option<&BrokerConfig>, changed: &Props, per_brok
     }
     for (name, value) in changed {
         if REPLICATION_QUOTAS.contains(&name.as_str()) {
-            check_rate(name, value)?;
+            config_def::parse(name, ConfigType::Long, Valid::AtLeast(0), value).or_else(|e| invalid_request(e.0))?;
         } else if let Some(key) = BROKER_CONFIGS.get(name) {
             let parsed = key.parse(Some(value)).or_else(|e| invalid_request(e.0))?;
             if let Some(current) = current {
@@ -260,18 +248,6 @@ pub fn validate_broker(current: Option<&BrokerConfig>, changed: &Props, per_brok
         }
     }
     Ok(())
-}
-
-fn check_rate(name: &str, value: &str) -> Result<(), RequestError> {
-    match value.parse::<i64>() {
-        Ok(n) if n >= 0 => Ok(()),
-        Ok(n) => invalid_request(format!(
-            "Invalid value {n} for configuration {name}: Value must be at least 0"
-        )),
-        Err(_) => invalid_request(format!(
-            "Invalid value {value} for configuration {name}: Not a number of type LONG"
-        )),
-    }
 }
 
 /// Only the broker's log directories can be cordoned. `*` stands for all of them.

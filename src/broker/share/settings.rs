@@ -20,10 +20,9 @@ impl OffsetReset {
     /// Parses `earliest`, `latest`, or `by_duration:` with an ISO 8601 duration. Anything else means the default,
     /// `latest`.
     fn parse(text: &str) -> Self {
-        match text.split_once(':') {
-            Some(("by_duration", duration)) => iso_duration_ms(duration).map_or(Self::Latest, Self::ByDuration),
-            None if text == "earliest" => Self::Earliest,
-            _ => Self::Latest,
+        match text.trim() {
+            "earliest" => Self::Earliest,
+            other => kt_java::config_def::by_duration_ms(other).map_or(Self::Latest, Self::ByDuration),
         }
     }
 }
@@ -80,28 +79,6 @@ impl GroupSettings {
         }
     }
 }
-
-/// Converts a duration such as `P1DT2H3M4.5S` to milliseconds. Returns `None` if it is invalid or negative.
-fn iso_duration_ms(text: &str) -> Option<i64> {
-    let (days, time) = match text.strip_prefix('P')?.split_once('T') {
-        Some((days, time)) => (days, time),
-        None => (&text[1..], ""),
-    };
-    let mut total = 0f64;
-    for (part, units) in [(days, &[('D', 86_400_000f64)][..]), (time, &TIME_UNITS[..])] {
-        let mut rest = part;
-        while !rest.is_empty() {
-            let end = rest.find(|c: char| c.is_ascii_alphabetic())?;
-            let (number, unit) = rest.split_at(end);
-            let unit_ms = units.iter().find(|(name, _)| unit.starts_with(*name))?.1;
-            total += number.parse::<f64>().ok().filter(|n| *n >= 0.0)? * unit_ms;
-            rest = &unit[1..];
-        }
-    }
-    (total.is_finite() && !(days.is_empty() && time.is_empty())).then_some(total as i64)
-}
-
-const TIME_UNITS: [(char, f64); 3] = [('H', 3_600_000.0), ('M', 60_000.0), ('S', 1_000.0)];
 
 #[cfg(test)]
 mod tests {
