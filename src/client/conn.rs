@@ -297,7 +297,7 @@ impl Conn {
         let (read, write) = tokio::io::split(handshake.stream);
         let pending: PendingRequests = Arc::new(Mutex::new(Some(HashMap::new())));
         let closed = Arc::new(AtomicBool::new(false));
-        let reader = kt_formats::spawn(read_responses(read, pending.clone(), closed.clone()));
+        let reader = tokio::spawn(read_responses(read, pending.clone(), closed.clone()));
         Conn {
             writer: tokio::sync::Mutex::new(write),
             pending,

@@ -6,7 +6,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use kt_formats::{TopicPartition, join_all};
+use futures_util::future::join_all;
+use kt_formats::TopicPartition;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 

@@ -25,5 +25,6 @@ pub use backoff::Backoff;
 pub use fuzz_rounds::fuzz_rounds;
 #[doc(hidden)]
 pub use kt_java::{duration::java_duration_ms, hash::java_hash};
+#[doc(hidden)]
 pub use tasks::{join_all, spawn};
 pub use topic_partition::TopicPartition;

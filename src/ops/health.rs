@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use kt_client::admin::{Admin, NodeInfo, QuorumInfo};
 use kt_client::waits;
-use kt_formats::join_all;
 
 /// How long a healthy node needs at most to answer these questions.
 pub const ANSWER_LIMIT: Duration = Duration::from_secs(3);

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kt_formats::join_all;
+use futures_util::future::join_all;
 use kt_formats::wire::messages::share_acknowledge_request::{AcknowledgeTopic, AcknowledgementBatch};
 use kt_formats::wire::messages::share_fetch_response::{
     AcquiredRecords, LeaderIdAndEpoch, PartitionData, ShareFetchableTopicResponse,

@@ -28,7 +28,7 @@ use crate::raft::{self, QuorumOptions, RaftNode, Timeouts};
 use crate::replica::{self, ReplicaManager};
 use crate::tasks::clock::Clock;
 use kt_formats::log::log_dir::{META_PROPERTIES_FILE, MetaProperties};
-use kt_formats::spawn;
+use tokio::spawn;
 
 /// How long a stopping controller waits for the brokers that stop with it.
 const BROKER_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);

@@ -175,7 +175,7 @@ impl Nodes {
         let node = {
             let _transition = slot.transition.lock().await;
             let killed_tasks = std::mem::take(&mut *slot.killed_tasks.lock());
-            kt_formats::join_all(killed_tasks).await;
+            futures_util::future::join_all(killed_tasks).await;
             let bound = BoundNode::new(slot.config.clone()).await?;
             let member = Member::start(bound, &self.shared)?;
             let node = member.node().clone();
@@ -197,11 +197,11 @@ impl Nodes {
         self.begin_end();
         let members: Vec<Member> = self.slots.values().filter_map(|p| p.member.lock().take()).collect();
         // The controllers stay until all brokers have left.
-        kt_formats::join_all(members.iter().map(Member::leave)).await;
+        futures_util::future::join_all(members.iter().map(Member::leave)).await;
         if let [only] = &members[..] {
             only.resign().await;
         }
-        kt_formats::join_all(members.into_iter().map(Member::stop)).await;
+        futures_util::future::join_all(members.into_iter().map(Member::stop)).await;
     }
 
     pub(super) fn kill_all(&self) {

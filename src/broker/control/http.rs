@@ -30,7 +30,7 @@ pub(crate) async fn start(nodes: &Arc<Nodes>, address: &str) -> io::Result<Socke
     let bound = listener.local_addr()?;
     let guard = HttpGuard::new(address, bound.ip());
     let (mut end, nodes) = (nodes.end(), Arc::downgrade(nodes));
-    kt_formats::spawn(async move {
+    tokio::spawn(async move {
         loop {
             let accepted = tokio::select! {
                 accepted = listener.accept() => accepted,
@@ -39,7 +39,7 @@ pub(crate) async fn start(nodes: &Arc<Nodes>, address: &str) -> io::Result<Socke
             if let Ok((stream, _)) = accepted {
                 let (nodes, guard) = (nodes.clone(), guard.clone());
                 // A client that disconnects early does not want the answer.
-                kt_formats::spawn(async move { drop(serve(&nodes, &guard, stream).await) });
+                tokio::spawn(async move { drop(serve(&nodes, &guard, stream).await) });
             }
         }
     });

@@ -45,7 +45,7 @@ impl Nodes {
             Command::Maintain(what, topic) => return Ok(Answer::Logs(self.maintain(*what, topic).await?)),
             Command::Stop(ids) => {
                 self.check_all(ids)?;
-                kt_formats::join_all(ids.iter().map(|id| self.stop(*id))).await;
+                futures_util::future::join_all(ids.iter().map(|id| self.stop(*id))).await;
                 self.wait_until_gone(ids).await;
             }
             Command::Kill(ids) => {
@@ -74,7 +74,7 @@ impl Nodes {
             Command::Move(Led::Transaction(id), to) => self.move_transaction(id, *to).await?,
             Command::Step(time) => {
                 self.clock().step(i64::try_from(time.as_millis()).unwrap_or(i64::MAX));
-                kt_formats::join_all(self.running().iter().map(background::catch_up)).await;
+                futures_util::future::join_all(self.running().iter().map(background::catch_up)).await;
             }
             Command::Wait(condition, timeout) => self.wait(condition, *timeout).await?,
         }
@@ -103,7 +103,7 @@ impl Nodes {
             [] => self.ids().filter(|id| !running.contains(id)).collect(),
             ids => ids.to_vec(),
         };
-        let restarted = kt_formats::join_all(ids.iter().map(|id| self.restart(*id))).await;
+        let restarted = futures_util::future::join_all(ids.iter().map(|id| self.restart(*id))).await;
         Ok(restarted.into_iter().collect::<std::io::Result<()>>()?)
     }
 

@@ -69,11 +69,11 @@ impl StandIn {
         // A killed process may have left it.
         let _ = fs::remove_file(&path);
         let listener = UnixListener::bind(&path)?;
-        let task = kt_formats::spawn(async move {
+        let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let nodes = nodes.clone();
                 // A separate task, because a restart of the node ends this one. Only the client can cause an error.
-                kt_formats::spawn(async move { drop(serve(&nodes, stream).await) });
+                tokio::spawn(async move { drop(serve(&nodes, stream).await) });
             }
         });
         Ok(Self { task, path })
@@ -122,7 +122,7 @@ impl ControlSocket {
             let Ok(stream) = stream else { continue };
             let (node, nodes, path) = (node.clone(), nodes.clone(), self.path.clone());
             // A separate task, because it must outlive this node if the request kills the node.
-            kt_formats::spawn(async move {
+            tokio::spawn(async move {
                 if let Err(e) = serve(&nodes, stream).await {
                     node.log(&format!("{}: {e}", path.display()));
                 }

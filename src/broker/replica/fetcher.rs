@@ -80,7 +80,7 @@ struct Fetcher(JoinHandle<()>);
 
 impl Fetcher {
     fn start(node: Arc<Node>, leader: i32) -> Self {
-        Self(kt_formats::spawn(async move { Source { node, leader }.follow().await }))
+        Self(tokio::spawn(async move { Source { node, leader }.follow().await }))
     }
 }
 

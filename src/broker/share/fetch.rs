@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kt_formats::join_all;
+use futures_util::future::join_all;
 use tokio::time::Instant;
 
 use super::entry::Entry;

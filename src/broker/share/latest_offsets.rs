@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 
+use futures_util::future::join_all;
+use kt_formats::TopicPartition;
 use kt_formats::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kt_formats::wire::messages::{BrokerId, ListOffsetsRequest, TopicName};
 use kt_formats::wire::protocol::StrBytes;
-use kt_formats::{TopicPartition, join_all};
 
 use crate::link::leaders::by_topic;
 use crate::node::Node;

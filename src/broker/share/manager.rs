@@ -4,7 +4,8 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Weak};
 
-use kt_formats::{TopicPartition, join_all};
+use futures_util::future::join_all;
+use kt_formats::TopicPartition;
 use parking_lot::Mutex;
 use uuid::Uuid;
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Weak;
 use std::time::Duration;
 
-use kt_formats::join_all;
+use futures_util::future::join_all;
 use tokio::time::Instant;
 use uuid::Uuid;
 

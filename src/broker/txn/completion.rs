@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use kt_formats::join_all;
+use futures_util::future::join_all;
 use tokio::sync::oneshot;
 
 use super::coordinator::TransactionCoordinator;

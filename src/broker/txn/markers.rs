@@ -6,7 +6,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use futures_util::FutureExt;
-use kt_formats::{TopicPartition, join_all};
+use futures_util::future::join_all;
+use kt_formats::TopicPartition;
 
 pub(crate) use super::services::WriteResults;
 use crate::link::leaders::by_topic;

@@ -34,7 +34,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::probe::Servers;
-use kt_formats::join_all;
+use futures_util::future::join_all;
 use kt_formats::wire::messages::{BrokerId, TopicName};
 use kt_formats::wire::protocol::{Request, StrBytes};
 use tokio::time::Instant;

@@ -221,7 +221,7 @@ impl Member {
             }
         };
         if tokio::runtime::Handle::try_current().is_ok() {
-            kt_formats::spawn(check);
+            tokio::spawn(check);
         }
         let watch = Watch {
             consumer: consumer.clone(),

@@ -61,7 +61,7 @@ impl LeaderFetcher {
             stopping: false,
             inbox,
         };
-        let task = kt_formats::spawn(worker.run());
+        let task = tokio::spawn(worker.run());
         Self { commands, task }
     }
 

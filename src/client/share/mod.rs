@@ -142,7 +142,7 @@ impl ShareConsumer {
             out,
             lost: watch::channel(0).0,
         };
-        let driver = kt_formats::spawn(driver.run(inbox));
+        let driver = tokio::spawn(driver.run(inbox));
         Ok(Self {
             incoming,
             commands,
@@ -340,7 +340,7 @@ impl Driver {
 
     async fn close(self) {
         let fetchers: Vec<LeaderFetcher> = self.fetchers.into_values().collect();
-        kt_formats::join_all(fetchers.into_iter().map(LeaderFetcher::finish)).await;
+        futures_util::future::join_all(fetchers.into_iter().map(LeaderFetcher::finish)).await;
         self.membership.leave().await;
     }
 }

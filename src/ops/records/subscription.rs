@@ -79,7 +79,7 @@ impl Subscription {
                 props.set("allow.auto.create.topics", "false");
                 let member = Member::join(&props, &[], settings.reset)?;
                 let interval = Duration::from_millis(number("metadata.max.age.ms").unwrap_or(300_000).into());
-                kt_formats::spawn(async move {
+                tokio::spawn(async move {
                     tokio::select! {
                         () = found.closed() => {}
                         Err(e) = watch(&pattern, &props, interval.max(MIN_REFRESH), &found) => drop(found.send(Err(e)).await),

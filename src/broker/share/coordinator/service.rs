@@ -3,7 +3,7 @@
 
 use std::future::Future;
 
-use kt_formats::join_all;
+use futures_util::future::join_all;
 use kt_formats::wire::protocol::{Request, StrBytes};
 use uuid::Uuid;
 

@@ -148,7 +148,7 @@ pub(super) async fn run(ui: &mut Ui, job: Job<'_>) -> CliResult {
     let counted = shared.clone();
     shutdown::report_progress(move || format!("{} records were read", counted.records.load(Ordering::Relaxed)));
     let mut stop = ShutdownSignal::listen()?;
-    let mut all = kt_formats::join_all(reads);
+    let mut all = futures_util::future::join_all(reads);
     let ended = tokio::select! {
         ended = &mut all => ended,
         _ = stop.requested() => {

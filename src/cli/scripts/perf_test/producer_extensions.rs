@@ -192,7 +192,7 @@ pub async fn run(ui: &mut Ui, plan: Plan, extensions: ExtensionOptions) -> CliRe
     let counted = shared.clone();
     shutdown::report_progress(move || super::producer::acknowledged(counted.recorder.lock().records()));
     let mut stop = ShutdownSignal::listen()?;
-    let mut all = kt_formats::join_all(clients);
+    let mut all = futures_util::future::join_all(clients);
     let ended = tokio::select! {
         ended = &mut all => ended,
         _ = stop.requested() => {

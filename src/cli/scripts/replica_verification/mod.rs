@@ -313,7 +313,7 @@ impl Verification {
                 (*broker, fetch_from_replica(admin, *broker, &positions, limits).await)
             }
         });
-        let answers = kt_formats::join_all(fetches).await;
+        let answers = futures_util::future::join_all(fetches).await;
         let mut differences = Vec::new();
         let mut progress = false;
         for p in self.partitions.iter_mut().filter(|p| is_open(p)) {

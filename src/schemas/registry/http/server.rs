@@ -57,7 +57,7 @@ impl Server {
         loop {
             let stream = listener.accept().await;
             let (server, guard) = (server.clone(), listener.guard.clone());
-            kt_formats::spawn(async move {
+            tokio::spawn(async move {
                 let respond = service_fn(|request| respond(&server, &guard, request));
                 // Fails only if the client has left or does not speak HTTP.
                 let _ = http1::Builder::new()

@@ -112,7 +112,7 @@ impl Store {
             initial_level,
             cache: Arc::default(),
         });
-        let reader = kt_formats::spawn(reader::follow(shared.clone(), connect.clone(), admin.clone()));
+        let reader = tokio::spawn(reader::follow(shared.clone(), connect.clone(), admin.clone()));
         let (changes, waiting) = mpsc::unbounded_channel();
         // The client would try a dead leader again and again. The writer looks for a new one.
         let mut once = connect.clone();
@@ -123,7 +123,7 @@ impl Store {
             shared,
             changes,
             url,
-            tasks: [reader, kt_formats::spawn(writer.run(waiting))],
+            tasks: [reader, tokio::spawn(writer.run(waiting))],
             cluster_id,
         };
         store.shared.wait_for(0, admin.timeout()).await?;
