@@ -11,7 +11,7 @@ use rdkafka::{Offset, TopicPartitionList};
 use super::error::ApiError;
 use super::librdkafka::unread::{self, Unread};
 use super::librdkafka::{self, DataConfig, DataContext};
-use super::needs::{self, Need};
+use super::needs::Need;
 use super::produce::to_api_error;
 use super::props::Properties;
 use kt_formats::TopicPartition;
@@ -143,7 +143,7 @@ impl Consumer {
     /// # Errors
     /// librdkafka rejects a name.
     pub fn subscribe(&self, topics: &[&str]) -> Result<(), ApiError> {
-        needs::add([Need::Group(self.group.clone())]);
+        self.inner.context().observer().need([Need::Group(self.group.clone())]);
         self.inner.subscribe(topics).map_err(|e| to_api_error(&e))
     }
 
@@ -166,7 +166,7 @@ impl Consumer {
     /// # Errors
     /// librdkafka rejects a partition.
     pub fn assign(&self, partitions: &[(TopicPartition, Position)]) -> Result<(), ApiError> {
-        needs::add(
+        self.inner.context().observer().need(
             partitions
                 .iter()
                 .map(|(partition, _)| Need::Partition(partition.clone())),

@@ -1,25 +1,25 @@
 //! What a list of groups or transactions lacks without an error: brokers list only those that they coordinate, and
-//! nobody coordinates those in an offline partition. Only looked for if [`crate::reach`] has a listener.
+//! nobody coordinates those in an offline partition. Only looked for if the [`Observer`] has a listener.
 
 use std::collections::BTreeSet;
 
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use parking_lot::Mutex;
 
 use super::admin::{Admin, IsolationLevel, OffsetSpec};
-use super::{reach, waits};
+use super::reach::Observer;
+use super::waits;
 
-static GAPS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-
-/// Returns a sentence for each incomplete list since the last call.
-pub fn take() -> BTreeSet<String> {
-    std::mem::take(&mut GAPS.lock())
+impl Observer {
+    /// Returns a sentence for each incomplete list since the last call.
+    pub fn take_gaps(&self) -> BTreeSet<String> {
+        std::mem::take(&mut self.0.gaps.lock())
+    }
 }
 
 /// Notes the offline partitions of the topic that holds `what`, if this user may describe it.
 pub(crate) async fn look_for(admin: &Admin, topic: &str, what: &str) {
-    if !reach::has_listener() {
+    if !admin.observer().has_listener() {
         return;
     }
     let admin = admin.once();
@@ -37,7 +37,7 @@ pub(crate) async fn look_for(admin: &Admin, topic: &str, what: &str) {
     if !answers.is_empty() {
         let offline: Vec<_> = answers.into_iter().map(|(partition, _)| partition).collect();
         let partitions = waits::list("partition", &offline);
-        GAPS.lock()
-            .insert(format!("leaving out {partitions}: the {what} in there are offline"));
+        let gap = format!("leaving out {partitions}: the {what} in there are offline");
+        admin.observer().0.gaps.lock().insert(gap);
     }
 }

@@ -15,7 +15,7 @@
 //! - [`error`]: [`ApiError`], modelled on the errors of Kafka's Java clients: code, exception class, message, cause
 //! - [`conn`]: one socket, pipelined; [`router`]: bootstrap, metadata, routing, retries, deadlines
 //! - [`admin`]: the methods of Kafka's `Admin`, one file per noun
-//! - [`reach`]: tells the command line whether the cluster answers; [`probe`]: finds out why it does not
+//! - [`reach`]: tells an observer whether the cluster answers; [`probe`]: finds out why it does not
 //! - [`too_old`]: the Kafka release that a refused request needs
 //! - [`waits`]: tells it which broker or partition a call waits for; [`needs`]: finds that out for producers and consumers
 //! - [`fetch`]: a fetcher of our own, without librdkafka; [`share`]: the same for share groups

@@ -1,4 +1,4 @@
-//! The parts of a cluster that the producers and consumers of this process depend on.
+//! The parts of a cluster that its producers and consumers depend on.
 //!
 //! Those clients retry without a word, and librdkafka does not tell what it waits for. So [`keep_checking`] makes Admin
 //! calls that need the same leaders and coordinators, and whose waits show up in [`crate::waits`].
@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use kt_formats::TopicPartition;
-use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 use super::admin::{
@@ -16,7 +15,7 @@ use super::admin::{
 };
 use super::probe::Servers;
 use super::props::Properties;
-use super::reach;
+use super::reach::Observer;
 use super::waits::{self, Wait};
 
 /// How long after a new need it is checked. Most commands end sooner.
@@ -40,30 +39,31 @@ pub enum Need {
     Transaction(String),
 }
 
-static NEEDS: Mutex<BTreeSet<Need>> = Mutex::new(BTreeSet::new());
-
-/// Notes what a client needs from now on, if [`reach`] has a listener.
-pub fn add(needs: impl IntoIterator<Item = Need>) {
-    if reach::has_listener() {
-        NEEDS.lock().extend(needs);
+impl Observer {
+    /// Notes what a client needs from now on, if there is a listener.
+    pub fn need(&self, needs: impl IntoIterator<Item = Need>) {
+        if self.has_listener() {
+            self.0.needs.lock().extend(needs);
+        }
     }
 }
 
 /// Notes what a producer with these properties needs to write to a topic.
 pub fn add_writes(props: &Properties, topic: &str) {
     let awaits_replicas = !matches!(props.get("acks").map(str::trim), Some("0" | "1"));
-    add([Need::Topic(topic.to_owned())]);
-    add(awaits_replicas.then(|| Need::Replicas(topic.to_owned())));
+    let observer = props.observer();
+    observer.need([Need::Topic(topic.to_owned())]);
+    observer.need(awaits_replicas.then(|| Need::Replicas(topic.to_owned())));
 }
 
 /// Checks the needs again and again. Connects only once there are some.
-pub async fn keep_checking(servers: &Servers) {
-    let Ok(admin) = Admin::of_servers(servers) else { return };
+pub async fn keep_checking(observer: &Observer, servers: &Servers) {
+    let Ok(admin) = Admin::of_servers(servers, observer) else { return };
     let admin = admin.read_only().with_timeout(CALL_TIMEOUT);
     let (mut checked, mut checked_at) = (BTreeSet::new(), Instant::now());
     loop {
         sleep(DELAY).await;
-        let needs = NEEDS.lock().clone();
+        let needs = observer.0.needs.lock().clone();
         if !needs.is_empty() && (needs != checked || checked_at.elapsed() >= INTERVAL) {
             check(&admin, &needs).await;
             (checked, checked_at) = (needs, Instant::now());
@@ -130,7 +130,7 @@ async fn check_min_isr(admin: &Admin, topic: &TopicDescription) {
     let refusing = shrunk.iter().filter(|p| p.isr.len() < min);
     let refusing: Vec<String> = refusing.map(|p| format!("{}-{}", topic.name, p.partition)).collect();
     if !refusing.is_empty() {
-        let wait = Wait::begin();
+        let wait = Wait::begin(admin.observer());
         let why = || format!("fewer than {min} replicas are in sync (min.insync.replicas)");
         wait.set(|| waits::list("partition", &refusing), why);
         sleep(CALL_TIMEOUT).await;

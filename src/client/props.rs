@@ -9,6 +9,7 @@ use kt_formats::properties::{self, PropertiesError};
 use kt_formats::text;
 
 use super::error::ApiError;
+use super::reach::Observer;
 
 /// Keys and values in the order they were first set.
 #[derive(Clone, Debug, Default)]
@@ -16,6 +17,7 @@ pub struct Properties {
     map: IndexMap<String, String>,
     /// The keys whose values come from config providers. A `${` in a secret is not another variable.
     provided: HashSet<String>,
+    observer: Option<Observer>,
 }
 
 impl PartialEq for Properties {
@@ -67,6 +69,20 @@ impl Properties {
         Ok(entries.into_iter().collect())
     }
 
+    /// Makes the clients with these properties, or with copies of them, report to `observer`.
+    #[must_use]
+    pub fn observed_by(self, observer: &Observer) -> Self {
+        Self {
+            observer: Some(observer.clone()),
+            ..self
+        }
+    }
+
+    /// Where the clients with these properties report.
+    pub fn observer(&self) -> Observer {
+        self.observer.clone().unwrap_or_else(Observer::fallback)
+    }
+
     pub fn get(&self, key: &str) -> Option<&str> {
         self.map.get(key).map(String::as_str)
     }
@@ -114,6 +130,7 @@ impl Properties {
             self.set(key, value);
         }
         self.provided.extend(other.provided.iter().cloned());
+        self.observer = other.observer.clone().or(self.observer.take());
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
@@ -133,7 +150,7 @@ impl<K: Into<String>, V: Into<String>> FromIterator<(K, V)> for Properties {
     fn from_iter<I: IntoIterator<Item = (K, V)>>(iter: I) -> Self {
         Self {
             map: iter.into_iter().map(|(k, v)| (k.into(), v.into())).collect(),
-            provided: HashSet::new(),
+            ..Self::default()
         }
     }
 }

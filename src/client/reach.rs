@@ -1,17 +1,26 @@
-//! Whether the cluster answers. All clients of the process report here, and `kt TOOL` listens: it decides how long a
-//! command waits for the first answer, and says what is wrong.
+//! Whether a cluster answers. Its clients report to an [`Observer`], whose listener decides how long they wait for the
+//! first answer, and says what is wrong.
 //!
 //! Until that answer, clients with a listener keep trying and return no connection errors. Without a listener, as when
 //! `kt` is called by a script's name, they fail after Kafka's timeouts.
 
-use std::sync::OnceLock;
+mod process_wide;
+
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use super::config::Address;
+use super::needs::Need;
 use super::probe::Servers;
+use super::too_old::Missed;
+use super::waits::Waits;
+
+#[doc(hidden)]
+pub use process_wide::{is_awaited, listen, process_wide, reached};
 
 #[derive(Debug)]
 pub enum Report {
@@ -23,53 +32,75 @@ pub enum Report {
     Failed,
 }
 
-static LISTENER: OnceLock<mpsc::UnboundedSender<Report>> = OnceLock::new();
-static REACHED: AtomicBool = AtomicBool::new(false);
-static BROKERS: Mutex<Vec<Address>> = Mutex::new(Vec::new());
+/// What the clients of one cluster have found out, for whoever tells the user. Clones share it.
+///
+/// A client gets it with its properties ([`crate::props::Properties::observed_by`]), and passes it on to the clients
+/// inside it. So one process can have many clusters, each with its own.
+#[derive(Clone, Debug, Default)]
+pub struct Observer(pub(crate) Arc<Observed>);
 
-/// Receives the reports from now on. Returns `None` if there is a listener already.
-pub fn listen() -> Option<mpsc::UnboundedReceiver<Report>> {
-    let (sender, reports) = mpsc::unbounded_channel();
-    LISTENER.set(sender).ok().map(|()| reports)
+#[derive(Debug, Default)]
+pub(crate) struct Observed {
+    listener: OnceLock<mpsc::UnboundedSender<Report>>,
+    is_reached: AtomicBool,
+    brokers: Mutex<Vec<Address>>,
+    pub waits: Waits,
+    pub needs: Mutex<BTreeSet<Need>>,
+    pub gaps: Mutex<BTreeSet<String>>,
+    pub missed: Missed,
 }
 
-/// Whether a listener still waits for the first answer.
-pub fn is_awaited() -> bool {
-    has_listener() && !REACHED.load(Ordering::Acquire)
-}
-
-/// Ends the wait for the first answer.
-pub fn reached() {
-    REACHED.store(true, Ordering::Release);
-    report(|| Report::Reached);
-}
-
-/// The brokers that a client learned of last. They may outlive the bootstrap servers.
-pub fn known_brokers() -> Vec<Address> {
-    BROKERS.lock().clone()
-}
-
-pub(crate) fn has_listener() -> bool {
-    LISTENER.get().is_some()
-}
-
-pub(crate) fn learned(brokers: &[Address]) {
-    if has_listener() {
-        *BROKERS.lock() = brokers.to_vec();
+impl Observer {
+    /// The observer of a client that was given none.
+    pub(crate) fn fallback() -> Self {
+        process_wide::if_listened_to().unwrap_or_default()
     }
-}
 
-pub(crate) fn started(servers: &Servers) {
-    report(|| Report::Started(Box::new(servers.clone())));
-}
+    /// Receives the reports from now on. Returns `None` if there is a listener already.
+    pub fn listen(&self) -> Option<mpsc::UnboundedReceiver<Report>> {
+        let (sender, reports) = mpsc::unbounded_channel();
+        self.0.listener.set(sender).ok().map(|()| reports)
+    }
 
-pub(crate) fn failed() {
-    report(|| Report::Failed);
-}
+    /// Whether a listener still waits for the first answer.
+    pub fn is_awaited(&self) -> bool {
+        self.has_listener() && !self.0.is_reached.load(Ordering::Acquire)
+    }
 
-fn report(make: impl FnOnce() -> Report) {
-    if let Some(listener) = LISTENER.get() {
-        // Fails only if the listener has stopped.
-        let _ = listener.send(make());
+    /// Ends the wait for the first answer.
+    pub fn reached(&self) {
+        self.0.is_reached.store(true, Ordering::Release);
+        self.report(|| Report::Reached);
+    }
+
+    /// The brokers that a client learned of last. They may outlive the bootstrap servers.
+    pub fn known_brokers(&self) -> Vec<Address> {
+        self.0.brokers.lock().clone()
+    }
+
+    /// A listener that has gone does not count, so that no client waits for its decision.
+    pub(crate) fn has_listener(&self) -> bool {
+        self.0.listener.get().is_some_and(|listener| !listener.is_closed())
+    }
+
+    pub(crate) fn learned(&self, brokers: &[Address]) {
+        if self.has_listener() {
+            *self.0.brokers.lock() = brokers.to_vec();
+        }
+    }
+
+    pub(crate) fn started(&self, servers: &Servers) {
+        self.report(|| Report::Started(Box::new(servers.clone())));
+    }
+
+    pub(crate) fn failed(&self) {
+        self.report(|| Report::Failed);
+    }
+
+    fn report(&self, make: impl FnOnce() -> Report) {
+        if let Some(listener) = self.0.listener.get() {
+            // Fails only if the listener has stopped.
+            let _ = listener.send(make());
+        }
     }
 }

@@ -14,7 +14,6 @@ use self::nodes::Nodes;
 use super::changes::{Changes, is_change};
 use super::waits::{self, Wait};
 use bytes::{Bytes, BytesMut};
-use futures_util::future::BoxFuture;
 use kt_formats::Backoff;
 use kt_formats::wire::protocol::{Request, VersionRange};
 use tokio::time::Instant;
@@ -23,7 +22,7 @@ use super::config::ClientConfig;
 use super::conn::{ApiRange, Conn, ConnSettings};
 use super::error::ApiError;
 use super::probe::Servers;
-use super::reach;
+use super::reach::Observer;
 use super::too_old;
 pub use super::view::{NodeInfo, View};
 use kt_formats::wire::ErrorCode;
@@ -92,9 +91,9 @@ impl Router {
     /// # Errors
     /// `ConfigException: No resolvable bootstrap urls given in bootstrap.servers`.
     pub async fn new(mut config: ClientConfig) -> Result<Self, ApiError> {
-        let settings = ConnSettings::new(&config);
+        let (settings, observer) = (ConnSettings::new(&config), config.props.observer());
         if let Ok(settings) = &settings {
-            reach::started(&Servers::new(&config, settings.clone()));
+            observer.started(&Servers::new(&config, settings.clone()));
         }
         let (mut resolvable, mut warnings) = (Vec::new(), Vec::new());
         for address in &config.bootstrap {
@@ -112,7 +111,7 @@ impl Router {
         if !resolvable.is_empty() {
             config.bootstrap = resolvable;
             config.warnings.extend(warnings);
-        } else if !reach::is_awaited() {
+        } else if !observer.is_awaited() {
             let text = "No resolvable bootstrap urls given in bootstrap.servers";
             return Err(ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(ApiError::config(text)));
         }
@@ -128,16 +127,16 @@ impl Router {
         }
     }
 
-    /// Keeps trying until a node answers, if the command line waits for that (see [`reach`]). The first call then has
-    /// its whole timeout.
+    /// Keeps trying until a node answers, if the [`Observer`] waits for that. The first call then has its whole
+    /// timeout.
     pub async fn wait_for_first_answer(&self) {
         const FOREVER: Duration = Duration::from_secs(1 << 30);
         let mut backoff = Backoff::new(self.config().reconnect_backoff, self.config().reconnect_backoff_max);
-        while reach::is_awaited() {
+        while self.observer().is_awaited() {
             match self.nodes.refresh().await {
-                Err(e) if !e.is_refusal() => reach::failed(),
+                Err(e) if !e.is_refusal() => self.observer().failed(),
                 // If a node refused, the next call returns its error.
-                _ => return reach::reached(),
+                _ => return self.observer().reached(),
             }
             back_off(&mut backoff, Instant::now() + FOREVER).await;
         }
@@ -145,6 +144,10 @@ impl Router {
 
     pub fn config(&self) -> &ClientConfig {
         &self.nodes.config
+    }
+
+    pub(crate) fn observer(&self) -> &Observer {
+        &self.nodes.observer
     }
 
     /// Returns a router that refuses requests that may change the cluster.
@@ -224,21 +227,20 @@ impl Router {
         accepted.ok_or_else(|| ErrorCode::UNKNOWN_SERVER_ERROR.into())
     }
 
-    /// The part of [`Self::call`] that is the same for every API. Boxed so that it is compiled only once.
-    fn run<'a>(
+    /// The part of [`Self::call`] that is the same for every API.
+    async fn run<'a>(
         &'a self,
         spec: CallSpec,
         api: ApiRange,
         encode: &'a Encode<'a>,
         accept: &'a mut (dyn FnMut(Bytes, i16) -> Result<Verdict, ApiError> + Send),
-    ) -> BoxFuture<'a, Result<(), ApiError>> {
-        Box::pin(async move {
+    ) -> Result<(), ApiError> {
             if is_change(api.key) && self.is_read_only {
                 let text = format!("{} would change the cluster, but this client may only read", spec.name);
                 return Err(ApiError::with_class("java.lang.IllegalStateException", text));
             }
             let mut attempts = Attempts::new(self, spec);
-            let wait = Wait::begin();
+            let wait = Wait::begin(self.observer());
             loop {
                 let response = self.attempt(&spec, api, encode, &wait).await;
                 let error = match response.and_then(|(bytes, version)| accept(bytes, version).map_err(Failure::of)) {
@@ -253,7 +255,6 @@ impl Router {
                 wait.explain(&error);
                 attempts.wait_to_retry(error).await?;
             }
-        })
     }
 
     async fn attempt(
@@ -264,7 +265,8 @@ impl Router {
         wait: &Wait,
     ) -> Result<(Bytes, i16), Failure> {
         let (node, conn) = self.connection(spec, wait).await?;
-        let explain = |e| too_old::explain(e, &conn, api, &|version| encode(version, 0, "").is_ok());
+        let fits = |version| encode(version, 0, "").is_ok();
+        let explain = |e| self.observer().note_missing(too_old::explain(e, &conn, api, &fits));
         let version = conn.newest_version(api).map_err(explain).map_err(Failure::Final)?;
         wait.set(
             || waits::broker(&node),
@@ -325,7 +327,7 @@ impl Router {
     /// # Errors
     /// The node is unknown or unreachable. There are no retries.
     pub async fn connection_to(&self, spec: &CallSpec) -> Result<Arc<Conn>, ApiError> {
-        let connected = self.connection(spec, &Wait::begin()).await;
+        let connected = self.connection(spec, &Wait::begin(self.observer())).await;
         connected.map(|(_, conn)| conn).map_err(Failure::into_error)
     }
 

@@ -1,8 +1,8 @@
 //! Finds out which Kafka release a request needs, if a node is too old for it.
 //!
 //! Tools print errors in Kafka's many ways, and some go on after one. So every request that a node was too old for is
-//! also noted here, and the command line asks for [`advice`] when a command has failed. Code that gets along without
-//! the request says so with [`tolerate`].
+//! also noted, and the command line asks for [`Observer::advice`] when a command has failed. Code that gets along
+//! without the request says so with [`Admin::tolerates`].
 
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
@@ -15,6 +15,7 @@ use crate::admin::Admin;
 use crate::conn::{ApiRange, Conn};
 use crate::error::ApiError;
 use crate::props::Properties;
+use crate::reach::Observer;
 
 /// A version of an API that a node lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,23 +36,67 @@ enum Need {
 }
 
 impl Need {
-    fn note(self) {
-        let mut all = MISSED.lock();
-        if !all.contains(&self) {
-            all.push(self);
-        }
-    }
-
     fn release(&self) -> Option<Release> {
         match self {
             Self::Api(missing) => Release::first_with(missing.key, missing.needed),
             Self::Value(release, _) => Some(*release),
         }
     }
+
+    fn advice(&self) -> Option<String> {
+        let release = self.release()?;
+        let (mode, lack) = match *self {
+            Self::Api(MissingApi { key, needed, available }) => match available {
+                Some(available) => ("", format!("has version {available} of the {key:?} API, not {needed}")),
+                None => (mode(key), format!("does not have the {key:?} API")),
+            },
+            Self::Value(_, what) => ("", format!("does not know {what}")),
+        };
+        Some(format!(
+            "This needs Kafka {release} or later{mode}: the cluster {lack}."
+        ))
+    }
 }
 
-/// For the whole process, as one command may have many clients on many threads. Each need occurs once.
-static MISSED: Mutex<Vec<Need>> = Mutex::new(Vec::new());
+/// What a cluster was too old for. Each need occurs once.
+#[derive(Debug, Default)]
+pub(crate) struct Missed(Mutex<Vec<Need>>);
+
+impl Missed {
+    fn add(&self, need: Need) {
+        let mut all = self.0.lock();
+        if !all.contains(&need) {
+            all.push(need);
+        }
+    }
+}
+
+impl Observer {
+    /// Notes what [`explain`] has added to an error.
+    pub(crate) fn note_missing(&self, error: ApiError) -> ApiError {
+        if let Some(missing) = error.missing {
+            self.0.missed.add(Need::Api(missing));
+        }
+        error
+    }
+
+    /// Names the release that the requests so far need. Returns `None` if no node was too old for them.
+    pub fn advice(&self) -> Option<String> {
+        self.0.missed.0.lock().drain(..).max_by_key(Need::release)?.advice()
+    }
+}
+
+impl Admin {
+    /// Returns whether the node was too old for the request. The caller gets along without it, so it will not be part
+    /// of the [`Observer::advice`].
+    pub fn tolerates(&self, error: &ApiError) -> bool {
+        if let Some(missing) = error.missing {
+            let missed = &self.observer().0.missed;
+            missed.0.lock().retain(|need| *need != Need::Api(missing));
+        }
+        error.code == ErrorCode::UNSUPPORTED_VERSION
+    }
+}
 
 /// Adds to an error what the node lacks for a request. `fits` tells whether a version can carry the request. Other
 /// errors are returned unchanged.
@@ -63,15 +108,13 @@ pub(crate) fn explain(mut error: ApiError, conn: &Conn, api: ApiRange, fits: &dy
     let is_newer = |version: &i16| available.is_none_or(|newest| *version > newest);
     let mut newer = (api.versions.min..=api.versions.max).filter(is_newer);
     if let Some(needed) = newer.find(|version| fits(*version)) {
-        let missing = MissingApi { key, needed, available };
-        error.missing = Some(missing);
-        Need::Api(missing).note();
+        error.missing = Some(MissingApi { key, needed, available });
     }
     error
 }
 
 /// Notes that a node has rejected `what`, if it is older than `release`.
-pub(crate) fn rejected(conn: &Conn, release: &str, what: &'static str) {
+pub(crate) fn rejected(observer: &Observer, conn: &Conn, release: &str, what: &'static str) {
     let Ok(release) = release.parse::<Release>() else {
         return;
     };
@@ -84,7 +127,7 @@ pub(crate) fn rejected(conn: &Conn, release: &str, what: &'static str) {
         both.is_some_and(|(theirs, expected)| theirs.max < expected.max)
     };
     if is_behind(ApiKey::Fetch) || is_behind(ApiKey::Metadata) {
-        Need::Value(release, what).note();
+        observer.0.missed.add(Need::Value(release, what));
     }
 }
 
@@ -111,7 +154,7 @@ async fn check_member(props: &Properties) -> Option<ApiError> {
             .version_of::<JoinGroupRequest>()
             .ok()
             .filter(|version| *version < 5)?;
-        rejected(&conn, "2.3", "group.instance.id");
+        rejected(&props.observer(), &conn, "2.3", "group.instance.id");
         format!("The broker join group protocol version {version} does not support usage of config group.instance.id.")
     } else {
         // librdkafka cannot send version 0, the preview that brokers from 3.7 to 3.9 list even if it is turned off.
@@ -121,7 +164,7 @@ async fn check_member(props: &Properties) -> Option<ApiError> {
         {
             return None;
         }
-        rejected(&conn, "4.0", "group.protocol=consumer");
+        rejected(&props.observer(), &conn, "4.0", "group.protocol=consumer");
         "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the consumer \
          configs to revert to the CLASSIC protocol until the cluster is upgraded."
             .to_owned()
@@ -136,31 +179,6 @@ pub(crate) fn reword(mut error: ApiError, text: impl FnOnce(i16) -> String) -> A
         error.message = Some(text(available));
     }
     error
-}
-
-/// Returns whether the node was too old for the request. The caller gets along without it, so it will not be part of
-/// the [`advice`].
-pub fn tolerate(error: &ApiError) -> bool {
-    if let Some(missing) = error.missing {
-        MISSED.lock().retain(|need| *need != Need::Api(missing));
-    }
-    error.code == ErrorCode::UNSUPPORTED_VERSION
-}
-
-/// Names the release that the requests so far need. Returns `None` if no node was too old for them.
-pub fn advice() -> Option<String> {
-    let need = MISSED.lock().drain(..).max_by_key(Need::release)?;
-    let release = need.release()?;
-    let (mode, lack) = match need {
-        Need::Api(MissingApi { key, needed, available }) => match available {
-            Some(available) => ("", format!("has version {available} of the {key:?} API, not {needed}")),
-            None => (mode(key), format!("does not have the {key:?} API")),
-        },
-        Need::Value(_, what) => ("", format!("does not know {what}")),
-    };
-    Some(format!(
-        "This needs Kafka {release} or later{mode}: the cluster {lack}."
-    ))
 }
 
 /// What it takes besides the release for a broker to have an API.

@@ -1,5 +1,5 @@
-//! What the calls of this process are waiting for: which broker, partition or coordinator, and why. The listener of
-//! [`crate::reach`] tells the user. Without one, nothing is recorded.
+//! What the calls to a cluster are waiting for: which broker, partition or coordinator, and why. The listener of their
+//! [`Observer`] tells the user. Without one, nothing is recorded.
 
 use std::fmt::Display;
 use std::sync::{Arc, Weak};
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 use super::error::ApiError;
-use super::reach;
+use super::reach::Observer;
 use super::view::NodeInfo;
 use kt_formats::wire::ErrorCode;
 
@@ -26,16 +26,20 @@ struct Entry {
     awaited: Mutex<Option<Awaited>>,
 }
 
-static ENTRIES: Mutex<Vec<Weak<Entry>>> = Mutex::new(Vec::new());
+/// The waits of the calls that have not ended.
+#[derive(Debug, Default)]
+pub(crate) struct Waits(Mutex<Vec<Weak<Entry>>>);
 
-/// Returns what the calls that began at least `age` ago are waiting for.
-pub fn older_than(age: Duration) -> Vec<Awaited> {
-    let entries = ENTRIES.lock();
-    let old = entries
-        .iter()
-        .filter_map(Weak::upgrade)
-        .filter(|e| e.since.elapsed() >= age);
-    old.filter_map(|entry| entry.awaited.lock().clone()).collect()
+impl Observer {
+    /// Returns what the calls that began at least `age` ago are waiting for.
+    pub fn waits_older_than(&self, age: Duration) -> Vec<Awaited> {
+        let entries = self.0.waits.0.lock();
+        let old = entries
+            .iter()
+            .filter_map(Weak::upgrade)
+            .filter(|e| e.since.elapsed() >= age);
+        old.filter_map(|entry| entry.awaited.lock().clone()).collect()
+    }
 }
 
 /// The wait of one call. It ends when this is dropped.
@@ -43,13 +47,13 @@ pub fn older_than(age: Duration) -> Vec<Awaited> {
 pub(crate) struct Wait(Option<Arc<Entry>>);
 
 impl Wait {
-    pub fn begin() -> Self {
-        Self(reach::has_listener().then(|| {
+    pub fn begin(observer: &Observer) -> Self {
+        Self(observer.has_listener().then(|| {
             let entry = Arc::new(Entry {
                 since: Instant::now(),
                 awaited: Mutex::default(),
             });
-            let mut entries = ENTRIES.lock();
+            let mut entries = observer.0.waits.0.lock();
             if entries.len() == entries.capacity() {
                 entries.retain(|entry| entry.strong_count() > 0);
             }

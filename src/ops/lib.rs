@@ -3,5 +3,6 @@
 
 pub mod health;
 pub mod lag;
+pub mod patience;
 pub mod records;
 pub mod status;

@@ -1,6 +1,7 @@
 //! Which cluster a command means: by its options, a context, or the environment.
 
 use std::fmt;
+use std::time::Duration;
 
 use super::{Access, ConnectionOptions, Target, servers_of};
 use crate::args::opts::{self, Parsed};
@@ -145,15 +146,13 @@ impl Choice {
     ///
     /// # Errors
     /// The command would change a protected cluster, and `--yes` is missing.
-    pub fn open(self, ui: &Ui, access: Access) -> CliResult<Target> {
+    pub fn open(mut self, ui: &Ui, access: Access) -> CliResult<Target> {
         java_class::left_out(self.props())
             .iter()
             .try_for_each(|line| ui.warn(line))?;
         if ui.invocation == Invocation::Kt {
             let limit = patience::limit(&ui.common, self.props())?;
-            if !self.waits_by_itself {
-                patience::watch(limit);
-            }
+            self.observe(ui, (!self.waits_by_itself).then_some(limit));
             shutdown::report_progress(|| "nothing was changed".to_owned());
             shutdown::catch_if_interruptible()?;
             if access == Access::Change && !ui.common.has(opts::YES) {
@@ -164,6 +163,11 @@ impl Choice {
             }
         }
         Ok(self.into_target(ui.invocation, access))
+    }
+
+    pub(super) fn observe(&mut self, ui: &Ui, limit: Option<Duration>) {
+        let props = std::mem::take(&mut self.connect.props);
+        self.connect.props = props.observed_by(&ui.clusters.add(limit));
     }
 
     pub(super) fn into_target(self, invocation: Invocation, access: Access) -> Target {

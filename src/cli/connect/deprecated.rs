@@ -5,9 +5,9 @@ use crate::args::opts::{self, Parsed};
 use crate::connect::{patience, protection};
 use crate::{CliResult, Invocation, Ui};
 
-fn unprotected(ui: &Ui, choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {
+fn unprotected(ui: &Ui, mut choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {
     if let (Invocation::Kt, Some(options)) = (ui.invocation, wait_in) {
-        patience::watch(patience::limit(options, choice.props())?);
+        choice.observe(ui, Some(patience::limit(options, choice.props())?));
     }
     Ok(choice.into_target(ui.invocation, Access::Change))
 }

@@ -8,6 +8,7 @@ mod choice;
 mod client_log;
 pub mod contexts_file;
 mod deprecated;
+pub(crate) mod opened;
 pub mod patience;
 pub mod properties_file;
 pub mod protection;

@@ -10,7 +10,7 @@ use super::{completions, lookup, old_options, overview, reference};
 use crate::args::opts::{self, Arity, Opt, OptError, Parsed};
 use crate::args::spelling::closest;
 use crate::args::{argv, common, help};
-use crate::process::{runtime, shutdown};
+use crate::process::{ending, runtime, shutdown};
 use crate::scripts::{self, jvm_scripts, run_class};
 use crate::ui::table;
 use crate::{CliError, CliResult, Invocation, Ui};
@@ -64,9 +64,17 @@ pub static TOOLS: &[&Tool] = &[
 
 /// Runs the command that argv names and returns its exit code.
 pub fn main(argv: Vec<OsString>) -> u8 {
+    ending::supervise(move || run(&argv)).unwrap_or_else(|e| {
+        // There is no better place to report that stderr is closed.
+        let _ = Ui::stdio(Invocation::Kt).print_err(&format!("cannot start a thread: {e}"));
+        1
+    })
+}
+
+fn run(argv: &[OsString]) -> u8 {
     // Only the first call sets it.
     let _ = table::IS_REGISTERED.set(reference::is_registered);
-    if completions::answer(&argv) {
+    if completions::answer(argv) {
         return 0;
     }
     let words: Vec<String> = argv.iter().map(|w| w.to_string_lossy().into_owned()).collect();
@@ -143,14 +151,14 @@ fn conclude(ui: &mut Ui, tool: Option<&Tool>, end: CliResult) -> CliResult {
         Err(e) if ui.invocation == Invocation::Kt => ui.print_err(&e.plain_text()),
         Err(e) => ui.print_err(&e.to_string()),
     };
-    let advice = kt_client::too_old::advice().filter(|_| end.is_err() && ui.invocation == Invocation::Kt);
+    let advice = ui.clusters.advice().filter(|_| end.is_err());
     let advised = advice.map_or(Ok(()), |advice| ui.print_err(&advice));
     end.and(printed).and(advised).and(ui.flush())
 }
 
 /// Fails a command whose list of groups or transactions was incomplete.
 fn report_gaps(ui: &mut Ui, mut end: CliResult) -> CliResult {
-    for gap in kt_client::gaps::take() {
+    for gap in ui.clusters.take_gaps() {
         end = end.and(ui.print_err(&gap)).and(Err(CliError::reported()));
     }
     end

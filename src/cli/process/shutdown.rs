@@ -15,6 +15,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
+use super::ending::{self, End};
 use super::system;
 use crate::{CliError, CliResult, Ui};
 use kt_client::backlog::Backlog;
@@ -205,5 +206,5 @@ fn end(signal: i32) -> ! {
     let _ = std::thread::Builder::new()
         .spawn(move || done.send(writeln!(crate::ui::terminal::stderr(), "{}", summary()).is_ok()));
     let _ = printed.recv_timeout(DROP_LIMIT);
-    system::end_by_signal(signal)
+    ending::end(End::Signal(signal))
 }

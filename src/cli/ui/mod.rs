@@ -16,6 +16,7 @@ use std::io::{self, BufWriter, IsTerminal, Write};
 
 use super::{CliError, CliResult};
 use crate::args::opts::Parsed;
+use crate::connect::opened::Opened;
 use crate::process::system;
 use crate::ui::pager::{Output, Pager};
 use crate::ui::terminal::Escaping;
@@ -59,6 +60,7 @@ pub struct Ui {
     pub invocation: Invocation,
     /// The options that every `kt TOOL` has: `--context`, `--yes` and `--wait`.
     pub common: Parsed,
+    pub(crate) clusters: Opened,
     out: Escaping<Output>,
     err: Box<dyn Write + Send>,
     out_is_stdout: bool,
@@ -89,6 +91,7 @@ impl Ui {
         Self {
             invocation,
             common: Parsed::default(),
+            clusters: Opened::default(),
             out: Escaping::new(out, screen.is_some() && invocation == Invocation::Kt),
             err: Box::new(terminal::stderr()),
             out_is_stdout: true,
@@ -108,6 +111,7 @@ impl Ui {
         Self {
             invocation,
             common: Parsed::default(),
+            clusters: Opened::default(),
             out: Escaping::new(Output::new(out), false),
             err,
             out_is_stdout: false,

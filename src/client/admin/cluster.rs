@@ -41,7 +41,7 @@ impl Admin {
         };
         let answer = match self.router.call(spec, make, |r| Verdict::of_code(r.error_code)).await {
             Ok(answer) => answer,
-            Err(e) if !options.include_fenced_brokers && !self.uses_controllers() && too_old::tolerate(&e) => {
+            Err(e) if !options.include_fenced_brokers && !self.uses_controllers() && self.tolerates(&e) => {
                 return self.describe_cluster_by_metadata(options).await;
             }
             Err(e) => return Err(e),

@@ -133,7 +133,7 @@ impl Admin {
         if let Err(e) = self.brokers_only() {
             return keys.iter().map(|k| (k.clone(), Err(e.clone()))).collect();
         }
-        let wait = Wait::begin();
+        let wait = Wait::begin(self.observer());
         loop {
             let mut failed: Vec<Failed<K>> = Vec::new();
             if !unmapped.is_empty() {
@@ -342,7 +342,7 @@ impl Admin {
                 };
                 Ok(answer.coordinators.iter().map(item).collect())
             }
-            Err(e) if too_old::tolerate(&e) => {
+            Err(e) if self.tolerates(&e) => {
                 let asks = keys.iter().map(|key| async move {
                     let make = |_| {
                         FindCoordinatorRequest::default()

@@ -70,7 +70,7 @@ impl Admin {
                 let make = |_| batched_fetch(&mine, require_stable);
                 match admin.router.call(batched, make, |_| Verdict::Done).await {
                     Ok(answer) => Ok(batched_answers(&answer)),
-                    Err(e) if too_old::tolerate(&e) => admin.fetch_one_by_one(spec, &mine, require_stable).await,
+                    Err(e) if admin.tolerates(&e) => admin.fetch_one_by_one(spec, &mine, require_stable).await,
                     Err(e) => Err(e),
                 }
             }

@@ -251,7 +251,7 @@ impl Admin {
             async move {
                 let mut out = match admin.consumer_group_describe(spec, &keys).await {
                     Ok(out) => out,
-                    Err(e) if too_old::tolerate(&e) => Vec::new(),
+                    Err(e) if admin.tolerates(&e) => Vec::new(),
                     Err(e) => return Err(e),
                 };
                 // Like Kafka, try the classic API for groups that the new one does not know.

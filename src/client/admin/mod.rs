@@ -44,6 +44,8 @@ use super::conn::Conn;
 use super::error::{AdminError, ApiError};
 pub use super::router::NodeInfo;
 use super::router::{ANY_VERSION, CallSpec, Router, Target, Verdict, View};
+use super::props::Properties;
+use super::reach::Observer;
 use super::too_old;
 use kt_formats::wire::ErrorCode;
 
@@ -79,7 +81,7 @@ pub struct Admin {
 
 impl Admin {
     /// Reads the configuration and resolves the bootstrap servers. As in Kafka, it does not connect, and an unreachable
-    /// cluster fails the first call. If the command line waits for the cluster (see [`crate::reach`]), this returns
+    /// cluster fails the first call. If the [`Observer`] has a listener, this returns
     /// only once a node has answered.
     ///
     /// # Errors
@@ -92,11 +94,11 @@ impl Admin {
     }
 
     /// Creates a client with default settings that connects and logs in like another one.
-    pub(crate) fn of_servers(servers: &Servers) -> Result<Admin, AdminError> {
+    pub(crate) fn of_servers(servers: &Servers, observer: &Observer) -> Result<Admin, AdminError> {
         let list: Vec<String> = servers.addresses.iter().map(ToString::to_string).collect();
         let config = ClientConfig::for_admin(&ConnectConfig {
             bootstrap: Bootstrap::Servers(list.join(",")),
-            ..ConnectConfig::default()
+            props: Properties::new().observed_by(observer),
         })?;
         Ok(Self::new(Router::with_settings(config, servers.settings.clone())))
     }
@@ -151,6 +153,11 @@ impl Admin {
     /// The counts of the changes that this client and its clones ask for.
     pub fn changes(&self) -> Arc<crate::changes::Changes> {
         self.router.changes()
+    }
+
+    /// Where this client reports.
+    pub fn observer(&self) -> &Observer {
+        self.router.observer()
     }
 
     /// The timeout of each call.
@@ -326,7 +333,6 @@ fn judge_codes(codes: impl IntoIterator<Item = i16>) -> Verdict {
 pub(crate) mod live {
     //! Access to a real cluster. Tests that use it pass without running unless `KT_TEST_BOOTSTRAP` is set.
     use super::*;
-    use crate::props::Properties;
 
     pub(crate) async fn admin() -> Option<Admin> {
         let servers = std::env::var("KT_TEST_BOOTSTRAP").ok()?;

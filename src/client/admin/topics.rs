@@ -115,7 +115,7 @@ impl Admin {
             Err(e) => Err(e),
         };
         let answers = match paged {
-            Err(e) if too_old::tolerate(&e) => self.describe_by_metadata(&unique_names, authorized_operations).await,
+            Err(e) if self.tolerates(&e) => self.describe_by_metadata(&unique_names, authorized_operations).await,
             other => other,
         };
         in_request_order(names, answers, |answers| answers)

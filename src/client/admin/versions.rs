@@ -41,7 +41,7 @@ impl Admin {
         }
         if let Ok(conn) = self.any_connection().await {
             for (release, what) in novelties {
-                too_old::rejected(&conn, release, what);
+                too_old::rejected(self.observer(), &conn, release, what);
             }
         }
     }

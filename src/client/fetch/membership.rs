@@ -20,7 +20,7 @@ use crate::config::{Address, Bootstrap, ConnectConfig};
 use crate::consume::to_fatal_error;
 use crate::error::ApiError;
 use crate::librdkafka::{self, Callbacks};
-use crate::needs::{self, Need};
+use crate::needs::Need;
 use crate::produce::to_api_error;
 use crate::props::Properties;
 use crate::too_old;
@@ -209,7 +209,7 @@ impl Member {
         if !topics.is_empty() {
             consumer.subscribe(topics).map_err(|e| to_api_error(&e))?;
         }
-        needs::add(props.get("group.id").map(|group| Need::Group(group.to_owned())));
+        props.observer().need(props.get("group.id").map(|group| Need::Group(group.to_owned())));
         let consumer = Arc::new(consumer);
         let stop = Arc::new(AtomicBool::new(false));
         let (out, changes) = mpsc::unbounded_channel();

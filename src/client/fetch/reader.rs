@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crate::needs::{self, Need};
+use crate::needs::Need;
 use bytes::Bytes;
 use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use kt_formats::wire::messages::fetch_response::PartitionData;
@@ -117,7 +117,7 @@ pub(super) async fn read(
     (partitions, ends): (Vec<(TopicPartition, Start)>, HashMap<TopicPartition, i64>),
     out: &Out,
 ) -> Result<(), ApiError> {
-    needs::add(
+    connect.props.observer().need(
         partitions
             .iter()
             .map(|(partition, _)| Need::Partition(partition.clone())),

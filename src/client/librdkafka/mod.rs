@@ -30,11 +30,11 @@ use super::config::{Waits, parse_addresses};
 use super::config_def::{self, Client};
 use super::conn::{ConnSecurity, ConnSettings};
 use super::error::ApiError;
-use super::needs::{self, Need};
+use super::needs::Need;
 use super::offset_reset::OffsetReset;
 use super::probe::Servers;
 use super::props::Properties;
-use super::reach;
+use super::reach::Observer;
 use kt_formats::TopicPartition;
 
 pub use consumer::consumer;
@@ -53,7 +53,7 @@ pub struct DataConfig {
     /// Java's properties, resolved and trimmed, for keys that the tool itself applies (`max.block.ms`, `max.poll.records`).
     pub props: Properties,
     servers: String,
-    /// For [`reach`].
+    /// For the [`Observer`].
     reported: Servers,
     /// `None` for PLAINTEXT.
     tunnel: Option<TunnelSettings>,
@@ -65,7 +65,10 @@ impl DataConfig {
     /// # Errors
     /// A thread cannot be started.
     pub fn context(&self) -> Result<DataContext, ApiError> {
-        let callback_errors = Arc::default();
+        let callback_errors = Arc::new(Mutex::new(CallbackErrors {
+            observer: self.props.observer(),
+            ..CallbackErrors::default()
+        }));
         let tunnel = match &self.tunnel {
             Some(settings) => {
                 let tunnel = Tunnel::start(settings.clone(), Arc::clone(&callback_errors));
@@ -96,8 +99,9 @@ impl DataConfig {
         C: Tunnelled,
         T: FromClientConfigAndContext<C>,
     {
-        reach::started(&self.reported);
-        needs::add(
+        let observer = self.props.observer();
+        observer.started(&self.reported);
+        observer.need(
             self.rdkafka
                 .get("transactional.id")
                 .map(|id| Need::Transaction(id.to_owned())),
@@ -126,6 +130,7 @@ pub struct DataContext {
 
 #[derive(Debug, Default)]
 struct CallbackErrors {
+    observer: Observer,
     fatal: Option<ApiError>,
     warnings: Vec<String>,
 }
@@ -134,6 +139,10 @@ impl DataContext {
     /// Returns the error that retrying cannot fix: a wrong password, an untrusted certificate, a fenced producer.
     pub fn fatal(&self) -> Option<ApiError> {
         self.callback_errors.lock().fatal.clone()
+    }
+
+    pub(crate) fn observer(&self) -> Observer {
+        self.callback_errors.lock().observer.clone()
     }
 
     /// Makes a group member start at `offset` in the first partitions it gets, instead of at the group's offsets.
@@ -171,10 +180,10 @@ impl DataContext {
 const MAX_WARNINGS: usize = 100;
 
 impl CallbackErrors {
-    /// Adds the error of a connection. Until the first contact, only [`reach`] needs to know.
+    /// Adds the error of a connection. Until the first contact, only the observer needs to know.
     fn add_failed_connection(&mut self, error: ApiError) {
-        reach::failed();
-        if !reach::is_awaited() {
+        self.observer.failed();
+        if !self.observer.is_awaited() {
             self.add(error);
         }
     }
@@ -217,7 +226,7 @@ impl ConsumerContext for DataContext {
         }
         if is_assigned {
             let assigned = partitions.elements().into_iter();
-            needs::add(assigned.map(|p| Need::Partition(TopicPartition::new(p.topic(), p.partition()))));
+            self.observer().need(assigned.map(|p| Need::Partition(TopicPartition::new(p.topic(), p.partition()))));
         }
         let mut starts = partitions.clone();
         if is_assigned

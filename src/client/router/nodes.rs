@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use crate::config::{Address, ClientConfig};
 use crate::conn::{Conn, ConnSettings};
 use crate::error::ApiError;
-use crate::reach;
+use crate::reach::Observer;
 use crate::view::{NodeInfo, View};
 use kt_formats::wire::ErrorCode;
 
@@ -28,6 +28,7 @@ type Slot = Arc<tokio::sync::Mutex<Option<Arc<Conn>>>>;
 #[derive(Debug)]
 pub(super) struct Nodes {
     pub config: ClientConfig,
+    pub observer: Observer,
     settings: ConnSettings,
     slots: Mutex<HashMap<Address, Slot>>,
     view: Mutex<Option<Arc<View>>>,
@@ -41,6 +42,7 @@ impl Nodes {
     pub fn new(config: ClientConfig, settings: ConnSettings) -> Self {
         let (slots, view, known, refreshing) = Default::default();
         Self {
+            observer: config.props.observer(),
             config,
             settings,
             slots,
@@ -71,7 +73,7 @@ impl Nodes {
         addresses.extend(self.known.lock().iter().cloned());
         let view = Arc::new(first_answer(addresses, |address| self.ask_metadata(address)).await?);
         let known: Vec<Address> = view.nodes.values().map(NodeInfo::address).collect();
-        reach::learned(&known);
+        self.observer.learned(&known);
         *self.known.lock() = known;
         *self.view.lock() = Some(view.clone());
         Ok(view)
@@ -79,7 +81,8 @@ impl Nodes {
 
     async fn ask_metadata(&self, address: Address) -> Result<View, ApiError> {
         let conn = self.connect(&address).await?;
-        let view = View::fetch(&conn, self.config.to_controllers, self.config.request_timeout).await?;
+        let view = View::fetch(&conn, self.config.to_controllers, self.config.request_timeout).await;
+        let view = view.map_err(|e| self.observer.note_missing(e))?;
         match view.nodes.is_empty() {
             true => Err(ErrorCode::LEADER_NOT_AVAILABLE.into()),
             false => Ok(view),
@@ -117,7 +120,7 @@ impl Nodes {
     /// Opens a connection that is not shared.
     pub async fn open(&self, address: &Address) -> Result<Conn, ApiError> {
         let opened = Conn::open(address, &self.settings).await;
-        opened.inspect_err(|_| reach::failed())
+        opened.inspect_err(|_| self.observer.failed())
     }
 }
 

@@ -39,7 +39,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::needs::{self, Need};
+use super::needs::Need;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::{MetadataRequest, MetadataResponse, TopicName};
 use kt_formats::wire::protocol::StrBytes;
@@ -127,8 +127,8 @@ impl ShareConsumer {
             return Err(ApiError::with_class("java.lang.IllegalArgumentException", text));
         }
         let admin = Admin::connect(&connect.inside_client()).await?;
-        needs::add(topics.iter().cloned().map(Need::Topic));
-        needs::add([Need::Group(settings.group.clone())]);
+        admin.observer().need(topics.iter().cloned().map(Need::Topic));
+        admin.observer().need([Need::Group(settings.group.clone())]);
         let membership = Membership::new(admin.clone(), &settings, topics);
         let (out, incoming) = mpsc::channel(MAX_BATCHES_AHEAD);
         let (commands, inbox) = mpsc::unbounded_channel();

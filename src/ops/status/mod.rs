@@ -130,7 +130,7 @@ pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, Api
     match moving {
         Ok(moving) => status.moving = moving.into_iter().map(|(tp, _)| tp).collect(),
         // Brokers before Kafka 2.4 cannot say.
-        Err(e) if kt_client::too_old::tolerate(&e) => {}
+        Err(e) if admin.tolerates(&e) => {}
         Err(e) => status.unknown.push(("reassignments", e)),
     }
     match groups {
@@ -201,7 +201,7 @@ impl Status {
                     self.hanging.extend(ongoing.map(|t| t.transactional_id));
                 }
                 // Brokers before Kafka 3.8 cannot say which transactions run for long.
-                Err(e) if kt_client::too_old::tolerate(&e) => {}
+                Err(e) if admin.tolerates(&e) => {}
                 Err(e) => failed = failed.or(Some(e)),
             }
         }

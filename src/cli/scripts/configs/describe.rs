@@ -204,7 +204,7 @@ async fn group_ids(admin: &Admin) -> CliResult<Vec<String>> {
 async fn configured_groups(admin: &Admin) -> CliResult<Option<Vec<String>>> {
     match admin.list_config_resources(&[ResourceType::Group]).await {
         Ok(found) => Ok(Some(found.into_iter().map(|r| r.name).collect())),
-        Err(e) if kt_client::too_old::tolerate(&e) || e.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED => Ok(None),
+        Err(e) if admin.tolerates(&e) || e.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED => Ok(None),
         Err(e) => Err(e.into()),
     }
 }

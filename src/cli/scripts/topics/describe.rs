@@ -191,7 +191,7 @@ async fn reassignments(admin: &Admin, topics: &[TopicDescription]) -> CliResult<
             }
             Ok(found)
         }
-        Err(e) if kt_client::too_old::tolerate(&e) || e.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED => Ok(found),
+        Err(e) if admin.tolerates(&e) || e.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED => Ok(found),
         Err(e) => Err(e.in_execution_exception().in_runtime_exception().into()),
     }
 }

@@ -64,7 +64,7 @@ impl Service<'_> {
         let ids: HashSet<&String> = listed.iter().map(|g| &g.group_id).collect();
         if !named.is_empty() && named.iter().all(|name| ids.contains(name)) {
             // The command is about these groups alone, so others that are offline do not matter.
-            kt_client::gaps::take();
+            self.admin.observer().take_gaps();
         }
         Ok(listed)
     }

@@ -135,7 +135,7 @@ async fn next_epoch(producer: &mut Producer) -> Result<(i64, i16), ApiError> {
     let described = producer.admin.describe_producers(&[partition()], None).await;
     let missing = || ApiError::kafka("The broker did not report the topic's producers");
     // The error goes to a client of the registry, not to the command line.
-    let with_release = |e: ApiError| match kt_client::too_old::advice() {
+    let with_release = |e: ApiError| match producer.admin.observer().advice() {
         Some(advice) if e.code == ErrorCode::UNSUPPORTED_VERSION => ApiError::with_text(e.code, advice),
         _ => e,
     };
