@@ -1,8 +1,10 @@
 //! What `kt` can do with a cluster, without a terminal or a command line. Commands parse, call this, and print.
 #![warn(unused_crate_dependencies)]
 
+pub mod groups;
 pub mod health;
 pub mod lag;
 pub mod patience;
+pub mod plan;
 pub mod records;
 pub mod status;

@@ -38,7 +38,6 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(500);
 /// How long nobody must have waited for something until it is reported again.
 const REPEAT_AFTER: Duration = Duration::from_secs(30);
 
-
 /// Takes lines for the user that belong together.
 pub type Tell<'a> = &'a (dyn Fn(&[String]) + Sync);
 
@@ -143,7 +142,13 @@ impl Watch {
     }
 
     /// Waits until connections fail or there is a `suspicion`, and says so once. Returns when the cluster answers again.
-    async fn report_outage(&mut self, servers: &Servers, begin: Instant, suspicion: &Notify, tell: Tell<'_>) -> Result<(), GaveUp> {
+    async fn report_outage(
+        &mut self,
+        servers: &Servers,
+        begin: Instant,
+        suspicion: &Notify,
+        tell: Tell<'_>,
+    ) -> Result<(), GaveUp> {
         tokio::select! {
             () = async { while !matches!(self.reports.recv().await, Some(Report::Failed)) {} } => {}
             () = suspicion.notified() => {}
@@ -230,7 +235,9 @@ async fn report_waits(observer: &Observer, servers: &Servers, suspicion: &Notify
         sleep(LOOK_INTERVAL).await;
         last_seen.retain(|_, at| at.elapsed() < REPEAT_AFTER);
         let is_new = |awaited: &Awaited| !last_seen.contains_key(&awaited.subject);
-        if observer.waits_older_than(SLOW_CALL).iter().any(is_new) && !matches!(survey(observer, servers).await, Finding::Up(_)) {
+        if observer.waits_older_than(SLOW_CALL).iter().any(is_new)
+            && !matches!(survey(observer, servers).await, Finding::Up(_))
+        {
             suspicion.notify_one();
             while !matches!(survey(observer, servers).await, Finding::Up(_)) {
                 sleep(SILENCE).await;
@@ -247,7 +254,6 @@ async fn report_waits(observer: &Observer, servers: &Servers, suspicion: &Notify
         }
     }
 }
-
 
 /// Says what has not been `told` yet, and what to do.
 fn give_up(finding: &Finding, told: &[String], waited: Option<Duration>) -> GaveUp {

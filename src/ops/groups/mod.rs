@@ -1,0 +1,104 @@
+//! Consumer groups, share groups and streams groups: which there are, their states, and their offsets.
+
+pub mod reset;
+
+use std::collections::HashMap;
+
+use kt_client::AdminError;
+use kt_client::admin::{Admin, GroupListing, GroupState, GroupType, Items, ListGroupsOptions};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+/// Kafka has a tool for each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// Both protocols of consumer groups.
+    Consumer,
+    Share,
+    Streams,
+}
+
+impl Kind {
+    /// `consumer`, as in Kafka's messages.
+    pub fn name(self) -> &'static str {
+        match self {
+            Kind::Consumer => "consumer",
+            Kind::Share => "share",
+            Kind::Streams => "streams",
+        }
+    }
+
+    pub fn types(self) -> Vec<GroupType> {
+        match self {
+            Kind::Consumer => vec![GroupType::Classic, GroupType::Consumer],
+            Kind::Share => vec![GroupType::Share],
+            Kind::Streams => vec![GroupType::Streams],
+        }
+    }
+}
+
+/// The state of each group. `None` if the group does not exist.
+pub type GroupStates = Vec<(String, Option<GroupState>)>;
+
+/// Where a group goes on in each partition.
+pub type Committed = HashMap<TopicPartition, i64>;
+
+/// The groups of a kind with one of the types and states. As in Kafka, an empty list means all.
+///
+/// # Errors
+/// The groups cannot be listed.
+pub async fn list(
+    admin: &Admin,
+    kind: Kind,
+    types: Vec<GroupType>,
+    states: Vec<GroupState>,
+) -> Result<Vec<GroupListing>, AdminError> {
+    // Kafka's `ListGroupsOptions.forConsumerGroups()`
+    let protocol_types = match kind {
+        Kind::Consumer => vec![String::new(), "consumer".to_string()],
+        Kind::Share | Kind::Streams => Vec::new(),
+    };
+    let options = ListGroupsOptions {
+        states,
+        types,
+        protocol_types,
+    };
+    admin.list_groups(&options).await?.all()
+}
+
+/// # Errors
+/// A group cannot be described.
+pub async fn states(admin: &Admin, kind: Kind, groups: &[String]) -> Result<GroupStates, AdminError> {
+    match kind {
+        Kind::Consumer => states_of(admin.describe_consumer_groups(groups).await, |d| d.state),
+        Kind::Share => states_of(admin.describe_share_groups(groups).await, |d| d.state),
+        Kind::Streams => states_of(admin.describe_streams_groups(groups).await, |d| d.state),
+    }
+}
+
+fn states_of<D>(described: Items<String, D>, state: impl Fn(D) -> GroupState) -> Result<GroupStates, AdminError> {
+    let known = |(group, described): (String, Result<D, AdminError>)| match described {
+        Ok(d) => Ok((group, Some(state(d)))),
+        Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => Ok((group, None)),
+        Err(e) => Err(e),
+    };
+    described.into_iter().map(known).collect()
+}
+
+/// A group's committed offsets, or the start offsets of a share group.
+///
+/// # Errors
+/// They cannot be fetched.
+pub async fn committed(admin: &Admin, kind: Kind, group: &str) -> Result<Committed, AdminError> {
+    let mut all = Committed::new();
+    if kind == Kind::Share {
+        for (_, offsets) in admin.list_share_group_offsets(&[group.to_owned()]).await {
+            all.extend(offsets?.into_iter().filter_map(|(tp, o)| Some((tp, o?.start_offset))));
+        }
+    } else {
+        for (_, offsets) in admin.list_group_offsets(&[(group.to_owned(), None)], false).await {
+            all.extend(offsets?.into_iter().filter_map(|(tp, o)| Some((tp, o?.offset))));
+        }
+    }
+    Ok(all)
+}
