@@ -58,7 +58,9 @@ pub fn add_writes(props: &Properties, topic: &str) {
 
 /// Checks the needs again and again. Connects only once there are some.
 pub async fn keep_checking(observer: &Observer, servers: &Servers) {
-    let Ok(admin) = Admin::of_servers(servers, observer) else { return };
+    let Ok(admin) = Admin::of_servers(servers, observer) else {
+        return;
+    };
     let admin = admin.read_only().with_timeout(CALL_TIMEOUT);
     let (mut checked, mut checked_at) = (BTreeSet::new(), Instant::now());
     loop {

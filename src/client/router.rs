@@ -235,26 +235,26 @@ impl Router {
         encode: &'a Encode<'a>,
         accept: &'a mut (dyn FnMut(Bytes, i16) -> Result<Verdict, ApiError> + Send),
     ) -> Result<(), ApiError> {
-            if is_change(api.key) && self.is_read_only {
-                let text = format!("{} would change the cluster, but this client may only read", spec.name);
-                return Err(ApiError::with_class("java.lang.IllegalStateException", text));
-            }
-            let mut attempts = Attempts::new(self, spec);
-            let wait = Wait::begin(self.observer());
-            loop {
-                let response = self.attempt(&spec, api, encode, &wait).await;
-                let error = match response.and_then(|(bytes, version)| accept(bytes, version).map_err(Failure::of)) {
-                    Ok(Verdict::Done) => return Ok(()),
-                    Ok(Verdict::Retry(e)) => e,
-                    Ok(Verdict::Relocate(e)) | Err(Failure::Lost(e)) => {
-                        self.invalidate();
-                        e
-                    }
-                    Err(Failure::Final(e)) => return Err(e),
-                };
-                wait.explain(&error);
-                attempts.wait_to_retry(error).await?;
-            }
+        if is_change(api.key) && self.is_read_only {
+            let text = format!("{} would change the cluster, but this client may only read", spec.name);
+            return Err(ApiError::with_class("java.lang.IllegalStateException", text));
+        }
+        let mut attempts = Attempts::new(self, spec);
+        let wait = Wait::begin(self.observer());
+        loop {
+            let response = self.attempt(&spec, api, encode, &wait).await;
+            let error = match response.and_then(|(bytes, version)| accept(bytes, version).map_err(Failure::of)) {
+                Ok(Verdict::Done) => return Ok(()),
+                Ok(Verdict::Retry(e)) => e,
+                Ok(Verdict::Relocate(e)) | Err(Failure::Lost(e)) => {
+                    self.invalidate();
+                    e
+                }
+                Err(Failure::Final(e)) => return Err(e),
+            };
+            wait.explain(&error);
+            attempts.wait_to_retry(error).await?;
+        }
     }
 
     async fn attempt(

@@ -146,6 +146,9 @@ pub const COMMAND_CONFIG: &Opt = &Opt::value("command-config", "");
 pub const HELP: &Opt = &Opt::flag("help");
 pub const VERSION: &Opt = &Opt::flag("version");
 
+/// The options that choose a cluster.
+pub const CONNECTION: [&Opt; 3] = [BOOTSTRAP_SERVER, BOOTSTRAP_CONTROLLER, COMMAND_CONFIG];
+
 /// Options that every `kt TOOL` has.
 pub const OUTPUT: &Opt = &Opt::value("output", "FORMAT")
     .short('o')
@@ -236,6 +239,8 @@ pub struct Parsed {
     given: Vec<(&'static Opt, Option<String>)>,
     /// Words that do not belong to an option, including all words after `--`. Kafka's tools ignore them.
     pub positional: Vec<String>,
+    /// Whether the command finds a cluster without being told, as `kt TOOL` does.
+    finds_cluster: bool,
 }
 
 /// Parses `argv` (without the program's name).
@@ -243,7 +248,10 @@ pub struct Parsed {
 /// # Errors
 /// An unknown option or a missing value. For scripts also a missing required option, without `--help` or `--version`.
 pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> Result<Parsed, OptError> {
-    let mut parsed = Parsed::default();
+    let mut parsed = Parsed {
+        finds_cluster: invocation == Invocation::Kt,
+        ..Parsed::default()
+    };
     let mut words = argv.iter().peekable();
     while let Some(word) = words.next() {
         if word == "--" {
@@ -343,6 +351,11 @@ impl Parsed {
         self.given.iter().any(|(o, _)| *o == opt)
     }
 
+    /// Whether an option that Kafka's script requires is missing. `kt TOOL` needs none to choose a cluster.
+    pub fn lacks(&self, opt: &Opt) -> bool {
+        !(self.has(opt) || self.finds_cluster && CONNECTION.contains(&opt))
+    }
+
     /// Whether the option was given with a value.
     pub fn has_value(&self, opt: &Opt) -> bool {
         self.values(opt).next().is_some()
@@ -396,7 +409,7 @@ impl Parsed {
     /// # Errors
     /// `Missing required argument "[name]"` for the first missing option.
     pub fn require(&self, opts: &[&Opt]) -> CliResult {
-        match opts.iter().find(|o| !self.has(o)) {
+        match opts.iter().find(|o| self.lacks(o)) {
             Some(opt) => {
                 let text = format!("Missing required argument \"[{opt}]\"");
                 Err(CliError::usage_with_help(text).with_plain_message(format!("--{opt} is missing")))

@@ -40,7 +40,7 @@ pub fn log_invalid_topic(ui: &mut Ui, props: &Properties, topic: &str) -> CliRes
     let text = format!(
         "[ShareConsumer clientId={client}, groupId={group}] Metadata response reported invalid topics [{topic}]"
     );
-    ui.log("ERROR", &text, "org.apache.kafka.clients.Metadata")
+    ui.log_again(&text, "org.apache.kafka.clients.Metadata")
 }
 
 /// Logs what Java's Admin client logs about an error: a failed authentication, and some refusals.
@@ -54,7 +54,7 @@ pub fn log_client_error(ui: &mut Ui, connect: &ConnectConfig, e: &AdminError) ->
             return log_failed_login(ui, &client, &config, e);
         }
         if let Some(log) = e.logged() {
-            return ui.log("ERROR", &format!("{client} {}", log.text), log.class);
+            return ui.log_again(&format!("{client} {}", log.text), log.class);
         }
     }
     Ok(())
@@ -73,11 +73,7 @@ pub fn log_producer_error(ui: &mut Ui, props: &Properties, topic: &str, e: &Admi
         ErrorCode::INVALID_TOPIC_EXCEPTION => format!("Metadata response reported invalid topics [{topic}]"),
         _ => return Ok(()),
     };
-    ui.log(
-        "ERROR",
-        &format!("{client} {text}"),
-        "org.apache.kafka.clients.Metadata",
-    )
+    ui.log_again(&format!("{client} {text}"), "org.apache.kafka.clients.Metadata")
 }
 
 /// Logs what Java's network client logs if it cannot log in.
@@ -87,7 +83,7 @@ pub fn log_failed_login(ui: &mut Ui, client: &str, config: &ClientConfig, e: &Ad
         "{client} Connection to node -1 ({node}) failed authentication due to: {}",
         e.text()
     );
-    ui.log("ERROR", &text, "org.apache.kafka.clients.NetworkClient")
+    ui.log_again(&text, "org.apache.kafka.clients.NetworkClient")
 }
 
 /// Reports a failed request with its exception class, like tools that print the message of an `ExecutionException`.
@@ -95,13 +91,13 @@ pub fn log_failed_login(ui: &mut Ui, client: &str, config: &ClientConfig, e: &Ad
 /// # Errors
 /// The error of `end`, if there is one.
 pub fn report_request(ui: &mut Ui, target: &Target, end: CliResult) -> CliResult {
-    match end {
-        Err(CliError::Request(e)) => {
+    ui.end_as_in_kafka(end, |ui, e| match e {
+        CliError::Request(e) => {
             log_client_error(ui, &target.connect, &e)?;
             Err(CliError::failed(e.to_string()))
         }
-        other => other,
-    }
+        other => Err(other),
+    })
 }
 
 /// An address as Java's `InetSocketAddress` prints it once resolved: `name/ip:port`.

@@ -81,4 +81,3 @@ fn print_lines(lines: &[String]) {
         let _ = writeln!(err, "{line}");
     }
 }
-

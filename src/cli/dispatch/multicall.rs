@@ -148,8 +148,7 @@ fn conclude(ui: &mut Ui, tool: Option<&Tool>, end: CliResult) -> CliResult {
                 ))
             }
         },
-        Err(e) if ui.invocation == Invocation::Kt => ui.print_err(&e.plain_text()),
-        Err(e) => ui.print_err(&e.to_string()),
+        Err(e) => ui.print_err(&ui.worded(e.to_string(), e.plain_text())),
     };
     let advice = ui.clusters.advice().filter(|_| end.is_err());
     let advised = advice.map_or(Ok(()), |advice| ui.print_err(&advice));

@@ -10,7 +10,7 @@ use crate::connect::{Access, Target, log_failed_login, warn_unused};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Opt, Tool, Ui, runs};
+use crate::{CliError, CliResult, Opt, Tool, Ui, runs};
 use kt_client::admin::NodeInfo;
 use kt_client::config::Address;
 use kt_client::{AdminError, ClientConfig};
@@ -173,9 +173,7 @@ static APIS: &[Api] = &[
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    if ui.invocation == Invocation::Script {
-        p.require(&[opt::BOOTSTRAP_SERVER])?;
-    }
+    p.require(&[opt::BOOTSTRAP_SERVER])?;
     let target = Target::open(ui, p, Access::Read)?;
     if target.bootstrap_servers().trim().is_empty() {
         return Err(CliError::failed(

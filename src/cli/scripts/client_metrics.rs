@@ -22,6 +22,7 @@ use kt_client::admin::{
 use kt_formats::internal_topic::uuid_text;
 use kt_java::hash::hash_map_order;
 use kt_java::lang::parse_int;
+use kt_ops::plan::{self, configs::AlterConfigs};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-client-metrics",
@@ -94,18 +95,13 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    check(ui.invocation, p)?;
+    check(p)?;
     let target = Target::open(ui, p, Access::change_if(p.has(opt::ALTER) || p.has(opt::DELETE)))?;
     let end = act(ui, p, &target).await;
-    match end {
-        Err(CliError::Exception(e) | CliError::Request(e)) if ui.format() == Format::Kafka => {
-            log_client_error(ui, &target.connect, &e)?;
-            writeln!(ui.out(), "Error while executing client metrics command : {}", e.text())?;
-            ui.log("ERROR", &e.to_string(), CLASS)?;
-            Err(CliError::reported())
-        }
-        other => other,
+    if let Err(CliError::Exception(e) | CliError::Request(e)) = &end {
+        log_client_error(ui, &target.connect, e)?;
     }
+    ui.end_with_exception(end, "client metrics", CLASS)
 }
 
 async fn act(ui: &mut Ui, p: &Parsed, target: &Target) -> CliResult {
@@ -119,7 +115,7 @@ async fn act(ui: &mut Ui, p: &Parsed, target: &Target) -> CliResult {
 }
 
 /// Kafka's `checkArgs`.
-fn check(invocation: Invocation, p: &Parsed) -> CliResult {
+fn check(p: &Parsed) -> CliResult {
     const ACTIONS: [&Opt; 4] = [opt::ALTER, opt::DELETE, opt::DESCRIBE, opt::LIST];
     if ACTIONS.iter().filter(|action| p.has(action)).count() != 1 {
         return Err(CliError::usage_with_help(
@@ -127,7 +123,7 @@ fn check(invocation: Invocation, p: &Parsed) -> CliResult {
         ));
     }
     let refuse = |why: &str| Err(CliError::illegal_argument(why));
-    if invocation == Invocation::Script && !p.has(opt::BOOTSTRAP_SERVER) {
+    if p.lacks(opt::BOOTSTRAP_SERVER) {
         return refuse("--bootstrap-server must be specified.");
     }
     let settings = [opt::GENERATE_NAME, opt::INTERVAL, opt::MATCH, opt::METRICS];
@@ -260,8 +256,8 @@ async fn configs(admin: &Admin, name: &str) -> CliResult<Vec<ConfigEntry>> {
 }
 
 async fn change(admin: &Admin, name: &str, ops: Vec<AlterConfigOp>) -> CliResult {
-    let changes = [(ConfigResource::new(ResourceType::ClientMetrics, name), ops)];
-    only(with_timeout(admin.incremental_alter_configs(&changes, false)).await?)
+    let resource = ConfigResource::new(ResourceType::ClientMetrics, name);
+    Ok(with_timeout(plan::apply(admin, AlterConfigs { resource, ops })).await??)
 }
 
 /// The value of the only item.
@@ -352,7 +348,7 @@ mod tests {
                 .map(str::to_string)
                 .collect();
             let p = parse(opt::TABLE, Invocation::Script, &words).unwrap();
-            assert_eq!(check(Invocation::Script, &p).unwrap_err().to_string(), want);
+            assert_eq!(check(&p).unwrap_err().to_string(), want);
         }
     }
 }

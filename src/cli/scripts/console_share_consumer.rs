@@ -12,7 +12,7 @@ use super::console_consumer::options::{DEFAULT_FORMATTER, formatter_props, given
 use super::console_consumer::printer::{PrintError, Printer};
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::process::shutdown::{self, ShutdownSignal};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, runs};
+use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};
 use kt_client::share::{AcknowledgeType, ShareBatch, ShareConsumer, ShareSettings};
 use kt_client::{ApiError, ConnectConfig};
 use kt_ops::records::Record;
@@ -83,7 +83,7 @@ enum End {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let opts = &line.options;
-    check(ui, opts)?;
+    check(opts)?;
     let connect = connect_config(ui, opts)?;
     let formatter = formatter_props(ui, opts)?;
     let mut session = Session {
@@ -134,8 +134,9 @@ fn conclude(ui: &mut Ui, opts: &Parsed, mut session: Session, end: End) -> CliRe
     let text = "Error processing message, terminating consumer process: ";
     match &end {
         End::TimedOut => {
-            ui.log("ERROR", text, CLASS)?;
-            ui.print_err("org.apache.kafka.common.errors.TimeoutException: null")?;
+            ui.log_again(text, CLASS)?;
+            let exception = "org.apache.kafka.common.errors.TimeoutException: null";
+            ui.print_err(ui.worded(exception, "no more records within the time of --timeout-ms"))?;
         }
         End::Failed(e) => ui.log_exception(text, e, CLASS)?,
         End::Done | End::Fatal(_) => {}
@@ -160,14 +161,12 @@ fn unknown_error(ui: &mut Ui, e: &ApiError) -> CliResult {
     Err(CliError::reported())
 }
 
-fn check(ui: &Ui, opts: &Parsed) -> CliResult {
+fn check(opts: &Parsed) -> CliResult {
     let refuse = |text: &str| Err(CliError::usage_with_help(text));
     if !opts.has(opt::TOPIC) {
         return refuse("--topic is a required argument");
     }
-    if ui.invocation == Invocation::Script {
-        opts.require(&[opt::BOOTSTRAP_SERVER])?;
-    }
+    opts.require(&[opt::BOOTSTRAP_SERVER])?;
     if opts.has(opt::REJECT) && opts.has(opt::RELEASE) {
         return refuse("At most one of --reject and --release may be specified.");
     }

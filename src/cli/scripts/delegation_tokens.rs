@@ -95,7 +95,7 @@ static CHANGES: Shape = Shape {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    let action = check(ui.invocation, p)?;
+    let action = check(p)?;
     let target = Target::open(ui, p, Access::change_if(action != opt::DESCRIBE))?;
     let admin = target.admin(ui).await?;
     let end = match action.name {
@@ -116,7 +116,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 }
 
 /// Kafka's `checkArgs`. Returns the option of the action.
-fn check(invocation: Invocation, p: &Parsed) -> CliResult<&'static Opt> {
+fn check(p: &Parsed) -> CliResult<&'static Opt> {
     const ACTIONS: [&Opt; 4] = [opt::CREATE, opt::RENEW, opt::EXPIRE, opt::DESCRIBE];
     let given: Vec<&'static Opt> = ACTIONS.into_iter().filter(|action| p.has(action)).collect();
     let [action] = given[..] else {
@@ -124,9 +124,7 @@ fn check(invocation: Invocation, p: &Parsed) -> CliResult<&'static Opt> {
             "Command must include exactly one action: --create, --renew, --expire or --describe",
         ));
     };
-    if invocation == Invocation::Script {
-        p.require(&[opt::BOOTSTRAP_SERVER, opt::COMMAND_CONFIG])?;
-    }
+    p.require(&[opt::BOOTSTRAP_SERVER, opt::COMMAND_CONFIG])?;
     let (required, invalid): (&[&Opt], &[&Opt]) = match action.name {
         "create" => (
             &[opt::MAX_LIFE_TIME_PERIOD],
@@ -344,7 +342,7 @@ mod tests {
     fn error(invocation: Invocation, line: &str) -> String {
         let words: Vec<String> = line.split(' ').map(str::to_string).collect();
         let p = parse(opt::TABLE, invocation, &words).unwrap();
-        check(invocation, &p).map_or_else(|e| e.to_string(), |action| action.to_string())
+        check(&p).map_or_else(|e| e.to_string(), |action| action.to_string())
     }
 
     #[test]

@@ -16,11 +16,11 @@ use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{Format, count};
 use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
-use kt_client::admin::{Admin, IsolationLevel, OffsetInfo, OffsetSpec};
+use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
-use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
 use kt_java::jackson;
+use kt_ops::plan::{Plan, records::DeleteRecords};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-delete-records",
@@ -80,7 +80,7 @@ static DELETED: Shape = Shape {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    let by_option = check(ui, p)?;
+    let by_option = check(p)?;
     let dry_run = p.has(opt::DRY_RUN);
     let target = Target::open(ui, p, Access::change_if(!dry_run))?;
     let admin = target.admin(ui).await.map_err(CliError::without_causes)?;
@@ -88,69 +88,38 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         true => offsets_from_options(ui, &admin, p).await?,
         false => offsets_from_file(ui.invocation, p.value(opt::OFFSET_JSON_FILE)?.unwrap_or_default())?,
     };
-    let offsets = hash_map_order(offsets, |(tp, _)| tp);
-    let starts = match ui.invocation {
-        Invocation::Script => HashMap::new(),
-        Invocation::Kt => starts(&admin, &offsets).await,
-    };
+    let offsets = hash_map_order(offsets, |(tp, _)| tp).into_iter();
+    let mut plan = Plan::of(offsets.map(|(partition, before)| DeleteRecords { partition, before }));
+    if dry_run {
+        plan = plan.with_present(&admin).await;
+    } else if ui.takes_notes() {
+        // Only for the numbers. The deletion reports what is wrong with a partition.
+        plan = plan.with_present(&admin.with_timeout(Duration::from_secs(5))).await;
+    }
     if ui.format() == Format::Kafka && !dry_run {
         writeln!(ui.out(), "Executing records delete operation")?;
     }
+    let known = || plan.changes().iter().zip(plan.present());
     let low_watermarks = match dry_run {
-        true => predict(&admin, &offsets, &starts).await,
-        false => admin.delete_records(&offsets).await,
+        true => Vec::from_iter(known().map(|(c, present)| (c.clone(), present.clone().and_then(|p| c.new_start(&p))))),
+        false => plan.apply(&admin).await,
     };
     let outcome = Outcome {
-        low_watermarks,
-        starts,
+        low_watermarks: low_watermarks.into_iter().map(|(c, low)| (c.partition, low)).collect(),
+        starts: HashMap::from_iter(known().filter_map(|(c, p)| Some((c.partition.clone(), p.as_ref().ok()?.start)))),
         dry_run,
     };
     let end = outcome.print(ui);
-    if ui.invocation == Invocation::Kt
-        && let Some(summary) = outcome.summary()
-    {
-        ui.print_err(&summary)?;
+    if let Some(summary) = outcome.summary() {
+        ui.note(&summary)?;
     }
     end
 }
 
 type Offsets = Vec<(TopicPartition, Result<i64, ApiError>)>;
 
-async fn look_up(admin: &Admin, wanted: &[(TopicPartition, i64)], spec: OffsetSpec) -> Offsets {
-    let lookups: Vec<_> = wanted.iter().map(|(tp, _)| (tp.clone(), spec)).collect();
-    let found = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
-    found.into_iter().map(|(tp, r)| (tp, r.map(|r| r.offset))).collect()
-}
-
-/// The first offsets, as far as they are known soon. The deletion reports what is wrong with the other partitions.
-async fn starts(admin: &Admin, wanted: &[(TopicPartition, i64)]) -> HashMap<TopicPartition, i64> {
-    let found = look_up(
-        &admin.with_timeout(Duration::from_secs(5)),
-        wanted,
-        OffsetSpec::Earliest,
-    )
-    .await;
-    found.into_iter().filter_map(|(tp, r)| Some((tp, r.ok()?))).collect()
-}
-
-/// The low watermarks that the deletion would leave.
-async fn predict(admin: &Admin, wanted: &[(TopicPartition, i64)], starts: &HashMap<TopicPartition, i64>) -> Offsets {
-    let ends = look_up(admin, wanted, OffsetSpec::Latest).await;
-    let low_watermark = |tp: &TopicPartition, offset: i64, end: i64| match offset {
-        -1 => Ok(end),
-        _ if (0..=end).contains(&offset) => Ok(offset.max(starts.get(tp).copied().unwrap_or(0))),
-        _ => Err(ApiError::with_text(
-            ErrorCode::OFFSET_OUT_OF_RANGE,
-            format!("offset {offset} is outside of the partition, which ends at {end}"),
-        )),
-    };
-    let both = wanted.iter().zip(ends);
-    both.map(|((tp, offset), (_, end))| (tp.clone(), end.and_then(|end| low_watermark(tp, *offset, end))))
-        .collect()
-}
-
 /// Checks the options. Returns whether `--topic` selects the records, not the JSON file.
-fn check(ui: &Ui, p: &Parsed) -> CliResult<bool> {
+fn check(p: &Parsed) -> CliResult<bool> {
     let by_option = [opt::TOPIC, opt::PARTITION, opt::BEFORE_OFFSET, opt::BEFORE_TIME]
         .iter()
         .any(|o| p.has(o));
@@ -165,11 +134,7 @@ fn check(ui: &Ui, p: &Parsed) -> CliResult<bool> {
         }
         return Ok(true);
     }
-    let required: &[&Opt] = match ui.invocation {
-        Invocation::Script => &[opt::BOOTSTRAP_SERVER, opt::OFFSET_JSON_FILE],
-        Invocation::Kt => &[opt::OFFSET_JSON_FILE],
-    };
-    p.require(required)?;
+    p.require(&[opt::BOOTSTRAP_SERVER, opt::OFFSET_JSON_FILE])?;
     Ok(false)
 }
 
@@ -224,7 +189,7 @@ impl Outcome {
         for (tp, low_watermark) in items {
             match low_watermark {
                 Ok(offset) => writeln!(ui.out(), "partition: {tp}\tlow_watermark: {offset}")?,
-                Err(e) => writeln!(ui.out(), "partition: {tp}\terror: {e}")?,
+                Err(e) => ui.print_problem(&format!("partition: {tp}\terror: {e}"))?,
             }
         }
         match items.iter().any(|(_, r)| r.is_err()) {
@@ -348,23 +313,12 @@ async fn offsets_from_options(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResu
         "--before-time is {}",
         describe_time(time, now.timestamp_millis())
     ))?;
-    // Looked up first, so that records produced in the meantime are kept. The request's -1 would delete them, too.
-    let ends = offsets_at(admin, &partitions, OffsetSpec::Latest).await?;
-    let found = offsets_at(admin, &partitions, OffsetSpec::Timestamp(time)).await?;
-    let offset = |(end, found): (i64, i64)| if found < 0 { end } else { found };
-    let offsets = ends.into_iter().zip(found).map(offset);
-    Ok(partitions.into_iter().zip(offsets).collect())
-}
-
-/// Looks up one offset per partition, -1 if there is none.
-async fn offsets_at(admin: &Admin, partitions: &[TopicPartition], spec: OffsetSpec) -> CliResult<Vec<i64>> {
-    let lookups: Vec<_> = partitions.iter().map(|tp| (tp.clone(), spec)).collect();
-    let found = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
-    let offset = |(tp, found): (TopicPartition, Result<OffsetInfo, ApiError>)| match found {
-        Ok(found) => Ok(found.offset),
+    let changes = DeleteRecords::before_time(admin, &partitions, time).await;
+    let offset = |(tp, change): (TopicPartition, Result<DeleteRecords, ApiError>)| match change {
+        Ok(change) => Ok((tp, change.before)),
         Err(e) => Err(CliError::failed(format!("{tp}: {}", e.text()))),
     };
-    found.into_iter().map(offset).collect()
+    partitions.into_iter().zip(changes).map(offset).collect()
 }
 
 #[cfg(test)]

@@ -64,31 +64,20 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     let filter = check(ui, p)?;
     let target = Target::open(ui, p, Access::Read)?;
-    let groups = match list(ui, &target).await {
-        Ok(groups) => groups,
-        Err(CliError::Request(e)) => {
-            log_client_error(ui, &target.connect, &e)?;
-            return Err(report(ui, e.text(), &e.to_string())?);
-        }
-        Err(other) => return Err(other),
+    let end = async {
+        let groups = list(ui, &target).await?;
+        let filter = Filter {
+            protocol: p.value(opt::PROTOCOL)?,
+            ..filter
+        };
+        let groups: Vec<GroupListing> = groups.into_iter().filter(|g| filter.allows(g)).collect();
+        print(ui, &groups)
     };
-    let protocol = match p.value(opt::PROTOCOL) {
-        Ok(protocol) => protocol,
-        Err(e) => return Err(report(ui, &e.to_string(), &format!("{}: {e}", e.exception()))?),
-    };
-    let filter = Filter { protocol, ..filter };
-    let groups: Vec<GroupListing> = groups.into_iter().filter(|g| filter.allows(g)).collect();
-    print(ui, &groups)
-}
-
-/// Kafka's `printException`: prints the message to stdout and logs the exception.
-fn report(ui: &mut Ui, message: &str, exception: &str) -> CliResult<CliError> {
-    if ui.invocation == Invocation::Kt && ui.format() != Format::Kafka {
-        return Ok(CliError::failed(message));
+    let end = end.await;
+    if let Err(CliError::Request(e)) = &end {
+        log_client_error(ui, &target.connect, e)?;
     }
-    writeln!(ui.out(), "Error while executing groups command : {message}")?;
-    ui.log("ERROR", exception, "org.apache.kafka.tools.GroupsCommand")?;
-    Ok(CliError::reported())
+    ui.end_with_exception(end, "groups", "org.apache.kafka.tools.GroupsCommand")
 }
 
 async fn list(ui: &mut Ui, target: &Target) -> CliResult<Vec<GroupListing>> {
@@ -96,7 +85,12 @@ async fn list(ui: &mut Ui, target: &Target) -> CliResult<Vec<GroupListing>> {
     let options = ListGroupsOptions::default();
     let listed = tokio::time::timeout(LIST_TIMEOUT, admin.list_groups(&options)).await;
     let listings = listed
-        .map_err(|_| ApiError::with_class("java.util.concurrent.TimeoutException", "null"))??
+        .map_err(|_| {
+            ApiError::with_class(
+                "java.util.concurrent.TimeoutException",
+                ui.worded("null", "no answer in time"),
+            )
+        })??
         .all()?;
     Ok(hash_map_order(listings, |g| &g.group_id))
 }

@@ -81,7 +81,7 @@ static ELECTIONS: Shape = Shape {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    check(ui.invocation, p)?;
+    check(p)?;
     let election = election_type(p)?;
     let partitions = partitions(ui.invocation, p)?;
     let target = target(ui, p)?;
@@ -113,11 +113,10 @@ fn operation_failed(message: impl Into<String>) -> CliError {
 }
 
 /// Kafka's `validate`.
-fn check(invocation: Invocation, p: &Parsed) -> CliResult {
-    let is_missing = |o: &&Opt| !p.has(o) && (*o != opt::BOOTSTRAP_SERVER || invocation == Invocation::Script);
+fn check(p: &Parsed) -> CliResult {
     let missing: Vec<&str> = [opt::BOOTSTRAP_SERVER, opt::ELECTION_TYPE]
         .into_iter()
-        .filter(is_missing)
+        .filter(|o| p.lacks(o))
         .map(|o| o.name)
         .collect();
     if !missing.is_empty() {
@@ -201,10 +200,7 @@ fn target(ui: &mut Ui, p: &Parsed) -> CliResult<Target> {
     if p.has(opt::ADMIN_CONFIG) {
         let warning = "Option --admin.config has been deprecated and will be removed in a future version. Use \
                        --command-config instead.";
-        match ui.format() {
-            Format::Kafka => writeln!(ui.out(), "{warning}")?,
-            _ => ui.print_err(warning)?,
-        }
+        ui.print_notice(warning)?;
         config_file = p.value(opt::ADMIN_CONFIG)?;
     }
     let given = ConnectionOptions {
@@ -221,15 +217,12 @@ fn target(ui: &mut Ui, p: &Parsed) -> CliResult<Target> {
 
 /// Turns a failed request into Kafka's exception. Kafka's tool also prints some messages to stdout.
 fn failure(ui: &mut Ui, e: ApiError) -> CliResult<CliError> {
-    if ui.format() != Format::Kafka {
-        return Ok(e.into());
-    }
     let message = match e.code {
         ErrorCode::REQUEST_TIMED_OUT => "Timeout waiting for election results",
         ErrorCode::CLUSTER_AUTHORIZATION_FAILED => "Not authorized to perform leader election",
         _ => return Ok(CliError::Exception(e.in_execution_exception().in_runtime_exception())),
     };
-    writeln!(ui.out(), "{message}")?;
+    ui.as_in_kafka(|ui| Ok(writeln!(ui.out(), "{message}")?))?;
     Ok(command_failed(message))
 }
 
@@ -270,10 +263,9 @@ fn print(ui: &mut Ui, election: ElectionType, results: Results) -> CliResult {
     let count = failed.len();
     for (tp, outcome) in hash_map_order(failed, |(tp, _)| tp) {
         if let Err(e) = outcome {
-            writeln!(
-                ui.out(),
+            ui.print_problem(&format!(
                 "Error completing leader election ({election}) for partition: {tp}: {e}"
-            )?;
+            ))?;
         }
     }
     Err(command_failed(format!("{count} replica(s) could not be elected")))

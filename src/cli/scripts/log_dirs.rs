@@ -9,7 +9,7 @@ use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui, runs};
+use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui, runs};
 use kt_client::admin::{ClusterDescription, DescribeClusterOptions, LogDirDescription};
 use kt_client::{AdminError, ApiError};
 use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
@@ -62,9 +62,7 @@ static REPLICAS: Shape = Shape {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    if ui.invocation == Invocation::Script {
-        p.require(&[opt::BOOTSTRAP_SERVER])?;
-    }
+    p.require(&[opt::BOOTSTRAP_SERVER])?;
     p.require(&[opt::DESCRIBE])?;
     let mut target = Target::open(ui, p, Access::Read)?;
     target.connect.props.set_default("client.id", "log-dirs-tool");

@@ -9,12 +9,11 @@ use serde_json::json;
 use super::perf_test::construction_error;
 use super::verifiable_producer::config_file;
 use crate::args::argparse::{Namespace, Number, Spec};
-use crate::args::help;
 use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::shared::verifiable_events as events;
-use crate::{CliError, CliResult, Invocation, Opt, Ui, runs};
+use crate::{CliError, CliResult, Opt, Ui, runs};
 use kt_client::fetch::membership::{Change, Member};
 use kt_client::fetch::{FetchSettings, Fetched, Fetcher};
 use kt_client::props::Properties;
@@ -91,15 +90,7 @@ const SPEC: Spec = Spec {
 };
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let script = ui.invocation == Invocation::Script;
-    if line.words.is_empty() && script {
-        return Ok(help::write(ui.out(), line.tool, Invocation::Script)?);
-    }
-    let Some(ns) = SPEC.parse(&line.words)? else {
-        let invocation = ui.invocation;
-        help::write(ui.out(), line.tool, invocation)?;
-        return if script { Err(CliError::Exit(1)) } else { Ok(()) };
-    };
+    let ns = SPEC.read(ui, line.tool, &line.words)?;
     let props = props(ui, &ns)?;
     let limit = u64::try_from(ns.number(opt::MAX_MESSAGES).unwrap_or(-1_i32)).ok();
     if props.get("group.id").is_some_and(|group| group.trim().is_empty()) {
@@ -149,11 +140,7 @@ fn finish(ui: &mut Ui, mut consumer: VerifiableConsumer, ended: CliResult) -> Cl
         Err(CliError::Exit(_)) => events::print_bare(ui, "shutdown_requested")?,
         Err(CliError::Request(e)) => {
             let class = "org.apache.kafka.tools.VerifiableConsumer";
-            ui.log(
-                "ERROR",
-                "Error during processing, terminating consumer process: ",
-                class,
-            )?;
+            ui.log_again("Error during processing, terminating consumer process: ", class)?;
             ui.print_err(&e.to_string())?;
         }
         _ => {}
@@ -189,7 +176,7 @@ fn number_of(props: &Properties, key: &str, default: usize) -> usize {
 
 fn props(ui: &mut Ui, ns: &Namespace) -> CliResult<Properties> {
     let session = ns.number::<i32>(opt::SESSION_TIMEOUT);
-    if ui.invocation == Invocation::Script && !ns.has(opt::BOOTSTRAP_SERVER) {
+    if ns.lacks(opt::BOOTSTRAP_SERVER) {
         return Err(SPEC.error("one of the arguments --bootstrap-server is required"));
     }
     let config = config_file(ui, &SPEC, ns, opt::CONSUMER_CONFIG)?;

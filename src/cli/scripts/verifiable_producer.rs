@@ -6,12 +6,11 @@ use serde_json::json;
 
 use super::perf_test::construction_error;
 use crate::args::argparse::{Namespace, Number, Spec};
-use crate::args::help;
 use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::shared::verifiable_events as events;
-use crate::{CliError, CliResult, Invocation, Opt, Ui, runs};
+use crate::{CliError, CliResult, Opt, Ui, runs};
 use kt_client::acked::{AckedProducer, Report, Reports};
 use kt_client::produce::{Destination, OutgoingRecord};
 use kt_client::props::Properties;
@@ -90,15 +89,7 @@ struct Plan {
 }
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let script = ui.invocation == Invocation::Script;
-    if line.words.is_empty() && script {
-        return Ok(help::write(ui.out(), line.tool, Invocation::Script)?);
-    }
-    let Some(ns) = SPEC.parse(&line.words)? else {
-        let invocation = ui.invocation;
-        help::write(ui.out(), line.tool, invocation)?;
-        return if script { Err(CliError::Exit(1)) } else { Ok(()) };
-    };
+    let ns = SPEC.read(ui, line.tool, &line.words)?;
     let plan = plan(ui, &ns)?;
     let mut stop = ShutdownSignal::listen()?;
     let (producer, reports) = AckedProducer::new(&plan.props).map_err(|e| construction_error("producer", e))?;
@@ -129,10 +120,10 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     });
     events::print(ui, "tool_data", data)?;
     end?;
-    if script || counts.acked == counts.sent {
+    if counts.acked == counts.sent {
         Ok(())
     } else {
-        Err(CliError::reported())
+        Err(CliError::reported_with_exit_zero())
     }
 }
 
@@ -149,7 +140,7 @@ fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
     }
     let create_time = ns.number::<i64>(opt::MESSAGE_CREATE_TIME);
     let (value_prefix, repeating_keys) = (number(opt::VALUE_PREFIX), number(opt::REPEATING_KEYS));
-    if ui.invocation == Invocation::Script && !ns.has(opt::BOOTSTRAP_SERVER) {
+    if ns.lacks(opt::BOOTSTRAP_SERVER) {
         let text = "one of the arguments --bootstrap-server is required";
         return Err(refuse(text.to_owned()));
     }

@@ -8,13 +8,12 @@ use serde_json::json;
 use tokio::sync::mpsc;
 
 use crate::args::argparse::{Namespace, Number, Spec};
-use crate::args::help;
 use crate::args::time::java_duration_ms;
 use crate::connect::{Access, Choice, ConnectionOptions, log_invalid_topic};
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
 use crate::shared::verifiable_events as events;
-use crate::{CliError, CliResult, Invocation, Opt, Ui, runs};
+use crate::{CliError, CliResult, Opt, Ui, runs};
 use kt_client::admin::{Admin, AlterConfigOp, ConfigResource, ResourceType};
 use kt_client::props::Properties;
 use kt_client::share::{AcknowledgeType, Acknowledged, ShareBatch, ShareConsumer, ShareSettings};
@@ -85,16 +84,8 @@ enum Mode {
 }
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let script = ui.invocation == Invocation::Script;
-    if line.words.is_empty() && script {
-        return Ok(help::write(ui.out(), line.tool, Invocation::Script)?);
-    }
-    let Some(ns) = SPEC.parse(&line.words)? else {
-        let invocation = ui.invocation;
-        help::write(ui.out(), line.tool, invocation)?;
-        return if script { Err(CliError::Exit(1)) } else { Ok(()) };
-    };
-    if script && !ns.has(opt::BOOTSTRAP_SERVER) {
+    let ns = SPEC.read(ui, line.tool, &line.words)?;
+    if ns.lacks(opt::BOOTSTRAP_SERVER) {
         return Err(SPEC.error("argument --bootstrap-server is required"));
     }
     let mode = mode(&ns)?;

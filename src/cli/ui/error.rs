@@ -61,12 +61,12 @@ impl CliError {
         self
     }
 
-    /// The message without the names of Java exceptions at its start.
+    /// The message without the names of Java exceptions.
     pub fn plain_text(&self) -> String {
         let text = self.to_string();
         // Only the cause tells what is wrong with a login or a store.
         let cause = text.split_once("Failed to create new NetworkClient\nCaused by: ");
-        without_exceptions(cause.map_or(&text, |(_, cause)| cause)).to_owned()
+        plain(cause.map_or(&text, |(_, cause)| cause))
     }
 
     /// A failure after which Kafka's script exits 1.
@@ -164,6 +164,13 @@ impl From<ApiError> for CliError {
     }
 }
 
+/// For errors that only need context: `.with_context(|| path.to_owned())?`.
+impl From<anyhow::Error> for CliError {
+    fn from(e: anyhow::Error) -> Self {
+        Self::failed(format!("{e:#}"))
+    }
+}
+
 impl From<OptError> for CliError {
     fn from(e: OptError) -> Self {
         Self::exception(e.exception(), e.to_string())
@@ -190,6 +197,27 @@ failures!(
 #[cfg(feature = "schemas")]
 failures!(kt_schemas::client::ClientError);
 
+/// Removes the names of Java's and Kafka's exceptions from a text, and the causes that only repeat what it has said.
+pub fn plain(text: &str) -> String {
+    let is_class = |word: &str| {
+        let is_known = ["org.apache.kafka.", "java.", "javax.", "joptsimple."]
+            .iter()
+            .any(|p| word.starts_with(p));
+        is_known && (word.ends_with("Exception: ") || word.ends_with("TerseFailure: "))
+    };
+    let mut parts = text.split("\nCaused by: ").map(|part| {
+        let words = part.split_inclusive([' ', '\n']);
+        words.filter(|word| !is_class(word)).collect::<String>()
+    });
+    let mut out = parts.next().unwrap_or_default();
+    for cause in parts {
+        if !out.contains(&cause) {
+            out = format!("{out}\nCaused by: {cause}");
+        }
+    }
+    out
+}
+
 /// `Group g not found.` from `org.apache.kafka.common.errors.GroupIdNotFoundException: Group g not found.`
 pub fn without_exceptions(text: &str) -> &str {
     let Some((class, rest)) = text.split_once(": ") else {
@@ -201,7 +229,20 @@ pub fn without_exceptions(text: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::without_exceptions;
+    use super::{plain, without_exceptions};
+
+    #[test]
+    fn plain_text_has_no_classes_and_says_each_thing_once() {
+        let wrapped = "java.util.concurrent.ExecutionException: org.apache.kafka.common.KafkaException: No.\n\
+                       Caused by: org.apache.kafka.common.KafkaException: No.\nCaused by: java.io.IOException: Full";
+        assert_eq!(plain(wrapped), "No.\nCaused by: Full");
+        assert_eq!(
+            plain("t-0 failed due to java.io.IOException: Full"),
+            "t-0 failed due to Full"
+        );
+        let users = "cannot run com.acme.MyException: it is a Java class";
+        assert_eq!(plain(users), users);
+    }
 
     #[test]
     fn only_the_names_of_exceptions_are_dropped() {

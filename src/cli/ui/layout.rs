@@ -1,4 +1,5 @@
-//! Lays out tables that fit the screen and still show every value. Pure functions.
+//! Lays out tables that fit the screen and still show every value. This decides where each value goes and where its
+//! lines break; comfy-table draws the rows.
 //!
 //! Columns without any value are left out. Some columns are shown once, above the rows that share their value:
 //!
@@ -11,6 +12,7 @@
 //! If the rows are too wide, some columns move above or below them. Then cells are wrapped, the widest first. If even
 //! that is too wide, each value gets a line of its own.
 
+use comfy_table::{CellAlignment, ColumnConstraint, Width, presets};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use super::table::Place;
@@ -23,6 +25,9 @@ const INDENT: usize = 2;
 const MAX_WORD_WIDTH: usize = 20;
 /// Lines are not wrapped to less than this.
 const MIN_SCREEN_WIDTH: usize = 20;
+
+/// comfy-table counts columns in 16 bits.
+const MAX_SCREEN_WIDTH: usize = 60_000;
 
 /// A column.
 #[derive(Clone, Debug)]
@@ -59,18 +64,21 @@ struct Layout<'a> {
     width: usize,
     /// Whether to print headings and labels in bold.
     bold: bool,
+    /// The cells of the rows that are not in `out` yet.
+    rows: Vec<Vec<String>>,
     out: String,
 }
 
 impl Table {
     /// The table as text. Lines are at most `width` columns long. `None` means no limit.
     pub fn text(&self, width: Option<usize>, bold: bool) -> String {
-        let width = width.map_or(usize::MAX, |w| w.max(MIN_SCREEN_WIDTH));
+        let width = width.unwrap_or(usize::MAX).clamp(MIN_SCREEN_WIDTH, MAX_SCREEN_WIDTH);
         let layout = Layout {
             table: self,
             plan: &self.plan(width),
             width,
             bold,
+            rows: Vec::new(),
             out: String::new(),
         };
         layout.run()
@@ -144,6 +152,7 @@ impl Layout<'_> {
             let same = |fields: &[usize]| before.is_some_and(|before| fields.iter().all(|&f| before[f] == row[f]));
             let is_new_section = !same(above) || before.is_none();
             if is_new_section {
+                self.draw_rows(false);
                 if n > 0 {
                     self.out.push('\n');
                 }
@@ -153,35 +162,43 @@ impl Layout<'_> {
             if is_new_section || !same(between) || columns.is_empty() {
                 self.labelled(between, row, 0);
             }
-            self.cells(|f| shown(row, f), false);
+            self.add_row(|f| shown(row, f));
             if below.iter().any(|&f| !is_blank(row, f)) {
                 self.labelled(below, row, INDENT);
             }
         }
+        self.draw_rows(false);
         self.out
     }
 
     fn headings(&mut self) {
         let table = self.table;
-        self.cells(|f| &table.fields[f].heading, self.bold);
+        self.add_row(|f| &table.fields[f].heading);
+        self.draw_rows(self.bold);
     }
 
-    /// Prints one cell for each column. Wrapped cells continue on the lines below.
-    fn cells<'t>(&mut self, text: impl Fn(usize) -> &'t str, bold: bool) {
-        let columns = &self.plan.columns;
-        let cells: Vec<Vec<&str>> = columns.iter().map(|&(f, w)| wrap(text(f), w, w)).collect();
-        let height = cells.iter().map(Vec::len).max().unwrap_or(0);
-        for n in 0..height {
-            let mut line = String::new();
-            for (&(f, width), cell) in columns.iter().zip(&cells) {
-                let part = cell.get(n).copied().unwrap_or_default();
-                let padding = " ".repeat(width.saturating_sub(part.width()));
-                match self.table.fields[f].is_number {
-                    true => line.extend([&padding, part]),
-                    false => line.extend([part, &padding]),
-                }
-                line.push_str("  ");
+    /// Adds one cell for each column. comfy-table would break lines at one kind of character only.
+    fn add_row<'t>(&mut self, text: impl Fn(usize) -> &'t str) {
+        let cells = self.plan.columns.iter().map(|&(f, w)| wrap(text(f), w, w).join("\n"));
+        self.rows.push(cells.collect());
+    }
+
+    fn draw_rows(&mut self, bold: bool) {
+        let rows = std::mem::take(&mut self.rows);
+        if rows.is_empty() || self.plan.columns.is_empty() {
+            return;
+        }
+        let mut grid = comfy_table::Table::new();
+        grid.load_style(presets::NOTHING).add_rows(rows);
+        let narrow = |n: usize| u16::try_from(n).unwrap_or(u16::MAX);
+        for (column, &(field, width)) in grid.column_iter_mut().zip(&self.plan.columns) {
+            column.set_padding((0, narrow(GAP)));
+            column.set_constraint(ColumnConstraint::Absolute(Width::Fixed(narrow(width + GAP))));
+            if self.table.fields[field].is_number {
+                column.set_cell_alignment(CellAlignment::Right);
             }
+        }
+        for line in grid.lines() {
             self.out.push_str(&emphasized(line.trim_end(), bold));
             self.out.push('\n');
         }
@@ -189,6 +206,9 @@ impl Layout<'_> {
 
     /// Prints `label: value` for each field that has a value. The first line starts at column `start`.
     fn labelled(&mut self, fields: &[usize], row: &[Option<String>], start: usize) {
+        if !fields.is_empty() {
+            self.draw_rows(false);
+        }
         let indent = start + INDENT;
         let next_line = format!("\n{}", " ".repeat(indent));
         let with_value: Vec<usize> = fields.iter().copied().filter(|&f| !is_blank(row, f)).collect();

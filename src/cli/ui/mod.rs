@@ -9,6 +9,7 @@ pub(crate) mod pager;
 pub mod tabbed;
 pub mod table;
 pub mod terminal;
+mod voice;
 
 use std::fmt;
 use std::fs::File;
@@ -20,19 +21,12 @@ use crate::connect::opened::Opened;
 use crate::process::system;
 use crate::ui::pager::{Output, Pager};
 use crate::ui::terminal::Escaping;
-use kt_client::ApiError;
 
 pub use crate::ui::pager::Screen;
 
 /// `1 broker`, `2 brokers`
 pub fn count(n: usize, what: &str) -> String {
     format!("{n} {what}{}", if n == 1 { "" } else { "s" })
-}
-
-/// A line as log4j writes it: `[2026-11-21 09:00:13,926] ERROR message (class)`.
-fn log_line(level: &str, message: &str, class: &str) -> String {
-    let time = chrono::Local::now().format("%Y-%m-%d %H:%M:%S,%3f");
-    format!("[{time}] {level} {message} ({class})")
 }
 
 /// How a tool was called, which determines its options, exit codes and help.
@@ -70,8 +64,6 @@ pub struct Ui {
     /// For output that is longer than the screen.
     pager: Option<Pager>,
     format: Option<Format>,
-    /// Whether [`Ui::log`] prints anything.
-    client_logs: bool,
 }
 
 impl fmt::Debug for Ui {
@@ -102,7 +94,6 @@ impl Ui {
                 Invocation::Kt => Pager::from_env(),
             },
             format: None,
-            client_logs: true,
         }
     }
 
@@ -119,7 +110,6 @@ impl Ui {
             err_is_terminal: false,
             pager: None,
             format: None,
-            client_logs: true,
         }
     }
 
@@ -247,8 +237,10 @@ impl Ui {
         Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
     }
 
-    /// Prints a line to stderr. Flushes stdout first to keep the output in order.
+    /// Prints a line to stderr. Flushes stdout first to keep the output in order. `kt TOOL` leaves out the names of
+    /// Java's exceptions.
     pub fn print_err(&mut self, line: &str) -> CliResult {
+        let line = self.worded(line.to_owned(), error::plain(line));
         // Text on stderr would garble the pager's screen.
         if self.err_is_terminal && self.out.inner.is_in_page() {
             return Ok(writeln!(self.out, "{line}")?);
@@ -273,26 +265,6 @@ impl Ui {
             Format::Kafka => Ok(writeln!(self.out, "{line}")?),
             _ => self.print_err(line),
         }
-    }
-
-    /// Prints a line to stderr as log4j does for Kafka's tools.
-    pub fn log(&mut self, level: &str, message: &str, class: &str) -> CliResult {
-        if !self.client_logs {
-            return Ok(());
-        }
-        self.print_err(&log_line(level, message, class))
-    }
-
-    /// Prints a line to stdout as Kafka's server does.
-    pub fn log_to_stdout(&mut self, message: &str, class: &str) -> CliResult {
-        Ok(writeln!(self.out, "{}", log_line("INFO", message, class))?)
-    }
-
-    /// Logs a message with an exception, like [`Ui::log`]. Prints the exception's causes, but no stack trace.
-    pub fn log_exception(&mut self, message: &str, e: &ApiError, class: &str) -> CliResult {
-        self.log("ERROR", message, class)?;
-        let chain: Vec<String> = e.chain().map(ToString::to_string).collect();
-        self.print_err(&chain.join("\nCaused by: "))
     }
 
     /// The output format set by `-o`. The default is a table for `kt TOOL` on a terminal, and Kafka's text otherwise.

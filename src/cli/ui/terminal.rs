@@ -32,27 +32,34 @@ impl<W: Write> Write for Escaping<W> {
         }
         let bytes = &bytes[..bytes.len().min(64 << 10)];
         let all = [&std::mem::take(&mut self.partial), bytes].concat();
-        let mut out = Vec::with_capacity(all.len());
-        let mut chunks = all.utf8_chunks().peekable();
-        while let Some(chunk) = chunks.next() {
-            out.extend_from_slice(printable::text(chunk.valid()).as_bytes());
-            let is_cut = std::str::from_utf8(chunk.invalid()).is_err_and(|e| e.error_len().is_none());
-            if is_cut && chunks.peek().is_none() {
-                self.partial = chunk.invalid().to_vec();
-            } else {
-                chunk
-                    .invalid()
-                    .iter()
-                    .try_for_each(|byte| write!(out, "\\x{byte:02x}"))?;
-            }
-        }
-        self.inner.write_all(&out)?;
+        let last = all.utf8_chunks().last().map_or(&[][..], |chunk| chunk.invalid());
+        let is_cut = std::str::from_utf8(last).is_err_and(|e| e.error_len().is_none());
+        let (whole, cut) = all.split_at(all.len() - if is_cut { last.len() } else { 0 });
+        self.partial = cut.to_vec();
+        self.inner.write_all(escape(whole).as_bytes())?;
         Ok(bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
         self.inner.flush()
     }
+}
+
+/// Escapes control characters, as in JSON, and bytes that are not UTF-8 (`\xff`). Keeps line breaks and tabs.
+pub fn escape(bytes: &[u8]) -> String {
+    printable::text(&escape_invalid(bytes)).into_owned()
+}
+
+/// Escapes only the bytes that are not UTF-8.
+pub fn escape_invalid(bytes: &[u8]) -> String {
+    let mut out = String::with_capacity(bytes.len());
+    for chunk in bytes.utf8_chunks() {
+        out.push_str(chunk.valid());
+        for byte in chunk.invalid() {
+            out.push_str(&format!("\\x{byte:02x}"));
+        }
+    }
+    out
 }
 
 /// The process's stderr, which escapes if it is a terminal. For threads that have no `Ui`.

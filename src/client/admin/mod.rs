@@ -42,10 +42,10 @@ use tokio::time::Instant;
 use super::config::{Bootstrap, ClientConfig, ConnectConfig};
 use super::conn::Conn;
 use super::error::{AdminError, ApiError};
-pub use super::router::NodeInfo;
-use super::router::{ANY_VERSION, CallSpec, Router, Target, Verdict, View};
 use super::props::Properties;
 use super::reach::Observer;
+pub use super::router::NodeInfo;
+use super::router::{ANY_VERSION, CallSpec, Router, Target, Verdict, View};
 use super::too_old;
 use kt_formats::wire::ErrorCode;
 

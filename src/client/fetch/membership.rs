@@ -209,7 +209,9 @@ impl Member {
         if !topics.is_empty() {
             consumer.subscribe(topics).map_err(|e| to_api_error(&e))?;
         }
-        props.observer().need(props.get("group.id").map(|group| Need::Group(group.to_owned())));
+        props
+            .observer()
+            .need(props.get("group.id").map(|group| Need::Group(group.to_owned())));
         let consumer = Arc::new(consumer);
         let stop = Arc::new(AtomicBool::new(false));
         let (out, changes) = mpsc::unbounded_channel();

@@ -226,7 +226,8 @@ impl ConsumerContext for DataContext {
         }
         if is_assigned {
             let assigned = partitions.elements().into_iter();
-            self.observer().need(assigned.map(|p| Need::Partition(TopicPartition::new(p.topic(), p.partition()))));
+            self.observer()
+                .need(assigned.map(|p| Need::Partition(TopicPartition::new(p.topic(), p.partition()))));
         }
         let mut starts = partitions.clone();
         if is_assigned

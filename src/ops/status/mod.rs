@@ -141,7 +141,7 @@ pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, Api
         Err(e) => status.unknown.push(("groups", e)),
     }
     match hanging {
-        Ok(listed) => status.add_transactions(listed),
+        Ok(listed) => status.add_transactions(admin, listed),
         Err(e) => status.unknown.push(("transactions", e)),
     }
     Ok(status)
@@ -192,7 +192,7 @@ impl Status {
     }
 
     /// Adds the ongoing transactions, and the error of the first broker that failed.
-    fn add_transactions(&mut self, listed: Items<i32, Vec<TransactionListing>>) {
+    fn add_transactions(&mut self, admin: &Admin, listed: Items<i32, Vec<TransactionListing>>) {
         let mut failed = None;
         for (_, listed) in listed {
             match listed {

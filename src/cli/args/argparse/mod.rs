@@ -12,7 +12,9 @@ use std::str::FromStr;
 use parse::{Parser, Scope, Stop};
 pub use program::{Invoked, Program};
 
-use crate::{CliError, CliResult, Opt};
+use super::help;
+use super::opts::CONNECTION;
+use crate::{CliError, CliResult, Invocation, Opt, Tool, Ui};
 
 /// The options of a program or a command.
 #[derive(Debug)]
@@ -61,6 +63,8 @@ pub struct Namespace {
     given: Vec<(&'static Opt, Vec<String>)>,
     /// The positional arguments.
     pub words: Vec<String>,
+    /// Whether the command finds a cluster without being told, as `kt TOOL` does.
+    finds_cluster: bool,
 }
 
 /// An invalid command line.
@@ -77,6 +81,11 @@ const HELP: &Opt = &Opt::flag("help").short('h').help("Print this help.");
 impl Namespace {
     pub fn has(&self, opt: &Opt) -> bool {
         self.given.iter().any(|(o, _)| *o == opt)
+    }
+
+    /// See [`Parsed::lacks`](crate::Parsed::lacks).
+    pub fn lacks(&self, opt: &Opt) -> bool {
+        !(self.has(opt) || self.finds_cluster && CONNECTION.contains(&opt))
     }
 
     /// The last value given, as in argparse4j.
@@ -159,7 +168,30 @@ impl Spec {
         Ok(Some(Namespace {
             given: parser.given,
             words: parser.positional,
+            finds_cluster: false,
         }))
+    }
+
+    /// Parses the command line of a tool whose script prints its help if it has no arguments.
+    ///
+    /// # Errors
+    /// Those of [`Spec::parse`], or the exit code after the help.
+    pub fn read(&self, ui: &mut Ui, tool: &Tool, words: &[String]) -> CliResult<Namespace> {
+        let invocation = ui.invocation;
+        let exit = match (words, invocation) {
+            ([], Invocation::Script) => 0,
+            _ => match self.parse(words)? {
+                Some(options) => {
+                    return Ok(Namespace {
+                        finds_cluster: invocation == Invocation::Kt,
+                        ..options
+                    });
+                }
+                None => ui.worded(1, 0),
+            },
+        };
+        help::write(ui.out(), tool, invocation)?;
+        Err(CliError::Exit(exit))
     }
 
     /// An error that the tool itself finds in its options, with the usage.

@@ -2,7 +2,7 @@
 
 use super::parse::{Parser, Scope, Stop};
 use super::{Command, HELP, Namespace, Spec, UsageError, script_opts};
-use crate::args::opts::{self, Parsed};
+use crate::args::opts::{self, CONNECTION, Parsed};
 use crate::args::{common, help};
 use crate::dispatch::tool::Line;
 use crate::{CliError, CliResult, Invocation, Opt, Tool, Ui};
@@ -30,9 +30,6 @@ pub struct Invoked {
     pub connection: Parsed,
 }
 
-/// Options of `kt TOOL` that choose a cluster. They may stand anywhere.
-const CONNECTION: [&Opt; 3] = [opts::BOOTSTRAP_SERVER, opts::BOOTSTRAP_CONTROLLER, opts::COMMAND_CONFIG];
-
 impl Program {
     /// Parses the command line. Prints help and errors as the script does.
     ///
@@ -51,11 +48,7 @@ impl Program {
             }
             Err(Stop::Help(command)) => {
                 self.print_help(ui, line.tool, command)?;
-                Err(CliError::Exit(if invocation == Invocation::Script {
-                    self.help_exit
-                } else {
-                    0
-                }))
+                Err(CliError::Exit(ui.worded(self.help_exit, 0)))
             }
             Err(Stop::Version) => {
                 writeln!(ui.out(), "{KAFKA_BUILD}")?;
@@ -119,11 +112,13 @@ impl Program {
             global: Namespace {
                 given: global,
                 words: Vec::new(),
+                finds_cluster: is_kt,
             },
             command: command.name,
             options: Namespace {
                 given: own,
                 words: parser.positional,
+                finds_cluster: is_kt,
             },
             connection,
         })

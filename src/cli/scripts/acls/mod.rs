@@ -17,6 +17,10 @@ use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{AccessControlEntry, AclBinding, AclBindingFilter, Admin, Items};
+use kt_ops::plan::{
+    self,
+    acls::{AddAcls, RemoveAcls},
+};
 use options::{Action, opt};
 use rules::Rules;
 
@@ -86,22 +90,16 @@ static CHANGES: Shape = Shape {
 };
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let action = options::check(ui.invocation, &line.options)?;
+    let action = options::check(&line.options)?;
     let end = attempt(ui, &line.options, action).await;
-    if ui.format() != Format::Kafka {
-        return end;
-    }
-    let thrown = match end {
-        Err(CliError::Exception(e)) => e,
-        Err(CliError::Request(e)) => e.in_execution_exception().caused_by(e),
-        other => return other,
-    };
-    writeln!(ui.out(), "Error while executing ACL command: {}", thrown.text())?;
-    for (i, e) in thrown.chain().enumerate() {
-        writeln!(ui.out(), "{}{e}", if i == 0 { "" } else { "Caused by: " })?;
-    }
-    writeln!(ui.out())?;
-    Err(CliError::reported())
+    ui.end_as_in_kafka(end, |ui, e| {
+        let thrown = match e {
+            CliError::Exception(e) => e,
+            CliError::Request(e) => e.in_execution_exception().caused_by(e),
+            other => return Err(other),
+        };
+        ui.print_trace("Error while executing ACL command", &thrown)
+    })
 }
 
 async fn attempt(ui: &mut Ui, p: &Parsed, action: Action) -> CliResult {
@@ -182,23 +180,19 @@ fn lines<'a>(entries: impl IntoIterator<Item = &'a AccessControlEntry>) -> Strin
 async fn add(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
     let mut changes = Items::new();
     for (pattern, entries) in rules::to_add(p)? {
-        let existing = admin.describe_acls(&filter(pattern.clone(), None)).await?;
-        let acls = entries.into_iter().map(|entry| AclBinding {
-            pattern: pattern.clone(),
-            entry,
-        });
-        let (old, new): (Vec<_>, Vec<_>) = acls.partition(|acl| existing.contains(acl));
+        let entries = entries.into_iter().collect();
+        let (old, new) = AddAcls { pattern, entries }.without_existing(admin).await?;
         if ui.format() == Format::Kafka {
             for acl in old {
                 writeln!(ui.out(), "Acl {acl} already exists.")?;
             }
-            if !new.is_empty() {
-                let lines = lines(new.iter().map(|acl| &acl.entry));
+            if !new.entries.is_empty() {
+                let (pattern, lines) = (&new.pattern, lines(&new.entries));
                 writeln!(ui.out(), "Adding ACLs for resource `{pattern}`: \n {lines}\n")?;
             }
         }
-        if !new.is_empty() {
-            changes.extend(checked(ui, admin.create_acls(&new).await?)?);
+        if !new.entries.is_empty() {
+            changes.extend(checked(ui, plan::apply(admin, new).await?)?);
         }
     }
     report(ui, &changes)
@@ -221,7 +215,7 @@ async fn remove(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
             true => vec![filter(pattern, None)],
             false => entries.into_iter().map(|e| filter(pattern.clone(), Some(e))).collect(),
         };
-        for removed in admin.delete_acls(&filters).await? {
+        for removed in plan::apply(admin, RemoveAcls(filters)).await? {
             changes.extend(checked(ui, removed?)?);
         }
     }

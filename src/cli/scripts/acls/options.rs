@@ -1,6 +1,6 @@
 //! The options, and the checks that need no connection.
 
-use crate::{CliError, CliResult, Invocation, Opt, Parsed};
+use crate::{CliError, CliResult, Opt, Parsed};
 
 crate::options! {
     ADD = Opt::flag("add").help("Add ACLs."),
@@ -62,11 +62,11 @@ pub enum Action {
 ///
 /// # Errors
 /// Options are missing or cannot be combined.
-pub fn check(invocation: Invocation, p: &Parsed) -> CliResult<Action> {
+pub fn check(p: &Parsed) -> CliResult<Action> {
     let refuse = |why: &str| Err(CliError::usage_with_help(why));
     match (p.has(opt::BOOTSTRAP_SERVER), p.has(opt::BOOTSTRAP_CONTROLLER)) {
         (true, true) => return refuse("Only one of --bootstrap-server or --bootstrap-controller must be specified"),
-        (false, false) if invocation == Invocation::Script => {
+        (false, false) if p.lacks(opt::BOOTSTRAP_SERVER) => {
             return refuse("One of --bootstrap-server or --bootstrap-controller must be specified");
         }
         _ => {}

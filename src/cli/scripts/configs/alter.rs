@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::altered::Old;
 use super::changes::{Changes, scram_credential};
 use super::options::{EntityType, Request};
 use super::{altered, describe, is_unsupported, quotas, resource, with_timeout};
@@ -9,6 +10,9 @@ use crate::ui::Format;
 use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::admin::{Admin, AlterConfigOp, ConfigResource, QuotaAlteration, ScramAlteration, ScramMechanism};
 use kt_java::lang::parse_double;
+use kt_ops::plan::configs::{AlterConfigs, Setting};
+use kt_ops::plan::scram::AlterCredentials;
+use kt_ops::plan::{self, Plan};
 
 pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed, request: &Request) -> CliResult {
     if request.types.len() != request.names.len() {
@@ -17,11 +21,19 @@ pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed, request: &Request) -> C
         ));
     }
     let changes = Changes::read(ui.invocation, p)?;
-    let end = alter(admin, request, &changes).await;
+    let mut alter = Alter {
+        admin,
+        request,
+        changes: &changes,
+        old: ui.takes_notes().then(Old::new),
+    };
+    let end = alter.run().await;
+    let old = alter.old.unwrap_or_default();
     if ui.format() != Format::Kafka {
-        return altered::print(ui, request, &changes, end);
+        return altered::print(ui, request, &changes, &old, end);
     }
     end?;
+    altered::note(ui, &changes, &old)?;
     let (primary_type, name) = (request.primary_type(), request.names[0].as_str());
     match name {
         "" => writeln!(
@@ -38,43 +50,58 @@ pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed, request: &Request) -> C
     Ok(())
 }
 
-async fn alter(admin: &Admin, request: &Request, changes: &Changes) -> CliResult {
-    let (primary_type, name) = (request.primary_type(), request.names[0].as_str());
-    match primary_type {
-        EntityType::Topics | EntityType::ClientMetrics | EntityType::Brokers | EntityType::Groups => {
-            alter_resource(admin, resource(primary_type, name)?, changes).await
-        }
-        EntityType::BrokerLoggers => alter_loggers(admin, name, changes).await,
-        EntityType::Users | EntityType::Clients => alter_users(admin, request, changes).await,
-        EntityType::Ips => {
-            let is_quota = |name: &str| quotas::IP_QUOTAS.contains(&name);
-            let others: Vec<&str> = all_names(changes).filter(|n| !is_quota(n)).collect();
-            if !others.is_empty() {
-                return Err(CliError::illegal_argument(format!(
-                    "Only connection quota configs can be added for 'ips' using --bootstrap-server. \
-                     Unexpected config names: {}",
-                    others.join(",")
-                )));
+/// How long `kt configs` waits for the old values. It changes them without, too.
+const OLD_VALUES_LIMIT: Duration = Duration::from_secs(5);
+
+struct Alter<'a> {
+    admin: &'a Admin,
+    request: &'a Request,
+    changes: &'a Changes,
+    /// `None` if they are not shown.
+    old: Option<Old>,
+}
+
+impl Alter<'_> {
+    async fn run(&mut self) -> CliResult {
+        let (request, changes) = (self.request, self.changes);
+        let (primary_type, name) = (request.primary_type(), request.names[0].as_str());
+        match primary_type {
+            EntityType::Topics | EntityType::ClientMetrics | EntityType::Brokers | EntityType::Groups => {
+                self.resource(resource(primary_type, name)?).await
             }
-            alter_quotas(admin, request, changes).await
+            EntityType::BrokerLoggers => self.loggers(name).await,
+            EntityType::Users | EntityType::Clients => self.users().await,
+            EntityType::Ips => {
+                let is_quota = |name: &str| quotas::IP_QUOTAS.contains(&name);
+                let others: Vec<&str> = all_names(changes).filter(|n| !is_quota(n)).collect();
+                if !others.is_empty() {
+                    return Err(CliError::illegal_argument(format!(
+                        "Only connection quota configs can be added for 'ips' using --bootstrap-server. \
+                     Unexpected config names: {}",
+                        others.join(",")
+                    )));
+                }
+                self.quotas().await
+            }
         }
     }
-}
 
-fn all_names(changes: &Changes) -> impl Iterator<Item = &str> {
-    changes.added_names().chain(changes.deleted.iter().map(String::as_str))
-}
-
-async fn alter_resource(admin: &Admin, resource: ConfigResource, changes: &Changes) -> CliResult {
-    let deletions = changes.deleted.iter().map(AlterConfigOp::delete);
-    let additions = changes
-        .added
-        .iter()
-        .map(|(name, value)| AlterConfigOp::set(name, value));
-    let change = [(resource, deletions.chain(additions).collect())];
-    let admin = admin.with_timeout(Duration::from_secs(30));
-    let items = with_timeout(60, admin.incremental_alter_configs(&change, false)).await?;
-    items.into_iter().try_for_each(|(_, outcome)| outcome).map_err(|e| match is_unsupported(&e) {
+    async fn resource(&mut self, resource: ConfigResource) -> CliResult {
+        let changes = self.changes;
+        let deletions = changes.deleted.iter().map(AlterConfigOp::delete);
+        let additions = changes
+            .added
+            .iter()
+            .map(|(name, value)| AlterConfigOp::set(name, value));
+        let ops = deletions.chain(additions).collect();
+        let mut plan = Plan::of([AlterConfigs { resource, ops }]);
+        if let Some(old) = &mut self.old {
+            plan = plan.with_present(&self.admin.with_timeout(OLD_VALUES_LIMIT)).await;
+            old.extend(plan.present().iter().flatten().flatten().cloned());
+        }
+        let admin = self.admin.with_timeout(Duration::from_secs(30));
+        let done = with_timeout(60, plan.apply_all(&admin)).await?;
+        done.map(drop).map_err(|e| match is_unsupported(&e) {
         true => CliError::illegal_argument(
             "The INCREMENTAL_ALTER_CONFIGS API is not supported by the cluster. The API is supported starting from \
              version 2.3.0. You may want to use an older version of this tool to interact with your cluster, or upgrade \
@@ -82,135 +109,148 @@ async fn alter_resource(admin: &Admin, resource: ConfigResource, changes: &Chang
         ),
         false => e.into(),
     })
+    }
+
+    async fn loggers(&mut self, name: &str) -> CliResult {
+        let (admin, changes) = (self.admin, self.changes);
+        let entries = describe::entries(admin, EntityType::BrokerLoggers, name, false).await?;
+        let is_logger = |name: &str| entries.iter().any(|e| e.name == name);
+        let deleted = changes.deleted.iter().map(String::as_str);
+        let unknown: Vec<&str> = deleted.chain(changes.added_names()).filter(|n| !is_logger(n)).collect();
+        if !unknown.is_empty() {
+            return Err(CliError::illegal_argument(format!(
+                "Invalid broker logger(s): {}",
+                unknown.join(",")
+            )));
+        }
+        self.resource(resource(EntityType::BrokerLoggers, name)?).await
+    }
+
+    async fn users(&mut self) -> CliResult {
+        let (request, changes) = (self.request, self.changes);
+        let is_quota = |name: &str| quotas::CLIENT_QUOTAS.contains(&name);
+        let is_scram = |name: &str| ScramMechanism::by_name(name).is_some();
+        let deleted = || changes.deleted.iter().map(String::as_str);
+        // Clients have only quotas. Kafka lists unknown names first, then SCRAM mechanisms.
+        let unsupported = |names: Vec<&'_ str>, for_clients: bool| -> Vec<String> {
+            let unknown = names.iter().filter(|n| !is_quota(n) && !is_scram(n));
+            let scram = names.iter().filter(|n| for_clients && is_scram(n));
+            unknown.chain(scram).map(|n| (*n).to_string()).collect()
+        };
+        let for_clients = request.primary_type() == EntityType::Clients || request.types.len() == 2;
+        let subjects = match for_clients {
+            true => ("quota configs", "clients"),
+            false => ("quota and SCRAM credential configs", "users"),
+        };
+        let refused = |verb: &str, collection: &str, names: &[String]| {
+            let names: Vec<&str> = names.iter().map(String::as_str).collect();
+            let names = scala_text(collection, &names);
+            let (configs, entities) = subjects;
+            CliError::illegal_argument(format!(
+                "Only {configs} can be {verb} for '{entities}' using --bootstrap-server. Unexpected config names: {names}"
+            ))
+        };
+        let added_unsupported = unsupported(changes.added_names().collect(), for_clients);
+        if !added_unsupported.is_empty() {
+            return Err(refused("added", "Set", &added_unsupported));
+        }
+        let deleted_unsupported = unsupported(deleted().collect(), for_clients);
+        if !deleted_unsupported.is_empty() {
+            return Err(refused("deleted", "ArrayBuffer", &deleted_unsupported));
+        }
+        let has_quotas = all_names(changes).any(is_quota);
+        if all_names(changes).any(is_scram) {
+            if request.names.iter().any(String::is_empty) {
+                return Err(CliError::illegal_argument(
+                    "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials \
+                 using --bootstrap-server.",
+                ));
+            }
+            if has_quotas {
+                return Err(CliError::illegal_argument(
+                    "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.",
+                ));
+            }
+        }
+        match has_quotas {
+            true => self.quotas().await,
+            false => self.scram(&request.names[0]).await,
+        }
+    }
+
+    async fn quotas(&mut self) -> CliResult {
+        let (admin, request, changes) = (self.admin, self.request, self.changes);
+        let old = quotas::describe(admin, request).await?;
+        let is_set = |name: &String| {
+            old.first()
+                .is_some_and(|(_, values)| values.iter().any(|(key, _)| key == name))
+        };
+        let unset: Vec<&str> = changes
+            .deleted
+            .iter()
+            .filter(|n| !is_set(n))
+            .map(String::as_str)
+            .collect();
+        if !unset.is_empty() {
+            return Err(CliError::illegal_argument(format!(
+                "Invalid config(s): {}",
+                unset.join(",")
+            )));
+        }
+        let mut ops = Vec::new();
+        for (key, value) in &changes.added {
+            let Some(number) = parse_double(value) else {
+                return Err(CliError::illegal_argument(format!(
+                    "Cannot parse quota configuration value for {key}: {value}"
+                )));
+            };
+            ops.push((key.clone(), Some(number)));
+        }
+        ops.extend(changes.deleted.iter().map(|key| (key.clone(), None)));
+        let alteration = QuotaAlteration {
+            entity: quotas::entity(request)?,
+            ops,
+        };
+        if let Some(shown) = &mut self.old {
+            shown.extend(all_names(changes).map(|name| (name.to_owned(), Setting::Inherited(None))));
+            let values = old.iter().take(1).flat_map(|(_, values)| values);
+            shown.extend(values.map(|(name, value)| (name.clone(), Setting::Own(value.to_string()))));
+        }
+        Ok(with_timeout(60, plan::apply(admin, alteration)).await??)
+    }
+
+    async fn scram(&self, user: &str) -> CliResult {
+        let changes = self.changes;
+        let mut alterations = Vec::new();
+        for mechanism in changes.deleted.iter().filter_map(|name| ScramMechanism::by_name(name)) {
+            alterations.push(ScramAlteration::Delete {
+                user: user.to_string(),
+                mechanism,
+            });
+        }
+        for (name, value) in &changes.added {
+            let Some(mechanism) = ScramMechanism::by_name(name) else {
+                continue;
+            };
+            let (iterations, password) = scram_credential(mechanism, value)?;
+            alterations.push(ScramAlteration::Upsert {
+                user: user.to_string(),
+                mechanism,
+                iterations,
+                password,
+                salt: None,
+            });
+        }
+        let user = user.to_owned();
+        Ok(with_timeout(60, plan::apply(self.admin, AlterCredentials { user, alterations })).await??)
+    }
 }
 
-async fn alter_loggers(admin: &Admin, name: &str, changes: &Changes) -> CliResult {
-    let entries = describe::entries(admin, EntityType::BrokerLoggers, name, false).await?;
-    let is_logger = |name: &str| entries.iter().any(|e| e.name == name);
-    let deleted = changes.deleted.iter().map(String::as_str);
-    let unknown: Vec<&str> = deleted.chain(changes.added_names()).filter(|n| !is_logger(n)).collect();
-    if !unknown.is_empty() {
-        return Err(CliError::illegal_argument(format!(
-            "Invalid broker logger(s): {}",
-            unknown.join(",")
-        )));
-    }
-    alter_resource(admin, resource(EntityType::BrokerLoggers, name)?, changes).await
+fn all_names(changes: &Changes) -> impl Iterator<Item = &str> {
+    changes.added_names().chain(changes.deleted.iter().map(String::as_str))
 }
 
 /// Names as Scala prints a collection of them: `Set(a, b)`, `ArrayBuffer(a)`.
 fn scala_text(collection: &str, names: &[&str]) -> String {
     format!("{collection}({})", names.join(", "))
-}
-
-async fn alter_users(admin: &Admin, request: &Request, changes: &Changes) -> CliResult {
-    let is_quota = |name: &str| quotas::CLIENT_QUOTAS.contains(&name);
-    let is_scram = |name: &str| ScramMechanism::by_name(name).is_some();
-    let deleted = || changes.deleted.iter().map(String::as_str);
-    // Clients have only quotas. Kafka lists unknown names first, then SCRAM mechanisms.
-    let unsupported = |names: Vec<&'_ str>, for_clients: bool| -> Vec<String> {
-        let unknown = names.iter().filter(|n| !is_quota(n) && !is_scram(n));
-        let scram = names.iter().filter(|n| for_clients && is_scram(n));
-        unknown.chain(scram).map(|n| (*n).to_string()).collect()
-    };
-    let for_clients = request.primary_type() == EntityType::Clients || request.types.len() == 2;
-    let subjects = match for_clients {
-        true => ("quota configs", "clients"),
-        false => ("quota and SCRAM credential configs", "users"),
-    };
-    let refused = |verb: &str, collection: &str, names: &[String]| {
-        let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        let names = scala_text(collection, &names);
-        let (configs, entities) = subjects;
-        CliError::illegal_argument(format!(
-            "Only {configs} can be {verb} for '{entities}' using --bootstrap-server. Unexpected config names: {names}"
-        ))
-    };
-    let added_unsupported = unsupported(changes.added_names().collect(), for_clients);
-    if !added_unsupported.is_empty() {
-        return Err(refused("added", "Set", &added_unsupported));
-    }
-    let deleted_unsupported = unsupported(deleted().collect(), for_clients);
-    if !deleted_unsupported.is_empty() {
-        return Err(refused("deleted", "ArrayBuffer", &deleted_unsupported));
-    }
-    let has_quotas = all_names(changes).any(is_quota);
-    if all_names(changes).any(is_scram) {
-        if request.names.iter().any(String::is_empty) {
-            return Err(CliError::illegal_argument(
-                "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials \
-                 using --bootstrap-server.",
-            ));
-        }
-        if has_quotas {
-            return Err(CliError::illegal_argument(
-                "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.",
-            ));
-        }
-    }
-    match has_quotas {
-        true => alter_quotas(admin, request, changes).await,
-        false => alter_scram(admin, &request.names[0], changes).await,
-    }
-}
-
-async fn alter_quotas(admin: &Admin, request: &Request, changes: &Changes) -> CliResult {
-    let old = quotas::describe(admin, request).await?;
-    let is_set = |name: &String| {
-        old.first()
-            .is_some_and(|(_, values)| values.iter().any(|(key, _)| key == name))
-    };
-    let unset: Vec<&str> = changes
-        .deleted
-        .iter()
-        .filter(|n| !is_set(n))
-        .map(String::as_str)
-        .collect();
-    if !unset.is_empty() {
-        return Err(CliError::illegal_argument(format!(
-            "Invalid config(s): {}",
-            unset.join(",")
-        )));
-    }
-    let mut ops = Vec::new();
-    for (key, value) in &changes.added {
-        let Some(number) = parse_double(value) else {
-            return Err(CliError::illegal_argument(format!(
-                "Cannot parse quota configuration value for {key}: {value}"
-            )));
-        };
-        ops.push((key.clone(), Some(number)));
-    }
-    ops.extend(changes.deleted.iter().map(|key| (key.clone(), None)));
-    let alteration = QuotaAlteration {
-        entity: quotas::entity(request)?,
-        ops,
-    };
-    let items = with_timeout(60, admin.alter_client_quotas(&[alteration], false)).await??;
-    Ok(items.into_iter().try_for_each(|(_, outcome)| outcome)?)
-}
-
-async fn alter_scram(admin: &Admin, user: &str, changes: &Changes) -> CliResult {
-    let mut alterations = Vec::new();
-    for mechanism in changes.deleted.iter().filter_map(|name| ScramMechanism::by_name(name)) {
-        alterations.push(ScramAlteration::Delete {
-            user: user.to_string(),
-            mechanism,
-        });
-    }
-    for (name, value) in &changes.added {
-        let Some(mechanism) = ScramMechanism::by_name(name) else {
-            continue;
-        };
-        let (iterations, password) = scram_credential(mechanism, value)?;
-        alterations.push(ScramAlteration::Upsert {
-            user: user.to_string(),
-            mechanism,
-            iterations,
-            password,
-            salt: None,
-        });
-    }
-    let items = with_timeout(60, admin.alter_user_scram_credentials(&alterations)).await??;
-    Ok(items.into_iter().try_for_each(|(_, outcome)| outcome)?)
 }

@@ -1,5 +1,7 @@
 //! The result of `--alter` as rows, one for each configuration.
 
+use std::collections::HashMap;
+
 use serde_json::{Value, json};
 
 use super::changes::Changes;
@@ -9,6 +11,10 @@ use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
 use kt_client::config_def;
 use kt_java::lang::parse_double;
+use kt_ops::plan::configs::Setting;
+
+/// The values before the change by name, as far as they could be read.
+pub type Old = HashMap<String, Setting>;
 
 const CHANGE: Column = table::text("change", "set or deleted");
 
@@ -20,6 +26,11 @@ pub static CONFIGS: Shape = Shape {
         table::text("name", "name of the configuration"),
         CHANGE,
         table::text("value", "its new value, null for passwords"),
+        table::text(
+            "old_value",
+            "the value in effect before, null for passwords or if it cannot be read",
+        )
+        .headed("WAS"),
         table::ERROR,
     ],
 };
@@ -33,6 +44,7 @@ pub static QUOTAS: Shape = Shape {
         table::text("name", "name of the quota or SCRAM mechanism"),
         CHANGE,
         table::number("value", "the new quota"),
+        table::number("old_value", "the quota before").headed("WAS"),
         table::ERROR,
     ],
 };
@@ -41,7 +53,7 @@ pub static QUOTAS: Shape = Shape {
 ///
 /// # Errors
 /// Those of `end`.
-pub fn print(ui: &mut Ui, request: &Request, changes: &Changes, end: CliResult) -> CliResult {
+pub fn print(ui: &mut Ui, request: &Request, changes: &Changes, old: &Old, end: CliResult) -> CliResult {
     let error = match &end {
         Ok(()) => Value::Null,
         Err(CliError::Request(e)) => json!(e.text()),
@@ -64,14 +76,31 @@ pub fn print(ui: &mut Ui, request: &Request, changes: &Changes, end: CliResult) 
                 json!(request.names.first().filter(|name| !name.is_empty())),
             ],
         };
-        let value = match is_quota {
-            true => json!(value.and_then(|v| parse_double(v))),
+        let shown = |value: Option<&str>| match is_quota {
+            true => json!(value.and_then(parse_double)),
             false => json!(value.filter(|_| !config_def::is_password(name))),
         };
-        row.extend([json!(name), json!(change), value, error.clone()]);
+        let (value, old) = (value.map(String::as_str), old.get(name).and_then(Setting::value));
+        row.extend([json!(name), json!(change), shown(value), shown(old), error.clone()]);
         sheet.push(row);
     }
     sheet.print_and_end(ui, end)
+}
+
+/// Says what the values were, beside Kafka's text.
+pub fn note(ui: &mut Ui, changes: &Changes, old: &Old) -> CliResult {
+    for name in changes.added_names().chain(changes.deleted.iter().map(String::as_str)) {
+        let was = match old.get(name).filter(|_| !config_def::is_password(name)) {
+            Some(Setting::Own(value)) => format!("was {value}"),
+            Some(Setting::Inherited(Some(value))) if !value.is_empty() => {
+                format!("was not set, and {value} by default")
+            }
+            Some(Setting::Inherited(_)) => "was not set".to_owned(),
+            Some(Setting::Secret) | None => continue,
+        };
+        ui.note(&format!("{name} {was}"))?;
+    }
+    Ok(())
 }
 
 /// The name of the entity of this type, if the request has one.

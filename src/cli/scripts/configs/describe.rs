@@ -8,10 +8,11 @@ use crate::ui::Format;
 use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::admin::{
-    Admin, ConfigEntry, ConfigSource, DescribeClusterOptions, DescribeConfigsOptions, ListGroupsOptions, ResourceType,
+    Admin, ConfigEntry, DescribeClusterOptions, DescribeConfigsOptions, ListGroupsOptions, ResourceType,
 };
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
+use kt_ops::plan::configs::own_source;
 
 pub const ENTITY_TYPE: Column = table::text("entity_type", "topic, broker, broker-logger, client-metric or group")
     .headed("TYPE")
@@ -217,15 +218,8 @@ pub async fn entries(admin: &Admin, entity_type: EntityType, name: &str, all: bo
     if entity_type == EntityType::Topics && !name.is_empty() {
         validate_topic(name)?;
     }
-    let own_source = match entity_type {
-        EntityType::Topics => Some(ConfigSource::DynamicTopicConfig),
-        EntityType::Brokers if name.is_empty() => Some(ConfigSource::DynamicDefaultBrokerConfig),
-        EntityType::Brokers => Some(ConfigSource::DynamicBrokerConfig),
-        EntityType::ClientMetrics => Some(ConfigSource::DynamicClientMetricsConfig),
-        EntityType::Groups => Some(ConfigSource::DynamicGroupConfig),
-        _ => None,
-    };
     let resources = [resource(entity_type, name)?];
+    let own_source = (entity_type != EntityType::BrokerLoggers).then(|| own_source(&resources[0]));
     let options = DescribeConfigsOptions {
         include_synonyms: true,
         include_documentation: false,

@@ -58,19 +58,19 @@ pub static TOOL: Tool = Tool {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let end = attempt(ui, &line).await;
-    let Err(CliError::Request(e)) = &end else {
-        return end;
-    };
-    let causes: String = e.chain().skip(1).map(|cause| format!("\nCaused by: {cause}")).collect();
-    Err(CliError::failed(format!(
-        "Error while executing config command with args '{}'\n{e}{causes}",
-        line.words.join(" ")
-    )))
+    ui.end_as_in_kafka(end, |_, e| {
+        let CliError::Request(e) = e else { return Err(e) };
+        let causes: String = e.chain().skip(1).map(|cause| format!("\nCaused by: {cause}")).collect();
+        Err(CliError::failed(format!(
+            "Error while executing config command with args '{}'\n{e}{causes}",
+            line.words.join(" ")
+        )))
+    })
 }
 
 async fn attempt(ui: &mut Ui, line: &Line) -> CliResult {
     let p = &line.options;
-    let request = options::check(ui.invocation, p)?;
+    let request = options::check(p)?;
     let target = Target::open_over_controllers(ui, p, Access::change_if(request.is_alter))?;
     let admin = target.admin(ui).await?;
     let end = match request.is_alter {

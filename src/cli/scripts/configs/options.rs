@@ -2,7 +2,7 @@
 
 use std::net::ToSocketAddrs;
 
-use crate::{CliError, CliResult, Invocation, Opt, Parsed};
+use crate::{CliError, CliResult, Opt, Parsed};
 use kt_java::lang::parse_int;
 
 crate::options! {
@@ -158,7 +158,7 @@ impl Request {
 ///
 /// # Errors
 /// Kafka's message for missing or conflicting options.
-pub fn check(invocation: Invocation, p: &Parsed) -> CliResult<Request> {
+pub fn check(p: &Parsed) -> CliResult<Request> {
     let with_help = |text: String| CliError::usage_with_help(text);
     if p.has(opt::ALTER) == p.has(opt::DESCRIBE) {
         return Err(with_help(
@@ -166,7 +166,7 @@ pub fn check(invocation: Invocation, p: &Parsed) -> CliResult<Request> {
         ));
     }
     p.forbid(opt::DESCRIBE, &[opt::ALTER, opt::ADD_CONFIG, opt::DELETE_CONFIG])?;
-    let types = entity_types(invocation, p)?;
+    let types = entity_types(p)?;
     let shortcut = SHORTCUTS.iter().chain(&DEFAULTS).any(|(name, _)| p.has(name));
     let generic = [opt::ENTITY_NAME, opt::ENTITY_TYPE, opt::ENTITY_DEFAULT]
         .iter()
@@ -195,7 +195,7 @@ pub fn check(invocation: Invocation, p: &Parsed) -> CliResult<Request> {
     Ok(request)
 }
 
-fn entity_types(invocation: Invocation, p: &Parsed) -> CliResult<Vec<EntityType>> {
+fn entity_types(p: &Parsed) -> CliResult<Vec<EntityType>> {
     let shortcuts = SHORTCUTS.iter().chain(&DEFAULTS).filter(|(name, _)| p.has(name));
     let names: Vec<&str> = p
         .values(opt::ENTITY_TYPE)
@@ -209,7 +209,7 @@ fn entity_types(invocation: Invocation, p: &Parsed) -> CliResult<Vec<EntityType>
             repeated.join(",")
         )));
     }
-    if invocation == Invocation::Script && !p.has(opt::BOOTSTRAP_SERVER) && !p.has(opt::BOOTSTRAP_CONTROLLER) {
+    if p.lacks(opt::BOOTSTRAP_SERVER) && !p.has(opt::BOOTSTRAP_CONTROLLER) {
         return Err(CliError::illegal_argument(
             "Either --bootstrap-server or --bootstrap-controller must be specified.",
         ));
@@ -342,7 +342,7 @@ mod tests {
     fn read(line: &str) -> Result<Request, String> {
         let words: Vec<String> = line.split(' ').map(String::from).collect();
         let p = parse(opt::TABLE, Invocation::Script, &words).unwrap();
-        check(Invocation::Script, &p).map_err(|e| e.to_string())
+        check(&p).map_err(|e| e.to_string())
     }
 
     #[test]

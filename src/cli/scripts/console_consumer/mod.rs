@@ -84,8 +84,8 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
     let protocol = wanted.props.get("group.protocol");
     let classic = !protocol.is_some_and(|p| p.eq_ignore_ascii_case("consumer"));
-    if ui.invocation == Invocation::Script && classic && wanted.partition.is_none() {
-        ui.print_err(ADVERT)?;
+    if classic && wanted.partition.is_none() {
+        ui.as_in_kafka(|ui| ui.print_err(ADVERT))?;
     }
     let mut session = Session::new(ui, printer, opts, &wanted, timeout);
     let end = match opts.parsed::<i32>(opt::MAX_MESSAGES) {

@@ -4,7 +4,7 @@ use crate::args::key_values::{self, merge};
 use crate::args::opts::OUTPUT;
 use crate::connect::{Access, Choice, ConnectionOptions, Target, properties_file};
 use crate::records::record_format::options as format;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_client::props::Properties;
 use kt_java::hash::hash_map_order;
 
@@ -77,7 +77,7 @@ pub enum Start {
 }
 
 /// Kafka: `ConsoleConsumerOptions.checkRequiredArgs`.
-pub fn check(ui: &Ui, options: &Parsed) -> CliResult {
+pub fn check(_ui: &Ui, options: &Parsed) -> CliResult {
     let refuse = |text: &str| Err(CliError::usage_with_help(text));
     if options.has(opt::TOPIC) == options.has(opt::INCLUDE) {
         return refuse("Exactly one of the following arguments is required: [topic], [include]");
@@ -92,9 +92,7 @@ pub fn check(ui: &Ui, options: &Parsed) -> CliResult {
     } else if options.has(opt::OFFSET) {
         return refuse("The partition is required when offset is specified.");
     }
-    if ui.invocation == Invocation::Script {
-        options.require(&[opt::BOOTSTRAP_SERVER])?;
-    }
+    options.require(&[opt::BOOTSTRAP_SERVER])?;
     let starts = [opt::FROM_BEGINNING, opt::OFFSET, opt::FROM_TIME, opt::UNTIL_TIME];
     options.forbid(opt::LAST, &starts)?;
     options.forbid(opt::FOLLOW, &[opt::STOP_AT_END, opt::UNTIL_TIME])?;

@@ -238,8 +238,8 @@ fn default_formatter(ui: &mut Ui, props: &Properties) -> CliResult<DefaultFormat
         };
         let class = props.get(name).unwrap_or_default();
         let text = format!("Unable to instantiate a deserializer from {class}");
-        ui.log("ERROR", &text, options::DEFAULT_FORMATTER)?;
-        ui.print_err(&exception)?;
+        ui.log_again(&text, options::DEFAULT_FORMATTER)?;
+        ui.print_err(&ui.worded(exception.clone(), format!("{text}: {exception}")))?;
     }
     Ok(DefaultFormatter::new(props))
 }

@@ -11,7 +11,6 @@ use super::options::opt;
 use super::printer::{PrintError, Printer};
 use super::source::{self, Source, Wanted};
 use crate::process::shutdown::{self, ShutdownSignal};
-use crate::ui::error::without_exceptions;
 use crate::{CliError, CliResult, Invocation, Parsed, Ui};
 use kt_client::{ApiError, librdkafka};
 use kt_formats::TopicPartition;
@@ -40,10 +39,7 @@ pub fn unknown_error(ui: &mut Ui, message: &str, class: &str) -> CliResult<CliEr
 
 /// Logs an exception like Kafka. `kt console-consumer` prints only its message.
 fn log_exception(ui: &mut Ui, what: &str, exception: &str) -> CliResult {
-    if ui.invocation == Invocation::Kt {
-        return ui.print_err(without_exceptions(exception));
-    }
-    ui.log("ERROR", what, CLASS)?;
+    ui.log_again(what, CLASS)?;
     ui.print_err(exception)
 }
 
@@ -215,10 +211,7 @@ impl<'a> Session<'a> {
         if self.wanted.is_range() {
             self.incomplete.extend(gap.partitions().iter().cloned());
         }
-        match self.ui.invocation {
-            Invocation::Kt => self.ui.print_err(&gap.to_string()),
-            Invocation::Script => Ok(()),
-        }
+        self.ui.note(&gap.to_string())
     }
 
     /// Reports a record that cannot be decoded. Returns the end that follows, if any.
@@ -290,10 +283,10 @@ async fn idle_until(ui: &mut Ui, at: Option<Instant>) -> CliResult {
 }
 
 fn timed_out(ui: &mut Ui) -> End {
-    let exception = match ui.invocation {
-        Invocation::Script => "org.apache.kafka.common.errors.TimeoutException: null",
-        Invocation::Kt => "no more records within the time of --timeout-ms",
-    };
+    let exception = ui.worded(
+        "org.apache.kafka.common.errors.TimeoutException: null",
+        "no more records within the time of --timeout-ms",
+    );
     match log_exception(ui, TERMINATING, exception) {
         Ok(()) => End::TimedOut,
         Err(e) => End::Fatal(e),

@@ -2,27 +2,10 @@
 
 use std::fmt::Write;
 
-use kt_formats::printable;
+pub use crate::ui::terminal::{escape, escape_invalid};
 
 /// Binary data is cut after this many bytes.
 const BINARY_LIMIT: usize = 64;
-
-/// Escapes control characters, as in JSON, and bytes that are not UTF-8 (`\xff`). Keeps line breaks and tabs.
-pub fn escape(bytes: &[u8]) -> String {
-    printable::text(&escape_invalid(bytes)).into_owned()
-}
-
-/// Escapes only the bytes that are not UTF-8.
-pub fn escape_invalid(bytes: &[u8]) -> String {
-    let mut out = String::with_capacity(bytes.len());
-    for chunk in bytes.utf8_chunks() {
-        out.push_str(chunk.valid());
-        for byte in chunk.invalid() {
-            push(&mut out, format_args!("\\x{byte:02x}"));
-        }
-    }
-    out
-}
 
 /// A key or value: text in full, binary data as its first bytes and its size.
 pub fn field(bytes: &[u8]) -> String {

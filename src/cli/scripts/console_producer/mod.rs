@@ -53,10 +53,10 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let class = opts.value(opt::LINE_READER)?.unwrap_or_default();
     if class != options::LINE_READER && record_format::options::format_of_line_reader(class).is_none() {
         let advice = "Split lines with --reader-property, or convert them for --input-format jsonl.";
-        return Err(CliError::failed(match ui.invocation {
-            Invocation::Script => format!("java.lang.ClassNotFoundException: {class}"),
-            Invocation::Kt => java_class::cannot_run(class, advice),
-        }));
+        return Err(CliError::failed(ui.worded(
+            format!("java.lang.ClassNotFoundException: {class}"),
+            java_class::cannot_run(class, advice),
+        )));
     }
     let topic = opts.value(opt::TOPIC)?.unwrap_or_default().to_string();
     let json = input_is_json(opts)?;
@@ -166,8 +166,8 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let any_failed = sender.any_failed;
     if stop.is_requested() && (is_kt || any_failed) {
         ui.print_err(&shutdown::summary())?;
-    } else if is_kt && let failed @ [_, ..] = &sender.producer.failed_partitions()[..] {
-        ui.print_err(&format!("records are missing in {}", waits::list("partition", failed)))?;
+    } else if let failed @ [_, ..] = &sender.producer.failed_partitions()[..] {
+        ui.note(&format!("records are missing in {}", waits::list("partition", failed)))?;
     }
     if let reordered @ [_, ..] = &sender.producer.reordered_partitions()[..] {
         ui.print_err(&format!(
@@ -346,9 +346,6 @@ impl Sender {
                 failed.error
             )));
         }
-        if ui.invocation == Invocation::Kt {
-            return ui.print_err(&format!("a record was not sent: {}", failed.error.text()));
-        }
         let size = |n: Option<usize>| n.map_or("null".to_string(), |n| format!("{n} bytes"));
         let text = format!(
             "Error when sending message to topic {} with key: {}, value: {} with error:",
@@ -356,12 +353,14 @@ impl Sender {
             size(failed.key_len),
             size(failed.value_len)
         );
-        ui.log(
-            "ERROR",
+        ui.log_again(
             &text,
             "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback",
         )?;
-        ui.print_err(&failed.error.to_string())
+        ui.print_err(&ui.worded(
+            failed.error.to_string(),
+            format!("a record was not sent: {}", failed.error.text()),
+        ))
     }
 
     /// Sends all buffered records and logs those that fail.

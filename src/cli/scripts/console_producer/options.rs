@@ -89,7 +89,7 @@ pub fn check(ui: &mut Ui, options: &Parsed) -> CliResult {
             "Warning: --max-partition-memory-bytes is deprecated and will be removed in Apache Kafka 5.0. Use --batch-size instead."
         )?;
     }
-    if ui.invocation == Invocation::Script || options.has(opt::BOOTSTRAP_SERVER) {
+    if options.lacks(opt::BOOTSTRAP_SERVER) || options.has(opt::BOOTSTRAP_SERVER) {
         validate_bootstrap(options.value(opt::BOOTSTRAP_SERVER)?).map_err(CliError::usage_with_help)?;
     }
     Ok(())

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::options::opt;
 use super::{Service, print};
+use crate::shared::group_tools::list;
 use crate::shared::group_tools::options::parse_names;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
@@ -28,24 +29,17 @@ pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
             Some(list) => types_from(list)?,
             None => Vec::new(),
         };
-        let states = match p.value(opt::STATE)? {
-            Some(list) => states_from(list)?,
-            None => Vec::new(),
-        };
+        let states = list::states(p.value(opt::STATE)?, &STATES)?;
         let listed = service.list_groups(types, states).await;
         listed.map_err(|e| e.in_execution_exception())?
     } else {
         service.all_groups().await?
     };
     if ui.format() == Format::Kafka {
-        if with_type || with_state {
-            print::listings(ui.out(), &listings, with_type, with_state)?;
-        } else {
-            for g in &listings {
-                writeln!(ui.out(), "{}", g.group_id)?;
-            }
-        }
-        return Ok(());
+        return match with_type || with_state {
+            true => Ok(print::listings(ui.out(), &listings, with_type, with_state)?),
+            false => list::print_ids(ui, &listings),
+        };
     }
     let mut sheet = Sheet::new(&GROUPS);
     for g in &listings {
@@ -55,20 +49,16 @@ pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     sheet.print(ui)
 }
 
-/// Kafka's `groupStatesFromString`.
-fn states_from(input: &str) -> CliResult<Vec<GroupState>> {
-    const VALID: [GroupState; 7] = [
-        GroupState::Empty,
-        GroupState::Assigning,
-        GroupState::CompletingRebalance,
-        GroupState::Stable,
-        GroupState::Dead,
-        GroupState::PreparingRebalance,
-        GroupState::Reconciling,
-    ];
-    parse_names(input, &VALID)
-        .map_err(|valid| CliError::usage_with_help(format!("Invalid state list '{input}'. Valid states are: {valid}")))
-}
+/// In the order of Kafka's message.
+const STATES: [GroupState; 7] = [
+    GroupState::Empty,
+    GroupState::Assigning,
+    GroupState::CompletingRebalance,
+    GroupState::Stable,
+    GroupState::Dead,
+    GroupState::PreparingRebalance,
+    GroupState::Reconciling,
+];
 
 /// Kafka's `consumerGroupTypesFromString`.
 fn types_from(input: &str) -> CliResult<Vec<GroupType>> {
@@ -91,13 +81,14 @@ mod tests {
     #[test]
     fn states_and_types_are_case_insensitive() {
         assert_eq!(
-            states_from("stable, EMPTY").unwrap(),
+            list::states(Some("stable, EMPTY"), &STATES).unwrap(),
             [GroupState::Stable, GroupState::Empty]
         );
         assert_eq!(types_from("Classic,,").unwrap(), [GroupType::Classic]);
-        assert!(states_from(",").unwrap().is_empty());
+        assert!(list::states(Some(","), &STATES).unwrap().is_empty());
         assert!(
-            message(states_from("stable,,empty")).starts_with("Invalid state list 'stable,,empty'. Valid states are: ")
+            message(list::states(Some("stable,,empty"), &STATES))
+                .starts_with("Invalid state list 'stable,,empty'. Valid states are: ")
         );
         assert_eq!(
             message(types_from("share")),

@@ -12,13 +12,14 @@ mod reset;
 
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::group_tools::groups::Kind;
+use crate::shared::group_tools::options::Action;
 use crate::shared::group_tools::reset::RESET;
-use crate::shared::group_tools::{Service, deletion, print_failure};
+use crate::shared::group_tools::{self, Service, delete_groups, deletion};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Tool, Ui};
 use kt_java::re2;
-use options::{Action, opt};
+use options::opt;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-consumer-groups",
@@ -44,7 +45,7 @@ pub static TOOL: Tool = Tool {
         &describe::MEMBERS,
         &describe::STATES,
         &RESET,
-        &delete::DELETED,
+        &delete_groups::DELETED,
         &deletion::DELETED_OFFSETS,
         &VALIDATED,
     ],
@@ -70,29 +71,17 @@ static VALIDATED: Shape = Shape {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    let action = options::check(ui, p)?;
-    if action == Action::ValidateRegex {
+    let Some(action) = options::check(ui, p)? else {
         return validate_regex(ui, p);
-    }
-    let end = async {
-        let service = Service::connect(ui, p, Kind::Consumer).await?;
-        match action {
-            Action::List => list::run(ui, &service).await,
-            Action::Describe => describe::run(ui, &service).await,
-            Action::Delete => delete::delete_groups(ui, &service).await,
-            Action::Reset => reset::run(ui, &service).await,
-            Action::DeleteOffsets => delete::offsets(ui, &service).await,
-            Action::ValidateRegex => Ok(()),
-        }
-    }
-    .await;
-    match end {
-        Err(CliError::Exception(e) | CliError::Request(e)) => {
-            print_failure(ui, Kind::Consumer, p, &e)?;
-            Err(CliError::reported_with_exit_zero())
-        }
-        other => other,
-    }
+    };
+    group_tools::run(ui, p, Kind::Consumer, async |ui, service| match action {
+        Action::List => list::run(ui, service).await,
+        Action::Describe => describe::run(ui, service).await,
+        Action::Delete => delete::groups(ui, service).await,
+        Action::Reset => reset::run(ui, service).await,
+        Action::DeleteOffsets => delete::offsets(ui, service).await,
+    })
+    .await
 }
 
 fn validate_regex(ui: &mut Ui, p: &Parsed) -> CliResult {

@@ -1,9 +1,9 @@
 //! The options of `kafka-consumer-groups.sh` and their valid combinations (Kafka: `ConsumerGroupCommandOptions`).
 
 use crate::shared::group_tools::options::{
-    check_available, check_describe, check_extensions, check_scenarios, opt as common,
+    self as shared, AVAILABLE_IF, Action, check_available, check_describe, check_scenarios, opt as common,
 };
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
 
 crate::options! {
     ALL_GROUPS = Opt::flag("all-groups").help("Act on every consumer group."),
@@ -48,58 +48,21 @@ crate::options! {
     UNDO_FILE = *common::UNDO_FILE,
 }
 
-/// The action to perform.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Action {
-    List,
-    Describe,
-    Delete,
-    Reset,
-    DeleteOffsets,
-    ValidateRegex,
-}
-
-const ACTIONS: &[(&Opt, Action)] = &[
-    (opt::LIST, Action::List),
-    (opt::DESCRIBE, Action::Describe),
-    (opt::DELETE, Action::Delete),
-    (opt::RESET_OFFSETS, Action::Reset),
-    (opt::DELETE_OFFSETS, Action::DeleteOffsets),
-    (opt::VALIDATE_REGEX, Action::ValidateRegex),
-];
-
-/// Options that require one of those listed after them. jopt-simple itself checks this.
-const AVAILABLE_IF: &[(&Opt, &[&Opt])] = &[
-    (opt::MEMBERS, &[opt::DESCRIBE]),
-    (opt::VERBOSE, &[opt::DESCRIBE]),
-    (opt::OFFSETS, &[opt::DESCRIBE]),
-    (opt::STATE, &[opt::DESCRIBE, opt::LIST]),
-    (opt::TYPE, &[opt::LIST]),
-];
-
-/// Checks the combination of options in Kafka's order.
+/// Checks the combination of options in Kafka's order. Returns `None` for `--validate-regex`.
 ///
 /// # Errors
 /// Kafka's messages, followed by the help where Kafka prints it.
-pub(super) fn check(ui: &mut Ui, p: &Parsed) -> CliResult<Action> {
-    check_available(p, AVAILABLE_IF)?;
+pub(super) fn check(ui: &mut Ui, p: &Parsed) -> CliResult<Option<Action>> {
+    check_available(p, &AVAILABLE_IF)?;
     let usage = |m: String| CliError::usage_with_help(m);
-    if !p.has(opt::VALIDATE_REGEX) && ui.invocation == Invocation::Script {
+    if !p.has(opt::VALIDATE_REGEX) {
         p.require(&[opt::BOOTSTRAP_SERVER])?;
     }
     if p.has(opt::DESCRIBE) {
         check_describe(p)?;
     }
-    let no_group = !p.has(opt::GROUP) && !p.has(opt::ALL_GROUPS);
-    let takes_group = |action: &Opt| {
-        usage(format!(
-            "Option [{action}] takes one of these options: [all-groups], [group]"
-        ))
-    };
     if p.has(opt::DELETE) {
-        if no_group {
-            return Err(takes_group(opt::DELETE));
-        }
+        shared::require_groups(p, opt::DELETE)?;
         if p.has(opt::TOPIC) {
             let text = "The consumer does not support topic-specific offset deletion from a consumer group.";
             return Err(usage(text.to_string()));
@@ -111,40 +74,24 @@ pub(super) fn check(ui: &mut Ui, p: &Parsed) -> CliResult<Action> {
         ));
     }
     if p.has(opt::RESET_OFFSETS) {
-        if p.has(opt::DRY_RUN) && p.has(opt::EXECUTE) {
-            return Err(usage(
-                "Option [reset-offsets] only accepts one of [execute] and [dry-run]".to_string(),
-            ));
-        }
-        if !p.has(opt::DRY_RUN) && !p.has(opt::EXECUTE) {
+        if !shared::check_dry_run(p)? {
             ui.print_err(NO_EXECUTE)?;
         }
-        if no_group {
-            return Err(takes_group(opt::RESET_OFFSETS));
-        }
+        shared::require_groups(p, opt::RESET_OFFSETS)?;
         check_scenarios(p)?;
     }
-    p.forbid(opt::GROUP, &[opt::ALL_GROUPS])?;
-    p.forbid(opt::GROUP, &[opt::LIST])?;
-    p.forbid(opt::TOPIC, &[opt::LIST, opt::DESCRIBE])?;
-    check_extensions(p, &[opt::LIST, opt::VALIDATE_REGEX])?;
-    action(p)
+    let topic = (opt::TOPIC, &[opt::LIST, opt::DESCRIBE][..]);
+    let action = shared::action(p, topic, &[opt::LIST, opt::VALIDATE_REGEX])?;
+    if super::TOOL.verbs.iter().filter(|verb| p.has(verb)).count() != 1 {
+        let all: Vec<String> = super::TOOL.verbs.iter().map(|verb| format!("--{verb}")).collect();
+        return Err(usage(format!(
+            "Command must include exactly one action: {}",
+            all.join(", ")
+        )));
+    }
+    Ok(action)
 }
 
 const NO_EXECUTE: &str = "WARN: No action will be performed as the --execute option is missing. In version 5.0, this \
      command will require either --dry-run or --execute to be specified. You should add the --dry-run option \
      explicitly if you are scripting this command and want to keep the current default behavior without prompting.";
-
-fn action(p: &Parsed) -> CliResult<Action> {
-    let mut given = ACTIONS.iter().filter(|(name, _)| p.has(name));
-    match (given.next(), given.next()) {
-        (Some((_, action)), None) => Ok(*action),
-        _ => {
-            let all: Vec<String> = ACTIONS.iter().map(|(name, _)| format!("--{name}")).collect();
-            let all = all.join(", ");
-            Err(CliError::usage_with_help(format!(
-                "Command must include exactly one action: {all}"
-            )))
-        }
-    }
-}

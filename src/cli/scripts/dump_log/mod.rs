@@ -191,9 +191,7 @@ impl Dump<'_> {
             ".txnindex" => self.txn_index(&file, &file_name),
             _ => {
                 self.report.note_failure();
-                if self.ui.invocation == Invocation::Kt && !path.exists() {
-                    return self.print_err(&format!("{file}: no such file or directory"));
-                }
+
                 self.print_err(&format!("Ignoring unknown file {file}"))
             }
         }

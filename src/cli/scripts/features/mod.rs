@@ -10,7 +10,7 @@ use crate::dispatch::tool::{Grammar, Line, Purpose};
 use crate::shared::feature_levels;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Tool, Ui};
+use crate::{CliError, CliResult, Tool, Ui};
 use kt_client::admin::{Admin, FeatureMetadata};
 use kt_formats::features::{METADATA_VERSION, MetadataVersion};
 use options::{PROGRAM, dependencies, describe, mapping, opt};
@@ -70,8 +70,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
     let access = Access::change_if(invoked.command != "describe");
     let target = Target::open_over_controllers(ui, &invoked.connection, access)?;
-    let no_servers = !invoked.global.has(opt::BOOTSTRAP_SERVER) && !invoked.global.has(opt::BOOTSTRAP_CONTROLLER);
-    if no_servers && ui.invocation == Invocation::Script {
+    if invoked.global.lacks(opt::BOOTSTRAP_SERVER) && invoked.global.lacks(opt::BOOTSTRAP_CONTROLLER) {
         let text = "You must specify either --bootstrap-controller or --bootstrap-server.";
         return Err(PROGRAM.refuse(ui, text)?);
     }

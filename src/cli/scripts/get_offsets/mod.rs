@@ -76,23 +76,19 @@ static OFFSETS: Shape = Shape {
 };
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    match offsets(ui, &line.options).await {
-        end if ui.invocation == Invocation::Kt => end,
-        Err(CliError::Exception(e) | CliError::Request(e)) => {
-            Err(CliError::failed(format!("Error occurred: {}", e.text())))
-        }
-        Err(CliError::Failed { message, script_exit }) => Err(CliError::Failed {
+    let end = offsets(ui, &line.options).await;
+    ui.end_as_in_kafka(end, |_, e| match e {
+        CliError::Exception(e) | CliError::Request(e) => Err(CliError::failed(format!("Error occurred: {}", e.text()))),
+        CliError::Failed { message, script_exit } => Err(CliError::Failed {
             message: format!("Error occurred: {message}"),
             script_exit,
         }),
-        other => other,
-    }
+        other => Err(other),
+    })
 }
 
 async fn offsets(ui: &mut Ui, p: &Parsed) -> CliResult {
-    if ui.invocation == Invocation::Script {
-        p.require(&[opt::BOOTSTRAP_SERVER])?;
-    }
+    p.require(&[opt::BOOTSTRAP_SERVER])?;
     if p.has(opt::BOOTSTRAP_SERVER) {
         validate_bootstrap(p.value(opt::BOOTSTRAP_SERVER)?).map_err(CliError::usage_with_help)?;
     }
@@ -118,10 +114,10 @@ async fn offsets(ui: &mut Ui, p: &Parsed) -> CliResult {
         }
     };
     if partitions.is_empty() {
-        return Err(CliError::failed(match ui.invocation {
-            Invocation::Script => "Could not match any topic-partitions with the specified filters",
-            Invocation::Kt => "there is no such topic or partition",
-        }));
+        return Err(CliError::failed(ui.worded(
+            "Could not match any topic-partitions with the specified filters",
+            "there is no such topic or partition",
+        )));
     }
     let lookups: Vec<_> = partitions.into_iter().map(|tp| (tp, spec)).collect();
     let items = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;

@@ -89,10 +89,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
     let Some(options) = SPEC.parse(&words)? else {
         help::write(ui.out(), line.tool, invocation)?;
-        return match invocation {
-            Invocation::Script => Err(CliError::Exit(1)),
-            Invocation::Kt => Ok(()),
-        };
+        return Err(CliError::Exit(ui.worded(1, 0)));
     };
     let path = Path::new(options.value(opt::SNAPSHOT).unwrap_or_default());
     // A file can be read while a broker appends to it, but Kafka's shell refuses.
@@ -106,8 +103,8 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         rejected += u64::from(matches!(finding, Finding::Rejected { .. }));
         report(ui, finding)
     })?;
-    if rejected > 0 && invocation == Invocation::Kt {
-        ui.print_err(&format!(
+    if rejected > 0 {
+        ui.note(&format!(
             "{rejected} records refer to metadata that is not in this file; it may be in earlier segments"
         ))?;
     }
@@ -169,32 +166,29 @@ fn lock(file: &Path) -> CliResult<Option<DirLock>> {
 /// Reports what Kafka's shell logs. `kt` only reports damage.
 fn report(ui: &mut Ui, finding: Finding) -> CliResult {
     const READER: &str = "org.apache.kafka.metadata.util.SnapshotFileReader";
-    let is_script = ui.invocation == Invocation::Script;
     match finding {
         Finding::Damaged { position } => {
             ui.print_err(&format!("the checksum of the batch at position {position} is wrong"))
         }
-        Finding::Control { kind, offset } if is_script => {
-            let text = format!("Ignoring control record with type {} at offset {offset}", kind.name());
-            ui.log("ERROR", &text, READER)
-        }
-        Finding::Unreadable { offset, why } if is_script => {
-            ui.log(
-                "ERROR",
-                &format!("unable to read metadata record at offset {offset}"),
-                READER,
-            )?;
-            ui.print_err(&why)
-        }
+        Finding::Control { kind, offset } => ui.log_again(
+            &format!("Ignoring control record with type {} at offset {offset}", kind.name()),
+            READER,
+        ),
         Finding::Unreadable { offset, why } => {
-            ui.print_err(&format!("cannot read the record at offset {offset}: {why}"))
+            ui.report(&format!("cannot read the record at offset {offset}: {why}"), |ui| {
+                ui.log(
+                    "ERROR",
+                    &format!("unable to read metadata record at offset {offset}"),
+                    READER,
+                )?;
+                ui.print_err(&why)
+            })
         }
-        Finding::Rejected { offset, why } if is_script => {
+        Finding::Rejected { offset, why } => ui.as_in_kafka(|ui| {
             let text = format!("Encountered shell fault: Error loading metadata log record from offset {offset}");
             ui.log("ERROR", &text, "org.apache.kafka.server.fault.LoggingFaultHandler")?;
             ui.print_err(&why)
-        }
-        Finding::Control { .. } | Finding::Rejected { .. } => Ok(()),
+        }),
     }
 }
 

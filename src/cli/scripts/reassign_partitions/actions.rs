@@ -14,11 +14,10 @@ use crate::shared::plan_file;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Opt, Parsed, Ui};
-use kt_client::ApiError;
-use kt_client::admin::{Admin, DescribeClusterOptions, TopicPartitionReplica};
+use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_formats::TopicPartition;
-use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
+use kt_ops::plan::replicas;
 
 pub(super) static REASSIGNMENTS: Shape = Shape {
     action: "--list",
@@ -104,48 +103,6 @@ async fn list(ui: &mut Ui, admin: &Admin) -> CliResult {
     Ok(())
 }
 
-/// The replicas of all partitions of the topics.
-pub(super) async fn replicas_of_topics(
-    admin: &Admin,
-    topics: &[String],
-) -> CliResult<BTreeMap<TopicPartition, Vec<i32>>> {
-    let mut all = BTreeMap::new();
-    for (name, description) in admin.describe_topics(topics, false).await {
-        let description = description.map_err(|e| match e.code {
-            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => ApiError::with_text(e.code, format!("Topic {name} not found.")),
-            _ => e,
-        })?;
-        for p in description.partitions {
-            all.insert(
-                TopicPartition::new(name.as_str(), p.partition),
-                p.replicas.iter().map(|n| n.id).collect(),
-            );
-        }
-    }
-    Ok(all)
-}
-
-/// The current log directories of the replicas on `live` brokers. Asking a dead one takes until the timeout.
-pub(super) async fn current_log_dirs(
-    admin: &Admin,
-    live: &BTreeSet<i32>,
-    partitions: &BTreeMap<TopicPartition, Vec<i32>>,
-) -> CliResult<BTreeMap<ReplicaKey, String>> {
-    let replicas: Vec<TopicPartitionReplica> = partitions
-        .iter()
-        .flat_map(|(tp, brokers)| brokers.iter().map(move |b| plan::replica(*b, tp)))
-        .filter(|replica| live.contains(&replica.broker_id))
-        .collect();
-    let mut dirs = BTreeMap::new();
-    for (r, info) in admin.describe_replica_log_dirs(&replicas).await {
-        // The log directory of a replica that is missing here is printed as "any".
-        if let Some(dir) = info.ok().and_then(|i| i.current_log_dir) {
-            dirs.insert((r.broker_id, r.partition), dir);
-        }
-    }
-    Ok(dirs)
-}
-
 /// The first columns of a row: a partition, its replicas and their log directories.
 pub(super) fn assignment(tp: &TopicPartition, replicas: &[i32], dirs: &BTreeMap<ReplicaKey, String>) -> Vec<Value> {
     let dir = |broker: &i32| dirs.get(&(*broker, tp.clone())).map_or(plan::ANY, String::as_str);
@@ -160,7 +117,7 @@ async fn generate(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult {
         .into_iter()
         .collect();
     let topics = plan::parse_topics(&text)?;
-    let current = replicas_of_topics(admin, &topics).await?;
+    let current = replicas::assignment(admin, &topics).await?;
     let with_racks = !opts.has(opt::DISABLE_RACK_AWARE);
     let nodes = admin.describe_cluster(DescribeClusterOptions::default()).await?.nodes;
     let live = nodes.iter().map(|n| n.id).collect();
@@ -192,7 +149,7 @@ async fn generate(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult {
         let placed = place_replicas(&targets, partitions.len(), factor, &mut rand::rng())?;
         proposed.extend(partitions.iter().zip(placed).map(|(tp, r)| ((*tp).clone(), r)));
     }
-    let dirs = current_log_dirs(admin, &live, &current).await?;
+    let dirs = replicas::log_dirs(admin, &live, &current).await;
     if ui.wants_data() {
         let mut sheet = Sheet::new(&GENERATED);
         for (tp, replicas) in &current {

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use super::actions::{assignment, current_log_dirs, read_plan, replicas_of_topics};
+use super::actions::{assignment, read_plan};
 use super::options::opt;
 use super::plan::{self, Plan, joined};
-use super::{command_failed, terse, throttle};
+use super::{command_failed, terse};
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliResult, Parsed, Ui};
 use kt_client::ApiError;
@@ -16,6 +16,8 @@ use kt_client::admin::{Admin, DescribeClusterOptions, PartitionReassignment, Top
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
+use kt_ops::plan::replicas::{self, Reassign};
+use kt_ops::plan::throttles;
 
 pub(super) static EXECUTED: Shape = Shape {
     action: "--execute",
@@ -55,7 +57,7 @@ pub(super) async fn run(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult 
         return Err(command_failed(format!("Unknown broker id {unknown}")));
     }
     let now = current_replicas(admin, &plan).await?;
-    let dirs = current_log_dirs(admin, &known, &now).await?;
+    let dirs = replicas::log_dirs(admin, &known, &now).await;
     if !ui.wants_data() {
         writeln!(
             ui.out(),
@@ -86,7 +88,7 @@ pub(super) async fn run(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult 
 
 async fn current_replicas(admin: &Admin, plan: &Plan) -> CliResult<BTreeMap<TopicPartition, Vec<i32>>> {
     let topics: Vec<String> = plan.topics().into_iter().map(str::to_string).collect();
-    let mut now = replicas_of_topics(admin, &topics).await?;
+    let mut now = replicas::assignment(admin, &topics).await?;
     let planned: BTreeSet<&TopicPartition> = plan.partitions.iter().map(|(tp, _)| tp).collect();
     now.retain(|tp, _| planned.contains(tp));
     let missing: Vec<_> = planned.into_iter().filter(|tp| !now.contains_key(tp)).collect();
@@ -113,14 +115,15 @@ async fn set_throttles(
     ui.print_notice(text)?;
     if between_brokers >= 0 {
         let moves = plan::moves(current, &plan.partitions, now);
-        throttle::set_for_moves(admin, &moves, between_brokers).await?;
+        throttles::on_topics(&moves).apply_all(admin).await?;
+        throttles::on_brokers(&moves, between_brokers).apply_all(admin).await?;
         ui.print_notice(&format!(
             "The inter-broker throttle limit was set to {between_brokers} B/s"
         ))?;
     }
     if between_dirs >= 0 {
         let brokers: BTreeSet<i32> = plan.log_dirs.keys().map(|(b, _)| *b).collect();
-        throttle::set_for_dirs(admin, &brokers, between_dirs).await?;
+        throttles::on_dirs(&brokers, between_dirs).apply_all(admin).await?;
         ui.print_notice(&format!(
             "The replica-alter-dir throttle limit was set to {between_dirs} B/s"
         ))?;
@@ -150,13 +153,14 @@ pub(super) async fn alter(
     targets: &[(TopicPartition, Option<Vec<i32>>)],
     allow_factor_change: bool,
 ) -> Failures {
-    match admin
-        .alter_partition_reassignments_with(targets, allow_factor_change)
-        .await
-    {
-        Ok(answers) => answers.into_iter().filter_map(|(tp, r)| Some((tp, r.err()?))).collect(),
-        Err(e) => targets.iter().map(|(tp, _)| (tp.clone(), e.clone())).collect(),
-    }
+    let changes = targets.iter().cloned().map(|(partition, replicas)| Reassign {
+        partition,
+        replicas,
+        may_change_factor: allow_factor_change,
+    });
+    let done = kt_ops::plan::Plan::of(changes).apply(admin).await.into_iter();
+    done.filter_map(|(change, result)| Some((change.partition, result.err()?)))
+        .collect()
 }
 
 fn announce(ui: &mut Ui, plan: &Plan, failed: &Failures) -> CliResult {

@@ -11,7 +11,6 @@ mod verify;
 
 use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose, Tool};
-use crate::ui::Format;
 use crate::{CliError, CliResult, Parsed, Ui, runs};
 use options::opt;
 
@@ -53,24 +52,15 @@ fn operation_failed(message: impl Into<String>) -> CliError {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let opts = &line.options;
     let action = options::action(ui, opts)?;
-    let exception = match act(ui, opts, action).await {
-        Err(CliError::Exception(e)) => e,
-        Err(CliError::Request(e)) => e.in_execution_exception(),
-        other => return other,
-    };
-    if ui.format() != Format::Kafka {
-        return Err(CliError::failed(exception.text()));
-    }
-    if exception.exception_class() == TERSE_EXCEPTION {
-        writeln!(ui.out(), "{}", exception.text())?;
-    } else {
-        writeln!(ui.out(), "Error: {}", exception.text())?;
-        for (i, e) in exception.chain().enumerate() {
-            writeln!(ui.out(), "{}{e}", if i == 0 { "" } else { "Caused by: " })?;
+    let end = act(ui, opts, action).await;
+    ui.end_as_in_kafka(end, |ui, e| match e {
+        CliError::Exception(e) if e.exception_class() == TERSE_EXCEPTION => {
+            ui.print_problem(e.text()).and(Err(CliError::reported()))
         }
-        writeln!(ui.out())?;
-    }
-    Err(CliError::reported())
+        CliError::Exception(e) => ui.print_trace("Error", &e),
+        CliError::Request(e) => ui.print_trace("Error", &e.in_execution_exception()),
+        other => Err(other),
+    })
 }
 
 async fn act(ui: &mut Ui, opts: &Parsed, action: options::Action) -> CliResult {

@@ -1,7 +1,7 @@
 //! The options of `kafka-reassign-partitions.sh`, and the actions they can be used with.
 
 use crate::args::opts;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
 
 crate::options! {
     ADDITIONAL = Opt::flag("additional").help("With --execute: allow this while other reassignments are in progress. Can also change their throttle."),
@@ -98,7 +98,7 @@ const RULES: &[Rule] = &[
 ///
 /// # Errors
 /// Not exactly one action, missing or conflicting servers, a missing option, or one that does not fit the action.
-pub fn action(ui: &Ui, options: &Parsed) -> CliResult<Action> {
+pub fn action(_ui: &Ui, options: &Parsed) -> CliResult<Action> {
     let refuse = |text: String| Err(CliError::usage_with_help(text));
     let given: Vec<&Rule> = RULES.iter().filter(|r| options.has(r.name)).collect();
     let [rule] = given.as_slice() else {
@@ -112,7 +112,7 @@ pub fn action(ui: &Ui, options: &Parsed) -> CliResult<Action> {
         (true, true) => {
             return refuse("Please don't specify both --bootstrap-server and --bootstrap-controller".into());
         }
-        (false, false) if ui.invocation == Invocation::Script => {
+        (false, false) if options.lacks(opt::BOOTSTRAP_SERVER) => {
             return refuse("Please specify either --bootstrap-server or --bootstrap-controller".into());
         }
         _ => {}

@@ -1,18 +1,19 @@
-//! Parses and formats the JSON of plans and topic lists, and determines the throttles of a plan. Makes no requests.
+//! Parses and formats the JSON of plans and topic lists. Makes no requests.
 
 use super::{command_failed, operation_failed};
 use crate::{CliError, CliResult};
 use kt_client::ApiError;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use indexmap::IndexSet;
 use serde_json::{Value, json};
 
 use crate::shared::json_value::{array, field, integer, list, missing, object, string};
-use kt_client::admin::{PartitionReassignment, TopicPartitionReplica};
+use kt_client::admin::TopicPartitionReplica;
 use kt_formats::TopicPartition;
 use kt_java::hash::{duplicates, hash_map_order};
 use kt_java::jackson;
+pub use kt_ops::plan::throttles::{Move, moves, topic_throttles};
 
 /// A plan: the new replicas of each partition, and their log directories if given.
 #[derive(Debug, Default)]
@@ -225,60 +226,10 @@ fn items<'a>(value: &'a Value, name: &str) -> CliResult<&'a [Value]> {
     value.get(name).map_or(Ok(&[]), array)
 }
 
-/// The brokers that a partition moves from and to.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Move {
-    pub sources: BTreeSet<i32>,
-    pub destinations: BTreeSet<i32>,
-}
-
-/// Combines the ongoing moves and the new ones (Kafka: `calculateProposedMoveMap`).
-pub fn moves(
-    current: &[(TopicPartition, PartitionReassignment)],
-    proposed: &[(TopicPartition, Vec<i32>)],
-    now: &BTreeMap<TopicPartition, Vec<i32>>,
-) -> BTreeMap<TopicPartition, Move> {
-    let mut all: BTreeMap<TopicPartition, Move> = BTreeMap::new();
-    for (tp, r) in current {
-        let destinations: BTreeSet<i32> = r.adding_replicas.iter().copied().collect();
-        let sources = r
-            .replicas
-            .iter()
-            .copied()
-            .filter(|b| !destinations.contains(b))
-            .collect();
-        all.insert(tp.clone(), Move { sources, destinations });
-    }
-    for (tp, replicas) in proposed {
-        let sources: BTreeSet<i32> = match all.get(tp) {
-            Some(m) => m.sources.clone(),
-            None => now.get(tp).into_iter().flatten().copied().collect(),
-        };
-        let destinations = replicas.iter().copied().filter(|b| !sources.contains(b)).collect();
-        all.insert(tp.clone(), Move { sources, destinations });
-    }
-    all
-}
-
-/// The `leader.replication.throttled.replicas` and `follower.replication.throttled.replicas` of each topic that moves.
-pub fn topic_throttles(moves: &BTreeMap<TopicPartition, Move>) -> BTreeMap<&str, (String, String)> {
-    let mut all: BTreeMap<&str, (BTreeSet<String>, BTreeSet<String>)> = BTreeMap::new();
-    for (tp, m) in moves {
-        let (leaders, followers) = all.entry(&tp.topic).or_default();
-        leaders.extend(m.sources.iter().map(|b| format!("{}:{b}", tp.partition)));
-        followers.extend(
-            m.destinations
-                .difference(&m.sources)
-                .map(|b| format!("{}:{b}", tp.partition)),
-        );
-    }
-    all.into_iter()
-        .map(|(t, (l, f))| (t, (joined(l, ","), joined(f, ","))))
-        .collect()
-}
-
 #[cfg(test)]
 mod tests {
+    
+
     use super::*;
 
     fn text(r: CliResult<Plan>) -> String {

@@ -89,16 +89,17 @@ const CLASS: &str = "org.apache.kafka.tools.ReplicaVerificationTool";
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    if ui.invocation == Invocation::Script {
+    ui.as_in_kafka(|ui| {
         let text = "This tool is deprecated and may be removed in a future major release.";
         ui.log("WARN", text, CLASS)?;
         p.require(&[opt::BROKER_LIST])?;
-        validate_bootstrap(p.value(opt::BROKER_LIST)?).map_err(CliError::usage_with_help)?;
-    }
-    match verify(ui, p).await {
-        Err(CliError::Request(e)) if ui.invocation == Invocation::Script => Err(e.in_execution_exception().into()),
-        other => other,
-    }
+        validate_bootstrap(p.value(opt::BROKER_LIST)?).map_err(CliError::usage_with_help)
+    })?;
+    let end = verify(ui, p).await;
+    ui.end_as_in_kafka(end, |_, e| match e {
+        CliError::Request(e) => Err(e.in_execution_exception().into()),
+        other => Err(other),
+    })
 }
 
 async fn verify(ui: &mut Ui, p: &Parsed) -> CliResult {
@@ -153,12 +154,11 @@ async fn topics(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<TopicDe
         let described = admin.describe_topics(&names, false).await.into_iter();
         return Ok(described.map(|(_, topic)| topic).collect::<Result<_, _>>()?);
     }
-    if ui.invocation == Invocation::Kt {
-        return Err(CliError::failed(format!("no topic matches --topics-include {regex}")));
-    }
     let text =
         "No topics found. [topics-include] if specified, is either filtering out all topics or there is no topic.";
-    ui.log("ERROR", text, CLASS)?;
+    ui.report(&format!("no topic matches --topics-include {regex}"), |ui| {
+        ui.log("ERROR", text, CLASS)
+    })?;
     Err(CliError::reported())
 }
 

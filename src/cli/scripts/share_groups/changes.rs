@@ -7,23 +7,21 @@ use serde_json::json;
 use super::options::opt;
 use super::print;
 use crate::scripts::consumer_groups::print::new_offsets;
+use crate::shared::group_tools::delete_groups::{self, Deleted};
+use crate::shared::group_tools::groups::Kind;
 use crate::shared::group_tools::partitions::{check_partitions, partitions_of_topics};
-use crate::shared::group_tools::reset::{NewOffsets, failed_commit, print_all};
+use crate::shared::group_tools::reset::{NewOffsets, commit, print_all};
 use crate::shared::group_tools::scenario::{self, Scope};
 use crate::shared::group_tools::{Service, first_error, print_error};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
-use kt_client::admin::{GroupListing, GroupState};
+use kt_client::admin::GroupState;
 use kt_client::{AdminError, ApiError};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
-
-pub(super) static DELETED: Shape = Shape {
-    action: "--delete",
-    columns: &[table::text("group", "id of the group"), table::ERROR],
-};
+use kt_ops::plan::{self, groups::DeleteShareOffsets};
 
 pub(super) static DELETED_OFFSETS: Shape = Shape {
     action: "--delete-offsets",
@@ -33,8 +31,6 @@ pub(super) static DELETED_OFFSETS: Shape = Shape {
         table::ERROR,
     ],
 };
-
-type Deleted = Vec<(String, Result<(), AdminError>)>;
 
 /// Deletes groups. If one cannot be deleted, still deletes the others.
 pub(super) async fn delete_groups(ui: &mut Ui, service: &Service<'_>) -> CliResult {
@@ -47,77 +43,11 @@ pub(super) async fn delete_groups(ui: &mut Ui, service: &Service<'_>) -> CliResu
         true => known.iter().map(|g| g.group_id.clone()).collect(),
         false => service.named_groups(),
     };
-    let (bad, good): (Vec<_>, Vec<_>) = wanted
-        .into_iter()
-        .map(|group| {
-            let error = why_not_deletable(&group, &known);
-            (group, error)
-        })
-        .partition(|(_, error)| error.is_some());
-    let mut failed: Deleted = bad.into_iter().filter_map(|(g, e)| Some((g, Err(e?)))).collect();
-    let good: Vec<String> = good.into_iter().map(|(group, _)| group).collect();
-    let (deleted, more): (Deleted, Deleted) = match good.is_empty() {
-        true => (Vec::new(), Vec::new()),
-        false => service
-            .admin
-            .delete_share_groups(&good)
-            .await
-            .into_iter()
-            .partition(|(_, r)| r.is_ok()),
-    };
-    failed.extend(more);
-    let (deleted, failed) = (hash_map_order(deleted, |(g, _)| g), hash_map_order(failed, |(g, _)| g));
-    if ui.format() == Format::Kafka {
-        print_deleted(ui, &deleted, &failed)?;
-    } else {
-        let mut sheet = Sheet::new(&DELETED);
-        for (group, result) in deleted.iter().chain(&failed) {
-            sheet.push(vec![json!(group), json!(result.as_ref().err().map(ApiError::text))]);
-        }
-        sheet.print(ui)?;
-    }
-    match failed.is_empty() {
-        true => Ok(()),
-        false => Err(CliError::reported_with_exit_zero()),
-    }
-}
-
-/// Kafka's checks before it sends the request.
-fn why_not_deletable(group: &str, known: &[GroupListing]) -> Option<ApiError> {
-    let Some(listing) = known.iter().find(|g| g.group_id == group) else {
-        let text = format!("Group '{group}' is not a share group.");
-        return Some(ApiError::with_class("java.lang.IllegalArgumentException", text));
-    };
-    match listing.state {
-        None | Some(GroupState::Empty) => None,
-        Some(GroupState::Dead) => {
-            let text = format!("Share group '{group}' group state is DEAD.");
-            Some(ApiError::with_class("java.lang.IllegalStateException", text))
-        }
-        Some(_) => {
-            let text = format!("Share group '{group}' is not EMPTY.");
-            Some(ApiError::with_text(ErrorCode::NON_EMPTY_GROUP, text))
-        }
-    }
-}
-
-fn print_deleted(ui: &mut Ui, deleted: &Deleted, failed: &Deleted) -> CliResult {
-    let names: Vec<String> = deleted.iter().map(|(g, _)| format!("'{g}'")).collect();
-    let names = names.join(", ");
-    if failed.is_empty() {
-        writeln!(ui.out(), "Deletion of requested share groups ({names}) was successful.")?;
-        return Ok(());
-    }
-    print_error(ui, "Deletion of some share groups failed:")?;
-    for (group, result) in failed {
-        if let Err(e) = result {
-            writeln!(ui.out(), "* Group '{group}' could not be deleted due to: {e}")?;
-        }
-    }
-    if !names.is_empty() {
-        writeln!(ui.out(), "\nThese share groups were deleted successfully: {names}")?;
-    }
-    Ok(())
+    let (passed, refused) = delete_groups::check(Kind::Share, wanted, &known);
+    let done = delete_groups::delete(service, passed).await.into_iter();
+    let (deleted, failed): (Deleted, Deleted) = refused.into_iter().chain(done).partition(|(_, r)| r.is_ok());
+    let items = [hash_map_order(deleted, |(g, _)| g), hash_map_order(failed, |(g, _)| g)];
+    delete_groups::print(ui, Kind::Share, &items.concat())
 }
 
 /// Shows or sets new start offsets of a group without members. Creates the group if it does not exist.
@@ -158,13 +88,7 @@ pub(super) async fn reset(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     };
     let is_in_vain = !exists && service.report_missing(ui, &new)?;
     if execute && !is_in_vain {
-        let items = service
-            .admin
-            .alter_share_group_offsets(&new.group, &new.offsets)
-            .await?;
-        if first_error(&items).is_some() {
-            return Err(failed_commit(&items).into());
-        }
+        commit(service, &new).await?;
     }
     print_all(ui, service, &[new], new_offsets)?;
     match is_in_vain {
@@ -192,14 +116,17 @@ pub(super) async fn delete_offsets(ui: &mut Ui, service: &Service<'_>) -> CliRes
     let mut topics: Vec<String> = p.values(opt::TOPIC).map(str::to_string).collect();
     topics.sort();
     topics.dedup();
-    let (rows, top_level): (Deleted, Option<AdminError>) =
-        match service.admin.delete_share_group_offsets(&group, &topics).await {
-            Ok(items) => {
-                let first = first_error(&items).cloned();
-                (items, first)
-            }
-            Err(e) => (topics.into_iter().map(|t| (t, Err(e.clone()))).collect(), Some(e)),
-        };
+    let change = DeleteShareOffsets {
+        group: group.clone(),
+        topics: topics.clone(),
+    };
+    let (rows, top_level): (Deleted, Option<AdminError>) = match plan::apply(&service.admin, change).await {
+        Ok(items) => {
+            let first = first_error(&items).cloned();
+            (items, first)
+        }
+        Err(e) => (topics.into_iter().map(|t| (t, Err(e.clone()))).collect(), Some(e)),
+    };
     let failed = top_level.is_some();
     if let Some(e) = top_level {
         print_top_level(ui, &e)?;

@@ -5,16 +5,18 @@
 
 mod changes;
 mod describe;
-mod list;
 mod options;
 mod print;
 
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::group_tools::groups::Kind;
+use crate::shared::group_tools::options::Action;
 use crate::shared::group_tools::reset::RESET;
-use crate::shared::group_tools::{Service, print_failure};
-use crate::{CliError, CliResult, Tool, Ui};
-use options::{Action, opt};
+use crate::shared::group_tools::{self, delete_groups, list};
+use crate::ui::table::{self, Shape};
+use crate::{CliResult, Tool, Ui};
+use kt_client::admin::GroupState;
+use options::opt;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-share-groups",
@@ -44,36 +46,37 @@ pub static TOOL: Tool = Tool {
         ),
     ],
     shapes: &[
-        &list::GROUPS,
+        &GROUPS,
         &describe::OFFSETS,
         &describe::MEMBERS,
         &describe::STATES,
         &RESET,
-        &changes::DELETED,
+        &delete_groups::DELETED,
         &changes::DELETED_OFFSETS,
     ],
     ..Tool::DEFAULT
 };
 
+static GROUPS: Shape = Shape {
+    action: "--list",
+    columns: &[
+        table::text("group", "id of the group"),
+        table::text("state", "Stable, Empty or Dead"),
+    ],
+};
+
+/// For `--list --state`, in the order of Kafka's message.
+const STATES: [GroupState; 3] = [GroupState::Stable, GroupState::Empty, GroupState::Dead];
+
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    let action = options::check(ui, p)?;
-    let end = async {
-        let service = Service::connect(ui, p, Kind::Share).await?;
-        match action {
-            Action::List => list::run(ui, &service).await,
-            Action::Describe => describe::run(ui, &service).await,
-            Action::Delete => changes::delete_groups(ui, &service).await,
-            Action::Reset => changes::reset(ui, &service).await,
-            Action::DeleteOffsets => changes::delete_offsets(ui, &service).await,
-        }
-    }
-    .await;
-    match end {
-        Err(CliError::Exception(e) | CliError::Request(e)) => {
-            print_failure(ui, Kind::Share, p, &e)?;
-            Err(CliError::reported_with_exit_zero())
-        }
-        other => other,
-    }
+    let action = options::check(p)?;
+    group_tools::run(ui, p, Kind::Share, async |ui, service| match action {
+        Action::List => list::run(ui, service, &GROUPS, &STATES).await,
+        Action::Describe => describe::run(ui, service).await,
+        Action::Delete => changes::delete_groups(ui, service).await,
+        Action::Reset => changes::reset(ui, service).await,
+        Action::DeleteOffsets => changes::delete_offsets(ui, service).await,
+    })
+    .await
 }

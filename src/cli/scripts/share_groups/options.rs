@@ -1,7 +1,9 @@
 //! The options of `kafka-share-groups.sh` and their valid combinations (Kafka: `ShareGroupCommandOptions`).
 
-use crate::shared::group_tools::options::{check_available, check_describe, check_extensions, opt as common};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::shared::group_tools::options::{
+    self as shared, AVAILABLE_IF, Action, check_available, check_describe, opt as common,
+};
+use crate::{CliError, CliResult, Opt, Parsed};
 
 crate::options! {
     ALL_GROUPS = Opt::flag("all-groups").help("Act on every share group."),
@@ -35,44 +37,16 @@ crate::options! {
     WAIT_INACTIVE = *common::WAIT_INACTIVE,
 }
 
-/// The action to perform.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Action {
-    List,
-    Describe,
-    Delete,
-    Reset,
-    DeleteOffsets,
-}
-
-const ACTIONS: &[(&Opt, Action)] = &[
-    (opt::LIST, Action::List),
-    (opt::DESCRIBE, Action::Describe),
-    (opt::DELETE, Action::Delete),
-    (opt::RESET_OFFSETS, Action::Reset),
-    (opt::DELETE_OFFSETS, Action::DeleteOffsets),
-];
-
 /// The options that determine the new offsets. One of them is required.
 const SCENARIOS: [&Opt; 3] = [opt::TO_DATETIME, opt::TO_EARLIEST, opt::TO_LATEST];
-
-/// Options that require one of the listed others. jopt-simple itself checks this.
-const AVAILABLE_IF: &[(&Opt, &[&Opt])] = &[
-    (opt::MEMBERS, &[opt::DESCRIBE]),
-    (opt::OFFSETS, &[opt::DESCRIBE]),
-    (opt::STATE, &[opt::DESCRIBE, opt::LIST]),
-    (opt::VERBOSE, &[opt::DESCRIBE]),
-];
 
 /// Checks the combination of options in Kafka's order.
 ///
 /// # Errors
 /// Kafka's messages, followed by the help.
-pub(super) fn check(ui: &Ui, p: &Parsed) -> CliResult<Action> {
-    check_available(p, AVAILABLE_IF)?;
-    if ui.invocation == Invocation::Script {
-        p.require(&[opt::BOOTSTRAP_SERVER])?;
-    }
+pub(super) fn check(p: &Parsed) -> CliResult<Action> {
+    check_available(p, &AVAILABLE_IF)?;
+    p.require(&[opt::BOOTSTRAP_SERVER])?;
     let usage = |text: &str| Err(CliError::usage_with_help(text));
     if p.has(opt::DESCRIBE) {
         check_describe(p)?;
@@ -94,26 +68,14 @@ pub(super) fn check(ui: &Ui, p: &Parsed) -> CliResult<Action> {
     if p.has(opt::RESET_OFFSETS) {
         check_reset(p)?;
     }
-    p.forbid(opt::GROUP, &[opt::ALL_GROUPS])?;
-    p.forbid(opt::GROUP, &[opt::LIST])?;
-    p.forbid(opt::TOPIC, &[opt::LIST, opt::DESCRIBE])?;
-    check_extensions(p, &[opt::LIST])?;
-    let mut given = ACTIONS.iter().filter(|(name, _)| p.has(name));
-    match (given.next(), given.next()) {
-        (Some((_, action)), None) => Ok(*action),
-        _ => Err(CliError::usage_with_help(
-            "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets.",
-        )),
-    }
+    let all = "--list, --describe, --delete, --reset-offsets, --delete-offsets";
+    shared::action(p, (opt::TOPIC, &[opt::LIST, opt::DESCRIBE]), &[opt::LIST])?
+        .ok_or_else(|| CliError::usage_with_help(format!("Command must include exactly one action: {all}.")))
 }
 
 fn check_reset(p: &Parsed) -> CliResult {
     let usage = |text: &str| Err(CliError::usage_with_help(text));
-    match (p.has(opt::DRY_RUN), p.has(opt::EXECUTE)) {
-        (true, true) => return usage("Option [reset-offsets] only accepts one of [execute] and [dry-run]"),
-        (false, false) => return usage("Option [reset-offsets] takes the option: [execute] or [dry-run]"),
-        _ => {}
-    }
+    shared::require_dry_run_or_execute(p)?;
     if !p.has(opt::GROUP) {
         return usage("Option [reset-offsets] takes the option: [group]");
     }

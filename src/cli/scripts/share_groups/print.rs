@@ -3,18 +3,8 @@
 use std::io::{self, Write};
 
 use crate::shared::group_tools::{or_dash, widest};
-use kt_client::admin::{GroupDescription, GroupListing, MemberDescription, ShareOffsets};
+use kt_client::admin::{GroupDescription, MemberDescription, ShareOffsets};
 use kt_formats::TopicPartition;
-
-/// `--list --state`.
-pub(super) fn listings(out: &mut dyn Write, groups: &[GroupListing]) -> io::Result<()> {
-    let width = widest(15, groups.iter().map(|g| g.group_id.as_str()));
-    writeln!(out, "{:width$} STATE", "GROUP")?;
-    for g in groups {
-        writeln!(out, "{:width$} {}", g.group_id, g.state.map_or("Unknown", |s| s.name()))?;
-    }
-    Ok(())
-}
 
 /// `--describe --offsets` of one group.
 pub(super) fn offsets(out: &mut dyn Write, group: &str, offsets: &ShareOffsets, verbose: bool) -> io::Result<()> {

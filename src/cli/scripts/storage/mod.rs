@@ -20,7 +20,7 @@ use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::shared::feature_levels;
 use crate::ui::Format;
 use crate::ui::table::{Shape, Sheet, text};
-use crate::{CliError, CliResult, Invocation, Opt, Ui};
+use crate::{CliError, CliResult, Opt, Ui};
 use kt_broker::metadata::topics::new_topic_id;
 use kt_formats::internal_topic::uuid_text;
 use server_config::ServerConfig;
@@ -203,10 +203,9 @@ fn load_config(ui: &Ui, options: &Namespace) -> CliResult<ServerConfig> {
     let path = options.value(opt::CONFIG).unwrap_or_default();
     ServerConfig::load(path).map_err(|e| match e {
         // Kafka prints only the path.
-        CliError::Request(e) if ui.invocation == Invocation::Kt && e.exception() == "NoSuchFileException" => {
-            CliError::failed(format!(
-                "there is no file {path}; --config names the node's server.properties"
-            ))
+        CliError::Request(e) if e.exception() == "NoSuchFileException" => {
+            let plain = format!("there is no file {path}; --config names the node's server.properties");
+            ui.worded(e.into(), CliError::failed(plain))
         }
         e => e,
     })

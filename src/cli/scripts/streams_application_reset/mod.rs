@@ -18,12 +18,14 @@ use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Parsed, Tool, Ui};
-use kt_client::admin::{Admin, GroupState, MemberDescription, OffsetAndMetadata};
+use kt_client::admin::{Admin, GroupState, MemberDescription};
 use kt_client::props::Properties;
-use kt_client::{AdminError, ApiError};
+use kt_client::ApiError;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
+use kt_ops::groups::Kind;
+use kt_ops::plan::{self, Plan, groups::SetOffsets, topics::DeleteTopic};
 use options::{list, opt};
 use positions::{Given, Seeker, latest};
 
@@ -67,14 +69,14 @@ const REMOVAL_RETRIES: usize = 3;
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     options::check(p)?;
-    match reset(ui, p).await {
-        Err(CliError::Exception(e) | CliError::Request(e)) if ui.invocation == Invocation::Script => {
-            ui.print_err(&format!("ERROR: {e}"))?;
-            Err(CliError::reported())
+    let end = reset(ui, p).await;
+    let end = ui.end_as_in_kafka(end, |ui, e| match e {
+        CliError::Exception(e) | CliError::Request(e) => {
+            ui.print_err(&format!("ERROR: {e}")).and(Err(CliError::reported()))
         }
-        Err(e) => Err(e.without_causes()),
-        Ok(()) => Ok(()),
-    }
+        other => Err(other),
+    });
+    end.map_err(CliError::without_causes)
 }
 
 /// An application and the topics in its cluster.
@@ -185,8 +187,8 @@ async fn remove_members(ui: &mut Ui, admin: &Admin, id: &str, p: &Parsed) -> Cli
         let members = match described {
             Ok(group) if group.state != GroupState::Dead => group.members,
             Err(e) if e.code != ErrorCode::GROUP_ID_NOT_FOUND => return Err(e.in_execution_exception().into()),
-            _ if ui.invocation == Invocation::Script || streams_group.is_some() => return Ok(()),
-            _ => return ui.print_err(&format!("group '{id}' does not exist; check the --application-id")),
+            _ if streams_group.is_some() => return Ok(()),
+            _ => return ui.note(&format!("group '{id}' does not exist; check the --application-id")),
         };
         if members.is_empty() {
             return Ok(());
@@ -359,11 +361,12 @@ impl Application<'_> {
     }
 
     async fn commit(&self, positions: &[(TopicPartition, i64)]) -> CliResult {
-        let offsets: Vec<_> = positions
-            .iter()
-            .map(|(tp, offset)| (tp.clone(), OffsetAndMetadata::new(*offset)))
-            .collect();
-        let committed = self.admin.alter_group_offsets(self.id, &offsets).await?;
+        let change = SetOffsets {
+            kind: Kind::Consumer,
+            group: self.id.to_owned(),
+            offsets: positions.to_vec(),
+        };
+        let committed = plan::apply(&self.admin, change).await?;
         Ok(committed.into_iter().try_for_each(|(_, result)| result)?)
     }
 
@@ -386,12 +389,13 @@ impl Application<'_> {
             false => ("specified", specified),
         };
         print_line(ui, &format!("Deleting {kind} internal topics [{}]", topics.join(", ")))?;
-        let results: Vec<(String, Result<(), AdminError>)> = match p.has(opt::DRY_RUN) {
-            true => topics.into_iter().map(|topic| (topic, Ok(()))).collect(),
-            false => self.admin.delete_topics(&topics).await,
+        let plan = Plan::of(topics.into_iter().map(DeleteTopic));
+        let results = match p.has(opt::DRY_RUN) {
+            true => plan.changes().iter().map(|topic| (topic.clone(), Ok(()))).collect(),
+            false => plan.apply(&self.admin).await,
         };
         let mut all_deleted = true;
-        for (topic, result) in results {
+        for (DeleteTopic(topic), result) in results {
             if let Err(e) = &result {
                 ui.print_err(&format!("ERROR: deleting topic {topic}\n{e}"))?;
                 all_deleted = false;

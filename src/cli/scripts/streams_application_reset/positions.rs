@@ -171,9 +171,7 @@ impl Seeker<'_> {
 
 /// An error that Kafka's tool announces with a line of its own. If that line cannot be printed, neither can the error.
 fn failed(ui: &mut Ui, class: &'static str, text: impl Into<String>) -> CliError {
-    if ui.invocation == Invocation::Script
-        && let Err(e) = ui.print_err("ERROR: Resetting offsets failed.")
-    {
+    if let Err(e) = ui.as_in_kafka(|ui| ui.print_err("ERROR: Resetting offsets failed.")) {
         return e;
     }
     CliError::exception(class, text)

@@ -8,13 +8,12 @@ use super::internal_topics;
 use super::options::opt;
 use super::reset::committed_inputs;
 use crate::shared::group_tools::deletion::{Selection, delete_offsets};
-use crate::shared::group_tools::{Service, first_error, future_failed, print_error};
+use crate::shared::group_tools::groups::Kind;
+use crate::shared::group_tools::{Service, delete_groups, first_error, future_failed, print_error};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
 use kt_client::ApiError;
-use kt_client::admin::{GroupListing, GroupState};
-use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
 
 pub(super) static DELETED: Shape = Shape {
@@ -37,23 +36,16 @@ struct Deleted {
 
 /// Deletes groups, and their internal topics with `--delete-all-internal-topics`. If one group cannot be deleted, still
 /// deletes the others.
-pub(super) async fn delete_groups(ui: &mut Ui, service: &Service<'_>) -> CliResult {
+pub(super) async fn groups(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let groups = service.groups().await?;
     service.wait_until_inactive(ui, &groups).await?;
     let listed = service.all_groups().await?;
-    let mut refused: HashMap<String, ApiError> = HashMap::new();
-    for group in &groups {
-        if let Err(e) = check(&listed, group) {
-            refused.insert(group.clone(), e);
-        }
-    }
-    let ready: Vec<String> = groups.into_iter().filter(|g| !refused.contains_key(g)).collect();
+    let (ready, refused) = delete_groups::check(Kind::Streams, groups, &listed);
     let mut internal = match service.options.has(opt::DELETE_ALL_INTERNAL_TOPICS) {
         true => internal_topics_of(ui, service, &ready).await?,
         false => HashMap::new(),
     };
-    let results = service.admin.delete_groups(&ready).await.into_iter();
-    let results = refused.into_iter().map(|(g, e)| (g, Err(e))).chain(results);
+    let results = refused.into_iter().chain(delete_groups::delete(service, ready).await);
     let mut all = Vec::new();
     for (group, result) in hash_map_order(results.collect(), |(g, _)| g) {
         let internal_topics = match result {
@@ -72,25 +64,6 @@ pub(super) async fn delete_groups(ui: &mut Ui, service: &Service<'_>) -> CliResu
     match all.iter().any(|d| d.result.is_err() || !d.failed_topics.is_empty()) {
         true => Err(CliError::reported_with_exit_zero()),
         false => Ok(()),
-    }
-}
-
-/// Kafka's `preAdminCallChecks`.
-fn check(listed: &[GroupListing], group: &str) -> Result<(), ApiError> {
-    let Some(listing) = listed.iter().find(|g| g.group_id == group) else {
-        let text = format!("Group '{group}' does not exist or is not a streams group.");
-        return Err(ApiError::with_class("java.lang.IllegalArgumentException", text));
-    };
-    match listing.state {
-        None | Some(GroupState::Empty) => Ok(()),
-        Some(GroupState::Dead) => {
-            let text = format!("Streams group '{group}' group state is DEAD.");
-            Err(ApiError::with_class("java.lang.IllegalStateException", text))
-        }
-        Some(_) => {
-            let text = format!("Streams group '{group}' is not EMPTY.");
-            Err(ApiError::with_text(ErrorCode::NON_EMPTY_GROUP, text))
-        }
     }
 }
 
@@ -137,35 +110,17 @@ fn print_kafka(ui: &mut Ui, all: &[Deleted]) -> CliResult {
         let names: Vec<&str> = groups.into_iter().map(|d| d.group.as_str()).collect();
         format!("'{}'", names.join("', '"))
     };
-    let (deleted, failed): (Vec<&Deleted>, Vec<&Deleted>) = all.iter().partition(|d| d.result.is_ok());
+    let results = all.iter().map(|d| (d.group.clone(), d.result.clone()));
+    delete_groups::print_as_kafka(ui, Kind::Streams, &results.collect())?;
     let with_topics: Vec<&Deleted> = all.iter().filter(|d| !d.internal_topics.is_empty()).collect();
-    if failed.is_empty() {
-        let names = quoted(deleted);
-        writeln!(
-            ui.out(),
-            "Deletion of requested streams groups ({names}) was successful."
-        )?;
-    } else {
-        print_error(ui, "Deletion of some streams groups failed:")?;
-        for d in failed {
-            if let Err(e) = &d.result {
-                writeln!(ui.out(), "* Group '{}' could not be deleted due to: {e}", d.group)?;
-            }
-        }
-        if !deleted.is_empty() {
-            let names = quoted(deleted);
-            writeln!(ui.out(), "\nThese streams groups were deleted successfully: {names}.")?;
-        }
-    }
     if with_topics.iter().any(|d| !d.failed_topics.is_empty()) {
         writeln!(ui.out(), "Deletion of some associated internal topics failed:")?;
         for d in with_topics {
             if let Some((_, e)) = d.failed_topics.first() {
                 let group = &d.group;
-                writeln!(
-                    ui.out(),
+                ui.print_problem(&format!(
                     "* Internal topics of the streams group '{group}' could not be deleted due to: {e}"
-                )?;
+                ))?;
             }
         }
     } else if !with_topics.is_empty() {

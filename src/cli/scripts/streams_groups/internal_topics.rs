@@ -6,6 +6,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, StreamsGroupDescription};
 
 use super::source_topics;
+use kt_ops::plan::{Plan, topics::DeleteTopic};
 
 /// Whether Kafka Streams may have created the topic for this application (Kafka: `isInferredInternalTopic`).
 pub fn is_inferred(topic: &str, application_id: &str) -> bool {
@@ -64,9 +65,10 @@ pub(super) fn internal_topics(ui: &mut Ui, g: &StreamsGroupDescription) -> CliRe
 
 /// The topics that could not be deleted.
 pub(super) async fn delete_topics(admin: &Admin, topics: &[String]) -> Vec<(String, ApiError)> {
-    let deleted = admin.delete_topics(topics).await.into_iter();
+    let plan = Plan::of(topics.iter().cloned().map(DeleteTopic));
+    let deleted = plan.apply(admin).await.into_iter();
     deleted
-        .filter_map(|(topic, result)| Some((topic, result.err()?)))
+        .filter_map(|(topic, result)| Some((topic.0, result.err()?)))
         .collect()
 }
 

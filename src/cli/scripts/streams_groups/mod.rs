@@ -6,19 +6,19 @@
 mod delete;
 mod describe;
 pub mod internal_topics;
-mod list;
 mod options;
 mod print;
 mod reset;
 
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::group_tools::groups::Kind;
+use crate::shared::group_tools::options::Action;
 use crate::shared::group_tools::reset::RESET;
-use crate::shared::group_tools::{Service, deletion, print_failure};
-use crate::{CliError, CliResult, Tool, Ui};
-use kt_client::ApiError;
-use kt_client::admin::StreamsGroupDescription;
-use options::{Action, opt};
+use crate::shared::group_tools::{self, deletion, list};
+use crate::ui::table::{self, Shape};
+use crate::{CliResult, Tool, Ui};
+use kt_client::admin::{GroupState, StreamsGroupDescription};
+use options::opt;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-streams-groups",
@@ -44,7 +44,7 @@ pub static TOOL: Tool = Tool {
         ),
     ],
     shapes: &[
-        &list::GROUPS,
+        &GROUPS,
         &describe::OFFSETS,
         &describe::MEMBERS,
         &describe::STATES,
@@ -55,34 +55,35 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
+static GROUPS: Shape = Shape {
+    action: "--list",
+    columns: &[
+        table::text("group", "id of the group"),
+        table::text("state", "Stable, Empty and so on"),
+    ],
+};
+
+/// For `--list --state`, in the order of Kafka's message.
+const STATES: [GroupState; 6] = [
+    GroupState::Stable,
+    GroupState::Empty,
+    GroupState::Dead,
+    GroupState::Assigning,
+    GroupState::Reconciling,
+    GroupState::NotReady,
+];
+
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    let action = options::check(ui, p)?;
-    let end = async {
-        let service = Service::connect(ui, p, Kind::Streams).await?;
-        match action {
-            Action::List => list::run(ui, &service).await,
-            Action::Describe => describe::run(ui, &service).await,
-            Action::Delete => delete::delete_groups(ui, &service).await,
-            Action::Reset => reset::run(ui, &service).await,
-            Action::DeleteOffsets => delete::offsets(ui, &service).await,
-        }
-    }
-    .await;
-    match end {
-        Err(CliError::Exception(e)) if is_argument_error(&e) => Err(CliError::usage_with_help(e.text())),
-        Err(CliError::Exception(e) | CliError::Request(e)) => {
-            print_failure(ui, Kind::Streams, p, &e)?;
-            Err(CliError::reported())
-        }
-        other => other,
-    }
-}
-
-/// Whether Kafka's tool prints its help after this exception.
-fn is_argument_error(e: &ApiError) -> bool {
-    let class = e.exception_class();
-    class == "java.lang.IllegalArgumentException" || class.starts_with("joptsimple.")
+    let action = options::check(p)?;
+    group_tools::run(ui, p, Kind::Streams, async |ui, service| match action {
+        Action::List => list::run(ui, service, &GROUPS, &STATES).await,
+        Action::Describe => describe::run(ui, service).await,
+        Action::Delete => delete::groups(ui, service).await,
+        Action::Reset => reset::run(ui, service).await,
+        Action::DeleteOffsets => delete::offsets(ui, service).await,
+    })
+    .await
 }
 
 /// The application's input topics.

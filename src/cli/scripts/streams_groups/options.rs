@@ -1,9 +1,9 @@
 //! The options of `kafka-streams-groups.sh` and their valid combinations (Kafka: `StreamsGroupCommandOptions`).
 
 use crate::shared::group_tools::options::{
-    check_available, check_describe, check_extensions, check_scenarios, opt as common,
+    self as shared, AVAILABLE_IF, Action, check_available, check_describe, check_scenarios, opt as common,
 };
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::{CliError, CliResult, Opt, Parsed};
 
 crate::options! {
     ALL_GROUPS = Opt::flag("all-groups").help("Act on every streams group."),
@@ -49,46 +49,18 @@ crate::options! {
     UNDO_FILE = *common::UNDO_FILE,
 }
 
-/// The action to perform.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Action {
-    List,
-    Describe,
-    Delete,
-    Reset,
-    DeleteOffsets,
-}
-
-const ACTIONS: &[(&Opt, Action)] = &[
-    (opt::LIST, Action::List),
-    (opt::DESCRIBE, Action::Describe),
-    (opt::DELETE, Action::Delete),
-    (opt::RESET_OFFSETS, Action::Reset),
-    (opt::DELETE_OFFSETS, Action::DeleteOffsets),
-];
-
-/// Options that require one of the listed others. jopt-simple itself checks this.
-const AVAILABLE_IF: &[(&Opt, &[&Opt])] = &[
-    (opt::STATE, &[opt::LIST, opt::DESCRIBE]),
-    (opt::MEMBERS, &[opt::DESCRIBE]),
-    (opt::OFFSETS, &[opt::DESCRIBE]),
-    (opt::VERBOSE, &[opt::DESCRIBE]),
-];
-
 /// Checks the combination of options in Kafka's order.
 ///
 /// # Errors
 /// Kafka's messages, followed by the help where Kafka prints it.
-pub(super) fn check(ui: &Ui, p: &Parsed) -> CliResult<Action> {
-    check_available(p, AVAILABLE_IF)?;
-    if ui.invocation == Invocation::Script {
-        p.require(&[opt::BOOTSTRAP_SERVER])?;
-    }
+pub(super) fn check(p: &Parsed) -> CliResult<Action> {
+    check_available(p, &AVAILABLE_IF)?;
+    p.require(&[opt::BOOTSTRAP_SERVER])?;
     if p.has(opt::DESCRIBE) {
         check_describe(p)?;
     }
     if p.has(opt::DELETE) {
-        check_has_group(p, opt::DELETE)?;
+        shared::require_groups(p, opt::DELETE)?;
         if p.has(opt::INPUT_TOPIC) || p.has(opt::ALL_INPUT_TOPICS) {
             return usage("Kafka Streams does not support topic-specific offset deletion from a streams group.");
         }
@@ -97,36 +69,26 @@ pub(super) fn check(ui: &Ui, p: &Parsed) -> CliResult<Action> {
         check_delete_offsets(p)?;
     }
     if p.has(opt::RESET_OFFSETS) {
-        check_reset(p)?;
+        shared::require_dry_run_or_execute(p)?;
+        shared::require_groups(p, opt::RESET_OFFSETS)?;
+        check_scenarios(p)?;
     }
     check_internal_topics(p)?;
     if (p.has(opt::DRY_RUN) || p.has(opt::EXECUTE)) && !p.has(opt::RESET_OFFSETS) {
         return usage("Only Option [reset-offsets] accepts [execute] or [dry-run]");
     }
     p.forbid(opt::LIST, &[opt::MEMBERS, opt::OFFSETS])?;
-    p.forbid(opt::GROUP, &[opt::ALL_GROUPS])?;
-    p.forbid(opt::GROUP, &[opt::LIST])?;
-    p.forbid(opt::INPUT_TOPIC, &[opt::LIST, opt::DESCRIBE, opt::DELETE])?;
-    check_extensions(p, &[opt::LIST])?;
-    let mut given = ACTIONS.iter().filter(|(name, _)| p.has(name));
-    match (given.next(), given.next()) {
-        (Some((_, action)), None) => Ok(*action),
-        _ => usage(
-            "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, or --delete-offsets.",
-        ),
-    }
+    let all = "--list, --describe, --delete, --reset-offsets, or --delete-offsets";
+    shared::action(
+        p,
+        (opt::INPUT_TOPIC, &[opt::LIST, opt::DESCRIBE, opt::DELETE]),
+        &[opt::LIST],
+    )?
+    .ok_or_else(|| CliError::usage_with_help(format!("Command must include exactly one action: {all}.")))
 }
 
 fn usage<T>(message: &str) -> CliResult<T> {
     Err(CliError::usage_with_help(message))
-}
-
-fn check_has_group(p: &Parsed, action: &Opt) -> CliResult {
-    if p.has(opt::GROUP) || p.has(opt::ALL_GROUPS) {
-        return Ok(());
-    }
-    let text = format!("Option [{action}] takes one of these options: [all-groups], [group]");
-    Err(CliError::usage_with_help(text).with_plain_message("say which groups: --group GROUP or --all-groups"))
 }
 
 fn check_delete_offsets(p: &Parsed) -> CliResult {
@@ -143,20 +105,6 @@ fn check_delete_offsets(p: &Parsed) -> CliResult {
         ));
     }
     Ok(())
-}
-
-fn check_reset(p: &Parsed) -> CliResult {
-    match (p.has(opt::DRY_RUN), p.has(opt::EXECUTE)) {
-        (true, true) => return usage("Option [reset-offsets] only accepts one of [execute] and [dry-run]"),
-        (false, false) => {
-            let text = "Option [reset-offsets] takes the option: [execute] or [dry-run]";
-            let plain = "add --dry-run to see the new offsets, or --execute to commit them";
-            return Err(CliError::usage_with_help(text).with_plain_message(plain));
-        }
-        _ => {}
-    }
-    check_has_group(p, opt::RESET_OFFSETS)?;
-    check_scenarios(p)
 }
 
 fn check_internal_topics(p: &Parsed) -> CliResult {
@@ -177,13 +125,13 @@ fn check_internal_topics(p: &Parsed) -> CliResult {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Invocation;
     use crate::args::opts::parse;
 
     fn checked(line: &str) -> Result<Action, String> {
         let words: Vec<String> = line.split(' ').map(String::from).collect();
         let parsed = parse(opt::TABLE, Invocation::Script, &words).unwrap();
-        let ui = Ui::with_streams(Invocation::Script, Box::new(Vec::new()), Box::new(Vec::new()));
-        check(&ui, &parsed).map_err(|e| e.to_string())
+        check(&parsed).map_err(|e| e.to_string())
     }
 
     #[test]

@@ -5,18 +5,7 @@ use std::io::{self, Write};
 use super::describe::Row;
 use crate::shared::group_tools::reset::NewOffsets;
 use crate::shared::group_tools::{or_dash, widest};
-use kt_client::admin::{GroupListing, StreamsGroupDescription, StreamsMember, StreamsTasks, TaskIds};
-
-/// `--list --state`.
-pub(super) fn listings(out: &mut dyn Write, groups: &[GroupListing]) -> io::Result<()> {
-    let width = widest(15, groups.iter().map(|g| g.group_id.as_str()));
-    writeln!(out, "{:width$} STATE", "GROUP")?;
-    for g in groups {
-        let state = g.state.map_or("Unknown", |s| s.name());
-        writeln!(out, "{:width$} {state}", g.group_id)?;
-    }
-    Ok(())
-}
+use kt_client::admin::{StreamsGroupDescription, StreamsMember, StreamsTasks, TaskIds};
 
 /// `--describe --offsets` of one group.
 pub(super) fn offsets(out: &mut dyn Write, g: &StreamsGroupDescription, rows: &[Row], verbose: bool) -> io::Result<()> {

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use super::existing_topics;
 use super::options::{TopicArgs, opt};
+use super::{existing_topics, missing};
 use crate::args::opts;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
@@ -13,6 +13,8 @@ use crate::{CliError, CliResult, Invocation, Parsed, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, CreatedTopic, NewPartitions, NewTopic, format_topic_id};
 use kt_formats::wire::ErrorCode;
+use kt_ops::plan::Plan;
+use kt_ops::plan::topics::{AddPartitions, DeleteTopic};
 
 pub static CREATED: Shape = Shape {
     action: "--create",
@@ -68,20 +70,20 @@ pub async fn create(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
         assignments: args.assignment,
         configs: args.configs,
     };
-    let mut created = admin.create_topics(std::slice::from_ref(&topic), false).await;
+    let mut created = Plan::of([topic]).apply(admin).await;
     if p.has(opt::IF_NOT_EXISTS) {
         created.retain(|(_, r)| !matches!(r, Err(e) if e.code == ErrorCode::TOPIC_ALREADY_EXISTS));
     }
     if ui.format() == Format::Kafka {
-        for (_, result) in created {
+        for (topic, result) in created {
             result?;
             writeln!(ui.out(), "Created topic {}.", topic.name)?;
         }
         return Ok(());
     }
     let mut sheet = Sheet::new(&CREATED);
-    for (name, result) in &created {
-        sheet.push(created_row(name, result));
+    for (topic, result) in &created {
+        sheet.push(created_row(&topic.name, result));
     }
     sheet.print_and_end(ui, all_ok(created))
 }
@@ -100,7 +102,7 @@ fn created_row(name: &str, result: &Result<CreatedTopic, ApiError>) -> Vec<Value
 /// The topics that `--topic` selects. It is a regular expression, in which `a.b` also matches `a-b`. As `kt topics`, a
 /// name or a list of names means just those.
 async fn topics_to_change(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<String>> {
-    let matches = existing_topics(admin, p).await?;
+    let matches = existing_topics(ui, admin, p).await?;
     let given = p.value(opt::TOPIC)?.unwrap_or_default();
     let named = plain_names(given);
     if ui.invocation == Invocation::Script || named.is_empty() {
@@ -114,9 +116,7 @@ async fn topics_to_change(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult<V
         ))?;
     }
     match names.is_empty() && !p.has(opt::IF_EXISTS) {
-        true => Err(CliError::illegal_argument(format!(
-            "Topic '{given}' does not exist as expected"
-        ))),
+        true => Err(missing(ui, &format!("Topic '{given}'"))),
         false => Ok(names),
     }
 }
@@ -142,24 +142,21 @@ pub async fn alter(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
         let skip = counts.get(&name).copied().unwrap_or_default();
         let added = args.assignment.values().skip(skip).cloned().collect();
         let assignments = (!args.assignment.is_empty()).then_some(added);
-        growth.push((
-            name,
-            NewPartitions {
+        growth.push(AddPartitions {
+            topic: name,
+            partitions: NewPartitions {
                 total_count,
                 assignments,
             },
-        ));
+        });
     }
-    let altered = match growth.is_empty() {
-        true => Vec::new(),
-        false => admin.create_partitions(&growth, false).await,
-    };
+    let altered = Plan::of(growth).apply(admin).await;
     if ui.format() == Format::Kafka {
         return all_ok(altered);
     }
     let mut sheet = Sheet::new(&ALTERED);
-    for (name, result) in &altered {
-        sheet.push(vec![json!(name), json!(total_count), error(result)]);
+    for (change, result) in &altered {
+        sheet.push(vec![json!(change.topic), json!(total_count), error(result)]);
     }
     sheet.print_and_end(ui, all_ok(altered))
 }
@@ -182,7 +179,7 @@ pub async fn delete(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
     let names = topics_to_change(ui, admin, p).await?;
     // A regular expression may match more topics than the user expects.
     let is_exact = p.value(opt::TOPIC)?.is_some_and(|topic| names == [topic]);
-    if ui.invocation == Invocation::Kt && !names.is_empty() && !is_exact {
+    if ui.takes_notes() && !names.is_empty() && !is_exact {
         let question = format!("{}\nDelete these {} topics?", names.join("\n"), names.len());
         if !p.has(opts::YES) && !ui.confirm(&question)? {
             return Err(CliError::failed("nothing was deleted"));
@@ -192,15 +189,12 @@ pub async fn delete(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
             ui.print_err(&format!("deleting {}", names.join(", ")))?;
         }
     }
-    let deleted = match names.is_empty() {
-        true => Vec::new(),
-        false => admin.delete_topics(&names).await,
-    };
+    let deleted = Plan::of(names.into_iter().map(DeleteTopic)).apply(admin).await;
     if ui.format() == Format::Kafka {
         return all_ok(deleted);
     }
     let mut sheet = Sheet::new(&DELETED);
-    for (name, result) in &deleted {
+    for (DeleteTopic(name), result) in &deleted {
         sheet.push(vec![json!(name), error(result)]);
     }
     sheet.print_and_end(ui, all_ok(deleted))

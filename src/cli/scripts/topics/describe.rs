@@ -5,11 +5,11 @@ use std::io::{self, Write};
 
 use serde_json::{Map, Value};
 
-use super::existing_topics;
 use super::options::opt;
+use super::{existing_topics, missing};
 use crate::ui::Format;
 use crate::ui::table::{self, Column, Shape, Sheet};
-use crate::{CliError, CliResult, Parsed, Ui};
+use crate::{CliError, CliResult, Invocation, Parsed, Ui};
 use kt_client::admin::{
     Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, NodeInfo,
     PartitionReassignment, ResourceType, TopicDescription, TopicPartitionInfo, format_topic_id,
@@ -98,7 +98,7 @@ struct Topic {
 }
 
 pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
-    let descriptions = described_topics(admin, p).await?;
+    let descriptions = described_topics(ui, admin, p).await?;
     let mut view = View::of(p);
     let resources: Vec<ConfigResource> = descriptions
         .iter()
@@ -129,8 +129,8 @@ pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
     }
 }
 
-/// Describes the topics selected by id or name, in the order of Kafka's tool: that of a `HashMap` sized for them.
-async fn described_topics(admin: &Admin, p: &Parsed) -> CliResult<Vec<TopicDescription>> {
+/// Describes the topics selected by id or name, sorted. Kafka's script has the order of a `HashMap` sized for them.
+async fn described_topics(ui: &Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<TopicDescription>> {
     let id = p
         .value(opt::TOPIC_ID)?
         .map(parse_uuid)
@@ -143,19 +143,20 @@ async fn described_topics(admin: &Admin, p: &Parsed) -> CliResult<Vec<TopicDescr
                 return Ok(Vec::new());
             }
             let shown = format_topic_id(&id);
-            return Err(CliError::illegal_argument(format!(
-                "TopicId '{shown}' does not exist as expected"
-            )));
+            return Err(missing(ui, &format!("TopicId '{shown}'")));
         }
         let described = admin.describe_topics_by_id(&[id], false).await;
         return Ok(described.into_iter().map(|(_, t)| t).collect::<Result<_, _>>()?);
     }
-    let names = existing_topics(admin, p).await?;
+    let names = existing_topics(ui, admin, p).await?;
     let limit = p
         .parsed(opt::PARTITION_SIZE_LIMIT_PER_RESPONSE)?
         .unwrap_or(PARTITIONS_PER_RESPONSE);
     let described = admin.describe_topics_limited(&names, false, limit).await;
     let topics: Vec<TopicDescription> = described.into_iter().map(|(_, t)| t).collect::<Result<_, _>>()?;
+    if ui.invocation == Invocation::Kt {
+        return Ok(topics);
+    }
     let count = topics.len();
     Ok(hash_map_order_with_capacity(count, topics, |t| t.name.as_str()))
 }

@@ -66,19 +66,15 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         Action::Describe => describe::run(ui, &admin, p).await,
         Action::Delete => changes::delete(ui, &admin, p).await,
     };
-    match end {
-        Err(CliError::Exception(e) | CliError::Request(e)) => {
-            log_client_error(ui, &target.connect, &e)?;
-            if ui.format() != Format::Kafka {
-                // Kafka says "Topic 't' does not exist as expected".
-                return Err(CliError::failed(e.text().trim_end_matches(" as expected")));
-            }
-            writeln!(ui.out(), "Error while executing topic command : {}", e.text())?;
-            ui.log("ERROR", &e.to_string(), CLASS)?;
-            Err(CliError::reported())
-        }
-        other => other,
+    if let Err(CliError::Exception(e) | CliError::Request(e)) = &end {
+        log_client_error(ui, &target.connect, e)?;
     }
+    ui.end_with_exception(end, "topic", CLASS)
+}
+
+/// Kafka says "Topic 't' does not exist as expected".
+fn missing(ui: &Ui, what: &str) -> CliError {
+    CliError::illegal_argument(format!("{what} does not exist{}", ui.worded(" as expected", "")))
 }
 
 async fn list(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
@@ -117,12 +113,12 @@ async fn chosen_topics(admin: &Admin, p: &Parsed) -> CliResult<Vec<String>> {
 }
 
 /// Like [`chosen_topics`], but fails if `--topic` selects none, unless `--if-exists` was given.
-async fn existing_topics(admin: &Admin, p: &Parsed) -> CliResult<Vec<String>> {
+async fn existing_topics(ui: &Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<String>> {
     let names = chosen_topics(admin, p).await?;
     match p.value(opt::TOPIC)? {
-        Some(pattern) if !pattern.is_empty() && names.is_empty() && !p.has(opt::IF_EXISTS) => Err(
-            CliError::illegal_argument(format!("Topic '{pattern}' does not exist as expected")),
-        ),
+        Some(pattern) if !pattern.is_empty() && names.is_empty() && !p.has(opt::IF_EXISTS) => {
+            Err(missing(ui, &format!("Topic '{pattern}'")))
+        }
         _ => Ok(names),
     }
 }

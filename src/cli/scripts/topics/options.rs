@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::log_config;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_client::ApiError;
 use kt_java::lang;
 
@@ -117,7 +117,7 @@ pub fn check(ui: &mut Ui, p: &Parsed) -> CliResult<Action> {
 }
 
 fn check_required(ui: &mut Ui, p: &Parsed, action: Action) -> CliResult {
-    if !p.has(opt::BOOTSTRAP_SERVER) && ui.invocation == Invocation::Script {
+    if p.lacks(opt::BOOTSTRAP_SERVER) {
         return Err(CliError::usage("--bootstrap-server must be specified"));
     }
     let (by_name, by_id) = (p.has(opt::TOPIC), p.has(opt::TOPIC_ID));

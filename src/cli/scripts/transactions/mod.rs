@@ -10,7 +10,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use crate::args::argparse::Namespace;
 use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Grammar, Line, Purpose};
-use crate::{CliError, CliResult, Invocation, Tool, Ui};
+use crate::{CliError, CliResult, Tool, Ui};
 use kt_client::ApiError;
 use kt_formats::TopicPartition;
 use options::{COMMANDS, PROGRAM, command, opt};
@@ -82,10 +82,10 @@ fn because(what: impl std::fmt::Display) -> impl FnOnce(ApiError) -> ApiError {
 
 /// Kafka's script recommends its debug log, which `kt` does not have.
 fn report(ui: &Ui, e: &ApiError) -> CliError {
-    CliError::failed(match ui.invocation {
-        Invocation::Script => format!("{}. Enable debug logging for additional detail.", e.text()),
-        Invocation::Kt => e.text().to_owned(),
-    })
+    CliError::failed(ui.worded(
+        format!("{}. Enable debug logging for additional detail.", e.text()),
+        e.text().to_owned(),
+    ))
 }
 
 /// The partition that `--topic` and `--partition` name, both of which are required.

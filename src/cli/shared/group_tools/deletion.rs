@@ -13,6 +13,7 @@ use kt_client::AdminError;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
+use kt_ops::plan::{self, groups::DeleteOffsets};
 
 pub static DELETED_OFFSETS: Shape = Shape {
     action: "--delete-offsets",
@@ -86,7 +87,11 @@ impl Selection {
 pub async fn delete_offsets(ui: &mut Ui, service: &Service<'_>, group: &str, selection: Selection) -> CliResult {
     let Selection { partitions, failed } = selection;
     let mut rows = failed;
-    let result = service.admin.delete_group_offsets(group, &partitions).await;
+    let change = DeleteOffsets {
+        group: group.to_owned(),
+        partitions: partitions.clone(),
+    };
+    let result = plan::apply(&service.admin, change).await;
     let top_level = match &result {
         Ok(items) => items.iter().find_map(|(_, r)| r.as_ref().err()).map(|e| e.code),
         Err(e) => Some(e.code),

@@ -2,9 +2,11 @@
 //! offsets are reset and deleted (Kafka: `OffsetsUtils`).
 
 pub mod csv;
+pub(crate) mod delete_groups;
 pub mod deletion;
 pub mod groups;
 pub mod lag;
+pub(crate) mod list;
 pub mod options;
 pub mod partitions;
 pub(crate) mod plan;
@@ -21,9 +23,8 @@ use indexmap::IndexSet;
 
 use crate::args::opts::{self, OptError};
 use crate::connect::{Access, Choice, ConnectionOptions, Target, log_client_error};
-use crate::ui::Format;
 use crate::ui::error::without_exceptions;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
 use groups::Kind;
 use kt_client::admin::{Admin, GroupOffsets};
 use kt_client::{AdminError, ApiError};
@@ -82,23 +83,49 @@ impl<'a> Service<'a> {
     /// Tells the user of `kt TOOL` that a group to reset does not exist, as its name may be misspelled. Returns whether
     /// that is a failure: Kafka creates the group if it gets offsets, which is how people prepare a new consumer.
     pub(crate) fn report_missing(&self, ui: &mut Ui, new: &reset::NewOffsets) -> CliResult<bool> {
-        if ui.invocation == Invocation::Script {
-            return Ok(false);
-        }
         let consequence = match (new.offsets.is_empty(), self.options.has(opt::EXECUTE)) {
             (true, _) => "there is nothing to reset",
             (false, true) => "the reset creates it",
             (false, false) => "the reset would create it",
         };
         let (kind, group) = (self.kind.name(), &new.group);
-        ui.print_err(&format!("{kind} group '{group}' does not exist; {consequence}"))?;
-        Ok(new.offsets.is_empty())
+        ui.note(&format!("{kind} group '{group}' does not exist; {consequence}"))?;
+        Ok(ui.takes_notes() && new.offsets.is_empty())
     }
 
     #[deprecated(note = "`Service::connect` checks the protection")]
     #[allow(deprecated)]
     pub fn check_protection(&self) -> CliResult {
         self.target.check_protection(self.options)
+    }
+}
+
+/// Connects, and runs an action. Its exceptions are printed as Kafka's tool for this kind of groups does.
+pub(crate) async fn run<'a>(
+    ui: &mut Ui,
+    p: &'a Parsed,
+    kind: Kind,
+    action: impl AsyncFnOnce(&mut Ui, &Service<'a>) -> CliResult,
+) -> CliResult {
+    let end = match Service::connect(ui, p, kind).await {
+        Ok(service) => action(ui, &service).await,
+        Err(e) => Err(e),
+    };
+    let is_argument_error = |e: &ApiError| {
+        let class = e.exception_class();
+        class == "java.lang.IllegalArgumentException" || class.starts_with("joptsimple.")
+    };
+    match end {
+        Err(CliError::Exception(e)) if kind == Kind::Streams && is_argument_error(&e) => {
+            Err(CliError::usage_with_help(e.text()))
+        }
+        Err(CliError::Exception(e) | CliError::Request(e)) => {
+            print_failure(ui, kind, p, &e)?;
+            Err(CliError::Reported {
+                script_exit: u8::from(kind == Kind::Streams),
+            })
+        }
+        other => other,
     }
 }
 
@@ -112,14 +139,9 @@ pub fn runtime_exception(cause: &str) -> CliError {
     CliError::exception("java.lang.RuntimeException", cause)
 }
 
-/// Kafka's `printError`: prints to stdout, or to stderr if stdout is not in Kafka's format.
+/// Kafka's `printError`.
 pub fn print_error(ui: &mut Ui, message: &str) -> CliResult {
-    if ui.format() == Format::Kafka {
-        writeln!(ui.out(), "\nError: {message}")?;
-        Ok(())
-    } else {
-        ui.print_err(&format!("Error: {message}"))
-    }
+    ui.print_problem(&ui.worded(format!("\nError: {message}"), format!("Error: {message}")))
 }
 
 /// Prints the exception that ended a command.
@@ -127,18 +149,17 @@ pub fn print_error(ui: &mut Ui, message: &str) -> CliResult {
 /// # Errors
 /// Stdout or stderr cannot be written.
 pub fn print_failure(ui: &mut Ui, kind: Kind, options: &Parsed, e: &ApiError) -> CliResult {
-    if let Ok(choice) = ConnectionOptions::of(options).and_then(|given| Choice::new(ui, given)) {
-        log_client_error(ui, choice.connect_config(), e)?;
-    }
-    if ui.format() != Format::Kafka {
-        return ui.print_err(without_exceptions(e.text()));
-    }
-    let text = format!("Executing {} group command failed due to {}", kind.name(), e.text());
-    print_error(ui, &text)?;
-    if ui.invocation == Invocation::Script {
-        ui.print_err(&e.to_string())?;
-    }
-    Ok(())
+    let in_kafkas_way = |ui: &mut Ui| {
+        if let Ok(choice) = ConnectionOptions::of(options).and_then(|given| Choice::new(ui, given)) {
+            log_client_error(ui, choice.connect_config(), e)?;
+        }
+        print_error(
+            ui,
+            &format!("Executing {} group command failed due to {}", kind.name(), e.text()),
+        )?;
+        ui.print_err(&e.to_string())
+    };
+    ui.report(without_exceptions(e.text()), in_kafkas_way)
 }
 
 /// All values of an option as numbers (jopt-simple converts them when they are read).

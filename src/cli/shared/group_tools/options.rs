@@ -17,6 +17,7 @@ crate::options! {
     FROM_FILE = Opt::value("from-file", "String: path to CSV file").help("Reset to the offsets that a CSV file lists."),
     GROUP = Opt::value("group", "String"),
     HELP = Opt::flag("help").help("Print this help."),
+    LIST = Opt::flag("list"),
     MEMBERS = Opt::flag("members").help("With --describe: show the group's members."),
     OFFSETS = Opt::flag("offsets").help("With --describe: show committed offsets and lag of each partition. This is the default."),
     RESET_OFFSETS = Opt::flag("reset-offsets"),
@@ -36,6 +37,7 @@ crate::options! {
     TO_EARLIEST = Opt::flag("to-earliest").help("Reset to the earliest offsets."),
     TO_LATEST = Opt::flag("to-latest").help("Reset to the end of each partition."),
     TO_OFFSET = Opt::value("to-offset", "Long: offset").help("Reset to this offset."),
+    TYPE = Opt::optional("type", "String"),
     UNDO_FILE = Opt::value("undo-file", "FILE")
         .extension()
         .help("With --reset-offsets --execute: save the old offsets to a new file that --from-file can restore."),
@@ -44,6 +46,73 @@ crate::options! {
     WAIT_INACTIVE = Opt::optional("wait-inactive", "TIMEOUT")
         .extension()
         .help("Before the action, wait up to this long ('5m', default 60s) until the groups have no active members."),
+}
+
+/// What the tools do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Action {
+    List,
+    Describe,
+    Delete,
+    Reset,
+    DeleteOffsets,
+}
+
+/// The last checks of every tool. Returns the action, or `None` unless there is exactly one. `topic` is the option that
+/// names topics, with the actions that refuse it.
+pub(crate) fn action(p: &Parsed, topic: (&Opt, &[&Opt]), without_groups: &[&Opt]) -> CliResult<Option<Action>> {
+    p.forbid(opt::GROUP, &[opt::ALL_GROUPS, opt::LIST])?;
+    p.forbid(topic.0, topic.1)?;
+    check_extensions(p, without_groups)?;
+    let all = [
+        (opt::LIST, Action::List),
+        (opt::DESCRIBE, Action::Describe),
+        (opt::DELETE, Action::Delete),
+        (opt::RESET_OFFSETS, Action::Reset),
+        (opt::DELETE_OFFSETS, Action::DeleteOffsets),
+    ];
+    let mut given = all.into_iter().filter(|(option, _)| p.has(option));
+    Ok(given
+        .next()
+        .filter(|_| given.next().is_none())
+        .map(|(_, action)| action))
+}
+
+/// Options that require one of those listed after them. jopt-simple itself checks this.
+pub(crate) const AVAILABLE_IF: [(&Opt, &[&Opt]); 5] = [
+    (opt::MEMBERS, &[opt::DESCRIBE]),
+    (opt::VERBOSE, &[opt::DESCRIBE]),
+    (opt::OFFSETS, &[opt::DESCRIBE]),
+    (opt::STATE, &[opt::DESCRIBE, opt::LIST]),
+    (opt::TYPE, &[opt::LIST]),
+];
+
+/// Refuses `--dry-run` with `--execute`. Returns whether one of them is given.
+pub(crate) fn check_dry_run(p: &Parsed) -> CliResult<bool> {
+    match (p.has(opt::DRY_RUN), p.has(opt::EXECUTE)) {
+        (true, true) => Err(CliError::usage_with_help(
+            "Option [reset-offsets] only accepts one of [execute] and [dry-run]",
+        )),
+        (dry_run, execute) => Ok(dry_run || execute),
+    }
+}
+
+/// Requires `--dry-run` or `--execute`.
+pub(crate) fn require_dry_run_or_execute(p: &Parsed) -> CliResult {
+    if check_dry_run(p)? {
+        return Ok(());
+    }
+    let error = CliError::usage_with_help("Option [reset-offsets] takes the option: [execute] or [dry-run]");
+    Err(error.with_plain_message("add --dry-run to see the new offsets, or --execute to commit them"))
+}
+
+/// Requires `--group` or `--all-groups`.
+pub(crate) fn require_groups(p: &Parsed, action: &Opt) -> CliResult {
+    if p.has(opt::GROUP) || p.has(opt::ALL_GROUPS) {
+        return Ok(());
+    }
+    let text = format!("Option [{action}] takes one of these options: [all-groups], [group]");
+    Err(CliError::usage_with_help(text).with_plain_message("say which groups: --group GROUP or --all-groups"))
 }
 
 /// The options that determine the new offsets. One of them is required.
@@ -85,9 +154,7 @@ pub fn check_scenarios(p: &Parsed) -> CliResult {
 /// Kafka's message, followed by the help.
 pub fn check_describe(p: &Parsed) -> CliResult {
     let usage = |m: &str| Err(CliError::usage_with_help(m));
-    if !p.has(opt::GROUP) && !p.has(opt::ALL_GROUPS) {
-        return usage("Option [describe] takes one of these options: [all-groups], [group]");
-    }
+    require_groups(p, opt::DESCRIBE)?;
     if [opt::MEMBERS, opt::OFFSETS, opt::STATE]
         .iter()
         .filter(|o| p.has(o))

@@ -7,14 +7,15 @@ use serde_json::json;
 
 use super::options::opt;
 use super::undo::UndoFile;
-use super::{Service, committed_offsets, csv, first_error, future_failed, print_error};
+use super::{Service, csv, first_error, future_failed, print_error};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::ApiError;
-use kt_client::admin::OffsetAndMetadata;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_ops::plan::groups::SetOffsets;
+use kt_ops::{groups, plan};
 
 /// A group's new offsets, in the order Kafka prints them.
 #[derive(Debug, Default)]
@@ -75,13 +76,8 @@ pub static RESET: Shape = Shape {
 /// # Errors
 /// They cannot be fetched.
 pub async fn old_offsets(service: &Service<'_>, group: &str) -> CliResult<HashMap<TopicPartition, i64>> {
-    let all = committed_offsets(&service.admin, &[group.to_string()]).await;
-    let mut all = all.map_err(|e| future_failed(&e))?;
-    let committed = all.remove(group).unwrap_or_default();
-    Ok(committed
-        .into_iter()
-        .filter_map(|(tp, o)| Some((tp, o?.offset)))
-        .collect())
+    let committed = groups::committed(&service.admin, service.kind, group).await;
+    committed.map_err(|e| future_failed(&e))
 }
 
 /// Commits the offsets with `--execute`, after saving the old ones with `--undo-file`.
@@ -103,6 +99,9 @@ pub async fn finish(
     if let Some(undo) = undo {
         undo.save(ui, new)?;
     }
+    if new.offsets.is_empty() {
+        return Ok(());
+    }
     match commit(service, new).await {
         Err(CliError::Request(e)) if prints_rows(ui, service.options) => {
             new.error = Some(e.text().to_owned());
@@ -112,16 +111,15 @@ pub async fn finish(
     }
 }
 
-async fn commit(service: &Service<'_>, new: &NewOffsets) -> CliResult {
-    if new.offsets.is_empty() {
-        return Ok(());
-    }
-    let offsets: Vec<_> = new
-        .offsets
-        .iter()
-        .map(|(tp, o)| (tp.clone(), OffsetAndMetadata::new(*o)))
-        .collect();
-    let items = service.admin.alter_group_offsets(&new.group, &offsets).await?;
+/// # Errors
+/// An offset cannot be committed.
+pub(crate) async fn commit(service: &Service<'_>, new: &NewOffsets) -> CliResult {
+    let change = SetOffsets {
+        kind: service.kind,
+        group: new.group.clone(),
+        offsets: new.offsets.clone(),
+    };
+    let items = plan::apply(&service.admin, change).await?;
     match items.iter().any(|(_, r)| r.is_err()) {
         false => Ok(()),
         true => Err(failed_commit(&items).into()),

@@ -1,4 +1,4 @@
-//! Determines the offset that each partition is reset to (Kafka: `OffsetsUtils.resetTo...`).
+//! Reads the option that says where to reset to, and prints Kafka's warnings about the new offsets.
 
 use std::collections::HashMap;
 
@@ -7,13 +7,14 @@ use indexmap::IndexMap;
 use super::csv::{self, PlanLine};
 use super::options::{SCENARIOS, opt};
 use super::reset::old_offsets;
-use super::{Service, first_error, future_failed, longs, plan, runtime_exception};
+use super::{Service, future_failed, longs, plan, runtime_exception};
 use crate::args::time::{describe_time, java_date_time, java_duration_ms, parse_duration, parse_time};
 use crate::shared::plan_file;
+use crate::ui::Format;
 use crate::{CliError, CliResult, Invocation, Ui};
-use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
 use kt_java::hash::hash_map_order;
+use kt_ops::groups::reset::{self, Missed, NewOffset, ResetError, To};
 
 type Offsets = Vec<(TopicPartition, i64)>;
 
@@ -50,32 +51,41 @@ pub async fn new_offsets(ui: &mut Ui, service: &Service<'_>, scope: Scope<'_>) -
     if !p.has(opt::FROM_FILE) {
         distinct(partitions, to)?;
     }
-    let offsets = if let Some(to) = to {
-        in_range(ui, admin, partitions.iter().map(|tp| (tp.clone(), to)).collect()).await?
+    let committed;
+    let to = if let Some(offset) = to {
+        To::Offset(offset)
     } else if p.has(opt::TO_EARLIEST) {
-        log_offsets(admin, partitions, OffsetSpec::Earliest).await?
+        To::Earliest
     } else if p.has(opt::TO_LATEST) {
-        log_offsets(admin, partitions, OffsetSpec::Latest).await?
+        To::Latest
     } else if p.has(opt::SHIFT_BY) {
         let by = p.parsed::<i64>(opt::SHIFT_BY)?.unwrap_or_default();
-        shifted(ui, service, &scope, by).await?
+        committed = scope.committed(service).await?;
+        To::Shifted(&committed, by)
     } else if p.has(opt::TO_DATETIME) || p.has(opt::BY_DURATION) {
-        let ms = time_ms(ui, service)?;
-        at_time(ui, admin, partitions, ms).await?
+        To::Time(time_ms(ui, service)?)
     } else if p.has(opt::FROM_FILE) {
-        match from_file(ui, service, scope.group).await? {
-            Some(offsets) => in_range(ui, admin, offsets).await?,
-            None => return Ok(None),
-        }
+        let Some(wanted) = from_file(ui, service, scope.group).await? else {
+            return Ok(None);
+        };
+        let new = reset::in_range(admin, wanted).await.map_err(|e| future_failed(&e))?;
+        return with_warnings(ui, new).map(Some);
     } else if p.has(opt::TO_CURRENT) {
-        current(service, &scope).await?
+        committed = scope.committed(service).await?;
+        To::Current(&committed)
     } else {
         let all: Vec<String> = SCENARIOS.iter().map(|s| format!("[{s}]")).collect();
         let all = all.join(", ");
         let text = format!("Option '[reset-offsets]' requires one of the following scenarios: [{all}]");
         return Err(CliError::usage_with_help(text));
     };
-    Ok(Some(hash_map_order(offsets, |(tp, _)| tp)))
+    match reset::new_offsets(admin, partitions, to).await {
+        Ok(new) => with_warnings(ui, new).map(Some),
+        Err(ResetError::Request(e)) => Err(future_failed(&e)),
+        Err(ResetError::NothingCommitted(tp)) => Err(CliError::usage_with_help(format!(
+            "Cannot shift offset for partition {tp} since there is no current committed offset"
+        ))),
+    }
 }
 
 /// The time of `--to-datetime` or `--by-duration`.
@@ -148,98 +158,33 @@ fn distinct(partitions: &[TopicPartition], to: Option<i64>) -> CliResult {
     ))
 }
 
-/// Looks up an offset of each partition, in the given order.
-async fn log_offsets(admin: &Admin, partitions: &[TopicPartition], spec: OffsetSpec) -> CliResult<Offsets> {
-    let lookups: Vec<_> = partitions.iter().map(|tp| (tp.clone(), spec)).collect();
-    let items = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
-    match first_error(&items) {
-        Some(e) => Err(future_failed(e)),
-        None => Ok(items
-            .into_iter()
-            .filter_map(|(tp, r)| Some((tp, r.ok()?.offset)))
-            .collect()),
+/// Warns about the offsets that are not as asked for. Returns all of them in `HashMap` order.
+fn with_warnings(ui: &mut Ui, new: Vec<NewOffset>) -> CliResult<Offsets> {
+    let too_late = new.iter().filter(|new| new.instead_of == Some(Missed::Time));
+    for tp in hash_map_order(too_late.map(|new| &new.partition).collect(), |tp| *tp) {
+        let (partition, topic) = (tp.partition, &tp.topic);
+        let text = format!("Partition {partition} from topic {topic} is empty. Falling back to latest known offset.");
+        // Kafka prints this one on stdout.
+        match ui.format() {
+            Format::Kafka => writeln!(ui.out(), "\nWarn: {text}")?,
+            _ => ui.print_err(&format!("Warn: {text}"))?,
+        }
     }
-}
-
-/// Kafka's `checkOffsetsRange`: clamps offsets to the range of the log, with a warning for each change.
-async fn in_range(ui: &mut Ui, admin: &Admin, requested: Offsets) -> CliResult<Offsets> {
-    let requested = hash_map_order(requested, |(tp, _)| tp);
-    let partitions: Vec<TopicPartition> = requested.iter().map(|(tp, _)| tp.clone()).collect();
-    let starts: HashMap<_, _> = log_offsets(admin, &partitions, OffsetSpec::Earliest)
-        .await?
-        .into_iter()
-        .collect();
-    let ends: HashMap<_, _> = log_offsets(admin, &partitions, OffsetSpec::Latest)
-        .await?
-        .into_iter()
-        .collect();
-    let mut out = Vec::with_capacity(requested.len());
-    for (tp, offset) in requested {
-        let (start, end) = (starts.get(&tp).copied(), ends.get(&tp).copied());
-        let (set, side) = match (start, end) {
-            (_, Some(end)) if offset > end => (end, "higher than latest"),
-            (Some(start), _) if offset < start => (start, "lower than earliest"),
-            _ => (offset, ""),
-        };
-        if !side.is_empty() {
+    let new = hash_map_order(new, |new| &new.partition);
+    for new in &new {
+        if let Some(Missed::Offset(offset)) = new.instead_of {
+            let (tp, set) = (&new.partition, new.offset);
+            let side = if offset > set {
+                "higher than latest"
+            } else {
+                "lower than earliest"
+            };
             let text =
                 format!("New offset ({offset}) is {side} offset for topic partition {tp}. Value will be set to {set}");
             ui.log("WARN", &text, LOGGER)?;
         }
-        out.push((tp, set));
     }
-    Ok(out)
-}
-
-async fn shifted(ui: &mut Ui, service: &Service<'_>, scope: &Scope<'_>, by: i64) -> CliResult<Offsets> {
-    let committed = scope.committed(service).await?;
-    let mut requested = Vec::with_capacity(scope.partitions.len());
-    for tp in &scope.partitions {
-        match committed.get(tp) {
-            Some(offset) => requested.push((tp.clone(), offset.wrapping_add(by))),
-            None => {
-                let text = format!("Cannot shift offset for partition {tp} since there is no current committed offset");
-                return Err(CliError::usage_with_help(text));
-            }
-        }
-    }
-    in_range(ui, &service.admin, requested).await
-}
-
-/// Kafka's `getLogTimestampOffsets`: the first offset at or after a time, or the end of the log if there is none.
-async fn at_time(ui: &mut Ui, admin: &Admin, partitions: &[TopicPartition], ms: i64) -> CliResult<Offsets> {
-    let found = log_offsets(admin, partitions, OffsetSpec::Timestamp(ms)).await?;
-    let (mut offsets, none): (Offsets, Offsets) = found.into_iter().partition(|(_, offset)| *offset != -1);
-    let none: Vec<TopicPartition> = hash_map_order(none, |(tp, _)| tp)
-        .into_iter()
-        .map(|(tp, _)| tp)
-        .collect();
-    for tp in &none {
-        let (partition, topic) = (tp.partition, &tp.topic);
-        let text = format!("Partition {partition} from topic {topic} is empty. Falling back to latest known offset.");
-        warn(ui, &text)?;
-    }
-    offsets.extend(log_offsets(admin, &none, OffsetSpec::Latest).await?);
-    Ok(offsets)
-}
-
-/// Kafka prints such warnings on stdout.
-fn warn(ui: &mut Ui, text: &str) -> CliResult {
-    if ui.format() == crate::ui::Format::Kafka {
-        writeln!(ui.out(), "\nWarn: {text}")?;
-        Ok(())
-    } else {
-        ui.print_err(&format!("Warn: {text}"))
-    }
-}
-
-async fn current(service: &Service<'_>, scope: &Scope<'_>) -> CliResult<Offsets> {
-    let committed = scope.committed(service).await?;
-    let partitions = scope.partitions.iter().cloned();
-    let (with, without): (Vec<_>, Vec<_>) = partitions.partition(|tp| committed.contains_key(tp));
-    let mut offsets: Offsets = with.into_iter().map(|tp| (tp.clone(), committed[&tp])).collect();
-    offsets.extend(log_offsets(&service.admin, &without, OffsetSpec::Latest).await?);
-    Ok(offsets)
+    Ok(new.into_iter().map(|new| (new.partition, new.offset)).collect())
 }
 
 /// The plan of `--from-file`.
