@@ -80,7 +80,7 @@ impl Properties {
 
     /// Where the clients with these properties report.
     pub fn observer(&self) -> Observer {
-        self.observer.clone().unwrap_or_else(Observer::fallback)
+        Observer::choose(self.observer.as_ref())
     }
 
     pub fn get(&self, key: &str) -> Option<&str> {

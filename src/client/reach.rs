@@ -51,9 +51,11 @@ pub(crate) struct Observed {
 }
 
 impl Observer {
-    /// The observer of a client that was given none.
-    pub(crate) fn fallback() -> Self {
-        process_wide::if_listened_to().unwrap_or_default()
+    /// The observer of a client that may have been given one.
+    pub(crate) fn choose(given: Option<&Self>) -> Self {
+        let heard = given.filter(|observer| observer.has_listener()).cloned();
+        let heard = heard.or_else(process_wide::if_listened_to);
+        heard.or_else(|| given.cloned()).unwrap_or_default()
     }
 
     /// Receives the reports from now on. Returns `None` if there is a listener already.

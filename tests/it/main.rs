@@ -3,7 +3,7 @@
 //! `support` starts and stops brokers, tools and clusters. `golden` runs the recorded scenarios of tests/golden. The
 //! other tests are grouped by subject: `cli` (the tools), `every_tool` (what all of them must do, on sick clusters too),
 //! `older` (the tools on older releases), `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas),
-//! `settings` (client properties), `interop` (other clients) and `manual` (the examples of the docs).
+//! `settings` (client properties), `ops` (the library under the commands), `interop` (other clients) and `manual` (the examples of the docs).
 
 mod api;
 mod cli;
@@ -14,6 +14,7 @@ mod interop;
 #[cfg(feature = "schemas")]
 mod manual;
 mod older;
+mod ops;
 mod promises;
 #[cfg(feature = "schemas")]
 mod records;

@@ -13,6 +13,7 @@ use crate::process::runtime;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
+use anyhow::Context as _;
 use kt_client::config_def;
 use kt_client::probe::Finding;
 
@@ -184,9 +185,7 @@ impl Settings {
             context.remove("cluster-id");
         }
         if let Some(file) = &self.command_config {
-            let full = file
-                .canonicalize()
-                .map_err(|e| CliError::failed(format!("{}: {e}", file.display())))?;
+            let full = file.canonicalize().with_context(|| file.display().to_string())?;
             contexts_file::set(context, "command-config", full.to_string_lossy().into_owned());
         }
         if let Some(protected) = self.protected {

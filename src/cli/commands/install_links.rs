@@ -10,6 +10,7 @@ use crate::process::system;
 use crate::ui::OutputArgs;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
+use anyhow::Context as _;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -31,7 +32,7 @@ pub static LINKS: Shape = Shape {
 pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     args.output.apply(ui)?;
     let binary = std::env::current_exe()?;
-    std::fs::create_dir_all(&args.dir).map_err(|e| CliError::failed(format!("{}: {e}", args.dir.display())))?;
+    std::fs::create_dir_all(&args.dir).with_context(|| args.dir.display().to_string())?;
     let links: Vec<PathBuf> = all_scripts()
         .flat_map(|t| [format!("{}.sh", t.script), t.script.to_string()])
         .map(|name| args.dir.join(name + EXE_SUFFIX))

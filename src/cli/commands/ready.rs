@@ -10,6 +10,7 @@ use crate::connect::patience::{self, MAX_LIMIT};
 use crate::connect::{Access, ServerArgs, Target};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::ui::count;
+use crate::ui::progress::Work;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
 use kt_client::acked::AckedProducer;
@@ -59,6 +60,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     };
     let servers = choice.servers()?;
     let target = choice.clone().waiting_by_itself().open(ui, Access::Read)?;
+    let spinner = ui.progress(Work::Waiting("waiting for the cluster"));
     let brokers = wait_for_brokers(ui, &servers, &target, args.brokers, deadline)
         .await
         .map_err(|why| failed(&why))?;
@@ -73,6 +75,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         .await
         .map_err(|e| failed(e.text()))?;
     }
+    drop(spinner);
     let ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
     if ui.wants_data() {
         let mut sheet = Sheet::new(&READY);

@@ -1,7 +1,6 @@
 //! Which cluster a command means: by its options, a context, or the environment.
 
 use std::fmt;
-use std::time::Duration;
 
 use super::{Access, ConnectionOptions, Target, servers_of};
 use crate::args::opts::{self, Parsed};
@@ -11,6 +10,7 @@ use crate::process::shutdown;
 use crate::{CliError, CliResult, Invocation, Ui};
 use kt_client::probe::Servers;
 use kt_client::props::Properties;
+use kt_client::reach::Observer;
 use kt_client::{ApiError, Bootstrap, ConnectConfig, java_class};
 
 /// The server that `kt TOOL` connects to by default.
@@ -116,7 +116,7 @@ impl Choice {
         let default = || (Bootstrap::Servers(DEFAULT_BOOTSTRAP_SERVER.to_owned()), Source::Default);
         let (bootstrap, source) = found.unwrap_or_else(default);
         Ok(Self {
-            connect: effective(bootstrap, props),
+            connect: effective(bootstrap, props.observed_by(&Observer::default())),
             source,
             unidentified_context,
             waits_by_itself: false,
@@ -146,13 +146,14 @@ impl Choice {
     ///
     /// # Errors
     /// The command would change a protected cluster, and `--yes` is missing.
-    pub fn open(mut self, ui: &Ui, access: Access) -> CliResult<Target> {
+    pub fn open(self, ui: &Ui, access: Access) -> CliResult<Target> {
         java_class::left_out(self.props())
             .iter()
             .try_for_each(|line| ui.warn(line))?;
         if ui.invocation == Invocation::Kt {
             let limit = patience::limit(&ui.common, self.props())?;
-            self.observe(ui, (!self.waits_by_itself).then_some(limit));
+            let limit = (!self.waits_by_itself).then_some(limit);
+            ui.clusters.add(self.props().observer(), limit);
             shutdown::report_progress(|| "nothing was changed".to_owned());
             shutdown::catch_if_interruptible()?;
             if access == Access::Change && !ui.common.has(opts::YES) {
@@ -163,11 +164,6 @@ impl Choice {
             }
         }
         Ok(self.into_target(ui.invocation, access))
-    }
-
-    pub(super) fn observe(&mut self, ui: &Ui, limit: Option<Duration>) {
-        let props = std::mem::take(&mut self.connect.props);
-        self.connect.props = props.observed_by(&ui.clusters.add(limit));
     }
 
     pub(super) fn into_target(self, invocation: Invocation, access: Access) -> Target {

@@ -9,6 +9,7 @@ use toml_edit::{DocumentMut, Item, Table, Value};
 use super::properties_file;
 use crate::process::files::write_atomically;
 use crate::{CliError, CliResult, Invocation};
+use anyhow::Context as _;
 use kt_client::config::{Address, parse_addresses};
 use kt_client::config_def;
 use kt_client::props::Properties;
@@ -130,7 +131,7 @@ impl Context {
 fn read(path: &Path) -> CliResult<String> {
     match read_settings(path) {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(String::new()),
-        read => read.map_err(|e| CliError::failed(format!("{}: {e}", path.display()))),
+        read => Ok(read.with_context(|| path.display().to_string())?),
     }
 }
 

@@ -5,9 +5,10 @@ use crate::args::opts::{self, Parsed};
 use crate::connect::{patience, protection};
 use crate::{CliResult, Invocation, Ui};
 
-fn unprotected(ui: &Ui, mut choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {
+fn unprotected(ui: &Ui, choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {
     if let (Invocation::Kt, Some(options)) = (ui.invocation, wait_in) {
-        choice.observe(ui, Some(patience::limit(options, choice.props())?));
+        let limit = patience::limit(options, choice.props())?;
+        ui.clusters.add(choice.props().observer(), Some(limit));
     }
     Ok(choice.into_target(ui.invocation, Access::Change))
 }

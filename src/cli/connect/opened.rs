@@ -12,12 +12,10 @@ use super::patience::{self, Watching};
 pub(crate) struct Opened(Mutex<Vec<(Observer, Option<Watching>)>>);
 
 impl Opened {
-    /// Returns the observer for the clients of one more cluster. Without a `limit`, they wait by their own timeouts.
-    pub fn add(&self, limit: Option<Duration>) -> Observer {
-        let observer = Observer::default();
+    /// Without a `limit`, the clients of the cluster wait by their own timeouts.
+    pub fn add(&self, observer: Observer, limit: Option<Duration>) {
         let watching = limit.and_then(|limit| patience::start(&observer, limit));
-        self.0.lock().push((observer.clone(), watching));
-        observer
+        self.0.lock().push((observer, watching));
     }
 
     /// A sentence for each incomplete list of groups or transactions.

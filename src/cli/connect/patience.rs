@@ -14,6 +14,7 @@ use crate::args::opts::{self, Parsed};
 use crate::args::time::parse_duration;
 use crate::process::ending::{self, End};
 use crate::process::runtime;
+use crate::ui::{progress, terminal};
 use crate::{CliError, CliResult};
 
 /// How long to wait without `--wait`.
@@ -57,6 +58,7 @@ pub(crate) fn start(observer: &Observer, limit: Duration) -> Option<Watching> {
             }
         });
         if let Ok(Some(GaveUp(lines))) = end {
+            progress::hide();
             print_lines(&lines);
             // The command has no work to finish. It must not go on without the watch, and print errors of its own.
             ending::end(End::Code(1));
@@ -74,10 +76,9 @@ pub fn watch(limit: Duration) {
 }
 
 fn print_lines(lines: &[String]) {
-    let _together = std::io::stderr().lock();
-    let mut err = crate::ui::terminal::stderr();
-    for line in lines {
-        // There is no better place to report that stderr is closed.
-        let _ = writeln!(err, "{line}");
+    if lines.is_empty() {
+        return;
     }
+    // There is no better place to report that stderr is closed.
+    let _ = progress::suspend(|| terminal::stderr().write_all((lines.join("\n") + "\n").as_bytes()));
 }

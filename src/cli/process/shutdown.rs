@@ -203,8 +203,10 @@ fn end(signal: i32) -> ! {
     let _only_one = lock(&STATE.ending);
     let (done, printed) = mpsc::channel();
     // On a thread, because nobody may be reading stderr. Failures cannot be reported anywhere.
-    let _ = std::thread::Builder::new()
-        .spawn(move || done.send(writeln!(crate::ui::terminal::stderr(), "{}", summary()).is_ok()));
+    let _ = std::thread::Builder::new().spawn(move || {
+        crate::ui::progress::hide();
+        done.send(writeln!(crate::ui::terminal::stderr(), "{}", summary()).is_ok())
+    });
     let _ = printed.recv_timeout(DROP_LIMIT);
     ending::end(End::Signal(signal))
 }

@@ -6,6 +6,7 @@
 pub mod error;
 pub mod layout;
 pub(crate) mod pager;
+pub mod progress;
 pub mod tabbed;
 pub mod table;
 pub mod terminal;
@@ -246,14 +247,17 @@ impl Ui {
             return Ok(writeln!(self.out, "{line}")?);
         }
         self.out.flush()?;
-        writeln!(self.err, "{line}")?;
+        match self.err_is_terminal {
+            true => progress::suspend(|| writeln!(self.err, "{line}"))?,
+            false => writeln!(self.err, "{line}")?,
+        }
         Ok(())
     }
 
     /// Prints a line to stderr without flushing stdout. Does nothing with streams other than the process's.
     pub fn warn(&self, line: &str) -> CliResult {
         if self.out_is_stdout {
-            writeln!(terminal::stderr(), "{line}")?;
+            progress::suspend(|| writeln!(terminal::stderr(), "{line}"))?;
         }
         Ok(())
     }
@@ -325,6 +329,7 @@ impl OutputArgs {
 }
 
 /// A byte progress bar on stderr. Hidden unless stderr is a terminal and `total` is known.
+#[doc(hidden)]
 pub fn progress_bytes(ui: &Ui, total: Option<u64>) -> indicatif::ProgressBar {
     match total {
         Some(total) if ui.err_is_terminal() => {

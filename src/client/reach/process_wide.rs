@@ -1,5 +1,5 @@
-//! One [`Observer`] for all clients without their own, for programs that were written before there were others. It
-//! exists only once such a program asks for it.
+//! One [`Observer`] for all clients that nobody else listens to, for programs that were written before there were
+//! others. It exists only once such a program asks for it.
 
 use std::sync::OnceLock;
 

@@ -40,7 +40,11 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         let status = status::Status {
             servers: target.bootstrap_servers().to_owned(),
             chosen_by: target.source().to_string(),
-            ..status::status(&admin, patience::given(&ui.common)?).await?
+            ..ui.waiting(
+                "asking the brokers",
+                status::status(&admin, patience::given(&ui.common)?),
+            )
+            .await?
         };
         let problems = report::problems(&status);
         if args.watch.is_some() && ui.out_is_terminal() {

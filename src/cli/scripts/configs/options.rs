@@ -337,6 +337,7 @@ fn check_alter(p: &Parsed, request: &Request) -> CliResult {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Invocation;
     use crate::args::opts::parse;
 
     fn read(line: &str) -> Result<Request, String> {

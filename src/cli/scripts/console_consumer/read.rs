@@ -11,6 +11,7 @@ use super::options::opt;
 use super::printer::{PrintError, Printer};
 use super::source::{self, Source, Wanted};
 use crate::process::shutdown::{self, ShutdownSignal};
+use crate::ui::progress::Work;
 use crate::{CliError, CliResult, Invocation, Parsed, Ui};
 use kt_client::{ApiError, librdkafka};
 use kt_formats::TopicPartition;
@@ -129,7 +130,10 @@ impl<'a> Session<'a> {
             let range = wanted.range.unwrap_or(Range::ALL);
             return Ok(Reader::range(partitions, range).await.map_err(failed)?.into());
         };
-        let found = last::find(partitions, count, &self.printer.selection)
+        let search = last::find(partitions, count, &self.printer.selection);
+        let found = self
+            .ui
+            .waiting("looking for the last records", search)
             .await
             .map_err(failed)?;
         for gap in &found.gaps {
@@ -158,8 +162,12 @@ impl<'a> Session<'a> {
         tokio::pin!(closed);
         // Kafka's script notices a closed pipe at the next record.
         let ends_with_pipe = self.ui.invocation == Invocation::Kt;
+        // The reader of a pipe may print to the same terminal.
+        let is_saved = self.ui.out_file().is_ok_and(|file| file.is_some());
+        let progress = self.ui.progress_if(is_saved, Work::Items("records", self.max));
         let mut last = Instant::now();
         while !self.is_complete() {
+            progress.set(self.read);
             let give_up = self.timeout.map(|t| last + t);
             let event = tokio::select! {
                 biased;

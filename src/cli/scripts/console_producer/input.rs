@@ -7,6 +7,7 @@ use tokio::sync::mpsc;
 
 use super::options::opt;
 use crate::{CliError, CliResult, Invocation, Parsed};
+use anyhow::Context as _;
 use kt_client::props::Properties;
 use kt_formats::text::{Lines, MAX_LINE_BYTES, Problem};
 
@@ -28,9 +29,8 @@ impl Input {
         let (input, name, total_bytes): (Box<dyn Read + Send>, _, _) = match opts.value(opt::FILE)? {
             None => (Box::new(std::io::stdin()), "standard input", None),
             Some(path) => {
-                let failed = |e: std::io::Error| CliError::failed(format!("{path}: {e}"));
-                let file = File::open(path).map_err(failed)?;
-                let size = file.metadata().map_err(failed)?.len();
+                let file = File::open(path).with_context(|| path.to_owned())?;
+                let size = file.metadata().with_context(|| path.to_owned())?.len();
                 (Box::new(file), path, Some(size))
             }
         };

@@ -19,7 +19,8 @@ use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::records::json_record::{self, JsonRecord};
 use crate::records::record_format::{self, Writer};
-use crate::{CliError, CliResult, Invocation, Parsed, Ui, runs, ui};
+use crate::ui::progress::Work;
+use crate::{CliError, CliResult, Invocation, Parsed, Ui, runs};
 use kt_client::produce::{Destination, FailedRecord, OutgoingRecord, Producer};
 use kt_client::props::Properties;
 use kt_client::{ApiError, java_class, waits};
@@ -90,8 +91,11 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         sender.in_transaction = true;
     }
     let input = Input::open(ui.invocation, opts, &props)?;
-    let progress = ui::progress_bytes(ui, input.total_bytes);
     let prompt = std::io::stdin().is_terminal() && ui.out_is_terminal() && !opts.has(opt::FILE);
+    let progress = ui.progress_if(
+        opts.has(opt::FILE) || !std::io::stdin().is_terminal(),
+        Work::Bytes(input.total_bytes),
+    );
     let ignore_partitions = opts.has(opt::IGNORE_PARTITIONS);
     let mut read = |line: &str| -> Result<Option<JsonRecord>, String> {
         let mut parsed = match json {
@@ -131,7 +135,7 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         let Some(lines) = lines else { break Ok(()) };
         let done = match lines {
             Ok(lines) => {
-                progress.inc(lines.iter().map(|l| l.len() as u64 + 1).sum());
+                progress.advance(lines.iter().map(|l| l.len() as u64 + 1).sum());
                 tokio::select! {
                     biased;
                     done = sender.send_lines(ui, &lines, &mut read) => done,
@@ -151,7 +155,7 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
             ui.flush()?;
         }
     };
-    progress.finish_and_clear();
+    drop(progress);
     sender.finish(ui)?;
     if atomic {
         let commit = end.is_ok() && !sender.any_failed && !stop.is_requested();

@@ -7,6 +7,8 @@ use crate::shared::group_tools::partitions::{check_partitions, partitions_of_top
 use crate::shared::group_tools::reset::{NewOffsets, finish, old_offsets, print_all};
 use crate::shared::group_tools::scenario::{self, Scope};
 use crate::shared::group_tools::undo::UndoFile;
+use crate::ui::Format;
+use crate::ui::progress::Work;
 use crate::{CliError, CliResult, Ui};
 use kt_client::admin::GroupState;
 use kt_formats::wire::ErrorCode;
@@ -20,7 +22,11 @@ pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     let described = service.admin.describe_consumer_groups(&groups).await;
     let mut all = Vec::new();
     let mut any_missing = false;
+    // Kafka's text has warnings on stdout.
+    let is_quiet = ui.format() != Format::Kafka || !ui.out_is_terminal();
+    let progress = ui.progress_if(is_quiet, Work::Items("groups", Some(groups.len() as u64)));
     for (group, description) in hash_map_order(described, |(g, _)| g) {
+        progress.advance(1);
         let state = match &description {
             Ok(d) => d.state,
             Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => GroupState::Dead,
@@ -40,6 +46,7 @@ pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
         finish(ui, service, &mut new, undo.as_mut()).await?;
         all.push(new);
     }
+    drop(progress);
     let all = hash_map_order(all, |n| &n.group);
     print_all(ui, service, &all, print::new_offsets)?;
     match any_missing || all.iter().any(|new| new.error.is_some()) {

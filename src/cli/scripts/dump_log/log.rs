@@ -5,13 +5,14 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 
-use crate::{CliError, CliResult, ui};
+use crate::{CliError, CliResult};
 use kt_client::allocator::keep_freed_memory;
 use kt_formats::log::inspect::{BatchCursor, Chunk, InspectError, LogFile};
 
 use super::blocks::Blocks;
 use super::render::{Offsets, Piece, Renderer, View};
 use super::{Dump, base_offset};
+use crate::ui::progress;
 
 /// Digits of the offset and epoch in a KRaft snapshot's file name.
 const OFFSET_WIDTH: usize = 20;
@@ -19,8 +20,6 @@ const EPOCH_WIDTH: usize = 10;
 /// How many pieces a worker can be ahead of the output.
 const PIECES_AHEAD: usize = 8;
 const MAX_WORKERS: usize = 8;
-/// Minimum file size, in bytes, for a progress bar.
-pub(super) const MIN_PROGRESS_BYTES: u64 = 64 << 20;
 
 /// An entry of the output queue, which is in file order.
 enum Queued {
@@ -90,8 +89,9 @@ impl Dump<'_> {
 
     /// Writes the pieces in file order.
     fn collect(&mut self, queue: Receiver<Queued>, size: u64, view: &View) -> CliResult<u64> {
-        let shows_progress = size >= MIN_PROGRESS_BYTES && !self.ui.out_is_terminal();
-        let bar = ui::progress_bytes(self.ui, shows_progress.then_some(size));
+        let bar = self
+            .ui
+            .progress_if(!self.ui.out_is_terminal(), progress::Work::Bytes(Some(size)));
         let mut blocks = self.ui.out_file()?.map(Blocks::new).transpose()?;
         let mut last_offset = -1;
         let end = queue.into_iter().find_map(|next| match next {
@@ -100,11 +100,11 @@ impl Dump<'_> {
                 let written = pieces
                     .into_iter()
                     .try_for_each(|piece| self.piece(piece, view, blocks.as_mut(), &mut last_offset));
-                bar.set_position(read);
+                bar.set(read);
                 written.err().map(Err)
             }
         });
-        bar.finish_and_clear();
+        drop(bar);
         // Keep the output from before a failure.
         let written = blocks.map_or(Ok(()), Blocks::finish);
         let end = end.unwrap_or_else(|| Err(CliError::failed("the log reader stopped unexpectedly")))?;

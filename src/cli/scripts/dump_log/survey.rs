@@ -7,12 +7,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, ui};
+use crate::{CliError, CliResult};
 use kt_formats::log::inspect::{self, Format, InspectError, LogFile, OffsetIndexFile, TimeIndexFile};
 use kt_formats::log::{checkpoint, log_dir};
 
-use super::log::MIN_PROGRESS_BYTES;
 use super::{Dump, base_offset};
+use crate::ui::progress::Work;
+use anyhow::Context as _;
 
 /// The latest batch format.
 const NEWEST_MAGIC: i8 = 2;
@@ -84,18 +85,18 @@ impl Dump<'_> {
     pub(super) fn survey(&mut self, paths: &[String]) -> CliResult {
         let mut files = Vec::new();
         for path in paths {
-            list(Path::new(path), &mut files).map_err(|e| CliError::failed(format!("{path}: {e}")))?;
+            list(Path::new(path), &mut files).with_context(|| path.clone())?;
         }
         let mut sheet = Sheet::new(&FILES);
         let mut damaged = false;
         let size = |file: &PathBuf| fs::metadata(file).map(|m| m.len()).unwrap_or_default();
         let total: u64 = files.iter().map(size).sum();
         // Nothing is printed before the end, so the bar cannot garble the output.
-        let bar = ui::progress_bytes(self.ui, (total >= MIN_PROGRESS_BYTES).then_some(total));
+        let bar = self.ui.progress(Work::Bytes(Some(total)));
         let mut done = 0;
         for file in &files {
             let bytes = size(file);
-            let found = self.inspect(file, &|position| bar.set_position(done + position));
+            let found = self.inspect(file, &|position| bar.set(done + position));
             done += bytes;
             damaged |= !found.problems.is_empty();
             sheet.push(vec![
@@ -108,7 +109,7 @@ impl Dump<'_> {
                 found.health().into(),
             ]);
         }
-        bar.finish_and_clear();
+        drop(bar);
         sheet.print(self.ui)?;
         if damaged {
             Err(CliError::reported_with_exit_zero())

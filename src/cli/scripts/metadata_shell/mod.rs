@@ -31,6 +31,7 @@ use crate::args::argparse::Spec;
 use crate::args::extensions::take_value;
 use crate::args::help;
 use crate::dispatch::tool::{Grammar, Line, Purpose};
+use crate::ui::progress::Work;
 use crate::{CliError, CliResult, Invocation, Opt, Tool, Ui};
 use command::Request;
 use load::{Finding, load};
@@ -99,10 +100,12 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     };
     let log = LogFile::open(path).map_err(|e| cannot_open(e, invocation))?;
     let mut rejected = 0;
+    let spinner = ui.progress(Work::Waiting("reading the metadata"));
     let image = load(&log, &mut |finding| {
         rejected += u64::from(matches!(finding, Finding::Rejected { .. }));
         report(ui, finding)
     })?;
+    drop(spinner);
     if rejected > 0 {
         ui.note(&format!(
             "{rejected} records refer to metadata that is not in this file; it may be in earlier segments"

@@ -228,7 +228,6 @@ fn items<'a>(value: &'a Value, name: &str) -> CliResult<&'a [Value]> {
 
 #[cfg(test)]
 mod tests {
-    
 
     use super::*;
 

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::options::command::opt;
 use super::{because, now_ms};
 use crate::args::argparse::Namespace;
+use crate::ui::progress::Work;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{Format, tabbed};
 use crate::{CliError, CliResult, Ui};
@@ -47,6 +48,7 @@ struct OpenTransaction {
 pub(super) async fn find(ui: &mut Ui, admin: &Admin, options: &Namespace) -> CliResult {
     let (topic, broker) = (options.value(opt::TOPIC), options.number::<i32>(opt::BROKER_ID));
     let partition: Option<i32> = options.number(opt::PARTITION);
+    let spinner = ui.progress(Work::Waiting("looking for hanging transactions"));
     let partitions = match (topic, partition) {
         (None, _) if broker.is_none() => {
             let text =
@@ -79,6 +81,7 @@ pub(super) async fn find(ui: &mut Ui, admin: &Admin, options: &Namespace) -> Cli
     } else {
         remove_known(admin, open).await?
     };
+    drop(spinner);
     print(ui, &hanging)
 }
 

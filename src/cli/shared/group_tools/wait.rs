@@ -7,6 +7,7 @@ use tokio::time::{Instant, sleep};
 use super::Service;
 use super::options::opt;
 use crate::args::time::{parse_duration, short_duration};
+use crate::ui::progress::Work;
 use crate::{CliError, CliResult, Ui};
 use kt_client::admin::GroupState;
 
@@ -25,6 +26,7 @@ impl Service<'_> {
         let limit = self.options.value(opt::WAIT_INACTIVE)?.unwrap_or("60s");
         let limit = parse_duration(limit).map_err(CliError::usage)?;
         let deadline = Instant::now() + limit;
+        let _spinner = ui.progress(Work::Waiting("waiting for the members to leave"));
         let mut announced = false;
         loop {
             let states = self

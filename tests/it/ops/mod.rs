@@ -1,0 +1,14 @@
+//! `kt-ops` as another program calls it: without a terminal, and with several clusters in one process.
+
+mod plans;
+mod two_clusters;
+
+use kt::client::props::Properties;
+use kt::client::{Bootstrap, ConnectConfig};
+
+fn connect(servers: &str, props: Properties) -> ConnectConfig {
+    ConnectConfig {
+        bootstrap: Bootstrap::Servers(servers.to_owned()),
+        props,
+    }
+}
