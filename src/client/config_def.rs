@@ -218,6 +218,11 @@ fn find(name: &str) -> Option<&'static Key> {
     KEYS.binary_search_by(|k| k.name.cmp(name)).ok().map(|i| &KEYS[i])
 }
 
+/// Whether one of Kafka's clients has this key.
+pub fn is_defined(name: &str) -> bool {
+    find(name).is_some()
+}
+
 /// Whether the key's value is a secret. The key may have a prefix such as `listener.name.X.`.
 pub fn is_password(name: &str) -> bool {
     KEYS.iter().any(|key| {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::support::broker::{AnyBroker, unique};
 use crate::support::process::Process;
@@ -152,6 +152,93 @@ fn results_are_compared_and_a_worse_one_fails() {
     let worse = compare(&["--fail-above", "1.5"]);
     assert_eq!(worse.exit, 1);
     assert!(worse.err().contains("p50_ms, p99_ms"), "{}", worse.err());
+}
+
+#[test]
+fn a_topic_is_enough_and_the_result_says_what_was_measured() {
+    let broker = AnyBroker::get();
+    let home = tempfile::tempdir().expect("a temp dir");
+    let (topic, group) = (unique("perf-defaults"), unique("perf-group"));
+    client::create_topic(broker.bootstrap(), &topic, 3);
+    let place = [&topic, "--bootstrap-server", broker.bootstrap()];
+    let measure = |tool, more: &[&str]| measured(home.path(), &[&[tool], &place[..], more].concat());
+
+    let empty = run_kt(home.path(), &[&["perf-test", "consumer"], &place[..]].concat());
+    assert_eq!(empty.exit, 1);
+    assert!(
+        empty.err().contains(&format!("there are no records in {topic}")),
+        "{}",
+        empty.err()
+    );
+
+    let properties = [
+        "--command-property",
+        "linger.ms=7",
+        "ssl.key.password=hush",
+        "my.token=hush",
+    ];
+    let more = ["--num-records", "300", "--report", "report.html"];
+    let sent = measure("producer", &[&more[..], &properties].concat());
+    let settings = json!({"--num-records": "300", "--record-size": "100", "--throughput": "-1", "linger.ms": "7"});
+    assert_eq!((&sent["bytes"], &sent["settings"]), (&json!(30_000), &settings));
+    assert_eq!((&sent["topic"], &sent["partitions"]), (&json!(topic), &json!(3)));
+    let cluster = sent["cluster_id"].as_str().expect("an id");
+    let page = std::fs::read_to_string(home.path().join("report.html")).expect("a page");
+    assert!(page.contains(cluster) && page.contains(&topic) && page.contains("linger.ms"));
+    assert!(!page.contains("hush") && !sent.to_string().contains("hush"));
+
+    // The commit marker takes an offset, and is no record.
+    measure(
+        "producer",
+        &["--num-records", "50", "--transaction-duration-ms", "60000"],
+    );
+    for more in [&["--clients", "2"], &["--group", &group]] {
+        let read = measure("consumer", more);
+        assert_eq!(
+            (&read["records"], &read["cluster_id"]),
+            (&json!(350), &sent["cluster_id"])
+        );
+    }
+    assert_eq!(measure("consumer", &["--group", &group])["records"], 0);
+    let echoed = measure("e2e-latency", &["--num-records", "3"]);
+    assert_eq!(
+        (&echoed["bytes"], &echoed["settings"]["--producer-acks"]),
+        (&json!(300), &json!("all"))
+    );
+}
+
+#[test]
+fn compare_warns_of_runs_that_differ_and_reads_old_results() {
+    let home = tempfile::tempdir().expect("a temp dir");
+    let old = json!({
+        "tool": "producer", "started_ms": 1, "duration_ms": 1000, "clients": 1, "records": 9, "bytes": 9, "failed": 0,
+        "records_per_sec": 9.0, "mb_per_sec": 0.1, "windows": [],
+    });
+    let mut a = old.clone();
+    (a["cluster_id"], a["topic"], a["settings"]) = (json!("one"), json!("t"), json!({"acks": "1"}));
+    let mut b = a.clone();
+    (b["cluster_id"], b["clients"], b["settings"]) = (json!("two"), json!(4), json!({}));
+    for (name, result) in [("old", old), ("a", a), ("b", b)] {
+        std::fs::write(home.path().join(name), result.to_string()).expect("a file");
+    }
+    let warnings = |a, b| {
+        let done = run_kt(home.path(), &["perf-test", "compare", a, b]);
+        assert!(
+            done.exit == 0 && done.out().contains("records_per_sec"),
+            "{}",
+            done.err()
+        );
+        done.err()
+    };
+    assert_eq!(warnings("a", "a"), "");
+    assert_eq!(warnings("old", "old"), "");
+    assert!(warnings("old", "a").starts_with("warning: old does not name its cluster"));
+    assert_eq!(
+        warnings("a", "b"),
+        "warning: the runs differ in cluster: a has one, b has two\n\
+         warning: the runs differ in acks: a has 1, b has no value\n\
+         warning: the runs differ in clients: a has 1, b has 4\n"
+    );
 }
 
 fn browser() -> Option<PathBuf> {

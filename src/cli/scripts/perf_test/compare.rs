@@ -2,8 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
+use kt_formats::text::json::parse_as;
 use serde_json::json;
 
+use super::setup::Setup;
 use super::summary::{FIGURES, Summary};
 use crate::ui::OutputArgs;
 use crate::ui::table::{self, Shape, Sheet};
@@ -12,7 +14,7 @@ use crate::{CliError, CliResult, Ui};
 /// Compare two results of `kt perf-test ... -o json`.
 ///
 /// Prints each figure of both results and the ratio B/A. For latencies and failures, lower is better; for rates,
-/// higher.
+/// higher. Warns if the runs differ in cluster, topic or settings.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// The baseline result.
@@ -41,7 +43,7 @@ pub static COMPARISON: Shape = Shape {
 /// A file is not a result, the results are from different tools, or a figure is worse than `--fail-above` allows.
 pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     args.output.apply(ui)?;
-    let (a, b) = (read(&args.a)?, read(&args.b)?);
+    let ((a, a_setup), (b, b_setup)) = (read(&args.a)?, read(&args.b)?);
     if a.tool != b.tool {
         return Err(CliError::failed(format!(
             "cannot compare results of different tools: {} is from perf-test {}, {} from perf-test {}",
@@ -50,6 +52,23 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
             args.b.display(),
             b.tool
         )));
+    }
+    let mut differences = Vec::new();
+    match (a_setup.topic.is_some(), b_setup.topic.is_some()) {
+        (true, true) => differences = a_setup.differences(&b_setup),
+        (false, false) => {}
+        (a_tells, _) => {
+            let file = if a_tells { &args.b } else { &args.a }.display();
+            ui.print_err(&format!(
+                "warning: {file} does not name its cluster, topic and settings, so they may differ"
+            ))?;
+        }
+    }
+    let latency_from = |run: &Summary| run.latency_from.as_deref().unwrap_or("send").to_owned();
+    differences.push(("clients".to_owned(), a.clients.to_string(), b.clients.to_string()));
+    differences.push(("--latency-from".to_owned(), latency_from(&a), latency_from(&b)));
+    for (name, a, b) in differences.into_iter().filter(|(_, a, b)| a != b) {
+        ui.print_err(&format!("warning: the runs differ in {name}: a has {a}, b has {b}"))?;
     }
     let mut sheet = Sheet::new(&COMPARISON);
     let mut worse = Vec::new();
@@ -82,10 +101,11 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     }
 }
 
-fn read(path: &Path) -> CliResult<Summary> {
+fn read(path: &Path) -> CliResult<(Summary, Setup)> {
     let failed = |why: String| CliError::failed(format!("{}: {why}", path.display()));
     let text = kt_formats::text::read_file(path)?;
-    kt_formats::text::json::parse_as(&text).map_err(|e| failed(format!("not a result of perf-test -o json: {e}")))
+    let both = parse_as(&text).and_then(|summary| Ok((summary, parse_as(&text)?)));
+    both.map_err(|e| failed(format!("not a result of perf-test -o json: {e}")))
 }
 
 #[derive(Debug)]

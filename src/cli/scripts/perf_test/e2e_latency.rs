@@ -10,7 +10,8 @@ use std::time::{Duration, Instant};
 use rand::RngExt;
 
 use super::recorder::Recorder;
-use super::{construction_error, recorder, summary};
+use super::setup::Setup;
+use super::{DEFAULT_RECORD_SIZE, add_defaults, construction_error, recorder, summary};
 use crate::connect::{Access, Target};
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown;
@@ -36,9 +37,10 @@ pub static TOOL: Tool = Tool {
     summary: "Measure the time from producer to consumer",
     purpose: Purpose::Performance,
     shapes: summary::SHAPES,
+    subject: Some(opt::TOPIC),
     examples: &[(
-        "kt perf-test e2e-latency --topic latency --num-records 10 --producer-acks all --record-size 100",
-        "Measure the latency of 10 records",
+        "kt perf-test e2e-latency latency --num-records 10",
+        "Measure the latency of 10 records of 100 bytes",
     )],
     ..Tool::DEFAULT
 };
@@ -69,6 +71,12 @@ crate::options! {
     VERSION = Opt::flag("version").help("Print Kafka's version."),
 }
 
+const DEFAULTS: [(&Opt, &str); 3] = [
+    (opt::NUM_RECORDS, "10000"),
+    (opt::RECORD_SIZE, DEFAULT_RECORD_SIZE),
+    (opt::PRODUCER_ACKS, "all"),
+];
+
 /// Without any of these options, arguments are positional.
 const NAMES: [&str; 5] = [
     "--bootstrap-server",
@@ -81,8 +89,10 @@ const NAMES: [&str; 5] = [
 /// Converts five or six positional arguments to options.
 fn convert_legacy_args(ui: &mut Ui, words: Vec<String>) -> CliResult<Vec<String>> {
     let named = words.iter().any(|word| NAMES.contains(&word.as_str()));
-    let has_options = ui.invocation == Invocation::Kt && words.iter().any(|word| word.starts_with('-'));
-    if words.is_empty() || named || has_options {
+    // `kt TOOL` takes the topic as a word.
+    let is_kts =
+        ui.invocation == Invocation::Kt && (words.len() == 1 || words.iter().any(|word| word.starts_with('-')));
+    if words.is_empty() || named || is_kts {
         return Ok(words);
     }
     if !matches!(words.len(), 5 | 6) {
@@ -118,9 +128,10 @@ struct Test {
     header_value: Option<usize>,
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, mut line: Line) -> CliResult {
+    add_defaults(ui, &mut line.options, &DEFAULTS)?;
     let opts = &line.options;
-    let test = check(ui, opts)?;
+    let test = check(opts)?;
     let target = Target::open(ui, opts, Access::Change)?;
     let mut props = target.connect.props.clone();
     props.set("bootstrap.servers", target.bootstrap_servers());
@@ -152,6 +163,19 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             found => break found.map_err(|e| CliError::failed(e.text()))?,
         }
     };
+    let page = opts.value(opt::REPORT)?;
+    let mut setup = Setup::find(ui, page, &props, std::slice::from_ref(&test.topic)).await;
+    for option in [
+        opt::NUM_RECORDS,
+        opt::PRODUCER_ACKS,
+        opt::RECORD_SIZE,
+        opt::RECORD_KEY_SIZE,
+        opt::NUM_HEADERS,
+        opt::RECORD_HEADER_KEY_SIZE,
+        opt::RECORD_HEADER_SIZE,
+    ] {
+        setup.set_option(option, opts.value(option)?);
+    }
     let mut settings = FetchSettings::from_props(&connect.props);
     settings.min_bytes = 1;
     settings.max_wait_ms = 500;
@@ -184,13 +208,10 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     if kafka_text {
         print_results(ui, &mut latencies)?;
     }
-    recorder.finish(1, 0).write_output(ui, opts.value(opt::REPORT)?)
+    recorder.finish(1, 0).write_report(ui, &setup, page)
 }
 
-fn check(ui: &Ui, opts: &Parsed) -> CliResult<Test> {
-    if ui.invocation == Invocation::Script {
-        opts.require(&[opt::BOOTSTRAP_SERVER])?;
-    }
+fn check(opts: &Parsed) -> CliResult<Test> {
     opts.require(&[opt::TOPIC, opt::NUM_RECORDS, opt::PRODUCER_ACKS, opt::RECORD_SIZE])?;
     let acks = opts.value(opt::PRODUCER_ACKS)?.unwrap_or_default();
     if !["1", "all"].contains(&acks) {

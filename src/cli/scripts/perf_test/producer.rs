@@ -10,7 +10,7 @@ use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
 use super::metrics::{self, Metrics, Sent};
-use super::producer_options::{Payload, Plan, SPEC, plan};
+use super::producer_options::{Payload, Plan, parse, plan};
 use super::recorder::float;
 use super::stats::Stats;
 use super::{construction_error, producer_extensions, summary};
@@ -35,9 +35,10 @@ pub static TOOL: Tool = Tool {
     summary: "Measure how fast records can be written",
     purpose: Purpose::Performance,
     shapes: summary::SHAPES,
+    subject: Some(super::producer_options::opt::TOPIC),
     examples: &[(
-        "kt perf-test producer --topic orders --num-records 1000 --record-size 100 --throughput -1",
-        "Write 1,000 records of 100 bytes as fast as possible",
+        "kt perf-test producer orders --num-records 1000",
+        "Write 1,000 records of 100 bytes as fast as possible; without the option, a million",
     )],
     ..Tool::DEFAULT
 };
@@ -48,7 +49,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
     let mut words = line.words;
     let extensions = producer_extensions::take(ui, &mut words)?;
-    let Some(ns) = SPEC.parse(&words)? else {
+    let Some(ns) = parse(ui, &words)? else {
         let invocation = ui.invocation;
         help::write(ui.out(), line.tool, invocation)?;
         return if ui.invocation == Invocation::Script {

@@ -15,8 +15,9 @@ use rand::rngs::SmallRng;
 use super::construction_error;
 use super::keys::Keys;
 use super::producer::{CallSize, PayloadBatch, Payloads, bulk_options};
-use super::producer_options::Plan;
+use super::producer_options::{Payload, Plan, opt};
 use super::recorder::{Recorder, kafka_text};
+use super::setup::Setup;
 use super::stats::java_fixed;
 use super::summary::Summary;
 use crate::args::extensions::take_value;
@@ -41,12 +42,17 @@ pub const LATENCY_OPT: Opt = Opt::value("latency-from", "send|intended")
     .extension()
     .help("Measure latency from when a record is sent or, with --throughput, from when it was due.");
 
+/// The number of records if only a duration is given.
+const UNLIMITED: u64 = i64::MAX.unsigned_abs();
+
 /// The parsed options of this file.
 #[derive(Debug)]
 pub struct ExtensionOptions {
     clients: u64,
     duration: Option<Duration>,
     keys: Keys,
+    /// The text of `keys`.
+    distribution: Option<String>,
     intended: bool,
     report: Option<String>,
 }
@@ -84,7 +90,8 @@ pub fn take(ui: &mut Ui, words: &mut Vec<String>) -> CliResult<Option<ExtensionO
         None => None,
         Some(text) => Some(parse_duration(text).map_err(|e| refuse("duration", text, e))?),
     };
-    let keys = match &keys {
+    let distribution = keys.filter(|text| text != "none");
+    let keys = match &distribution {
         None => Keys::None,
         Some(text) => Keys::parse(text).map_err(|why| refuse("key-distribution", text, why))?,
     };
@@ -95,12 +102,13 @@ pub fn take(ui: &mut Ui, words: &mut Vec<String>) -> CliResult<Option<ExtensionO
     };
     let counted = words.iter().any(|w| w.starts_with("--num-r"));
     if duration.is_some() && !counted {
-        words.extend(["--num-records".to_owned(), i64::MAX.to_string()]);
+        words.insert(0, format!("--num-records={UNLIMITED}"));
     }
     Ok(Some(ExtensionOptions {
         clients,
         duration,
         keys,
+        distribution,
         intended,
         report,
     }))
@@ -168,6 +176,7 @@ pub async fn run(ui: &mut Ui, plan: Plan, extensions: ExtensionOptions) -> CliRe
     let destination = Destination::find(&plan.props, &plan.topic)
         .await
         .map_err(|e| CliError::failed(e.to_string()))?;
+    let setup = setup(ui, &plan, &extensions).await;
     let shared = Arc::new(Shared {
         destination,
         recorder: Mutex::new(Recorder::with_latencies("producer")),
@@ -203,10 +212,34 @@ pub async fn run(ui: &mut Ui, plan: Plan, extensions: ExtensionOptions) -> CliRe
     for end in ended {
         end.map_err(|e| CliError::failed(e.to_string()))??;
     }
-    print_result(ui, &shared, &extensions)
+    print_result(ui, &shared, &extensions, &setup)
 }
 
-fn print_result(ui: &mut Ui, shared: &Shared, extensions: &ExtensionOptions) -> CliResult {
+async fn setup(ui: &Ui, plan: &Plan, extensions: &ExtensionOptions) -> Setup {
+    let topics = std::slice::from_ref(&plan.topic);
+    let mut setup = Setup::find(ui, extensions.report.as_deref(), &plan.props, topics).await;
+    let (payload, value) = match &plan.payload {
+        Payload::Random(size) => (opt::RECORD_SIZE, size.to_string()),
+        Payload::Chosen(all) => {
+            let bytes: usize = all.iter().map(Vec::len).sum();
+            (
+                opt::PAYLOAD_FILE,
+                format!("{} payloads of {bytes} bytes in all", all.len()),
+            )
+        }
+        Payload::Monotonic => (opt::PAYLOAD_MONOTONIC, true.to_string()),
+    };
+    setup.set_option(payload, Some(value));
+    setup.set_option(opt::NUM_RECORDS, Some(plan.records).filter(|&n| n != UNLIMITED));
+    setup.set_option(opt::DURATION, extensions.duration.map(humantime::format_duration));
+    setup.set_option(opt::THROUGHPUT, Some(plan.throughput));
+    setup.set_option(opt::WARMUP_RECORDS, Some(plan.warmup).filter(|&n| n > 0));
+    setup.set_option(opt::TRANSACTION_DURATION_MS, plan.transaction_ms);
+    setup.set_option(opt::KEYS, extensions.distribution.as_ref());
+    setup
+}
+
+fn print_result(ui: &mut Ui, shared: &Shared, extensions: &ExtensionOptions, setup: &Setup) -> CliResult {
     let failed = shared.failed.load(Ordering::Relaxed);
     if let Some(e) = shared.first_error.lock().as_ref() {
         ui.print_err(&format!("Failed records: {failed}. First error: {e}"))?;
@@ -219,7 +252,7 @@ fn print_result(ui: &mut Ui, shared: &Shared, extensions: &ExtensionOptions) -> 
             writeln!(ui.out(), "{line}")?;
         }
     }
-    summary.write_output(ui, extensions.report.as_deref())?;
+    summary.write_report(ui, setup, extensions.report.as_deref())?;
     if failed > 0 {
         Err(CliError::reported_with_exit_zero())
     } else {

@@ -2,6 +2,7 @@
 
 use super::producer_extensions::{CLIENTS_OPT, DURATION_OPT, KEYS_OPT, LATENCY_OPT};
 use super::recorder::REPORT_OPT;
+use super::{DEFAULT_RECORD_SIZE, DEFAULT_RECORDS, tell_defaults};
 use crate::args::argparse::{Namespace, Number, Spec};
 use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Invocation, Opt, Ui};
@@ -74,6 +75,42 @@ pub const SPEC: Spec = Spec {
     ],
     ..Spec::DEFAULT
 };
+
+/// As `kt TOOL`, the topic may be a word, and the rest has defaults.
+const KT_SPEC: Spec = Spec {
+    required: &[],
+    one_of: &[],
+    at_most_one: SPEC.one_of,
+    words: Some("TOPIC"),
+    ..SPEC
+};
+
+/// Parses a command line without extensions. Returns `None` for `--help`.
+pub(super) fn parse(ui: &mut Ui, words: &[String]) -> CliResult<Option<Namespace>> {
+    if ui.invocation == Invocation::Script {
+        return SPEC.parse(words);
+    }
+    let Some(given) = KT_SPEC.parse(words)? else {
+        return Ok(None);
+    };
+    let topic = match (given.value(opt::TOPIC), given.words.as_slice()) {
+        (Some(topic), []) => topic,
+        (None, [topic]) => topic,
+        (None, []) => return Err(CliError::usage("the topic is missing: kt perf-test producer TOPIC")),
+        (_, [.., word]) => return Err(CliError::usage(format!("unexpected argument '{word}'"))),
+    };
+    let has_payload = SPEC.one_of.iter().any(|option| given.has(option));
+    let mut defaults = vec![
+        (opt::NUM_RECORDS, DEFAULT_RECORDS),
+        (opt::RECORD_SIZE, DEFAULT_RECORD_SIZE),
+        (opt::THROUGHPUT, "-1"),
+    ];
+    defaults.retain(|&(option, _)| !(given.has(option) || (option == opt::RECORD_SIZE && has_payload)));
+    tell_defaults(ui, &defaults)?;
+    let added = defaults.into_iter().chain([(opt::TOPIC, topic)]);
+    let added = added.map(|(option, value)| format!("--{option}={value}"));
+    KT_SPEC.parse(&added.chain(words.iter().cloned()).collect::<Vec<_>>())
+}
 
 /// The source of the records.
 #[derive(Debug)]

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use super::recorder::{float, megabytes};
+use super::setup::Setup;
 use super::summary::{Summary, Window};
 
 const STYLE: &str = "
@@ -16,6 +17,7 @@ p.when { color: var(--soft); margin: .2rem 0 1.2rem; }
 dl { display: grid; grid-template-columns: repeat(auto-fit, minmax(8.5rem, 1fr)); gap: .8rem; margin: 0; }
 dl div { border: 1px solid var(--line); border-radius: 6px; padding: .5rem .7rem; }
 dt { color: var(--soft); font-size: .8rem; } dd { margin: 0; font-size: 1.15rem; font-variant-numeric: tabular-nums; }
+th { color: var(--soft); font-weight: normal; text-align: left; padding-right: 1.5rem; } td { overflow-wrap: anywhere; }
 svg { width: 100%; height: auto; } text { fill: var(--soft); font: 12px system-ui, sans-serif; }
 .grid { stroke: var(--line); stroke-width: 1; } .axis { stroke: var(--soft); stroke-width: 1; }
 .a { stroke: var(--a); } .b { stroke: var(--b); } .c { stroke: var(--c); } .series { fill: none; stroke-width: 2; stroke-linejoin: round; }
@@ -25,6 +27,11 @@ svg { width: 100%; height: auto; } text { fill: var(--soft); font: 12px system-u
 
 /// Returns the HTML page for one result.
 pub fn page(summary: &Summary) -> String {
+    page_of(summary, &Setup::default())
+}
+
+/// Like [`page`], with what was measured.
+pub(super) fn page_of(summary: &Summary, setup: &Setup) -> String {
     let mut html = String::new();
     let title = format!("kt perf-test {}", escape(&summary.tool));
     let when = chrono::DateTime::from_timestamp_millis(summary.started_ms).unwrap_or_default();
@@ -56,6 +63,13 @@ pub fn page(summary: &Summary) -> String {
         let _ = writeln!(html, "<h2>Latency by percentile (ms{from})</h2>");
         let points: Vec<(f64, f64)> = latency.percentiles.iter().map(|p| (p.percent, p.ms)).collect();
         html.push_str(&percentiles(&points));
+    }
+    let settings = setup.settings.iter().map(|(key, value)| (key.as_str(), value.clone()));
+    let row =
+        |(name, value): (&str, String)| format!("<tr><th>{}</th><td>{}</td></tr>\n", escape(name), escape(&value));
+    let rows: String = setup.facts().map(row).chain(settings.map(row)).collect();
+    if !rows.is_empty() {
+        let _ = writeln!(html, "<h2>What was measured</h2>\n<table>\n{rows}</table>");
     }
     html.push_str("</body></html>\n");
     html

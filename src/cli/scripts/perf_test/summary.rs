@@ -7,8 +7,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::report;
+use super::setup::Setup;
 use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
+use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
 
 /// The result of one run. Times are in ms; `mb` is 2^20 bytes.
@@ -75,8 +76,20 @@ pub struct Window {
     pub max_ms: Option<f64>,
 }
 
+/// The JSON of a run.
+#[derive(Serialize)]
+struct Report<'a> {
+    #[serde(flatten)]
+    summary: &'a Summary,
+    #[serde(flatten)]
+    setup: &'a Setup,
+}
+
 /// What the performance tests print.
 pub const SHAPES: &[&Shape] = &[&SUMMARY, &RESULT];
+
+const CLUSTER_ID: Column = table::text("cluster_id", "the cluster that was measured");
+const TOPIC: Column = table::text("topic", "the topic, or several with commas between them");
 
 /// One object, not an array.
 static SUMMARY: Shape = Shape {
@@ -102,6 +115,16 @@ static SUMMARY: Shape = Shape {
             "windows",
             "for each second: from_ms, length_ms, records, bytes, p50_ms, p99_ms and max_ms",
         ),
+        CLUSTER_ID,
+        table::text("bootstrap_servers", "how the cluster was reached"),
+        table::number("brokers", "number of brokers"),
+        TOPIC,
+        table::number("partitions", "number of partitions"),
+        table::number("replication_factor", "number of replicas"),
+        table::object(
+            "settings",
+            "the options that shape the load, and the client's properties without secrets",
+        ),
     ],
 };
 
@@ -123,6 +146,12 @@ pub static RESULT: Shape = Shape {
         table::number("p999_ms", "99.9th percentile"),
         table::number("max_ms", "highest latency"),
         table::number("failed", "records that could not be sent"),
+        CLUSTER_ID,
+        TOPIC,
+        table::text(
+            "settings",
+            "options and properties, as NAME=VALUE with spaces between them",
+        ),
     ],
 };
 
@@ -162,20 +191,26 @@ impl Summary {
     /// # Errors
     /// The page cannot be written.
     pub fn write_output(&self, ui: &mut Ui, page: Option<&str>) -> CliResult {
+        self.write_report(ui, &Setup::default(), page)
+    }
+
+    /// Like [`Summary::write_output`], with what was measured.
+    pub(super) fn write_report(&self, ui: &mut Ui, setup: &Setup, page: Option<&str>) -> CliResult {
+        let whole = Report { summary: self, setup };
         match ui.format() {
             Format::Json => {
-                serde_json::to_writer_pretty(&mut *ui.out(), self).map_err(|e| CliError::Io(e.into()))?;
+                serde_json::to_writer_pretty(&mut *ui.out(), &whole).map_err(|e| CliError::Io(e.into()))?;
                 writeln!(ui.out())?;
             }
             Format::Jsonl => {
-                serde_json::to_writer(&mut *ui.out(), self).map_err(|e| CliError::Io(e.into()))?;
+                serde_json::to_writer(&mut *ui.out(), &whole).map_err(|e| CliError::Io(e.into()))?;
                 writeln!(ui.out())?;
             }
-            Format::Csv => self.sheet().print(ui)?,
+            Format::Csv => self.sheet(setup).print(ui)?,
             Format::Kafka | Format::Table => {}
         }
         if let Some(file) = page {
-            let html = report::page(self);
+            let html = report::page_of(self, setup);
             std::fs::write(Path::new(file), html).map_err(|e| CliError::failed(format!("{file}: {e}")))?;
             ui.print_err(&format!("wrote {file}"))?;
         }
@@ -183,7 +218,7 @@ impl Summary {
     }
 
     /// The result as one row, without the percentile curve and the windows.
-    fn sheet(&self) -> Sheet {
+    fn sheet(&self, setup: &Setup) -> Sheet {
         let mut row = vec![
             json!(self.tool),
             json!(self.started_ms),
@@ -195,6 +230,12 @@ impl Summary {
         for (name, _) in FIGURES {
             row.push(self.figure(name).map_or(Value::Null, |x| json!(x)));
         }
+        let settings: Vec<_> = setup
+            .settings
+            .iter()
+            .map(|(key, value)| format!("{key}={value}"))
+            .collect();
+        row.extend([json!(setup.cluster_id), json!(setup.topic), json!(settings.join(" "))]);
         let mut sheet = Sheet::new(&RESULT);
         sheet.push(row);
         sheet
@@ -210,7 +251,8 @@ mod tests {
     fn results_have_only_the_fields_in_their_shape() {
         let mut recorder = Recorder::with_latencies("producer");
         recorder.add_latency(1000, 1);
-        let result = serde_json::to_value(recorder.finish(1, 0)).unwrap();
+        let (summary, setup) = (&recorder.finish(1, 0), &Setup::default());
+        let result = serde_json::to_value(Report { summary, setup }).unwrap();
         assert_eq!(SUMMARY.check(&result), Ok(()));
     }
 }

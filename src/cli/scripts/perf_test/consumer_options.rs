@@ -1,0 +1,139 @@
+//! The options that the tests of consumers and of share consumers have in common.
+
+use std::time::Duration;
+
+use kt_client::props::Properties;
+use kt_java::date_format::JavaDateFormat;
+
+use super::recorder::kafka_text;
+use crate::args::key_values;
+use crate::connect::{Access, Choice, ConnectionOptions};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
+
+crate::options! {
+    BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to")
+        .help("Brokers to connect to: HOST:PORT, separated by commas."),
+    COMMAND_CONFIG = Opt::value("command-config", "String: config file")
+        .help("File with consumer properties. --command-property overrides it."),
+    COMMAND_PROPERTY = Opt::value("command-property", "String: prop1=val1").help("Consumer property, key=value. May be repeated."),
+    CONSUMER_CONFIG = Opt::value("consumer.config", "String: config file")
+        .deprecated()
+        .help("Same as --command-config, which replaces it."),
+    DATE_FORMAT = Opt::value("date-format", "String: date format")
+        .default("yyyy-MM-dd HH:mm:ss:SSS")
+        .help("Format of printed times (Java's SimpleDateFormat)."),
+    FETCH_SIZE = Opt::value("fetch-size", "Integer: size")
+        .default("1048576")
+        .help("Maximum bytes per partition in one fetch."),
+    HELP = Opt::flag("help").help("Print this help."),
+    HIDE_HEADER = Opt::flag("hide-header").help("Do not print the column names."),
+    MESSAGES = Opt::value("messages", "Long: count")
+        .deprecated()
+        .help("Same as --num-records, which replaces it."),
+    NUM_RECORDS = Opt::value("num-records", "Long: count").help("Number of records to read."),
+    REPORTING_INTERVAL = Opt::value("reporting-interval", "Long: interval_ms")
+        .default("5000")
+        .help("Time between the lines of --show-detailed-stats in ms."),
+    SHOW_DETAILED_STATS = Opt::flag("show-detailed-stats").help("Print one line per interval instead of one at the end."),
+    SOCKET_BUFFER_SIZE = Opt::value("socket-buffer-size", "Integer: size")
+        .default("2097152")
+        .help("Size of the socket's receive buffer in bytes."),
+    TIMEOUT = Opt::optional("timeout", "Long: milliseconds")
+        .default("10000")
+        .help("Stop after this many ms without a record."),
+    TOPIC = Opt::value("topic", "String: topic").help("Topic to read."),
+    VERSION = Opt::flag("version").help("Print Kafka's version."),
+}
+
+/// Kafka's `CommandLineUtils.checkOneOfArgs`.
+pub fn require_one(opts: &Parsed, a: &Opt, b: &Opt) -> CliResult {
+    match opts.has(a) == opts.has(b) {
+        true => Err(CliError::usage_with_help(format!(
+            "Exactly one of the following arguments is required: [{a}], [{b}]"
+        ))),
+        false => Ok(()),
+    }
+}
+
+/// Refuses a deprecated option together with its replacement, and warns of it alone.
+pub fn check_deprecated(ui: &mut Ui, opts: &Parsed) -> CliResult {
+    if opts.has(opt::MESSAGES) {
+        require_one(opts, opt::MESSAGES, opt::NUM_RECORDS)?;
+    }
+    opts.forbid(opt::CONSUMER_CONFIG, &[opt::COMMAND_CONFIG])?;
+    for (old, new) in [
+        (opt::MESSAGES, opt::NUM_RECORDS),
+        (opt::CONSUMER_CONFIG, opt::COMMAND_CONFIG),
+    ] {
+        if opts.has(old) {
+            ui.print_notice(&format!("Warning: --{old} is deprecated. Use --{new} instead."))?;
+        }
+    }
+    Ok(())
+}
+
+/// Prints the names of the columns, unless they are not wanted.
+pub fn print_header(ui: &mut Ui, opts: &Parsed, header: &str) -> CliResult {
+    if !opts.has(opt::HIDE_HEADER) && kafka_text(ui) {
+        writeln!(ui.out(), "{header}")?;
+    }
+    Ok(())
+}
+
+/// Opens the cluster, and returns the properties of a consumer. `fetch_key` is the one that `--fetch-size` sets.
+pub fn props(ui: &Ui, opts: &Parsed, access: fn(&Properties) -> Access, fetch_key: &str) -> CliResult<Properties> {
+    let given = ConnectionOptions {
+        servers: opts.value(opt::BOOTSTRAP_SERVER)?,
+        controllers: None,
+        config_file: opts.value(opt::COMMAND_CONFIG)?.or(opts.value(opt::CONSUMER_CONFIG)?),
+        overrides: key_values::parse(opts.values(opt::COMMAND_PROPERTY)),
+    };
+    let choice = Choice::new(ui, given)?;
+    let access = access(choice.props());
+    let target = choice.open(ui, access)?;
+    let mut props = target.connect.props.clone();
+    props.set("bootstrap.servers", target.bootstrap_servers());
+    for (key, option) in [
+        ("receive.buffer.bytes", opt::SOCKET_BUFFER_SIZE),
+        (fetch_key, opt::FETCH_SIZE),
+    ] {
+        props.set(key, opts.parsed::<i32>(option)?.unwrap_or_default().to_string());
+    }
+    props.set("check.crcs", "false");
+    Ok(props)
+}
+
+/// Java's message if [`Test::interval`] is invalid.
+pub const INVALID_INTERVAL: &str = "Reporting interval must be greater than 0.";
+
+/// How long to read, and what to print meanwhile.
+#[derive(Debug)]
+pub struct Test {
+    /// How many records to read.
+    pub records: Option<u64>,
+    pub duration: Option<Duration>,
+    /// The test ends after this long without a record.
+    pub timeout_ms: i64,
+    /// `None` if the given interval is invalid.
+    pub interval: Option<Duration>,
+    /// Whether to print a line for each interval.
+    pub is_detailed: bool,
+    pub format: JavaDateFormat,
+}
+
+impl Test {
+    pub fn of(ui: &Ui, opts: &Parsed) -> CliResult<Self> {
+        let records = opts.parsed::<i64>(opt::NUM_RECORDS)?.or(opts.parsed(opt::MESSAGES)?);
+        let timeout_ms = opts.parsed(opt::TIMEOUT)?.unwrap_or_default();
+        let interval_ms: i64 = opts.parsed(opt::REPORTING_INTERVAL)?.unwrap_or_default();
+        let format = opts.value(opt::DATE_FORMAT)?.unwrap_or_default();
+        Ok(Self {
+            records: records.map(|n| n.max(0).unsigned_abs()),
+            duration: None,
+            timeout_ms,
+            interval: (interval_ms > 0).then(|| Duration::from_millis(interval_ms.unsigned_abs())),
+            is_detailed: opts.has(opt::SHOW_DETAILED_STATS) && kafka_text(ui),
+            format: JavaDateFormat::new(format).map_err(CliError::failed)?,
+        })
+    }
+}

@@ -1,0 +1,259 @@
+//! The client of `perf-test consumer`: a member of a consumer group.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use chrono::Local;
+use kt_client::ApiError;
+use kt_client::fetch::membership::{Change, Member};
+use kt_client::fetch::{FetchSettings, Fetched, Fetcher, Start};
+use kt_client::props::Properties;
+use kt_formats::TopicPartition;
+use parking_lot::Mutex;
+
+use super::metrics::{Consumed, Fetches};
+use super::reading::{Client, Interval, Progress, Read};
+use super::recorder::{float, megabytes};
+use super::stats::java_fixed;
+use crate::{CliError, CliResult};
+
+/// What the members of the group share.
+pub struct Group {
+    pub topics: Vec<String>,
+    /// Only if there are several members.
+    pub counted: Option<Mutex<Counted>>,
+    /// If the test reads to the end of the topics: the end offsets that have not been reached yet.
+    pub ends: Option<Mutex<BTreeMap<TopicPartition, i64>>>,
+}
+
+impl Group {
+    /// Takes note that a partition has been read up to `next`.
+    fn reach(&self, partition: &TopicPartition, next: i64, progress: &Progress) {
+        let Some(mut ends) = self.ends.as_ref().map(Mutex::lock) else {
+            return;
+        };
+        if ends.get(partition).is_some_and(|end| next >= *end) {
+            ends.remove(partition);
+        }
+        if ends.is_empty() {
+            progress.complete();
+        }
+    }
+}
+
+/// The end of what has been counted in each partition. After a rebalance, uncommitted records are read again.
+#[derive(Default)]
+pub struct Counted(BTreeMap<TopicPartition, i64>);
+
+impl Counted {
+    /// Counts the records from `from` to `next`. Returns the first offset that was not counted before.
+    fn claim(&mut self, partition: &TopicPartition, from: i64, next: i64) -> i64 {
+        let end = self.0.entry(partition.clone()).or_default();
+        let first = from.max(*end);
+        *end = next.max(*end);
+        first
+    }
+}
+
+/// A group member and the fetcher that reads its partitions.
+pub struct Reader {
+    member: Member,
+    fetcher: Option<Fetcher>,
+    fetches: Fetches,
+    joining: Instant,
+    /// From the start of the test to the first assignment of partitions.
+    join: Option<Duration>,
+    group: Arc<Group>,
+}
+
+/// An event of a [`Reader`].
+enum Event {
+    /// The assigned partitions changed.
+    Assigned(Vec<(TopicPartition, Start)>),
+    Fetched(Fetched),
+}
+
+impl Reader {
+    /// Joins the group in `props` and subscribes to topics.
+    pub fn join(props: &Properties, group: Arc<Group>) -> Result<Self, ApiError> {
+        let topics: Vec<&str> = group.topics.iter().map(String::as_str).collect();
+        let settings = FetchSettings::from_props(props);
+        Ok(Self {
+            member: Member::join(props, &topics, settings.reset)?,
+            fetcher: None,
+            fetches: Fetches::default(),
+            joining: Instant::now(),
+            join: None,
+            group,
+        })
+    }
+
+    /// Updates the statistics with records read from a partition.
+    fn note(&mut self, fetched: &Fetched, next: i64, read: Consumed) {
+        let topic = &*fetched.partition.topic;
+        let fetches = &mut self.fetches;
+        match fetches.by_topic.get_mut(topic) {
+            Some(before) => {
+                before.records += read.records;
+                before.bytes += read.bytes;
+            }
+            None => drop(fetches.by_topic.insert(topic.to_owned(), read)),
+        }
+        let lag = u64::try_from(fetched.high_watermark.saturating_sub(next)).unwrap_or(0);
+        let (now, most) = fetches
+            .lag
+            .entry((topic.to_owned(), fetched.partition.partition))
+            .or_default();
+        (*now, *most) = (lag, lag.max(*most));
+    }
+
+    fn take_statistics(&mut self) {
+        if let Some(fetcher) = self.fetcher.take() {
+            self.fetches.statistics.merge(&fetcher.statistics());
+        }
+    }
+
+    /// Counts as many of the records as are wanted. The next consumer of the group continues after them.
+    fn count(&mut self, mut fetched: Fetched, progress: &mut Progress) -> CliResult {
+        let (before, wanted) = (progress.read(), progress.remaining());
+        if wanted == 0 {
+            return Ok(());
+        }
+        if let Some(counted) = &self.group.counted {
+            fetched.from = counted
+                .lock()
+                .claim(&fetched.partition, fetched.from, fetched.next_offset);
+        }
+        let (mut read, limit) = (before, before.records.saturating_add(wanted));
+        let next = fetched.visit(|record| {
+            read.count(record);
+            if read.records < limit {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
+            }
+        });
+        let next = next.map_err(|e| CliError::failed(e.to_string()))?;
+        self.member.set_position(&fetched.partition, next);
+        let Read { records, bytes } = read.since(before);
+        self.note(&fetched, next, Consumed { records, bytes });
+        progress.set_read(read);
+        if let Some(interval) = progress.finished_interval() {
+            progress.print_interval(self.line(progress, &interval), read);
+        }
+        self.group.reach(&fetched.partition, next, progress);
+        Ok(())
+    }
+
+    /// The line of `--show-detailed-stats`.
+    fn line(&self, progress: &Progress, interval: &Interval) -> String {
+        let (read, elapsed) = (progress.read(), interval.started.elapsed());
+        let join = self.join.filter(|_| interval.before.records == 0).unwrap_or_default();
+        let time = progress.test().format.format(&Local::now());
+        let columns = columns(read, read.since(interval.before), elapsed, join);
+        format!("{time}, {}, {columns}", progress.index)
+    }
+
+    async fn next(&mut self) -> CliResult<Event> {
+        let java = |e: ApiError| CliError::failed(e.text());
+        let Reader { member, fetcher, .. } = self;
+        let fetched = async {
+            match fetcher {
+                Some(fetcher) => fetcher.next().await,
+                None => std::future::pending().await,
+            }
+        };
+        let change = tokio::select! {
+            biased;
+            change = member.changed() => change,
+            fetched = fetched => {
+                let ended = || Err(ApiError::kafka("the fetcher stopped unexpectedly"));
+                return fetched.unwrap_or_else(ended).map(Event::Fetched).map_err(java);
+            }
+        };
+        match change {
+            Some(Change::Assigned(starts)) => {
+                self.take_statistics();
+                self.fetches.assigned = starts.len();
+                self.fetches
+                    .rebalances
+                    .add(self.joining.elapsed().as_secs_f64() * 1000.0);
+                self.fetcher = self.member.fetch(starts.clone()).map_err(java)?;
+                Ok(Event::Assigned(starts))
+            }
+            Some(Change::Failed(e)) => Err(java(e)),
+            None => Err(CliError::failed("the group's thread stopped unexpectedly")),
+        }
+    }
+}
+
+/// Kafka's columns after the first two. Its rates are those of `part`, which was read in `elapsed`.
+pub fn columns(read: Read, part: Read, elapsed: Duration, join: Duration) -> String {
+    let (mb, records, fetch) = (megabytes(part.bytes), float(part.records), elapsed.saturating_sub(join));
+    let rate = |x: f64, time: Duration| java_fixed(if time.is_zero() { 0.0 } else { x / time.as_secs_f64() }, 4);
+    format!(
+        "{}, {}, {}, {}, {}, {}, {}, {}",
+        java_fixed(megabytes(read.bytes), 4),
+        rate(mb, elapsed),
+        read.records,
+        rate(records, elapsed),
+        join.as_millis(),
+        fetch.as_millis(),
+        rate(mb, fetch),
+        rate(records, fetch)
+    )
+}
+
+/// What a [`Reader`] leaves behind.
+pub struct Closed {
+    pub join: Duration,
+    pub fetches: Fetches,
+}
+
+impl Client for Reader {
+    type Closed = Closed;
+
+    async fn poll(&mut self, progress: &mut Progress) -> CliResult {
+        match self.next().await? {
+            Event::Assigned(starts) => {
+                self.join.get_or_insert(progress.elapsed());
+                for (partition, start) in starts {
+                    if let Start::Offset(committed) = start {
+                        self.group.reach(&partition, committed, progress);
+                    }
+                }
+                Ok(())
+            }
+            Event::Fetched(fetched) => self.count(fetched, progress),
+        }
+    }
+
+    async fn close(mut self) -> CliResult<Closed> {
+        // Closing blocks the calling thread.
+        let closed = tokio::task::spawn_blocking(move || {
+            self.take_statistics();
+            // As in Java, a commit that fails on close is at most logged.
+            let _ = self.member.close();
+            Closed {
+                join: self.join.unwrap_or_default(),
+                fetches: self.fetches,
+            }
+        });
+        closed.await.map_err(|e| CliError::failed(e.to_string()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn records_that_are_read_again_count_once() {
+        let (mut counted, partition) = (Counted::default(), TopicPartition::new("t", 0));
+        let fetches = [(0, 500), (0, 300), (300, 700), (700, 800)];
+        let claimed = fetches.map(|(from, next)| counted.claim(&partition, from, next));
+        assert_eq!(claimed, [0, 500, 500, 700]);
+    }
+}

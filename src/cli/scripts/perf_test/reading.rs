@@ -1,0 +1,390 @@
+//! The loop of the tests of consumers and of share consumers: runs the clients side by side, counts what they read, and
+//! decides when the test is over.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use chrono::{DateTime, Local};
+use futures_util::future::join_all;
+use kt_client::props::Properties;
+use kt_formats::record::Record;
+use parking_lot::Mutex;
+use tokio::runtime::{Handle, Runtime};
+use tokio::sync::{mpsc, watch};
+use tokio::task::JoinError;
+
+use super::consumer_options::Test;
+use super::recorder::{Recorder, kafka_text};
+use super::setup::Setup;
+use super::summary::Summary;
+use crate::process::shutdown::{self, ShutdownSignal};
+use crate::{CliError, CliResult, Ui};
+
+/// A member of the group that is tested.
+pub trait Client: Send + 'static {
+    /// What it leaves behind.
+    type Closed: Send + 'static;
+
+    /// Waits for the next records or other event, and tells `progress`. It may be cancelled while it waits.
+    fn poll(&mut self, progress: &mut Progress) -> impl Future<Output = CliResult> + Send;
+
+    /// Commits and leaves the group.
+    fn close(self) -> impl Future<Output = CliResult<Self::Closed>> + Send;
+}
+
+/// What has been read.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Read {
+    pub records: u64,
+    /// Of keys and values.
+    pub bytes: u64,
+}
+
+impl Read {
+    #[inline]
+    pub fn count(&mut self, record: &Record<'_>) {
+        self.records += 1;
+        self.bytes += (record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len)) as u64;
+    }
+
+    pub fn since(self, earlier: Self) -> Self {
+        Self {
+            records: self.records - earlier.records,
+            bytes: self.bytes - earlier.bytes,
+        }
+    }
+}
+
+/// Why a test is over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum End {
+    Complete,
+    TimedOut,
+    /// By a signal or an error.
+    Stopped,
+}
+
+/// What all clients have read.
+struct Totals {
+    recorder: Recorder,
+    last_record: tokio::time::Instant,
+}
+
+/// State shared by all clients.
+struct Shared {
+    test: Arc<Test>,
+    started: Instant,
+    totals: Mutex<Totals>,
+    end: watch::Sender<Option<End>>,
+}
+
+impl Shared {
+    /// The first reason counts.
+    fn end(&self, why: End) {
+        self.end.send_modify(|end| *end = end.or(Some(why)));
+    }
+
+    fn remaining(&self) -> u64 {
+        let wanted = self.test.records.unwrap_or(u64::MAX);
+        wanted.saturating_sub(self.totals.lock().recorder.records())
+    }
+
+    /// How much longer to wait for a record.
+    fn patience(&self) -> Duration {
+        let timeout = Duration::from_millis(self.test.timeout_ms.max(0).unsigned_abs());
+        timeout.saturating_sub(self.totals.lock().last_record.elapsed())
+    }
+
+    fn time_left(&self) -> Duration {
+        let duration = self.test.duration.unwrap_or(Duration::MAX);
+        duration.saturating_sub(self.started.elapsed())
+    }
+}
+
+/// The time since the last line of `--show-detailed-stats`.
+#[derive(Clone, Copy, Debug)]
+pub struct Interval {
+    pub start: DateTime<Local>,
+    pub started: Instant,
+    /// What the client had read at the start.
+    pub before: Read,
+}
+
+impl Interval {
+    fn after(before: Read) -> Self {
+        Self {
+            start: Local::now(),
+            started: Instant::now(),
+            before,
+        }
+    }
+}
+
+/// How far one client is.
+pub struct Progress {
+    /// The number of the client, from 0.
+    pub index: usize,
+    read: Read,
+    interval: Interval,
+    lines: mpsc::UnboundedSender<String>,
+    shared: Arc<Shared>,
+}
+
+impl Progress {
+    pub fn test(&self) -> &Test {
+        &self.shared.test
+    }
+
+    /// Since the start of the test.
+    pub fn elapsed(&self) -> Duration {
+        self.shared.started.elapsed()
+    }
+
+    pub fn read(&self) -> Read {
+        self.read
+    }
+
+    /// How many more records are wanted of all clients.
+    pub fn remaining(&self) -> u64 {
+        self.shared.remaining()
+    }
+
+    /// Takes note that the client has read this much in all.
+    pub fn set_read(&mut self, read: Read) {
+        let more = read.since(std::mem::replace(&mut self.read, read));
+        if more.records > 0 {
+            let mut totals = self.shared.totals.lock();
+            totals.recorder.add(more.records, more.bytes);
+            totals.last_record = tokio::time::Instant::now();
+        }
+    }
+
+    /// Ends the test, because there is nothing more to read.
+    pub fn complete(&self) {
+        self.shared.end(End::Complete);
+    }
+
+    /// Returns the interval, if it is time for its line.
+    pub fn finished_interval(&self) -> Option<Interval> {
+        let length = self.test().interval.filter(|_| self.test().is_detailed)?;
+        (self.interval.started.elapsed() >= length).then_some(self.interval)
+    }
+
+    /// Prints the line of an interval, at whose end the client had read this much.
+    pub fn print_interval(&mut self, line: String, read: Read) {
+        self.interval = Interval::after(read);
+        // The receiver is gone only when the tool is ending.
+        let _ = self.lines.send(line);
+    }
+
+    /// Reads until the test is over.
+    async fn follow(&mut self, client: &mut impl Client) -> CliResult {
+        let shared = self.shared.clone();
+        let mut end = shared.end.subscribe();
+        // Joining does not count towards the timeout.
+        shared.totals.lock().last_record = tokio::time::Instant::now();
+        while shared.remaining() > 0 && !shared.time_left().is_zero() {
+            tokio::select! {
+                biased;
+                _ = async { end.wait_for(Option::is_some).await.map(drop) } => return Ok(()),
+                polled = client.poll(self) => polled?,
+                () = tokio::time::sleep(shared.patience().min(shared.time_left())) => {
+                    if shared.patience().is_zero() {
+                        shared.end(End::TimedOut);
+                    }
+                }
+            }
+        }
+        self.complete();
+        Ok(())
+    }
+}
+
+/// The id of one of several clients.
+pub fn client_id(props: &Properties, clients: usize, index: usize) -> String {
+    let id = props.get("client.id").unwrap_or_default();
+    match clients {
+        1 => id.to_owned(),
+        _ => format!("{id}-{}", index + 1),
+    }
+}
+
+/// A test to run.
+pub struct Job<'a> {
+    /// The name in the result.
+    pub tool: &'static str,
+    pub test: Test,
+    pub props: &'a Properties,
+    pub clients: usize,
+    /// Ends the test with a result.
+    pub signal: Option<ShutdownSignal>,
+}
+
+/// The threads of the clients. A runtime must not wait for its tasks if it is dropped inside another.
+struct Threads(Option<Runtime>);
+
+impl Threads {
+    fn start(clients: usize) -> CliResult<(Self, Handle)> {
+        let threads = clients.min(std::thread::available_parallelism().map_or(1, usize::from));
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(threads)
+            .enable_all()
+            .build()?;
+        let handle = runtime.handle().clone();
+        Ok((Self(Some(runtime)), handle))
+    }
+}
+
+impl Drop for Threads {
+    fn drop(&mut self) {
+        if let Some(runtime) = self.0.take() {
+            runtime.shutdown_background();
+        }
+    }
+}
+
+fn of_task<T>(ended: Result<CliResult<T>, JoinError>) -> CliResult<T> {
+    ended.map_err(|e| CliError::failed(e.to_string()))?
+}
+
+impl Job<'_> {
+    /// Runs the clients that `join` makes of their properties, and prints their lines as they arrive.
+    pub async fn run<C: Client, F>(self, ui: &mut Ui, join: impl Fn(Properties) -> F) -> CliResult<Outcome<C::Closed>>
+    where
+        F: Future<Output = CliResult<C>> + Send + 'static,
+    {
+        let (_threads, threads) = Threads::start(self.clients)?;
+        let whole = Interval::after(Read::default());
+        let shared = Arc::new(Shared {
+            test: Arc::new(self.test),
+            started: whole.started,
+            totals: Mutex::new(Totals {
+                recorder: Recorder::new(self.tool),
+                last_record: whole.started.into(),
+            }),
+            end: watch::Sender::new(None),
+        });
+        let counted = shared.clone();
+        shutdown::report_progress(move || format!("{} records were read", counted.totals.lock().recorder.records()));
+        let (lines, to_print) = mpsc::unbounded_channel();
+        let start = |index| {
+            let mut props = self.props.clone();
+            props.set("client.id", client_id(self.props, self.clients, index));
+            let progress = Progress {
+                index,
+                read: Read::default(),
+                interval: whole,
+                lines: lines.clone(),
+                shared: shared.clone(),
+            };
+            threads.spawn(read(join(props), progress))
+        };
+        let tasks: Vec<_> = (0..self.clients).map(start).collect();
+        drop(lines);
+        let printed = print_until_over(ui, &shared, to_print, self.signal).await;
+        let (elapsed, format) = (whole.started.elapsed(), &shared.test.format);
+        let times = format!("{}, {}", format.format(&whole.start), format.format(&Local::now()));
+        let recorder = std::mem::replace(&mut shared.totals.lock().recorder, Recorder::new(self.tool));
+        let summary = recorder.finish(self.clients as u64, 0);
+        shutdown::report_progress(move || format!("{} records were read", summary.records));
+        // All that have not failed leave the group, before an error ends the tool.
+        let close = |task| {
+            threads.spawn(async move {
+                let (read, client): (Read, C) = of_task(task)?;
+                Ok((read, client.close().await?))
+            })
+        };
+        let closed = join_all(join_all(tasks).await.into_iter().map(close)).await;
+        let clients = closed.into_iter().map(of_task).collect::<CliResult<_>>()?;
+        let end = shared.end.borrow().unwrap_or(End::Stopped);
+        printed.map(|()| Outcome {
+            clients,
+            times,
+            elapsed,
+            summary,
+            end,
+            test: shared.test.clone(),
+        })
+    }
+}
+
+/// Runs one client until the test is over. If it fails, that is at once.
+async fn read<C: Client>(join: impl Future<Output = CliResult<C>>, mut progress: Progress) -> CliResult<(Read, C)> {
+    let read = async {
+        let mut client = join.await?;
+        progress.follow(&mut client).await?;
+        Ok((progress.read, client))
+    };
+    let read = read.await;
+    progress.shared.end(End::Stopped);
+    read
+}
+
+/// Prints the lines of the clients, until all have stopped reading.
+async fn print_until_over(
+    ui: &mut Ui,
+    shared: &Shared,
+    mut lines: mpsc::UnboundedReceiver<String>,
+    mut signal: Option<ShutdownSignal>,
+) -> CliResult {
+    loop {
+        tokio::select! {
+            line = lines.recv() => {
+                let Some(line) = line else { return Ok(()) };
+                let printed = writeln!(ui.out(), "{line}").map_err(CliError::from).and_then(|()| ui.flush());
+                printed.inspect_err(|_| shared.end(End::Stopped))?;
+            }
+            Some(_) = async { Some(signal.as_mut()?.requested().await) } => {
+                shared.end(End::Stopped);
+                signal = None;
+            }
+        }
+    }
+}
+
+/// The result of a test.
+pub struct Outcome<Closed> {
+    /// What each client has read.
+    pub clients: Vec<(Read, Closed)>,
+    /// Kafka's first two columns: the start and the end.
+    pub times: String,
+    pub elapsed: Duration,
+    pub summary: Summary,
+    end: End,
+    test: Arc<Test>,
+}
+
+impl<Closed> Outcome<Closed> {
+    pub fn total(&self) -> Read {
+        Read {
+            records: self.summary.records,
+            bytes: self.summary.bytes,
+        }
+    }
+
+    /// A test with a duration may read any number of records.
+    fn is_short(&self) -> bool {
+        self.end != End::Complete && self.test.duration.is_none()
+    }
+
+    pub fn warn_of_timeout(&self, ui: &mut Ui) -> CliResult {
+        if self.is_short() && self.end == End::TimedOut {
+            writeln!(
+                if kafka_text(ui) { ui.out() } else { ui.err() },
+                "WARNING: Exiting before consuming the expected number of records: timeout ({} ms) exceeded. \
+                 You can use the --timeout option to increase the timeout.",
+                self.test.timeout_ms
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Writes the report. Fails if too few records were read.
+    pub fn conclude(&self, ui: &mut Ui, setup: &Setup, page: Option<&str>) -> CliResult {
+        self.summary.write_report(ui, setup, page)?;
+        match self.is_short() {
+            true => Err(CliError::reported_with_exit_zero()),
+            false => Ok(()),
+        }
+    }
+}
