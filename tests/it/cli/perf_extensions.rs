@@ -179,7 +179,7 @@ fn a_topic_is_enough_and_the_result_says_what_was_measured() {
     ];
     let more = ["--num-records", "300", "--report", "report.html"];
     let sent = measure("producer", &[&more[..], &properties].concat());
-    let settings = json!({"--num-records": "300", "--record-size": "100", "--throughput": "-1", "linger.ms": "7"});
+    let settings = json!({"num-records": "300", "record-size": "100", "throughput": "-1", "linger.ms": "7"});
     assert_eq!((&sent["bytes"], &sent["settings"]), (&json!(30_000), &settings));
     assert_eq!((&sent["topic"], &sent["partitions"]), (&json!(topic), &json!(3)));
     let cluster = sent["cluster_id"].as_str().expect("an id");
@@ -202,7 +202,7 @@ fn a_topic_is_enough_and_the_result_says_what_was_measured() {
     assert_eq!(measure("consumer", &["--group", &group])["records"], 0);
     let echoed = measure("e2e-latency", &["--num-records", "3"]);
     assert_eq!(
-        (&echoed["bytes"], &echoed["settings"]["--producer-acks"]),
+        (&echoed["bytes"], &echoed["settings"]["producer-acks"]),
         (&json!(300), &json!("all"))
     );
 }

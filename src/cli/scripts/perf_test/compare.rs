@@ -66,7 +66,7 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     }
     let latency_from = |run: &Summary| run.latency_from.as_deref().unwrap_or("send").to_owned();
     differences.push(("clients".to_owned(), a.clients.to_string(), b.clients.to_string()));
-    differences.push(("--latency-from".to_owned(), latency_from(&a), latency_from(&b)));
+    differences.push(("latency-from".to_owned(), latency_from(&a), latency_from(&b)));
     for (name, a, b) in differences.into_iter().filter(|(_, a, b)| a != b) {
         ui.print_err(&format!("warning: the runs differ in {name}: a has {a}, b has {b}"))?;
     }

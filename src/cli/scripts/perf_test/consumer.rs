@@ -21,6 +21,7 @@ use kt_client::fetch::FetchSettings;
 use kt_client::props::Properties;
 use kt_client::{ConnectConfig, topic_name};
 use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
 use kt_java::regex::JavaRegex;
 use kt_ops::records::Pattern;
 
@@ -151,7 +152,8 @@ fn check(ui: &mut Ui, opts: &Parsed) -> CliResult {
     if is_script {
         opts.require(&[opt::BOOTSTRAP_SERVER])?;
     }
-    require_one(opts, opt::TOPIC, opt::INCLUDE)?;
+    require_one(opts, opt::TOPIC, opt::INCLUDE)
+        .map_err(|e| e.with_plain_message("name either a topic, or several with --include".to_owned()))?;
     // Otherwise the test reads to the end of the topics.
     if (is_script || opts.has(opt::FROM_LATEST)) && !opts.has(opt::DURATION) {
         require_one(opts, opt::MESSAGES, opt::NUM_RECORDS).map_err(|e| match opts.has(opt::MESSAGES) {
@@ -167,7 +169,12 @@ async fn end_offsets(props: &Properties, topics: &[String]) -> CliResult<BTreeMa
     let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;
     let mut partitions = Vec::new();
     for (topic, described) in admin.describe_topics(topics, false).await {
-        let described = described.map_err(|e| CliError::failed(format!("topic {topic}: {}", e.text())))?;
+        let described = described.map_err(|e| match e.code {
+            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => CliError::failed(format!(
+                "there is no topic {topic}; 'kt topics list' shows those that exist"
+            )),
+            _ => e.into(),
+        })?;
         partitions.extend(
             described
                 .partitions

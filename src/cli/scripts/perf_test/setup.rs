@@ -25,7 +25,7 @@ pub struct Setup {
     pub partitions: Option<usize>,
     /// The most replicas that a partition has.
     pub replication_factor: Option<usize>,
-    /// Options, with their dashes, and the client's properties.
+    /// Options, without dashes in front, and the client's properties.
     pub settings: BTreeMap<String, String>,
 }
 
@@ -78,7 +78,7 @@ impl Setup {
     /// Adds an option to the settings, if it has a value.
     pub fn set_option(&mut self, option: &Opt, value: Option<impl Display>) {
         self.settings
-            .extend(value.map(|value| (format!("--{option}"), value.to_string())));
+            .extend(value.map(|value| (option.to_string(), value.to_string())));
     }
 
     /// What is known of the cluster and the topic, by name.
