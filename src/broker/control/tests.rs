@@ -262,6 +262,12 @@ async fn commands_work_by_http() {
         (post("wait in-sync timeout=0ms"), 504),
         ("GET /secrets HTTP/1.1\r\n\r\n".to_owned(), 404),
         ("DELETE / HTTP/1.1\r\n\r\n".to_owned(), 405),
+        ("POST / HTTP/1.1\r\nOrigin: http://page.example\r\n\r\n".to_owned(), 403),
+        ("GET /nodes HTTP/1.1\r\nHost: page.example\r\n\r\n".to_owned(), 403),
+        ("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n".to_owned(), 411),
+        ("POST / HTTP/1.1\r\nContent-Length: 99999999999\r\n\r\n".to_owned(), 413),
+        (format!("GET / HTTP/1.1\r\nLong: {}\r\n\r\n", "x".repeat(16 << 10)), 413),
+        (format!("GET / HTTP/1.1\r\n{}\r\n", "A: b\r\n".repeat(65)), 400),
     ] {
         let (status, body) = http(address, &request).await;
         assert_eq!(status, expected, "{request}");

@@ -19,11 +19,12 @@ mod topic;
 
 use kt_client::config::Address;
 use tokio::net::TcpListener;
+use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
-pub use http::User;
 pub use kt_client::props::Properties;
 pub use kt_client::{Bootstrap, ConnectConfig};
+pub use kt_http::User;
 pub use options::{RegistryOptions, Tls};
 pub use state::Level;
 pub use topic::StartError;
@@ -32,7 +33,9 @@ pub use topic::StartError;
 #[derive(Debug)]
 pub struct Registry {
     url: String,
-    tasks: Vec<AbortHandle>,
+    tasks: [AbortHandle; 2],
+    /// The server shuts down when this is dropped.
+    _running: oneshot::Sender<()>,
 }
 
 impl Registry {
@@ -48,14 +51,19 @@ impl Registry {
         let url = format!("{scheme}://{}", Address { host, port });
         let server = http::Server {
             store: topic::Store::open(&options.connect, url.clone(), options.level).await?,
-            users: options.users,
             forwarder: http::Forwarder::new(options.tls.as_ref().map(|tls| tls.client.clone()).unwrap_or_default()),
         };
-        let mut tasks = server.store.tasks().to_vec();
-        let listener = http::Listener::new(tcp, &options.host, options.tls.map(|tls| tls.server))?;
-        let server = tokio::spawn(server.serve(listener));
-        tasks.push(server.abort_handle());
-        Ok(Self { url, tasks })
+        let tasks = server.store.tasks();
+        let http = kt_http::Server::new(tcp, &options.host)?
+            .tls(options.tls.map(|tls| tls.server))
+            .logins("schema-registry", options.users);
+        let (running, dropped) = oneshot::channel();
+        kt_formats::spawn(server.serve(http, async { drop(dropped.await) }));
+        Ok(Self {
+            url,
+            tasks,
+            _running: running,
+        })
     }
 
     /// Where the registry answers: `http://127.0.0.1:8081`.

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use axum::http::header;
+use axum::http::request::Parts;
 use bytes::Bytes;
-use hyper::header;
-use hyper::http::request::Parts;
 use kt_formats::wire::http;
 use kt_formats::wire::tls::TlsMaterial;
 use ureq::Agent;

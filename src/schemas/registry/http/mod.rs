@@ -9,7 +9,6 @@ mod ask;
 mod candidate;
 mod compatibility;
 mod forward;
-mod listener;
 mod media;
 mod routes;
 mod rules;
@@ -17,9 +16,6 @@ mod schemas;
 mod server;
 mod settings;
 mod subjects;
-mod users;
 
 pub use forward::Forwarder;
-pub use listener::Listener;
 pub use server::Server;
-pub use users::User;

@@ -1,6 +1,6 @@
 //! Which function answers which request.
 
-use hyper::Method;
+use axum::http::Method;
 use serde_json::{Value, json};
 
 use super::ask::{ApiRequest, decoded, not_found};

@@ -1,25 +1,20 @@
-//! What all requests have in common: authentication, types, limits, compression, and where changes are made.
+//! What all requests have in common: types, limits, compression, and where changes are made.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
-use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::Incoming;
-use hyper::header::{self, HeaderName, HeaderValue};
-use hyper::server::conn::http1;
-use hyper::service::service_fn;
-use hyper::{HeaderMap, Method, StatusCode};
-use hyper_util::rt::TokioIo;
+use axum::Router;
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::http::header::{self, HeaderName, HeaderValue};
+use axum::http::{HeaderMap, Method, StatusCode};
+use axum::response::Response;
 use kt_formats::record::Compression;
-use kt_formats::wire::http_guard::HttpGuard;
+use kt_http::Limits;
 use serde_json::{Value, json};
 
 use super::forward::{self, Forwarder};
-use super::listener::Listener;
 use super::media;
 use super::routes::{self, Reply};
-use super::users::{User, admits};
 use crate::registry::state::Refusal;
 use crate::registry::topic::Store;
 
@@ -30,9 +25,6 @@ const BODY_BYTES: usize = 16 << 20;
 const MIN_GZIP_BYTES: usize = 32;
 
 const REQUEST_ID: &str = "x-request-id";
-
-type Request = hyper::Request<Incoming>;
-type Response = hyper::Response<Full<Bytes>>;
 
 /// An answer before it is compressed.
 pub struct Answer {
@@ -46,32 +38,28 @@ pub struct Answer {
 #[derive(Debug)]
 pub struct Server {
     pub store: Store,
-    pub users: Vec<User>,
     pub forwarder: Forwarder,
 }
 
 impl Server {
-    /// Answers the listener's connections, until the future is dropped.
-    pub async fn serve(self, mut listener: Listener) -> Infallible {
+    /// Answers the requests of `http` until `shutdown` resolves.
+    pub async fn serve(self, http: kt_http::Server, shutdown: impl Future<Output = ()>) {
         let server = Arc::new(self);
-        loop {
-            let stream = listener.accept().await;
-            let (server, guard) = (server.clone(), listener.guard.clone());
-            tokio::spawn(async move {
-                let respond = service_fn(|request| respond(&server, &guard, request));
-                // Fails only if the client has left or does not speak HTTP.
-                let _ = http1::Builder::new()
-                    .serve_connection(TokioIo::new(stream), respond)
-                    .await;
-            });
-        }
+        let limits = Limits {
+            body_bytes: BODY_BYTES,
+            ..Limits::default()
+        };
+        // `routes` reads paths as Confluent's registry does, which axum's patterns cannot.
+        let router = Router::new().fallback(respond).with_state(server.clone());
+        let http = http.limits(limits).refusals(move |headers, why| {
+            let refusal = Refusal::new(why.status().as_u16().into(), why.to_string());
+            Wishes::of(headers).response(&server.store, Err(refusal))
+        });
+        http.serve(router, shutdown).await;
     }
 
     async fn answer(&self, request: Request, is_acceptable: bool) -> Result<Answer, Refusal> {
         let (parts, body) = request.into_parts();
-        if !admits(&self.users, text(&parts.headers, &header::AUTHORIZATION)) {
-            return Err(Refusal::new(401, "Unauthorized"));
-        }
         let (endpoint, request) = routes::find(&parts.method, parts.uri.path(), parts.uri.query())?;
         let has_body = matches!(parts.method, Method::POST | Method::PUT);
         if has_body && !media::can_read(text(&parts.headers, &header::CONTENT_TYPE)) {
@@ -86,11 +74,7 @@ impl Server {
                 format!("The request has more than {BODY_BYTES} bytes, or is incomplete"),
             )
         };
-        let body = Limited::new(body, BODY_BYTES)
-            .collect()
-            .await
-            .map_err(too_large)?
-            .to_bytes();
+        let body = kt_http::read_body(body).await.map_err(too_large)?;
         let reply = endpoint(&self.store, &request.with_body(body.clone()));
         let is_forwarded = parts.headers.contains_key(forward::FORWARDED);
         if !is_forwarded
@@ -155,52 +139,61 @@ impl Answer {
     }
 }
 
-/// Answers a request, and adds the headers that all answers have.
-async fn respond(server: &Server, guard: &HttpGuard, request: Request) -> Result<Response, Infallible> {
-    let headers = request.headers();
-    let accepted = media::answer_type(text(headers, &header::ACCEPT));
-    let accepts_gzip = text(headers, &header::ACCEPT_ENCODING).is_some_and(accepts_gzip);
-    let is_forwarded = headers.contains_key(forward::FORWARDED);
-    let id = headers.get(REQUEST_ID).cloned();
-    let id = id.or_else(new_id);
-    let bytes = |name: HeaderName| headers.get(name).map(HeaderValue::as_bytes);
-    let answered = match guard.check(bytes(header::HOST), bytes(header::ORIGIN)) {
-        Ok(()) => server.answer(request, accepted.is_some()).await,
-        Err(why) => Err(Refusal::new(403, why)),
-    };
-    // The router's own errors have no Content-Type.
-    let is_typed = answered
-        .as_ref()
-        .map_or_else(|e| !matches!(e.code, 404 | 405 | 406 | 415), |a| !a.body.is_empty());
-    let Answer {
-        status,
-        content_type,
-        mut body,
-    } = answered.unwrap_or_else(|refusal| Answer::refusal(&refusal));
-    let mut response = Response::default();
-    *response.status_mut() = status;
-    let headers = response.headers_mut();
-    let content_type = content_type.or_else(|| accepted.map(HeaderValue::from_static));
-    if let Some(content_type) = content_type.filter(|_| is_typed) {
-        headers.insert(header::CONTENT_TYPE, content_type);
+async fn respond(State(server): State<Arc<Server>>, request: Request) -> Response {
+    let wishes = Wishes::of(request.headers());
+    let answered = server.answer(request, wishes.accepted.is_some()).await;
+    wishes.response(&server.store, answered)
+}
+
+/// What a request's headers say about its answer.
+struct Wishes {
+    /// The type of the answer. `None` if the client accepts none of the registry's.
+    accepted: Option<&'static str>,
+    accepts_gzip: bool,
+    is_forwarded: bool,
+    id: Option<HeaderValue>,
+}
+
+impl Wishes {
+    fn of(headers: &HeaderMap) -> Self {
+        Self {
+            accepted: media::answer_type(text(headers, &header::ACCEPT)),
+            accepts_gzip: text(headers, &header::ACCEPT_ENCODING).is_some_and(accepts_gzip),
+            is_forwarded: headers.contains_key(forward::FORWARDED),
+            id: headers.get(REQUEST_ID).cloned().or_else(new_id),
+        }
     }
-    if status == StatusCode::UNAUTHORIZED {
-        headers.insert(
-            header::WWW_AUTHENTICATE,
-            HeaderValue::from_static("Basic realm=\"schema-registry\""),
-        );
+
+    /// Adds the headers that all answers have.
+    fn response(self, store: &Store, answered: Result<Answer, Refusal>) -> Response {
+        // The router's own errors have no Content-Type.
+        let is_typed = answered
+            .as_ref()
+            .map_or_else(|e| !matches!(e.code, 404 | 405 | 406 | 415), |a| !a.body.is_empty());
+        let Answer {
+            status,
+            content_type,
+            mut body,
+        } = answered.unwrap_or_else(|refusal| Answer::refusal(&refusal));
+        let mut response = Response::default();
+        *response.status_mut() = status;
+        let headers = response.headers_mut();
+        let content_type = content_type.or_else(|| self.accepted.map(HeaderValue::from_static));
+        if let Some(content_type) = content_type.filter(|_| is_typed) {
+            headers.insert(header::CONTENT_TYPE, content_type);
+        }
+        headers.extend(self.id.map(|id| (HeaderName::from_static(REQUEST_ID), id)));
+        if self.is_forwarded {
+            headers.insert(forward::TOPIC_END, HeaderValue::from(store.end()));
+        }
+        if self.accepts_gzip && body.len() >= MIN_GZIP_BYTES {
+            headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+            headers.insert(header::VARY, HeaderValue::from_static("Accept-Encoding"));
+            body = gzip(&body);
+        }
+        *response.body_mut() = Body::from(body);
+        response
     }
-    headers.extend(id.map(|id| (HeaderName::from_static(REQUEST_ID), id)));
-    if is_forwarded {
-        headers.insert(forward::TOPIC_END, HeaderValue::from(server.store.end()));
-    }
-    if accepts_gzip && body.len() >= MIN_GZIP_BYTES {
-        headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
-        headers.insert(header::VARY, HeaderValue::from_static("Accept-Encoding"));
-        body = gzip(&body);
-    }
-    *response.body_mut() = Full::from(body);
-    Ok(response)
 }
 
 /// A random id for a request. `Uuid::new_v4` would ask the kernel each time, which costs a tenth of the throughput.

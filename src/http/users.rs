@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use kt_formats::wire::sasl::constant_time_eq;
 
-/// A user of the registry.
+/// A user of a server.
 #[derive(Clone, PartialEq, Eq)]
 pub struct User {
     pub name: String,
@@ -21,7 +21,7 @@ impl fmt::Debug for User {
 }
 
 /// Whether an Authorization header names one of the users. Everybody is let in if there are none.
-pub fn admits(users: &[User], authorization: Option<&str>) -> bool {
+pub(crate) fn admits(users: &[User], authorization: Option<&str>) -> bool {
     if users.is_empty() {
         return true;
     }
