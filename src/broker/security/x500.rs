@@ -4,13 +4,7 @@
 use fancy_regex::Regex;
 
 use crate::config::ConfigError;
-use kt_formats::wire::tls::{Der, dotted, subject};
-
-const SET: u8 = 0x31;
-const OID: u8 = 0x06;
-const BMP_STRING: u8 = 0x1e;
-/// UTF8String, PrintableString, TeletexString, IA5String.
-const STRINGS: [u8; 4] = [0x0c, 0x13, 0x14, 0x16];
+use kt_formats::wire::tls::{Attribute, Name, dotted};
 
 /// Attributes with a keyword in RFC 2253. Others are written as numbers.
 const KEYWORDS: &[(&[u8], &str)] = &[
@@ -27,38 +21,23 @@ const KEYWORDS: &[(&[u8], &str)] = &[
 
 /// Formats a certificate's subject like `X500Principal.getName()`: RFC 2253, last part first.
 pub fn distinguished_name(certificate: &[u8]) -> Option<String> {
-    let mut parts = Vec::new();
-    for (_, set) in subject(certificate)?.values().filter(|(tag, _)| *tag == SET) {
-        let pairs: Option<Vec<String>> = set.values().map(|(_, pair)| attribute(pair)).collect();
-        parts.push(pairs?.join("+"));
-    }
-    parts.reverse();
-    Some(parts.join(","))
+    let parts = Name::subject_of(certificate)?.parts()?;
+    let part = |attributes: &Vec<Attribute<'_>>| attributes.iter().map(attribute).collect::<Vec<_>>().join("+");
+    Some(parts.iter().rev().map(part).collect::<Vec<_>>().join(","))
 }
 
-fn attribute(pair: Der<'_>) -> Option<String> {
-    let (oid, value) = pair.expect(OID)?;
-    let (tag, content, _) = value.next()?;
-    let text = match tag {
-        BMP_STRING => {
-            let units: Vec<u16> = content
-                .0
-                .chunks_exact(2)
-                .map(|c| u16::from_be_bytes([c[0], c[1]]))
-                .collect();
-            String::from_utf16(&units).ok()
-        }
-        tag if STRINGS.contains(&tag) => String::from_utf8(content.0.to_vec()).ok(),
-        _ => None,
-    };
-    let keyword = KEYWORDS.iter().find(|(known, _)| *known == oid.0).map(|(_, k)| *k);
-    Some(match (keyword, text) {
+fn attribute(attribute: &Attribute<'_>) -> String {
+    let keyword = KEYWORDS
+        .iter()
+        .find(|(known, _)| *known == attribute.id)
+        .map(|(_, k)| *k);
+    match (keyword, attribute.text()) {
         (Some(keyword), Some(text)) => format!("{keyword}={}", escaped(&text)),
         (keyword, _) => {
-            let hex: String = value.0.iter().map(|b| format!("{b:02x}")).collect();
-            format!("{}=#{hex}", keyword.map_or_else(|| dotted(oid.0), str::to_owned))
+            let hex: String = attribute.encoded.iter().map(|b| format!("{b:02x}")).collect();
+            format!("{}=#{hex}", keyword.map_or_else(|| dotted(attribute.id), str::to_owned))
         }
-    })
+    }
 }
 
 /// Escapes a value according to RFC 2253, section 2.4.

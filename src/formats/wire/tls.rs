@@ -4,10 +4,10 @@
 //! 1 or `CA:TRUE` (`relaxed`), the curve P-521 (`curves`), and a certificate that is itself in the trust store (`trust`).
 //! Clients and brokers accept these as well, and relax nothing else.
 
+mod certificate;
 mod client_verifier;
 #[cfg(feature = "p521")]
 mod curves;
-mod der;
 mod ec_key;
 #[cfg(feature = "keystores")]
 mod hash;
@@ -16,6 +16,7 @@ mod host_name;
 mod jks;
 mod key_choice;
 mod material;
+mod name;
 #[cfg(feature = "keystores")]
 mod pbe;
 mod pem;
@@ -26,22 +27,26 @@ mod settings;
 pub mod store;
 #[cfg(test)]
 mod tests;
+mod tlv;
 mod trust;
+mod validity;
 mod verifier;
-mod version1;
 
 use std::sync::Arc;
 
+use der::oid::db::rfc5280::{ID_KP_CLIENT_AUTH, ID_KP_SERVER_AUTH};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 use rustls::{ClientConfig, DistinguishedName, RootCertStore, ServerConfig};
 
+pub use certificate::{common_name, has_dns_names, subject};
 use client_verifier::JavaCompatibleClientVerifier;
-pub use der::{Der, common_name, dotted, has_dns_names, subject};
 pub use key_choice::Alternatives;
 use key_choice::KeyChoice;
 pub use material::{SettingsError, TlsMaterial};
+pub use name::{Attribute, Name};
 pub use pem::private_key;
+pub use tlv::{Der, dotted};
 use verifier::JavaCompatibleVerifier;
 
 /// An invalid TLS configuration.
@@ -140,7 +145,7 @@ fn client_config(material: &TlsMaterial) -> Result<Arc<ClientConfig>, TlsError> 
         .with_custom_certificate_verifier(Arc::new(verifier));
     let config = match material.identity.clone() {
         Some(identity) => {
-            builder.with_client_cert_resolver(KeyChoice::new(identity, &material.alternatives, trust::CLIENT_AUTH)?)
+            builder.with_client_cert_resolver(KeyChoice::new(identity, &material.alternatives, ID_KP_CLIENT_AUTH)?)
         }
         None => builder.with_no_client_auth(),
     };
@@ -170,7 +175,7 @@ pub fn server_config_choosing(
         ClientAuth::Requested(trusted) => builder.with_client_cert_verifier(client_verifier(trusted, false)?),
         ClientAuth::Required(trusted) => builder.with_client_cert_verifier(client_verifier(trusted, true)?),
     };
-    let keys = KeyChoice::new(identity, alternatives, trust::SERVER_AUTH)?;
+    let keys = KeyChoice::new(identity, alternatives, ID_KP_SERVER_AUTH)?;
     Ok(Arc::new(builder.with_cert_resolver(keys)))
 }
 

@@ -2,18 +2,25 @@
 
 use rustls::pki_types::ServerName;
 
-use super::der::{common_name, dns_names, has_dns_names};
+use super::certificate::{Certificate, common_name};
 
 /// Whether the common name is that of `host`. It counts only without DNS names, and never for an IP address.
 pub(super) fn is_common_name(certificate: &[u8], host: &ServerName<'_>) -> bool {
     let ServerName::DnsName(host) = host else { return false };
-    !has_dns_names(certificate) && common_name(certificate).is_some_and(|name| matches(&name, host.as_ref()))
+    dns_names(certificate).is_some_and(|names| names.is_empty())
+        && common_name(certificate).is_some_and(|name| matches(&name, host.as_ref()))
 }
 
 /// Whether a DNS name covers `host`, even one that no public authority would issue: `*.kafka`, `broker-*.example.com`.
 pub(super) fn is_private_name(certificate: &[u8], host: &ServerName<'_>) -> bool {
     let ServerName::DnsName(host) = host else { return false };
-    dns_names(certificate).any(|name| str::from_utf8(name).is_ok_and(|name| matches(name, host.as_ref())))
+    let mut names = dns_names(certificate).into_iter().flatten();
+    names.any(|name| str::from_utf8(name).is_ok_and(|name| matches(name, host.as_ref())))
+}
+
+/// `None` if they cannot be read.
+fn dns_names(certificate: &[u8]) -> Option<Vec<&[u8]>> {
+    Certificate::parse(certificate)?.dns_names().ok()
 }
 
 /// The first label of `pattern` may have a `*`.

@@ -9,8 +9,8 @@ use ring::digest::{Context, Digest, SHA1_FOR_LEGACY_USE_ONLY};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 
 use super::Identity;
-use super::der::{Der, OCTET_STRING, SEQUENCE};
 use super::store::Contents;
+use super::tlv::{Der, OCTET_STRING, SEQUENCE};
 
 pub(super) const MAGIC: [u8; 4] = [0xfe, 0xed, 0xfe, 0xed];
 

@@ -3,14 +3,16 @@
 
 use std::sync::Arc;
 
+use der::asn1::ObjectIdentifier;
 use rustls::client::ResolvesClientCert;
 use rustls::pki_types::UnixTime;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use rustls::{SignatureAlgorithm, SignatureScheme};
 
-use super::der::{self, Der, SEQUENCE, comparable};
-use super::{Identity, TlsError, certified_key, trust, version1};
+use super::certificate::Certificate;
+use super::name::Name;
+use super::{Identity, TlsError, certified_key, validity};
 
 /// The keys of a store after the first, and how to choose among all of them.
 #[derive(Clone, Debug, Default)]
@@ -39,7 +41,7 @@ impl KeyChoice {
     ///
     /// # Errors
     /// None of the keys is of a supported kind.
-    pub fn new(first: Identity, alternatives: &Alternatives, purpose: &[u8]) -> Result<Arc<Self>, TlsError> {
+    pub fn new(first: Identity, alternatives: &Alternatives, purpose: ObjectIdentifier) -> Result<Arc<Self>, TlsError> {
         let first = certified_key(first);
         let others = alternatives.identities.iter().cloned();
         let mut keys: Vec<_> = others.filter_map(|other| certified_key(other).ok()).collect();
@@ -50,8 +52,8 @@ impl KeyChoice {
             keys.sort_by_key(|key| {
                 let own = key.cert.first().map_or(&[][..], |own| own);
                 (
-                    !trust::has_purpose(own, purpose),
-                    version1::check_dates(own, UnixTime::now()).is_err(),
+                    !Certificate::parse(own).is_some_and(|own| own.has_purpose(purpose)),
+                    validity::check_dates(own, UnixTime::now()).is_err(),
                 )
             });
         }
@@ -70,6 +72,10 @@ impl KeyChoice {
     }
 }
 
+fn chain(key: &CertifiedKey) -> impl Iterator<Item = Certificate<'_>> {
+    key.cert.iter().filter_map(|bytes| Certificate::parse(bytes))
+}
+
 fn kind_of(scheme: SignatureScheme) -> Option<SignatureAlgorithm> {
     use SignatureScheme as S;
     match scheme {
@@ -86,12 +92,15 @@ fn kind_of(scheme: SignatureScheme) -> Option<SignatureAlgorithm> {
 impl ResolvesClientCert for KeyChoice {
     /// If the broker trusts none of the issuers, the client stays anonymous, which `ssl.client.auth=requested` allows.
     fn resolve(&self, trusted: &[&[u8]], schemes: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
-        let names = trusted.iter().filter_map(|name| Der(name).expect(SEQUENCE));
-        let names: Vec<_> = names.map(|(name, _)| comparable(name)).collect();
-        let is_trusted = |name: Option<Der<'_>>| name.is_some_and(|name| names.contains(&comparable(name)));
-        let by_issuer = |key: &CertifiedKey| names.is_empty() || key.cert.iter().any(|c| is_trusted(der::issuer(c)));
+        let names: Vec<_> = trusted
+            .iter()
+            .filter_map(|name| Name::parse(name))
+            .map(Name::comparable)
+            .collect();
+        let is_trusted = |name: Name<'_>| names.contains(&name.comparable());
+        let by_issuer = |key: &CertifiedKey| names.is_empty() || chain(key).any(|c| is_trusted(c.issuer()));
         // The broker may trust a certificate of the chain without its issuer.
-        let by_subject = |key: &CertifiedKey| key.cert.iter().any(|c| is_trusted(der::subject(c)));
+        let by_subject = |key: &CertifiedKey| chain(key).any(|c| is_trusted(c.subject()));
         self.choose(schemes, by_issuer)
             .or_else(|| self.choose(schemes, by_subject))
     }

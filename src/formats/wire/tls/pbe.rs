@@ -6,8 +6,8 @@ use cbc::cipher::{BlockCipherDecrypt, BlockModeDecrypt, BlockModeEncrypt, KeyIni
 use des::TdesEde3;
 use rc2::Rc2;
 
-use super::der::{Der, INTEGER, OCTET_STRING, OID, SEQUENCE, dotted, encode, sequence};
 use super::hash::{Hash, Purpose, Salt};
+use super::tlv::{Der, INTEGER, OCTET_STRING, OID, SEQUENCE, dotted, encode, sequence};
 
 const PBES2: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x05, 0x0d];
 const PBKDF2: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x05, 0x0c];

@@ -12,10 +12,11 @@ mod write;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 
 use super::Identity;
-use super::der::{self, Der, INTEGER, OCTET_STRING, OID, SEQUENCE, SET, comparable};
+use super::certificate::Certificate;
 use super::hash::{Hash, Purpose};
 use super::pbe::{self, Password, PbeError};
 use super::store::Contents;
+use super::tlv::{Der, INTEGER, OCTET_STRING, OID, SEQUENCE, SET, dotted};
 pub use write::{key_store, trust_store};
 
 const DATA: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x07, 0x01];
@@ -151,7 +152,7 @@ impl Reader {
             let key = hash.map(|hash| self.password.pkcs12_key(hash, Purpose::Mac, salt, digest.len()));
             (hash, key.unwrap_or_default())
         };
-        let hash = hash.ok_or_else(|| PbeError::Unsupported(der::dotted(kind.0)))?;
+        let hash = hash.ok_or_else(|| PbeError::Unsupported(dotted(kind.0)))?;
         match hash.hmac(&key, data) == digest {
             true => Ok(()),
             false => Err(PbeError::WrongPassword),
@@ -248,8 +249,11 @@ impl Reader {
     fn chain(&self, certificate: &[u8]) -> Vec<CertificateDer<'static>> {
         let mut chain = vec![CertificateDer::from(certificate.to_vec())];
         loop {
-            let issuer = chain.last().and_then(|last| der::issuer(last)).map(comparable);
-            let is_issuer = |bag: &&Bag| der::subject(&bag.content).map(comparable) == issuer;
+            let issuer = chain
+                .last()
+                .and_then(|last| Certificate::parse(last)?.issuer().comparable());
+            let is_issuer =
+                |bag: &&Bag| Certificate::parse(&bag.content).and_then(|c| c.subject().comparable()) == issuer;
             match self.certificates.iter().find(is_issuer) {
                 Some(bag) if issuer.is_some() && !chain.iter().any(|known| **known == *bag.content) => {
                     chain.push(CertificateDer::from(bag.content.clone()));

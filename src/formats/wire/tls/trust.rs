@@ -3,18 +3,10 @@
 
 use rustls::CertificateError;
 use rustls::pki_types::{CertificateDer, UnixTime};
+use x509_cert::ext::pkix::KeyUsages;
 
-use super::der::{BIT_STRING, BOOLEAN, Der, SEQUENCE, extension};
-use super::version1;
-
-const KEY_USAGE: &[u8] = &[0x55, 0x1d, 0x0f];
-pub(super) const BASIC_CONSTRAINTS: &[u8] = &[0x55, 0x1d, 0x13];
-pub(super) const EXTENDED_KEY_USAGE: &[u8] = &[0x55, 0x1d, 0x25];
-pub(super) const ANY_PURPOSE: &[u8] = &[0x55, 0x1d, 0x25, 0x00];
-pub(super) const SERVER_AUTH: &[u8] = &[0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x01];
-pub(super) const CLIENT_AUTH: &[u8] = &[0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x02];
-const DIGITAL_SIGNATURE: u8 = 0x80;
-const KEY_CERT_SIGN: u8 = 0x04;
+use super::certificate::Certificate;
+use super::validity;
 
 /// Returns whether a peer's certificate is itself in the trust store.
 ///
@@ -28,44 +20,14 @@ pub(super) fn contains(
     if !trusted.iter().any(|t| t.as_ref() == certificate.as_ref()) {
         return Ok(false);
     }
-    version1::check_dates(certificate, now).map(|()| true)
+    validity::check_dates(certificate, now).map(|()| true)
 }
 
 /// Returns whether a trusted certificate may issue others.
 pub(super) fn may_issue(certificate: &[u8]) -> bool {
     // Version 1 has no extensions that could tell.
-    version1::is_version_1(certificate) || (is_ca(certificate) && has_usage(certificate, KEY_CERT_SIGN))
-}
-
-pub(super) fn is_ca(certificate: &[u8]) -> bool {
-    let flag = || {
-        let (constraints, _) = extension(certificate, BASIC_CONSTRAINTS)?.expect(SEQUENCE)?;
-        constraints.expect(BOOLEAN)
-    };
-    flag().is_some_and(|(ca, _)| ca.0 == [0xff])
-}
-
-pub(super) fn may_sign_handshakes(certificate: &[u8]) -> bool {
-    has_usage(certificate, DIGITAL_SIGNATURE)
-}
-
-/// Whether the extended key usage of a certificate permits `purpose`.
-pub(super) fn has_purpose(certificate: &[u8], purpose: &[u8]) -> bool {
-    let purposes = extension(certificate, EXTENDED_KEY_USAGE);
-    purposes.is_none_or(|purposes| lists_purpose(purposes, purpose) || lists_purpose(purposes, ANY_PURPOSE))
-}
-
-pub(super) fn lists_purpose(extended_key_usage: Der<'_>, purpose: &[u8]) -> bool {
-    let purposes = extended_key_usage.expect(SEQUENCE);
-    purposes.is_some_and(|(purposes, _)| purposes.values().any(|(_, id)| id.0 == purpose))
-}
-
-fn has_usage(certificate: &[u8], bit: u8) -> bool {
-    extension(certificate, KEY_USAGE).is_none_or(|usage| {
-        // The first byte is the number of unused bits.
-        let bits = usage.expect(BIT_STRING).and_then(|(bits, _)| bits.0.get(1));
-        bits.is_some_and(|bits| bits & bit != 0)
-    })
+    Certificate::parse(certificate)
+        .is_some_and(|c| c.is_version_1() || (c.is_ca() && c.has_usage(KeyUsages::KeyCertSign)))
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Converts BER to DER. Bouncy Castle, NSS and macOS write stores with indefinite lengths and with strings in pieces.
 
-use crate::wire::tls::der::{Der, OCTET_STRING, encode};
+use crate::wire::tls::tlv::{Der, OCTET_STRING, encode};
 
 const CONSTRUCTED: u8 = 0x20;
 const MAX_DEPTH: usize = 32;

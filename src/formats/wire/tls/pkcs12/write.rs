@@ -4,9 +4,9 @@ use super::{
     CERTIFICATE_BAG, DATA, ENCRYPTED_DATA, ENCRYPTED_KEY_BAG, FRIENDLY_NAME, LOCAL_KEY_ID, TRUSTED_KEY_USAGE, WRAPPED,
     X509_CERTIFICATE,
 };
-use crate::wire::tls::der::{INTEGER, OCTET_STRING, OID, SET, encode, sequence};
 use crate::wire::tls::hash::{Hash, Purpose, Salt};
 use crate::wire::tls::pbe::{self, ITERATIONS, Password};
+use crate::wire::tls::tlv::{INTEGER, OCTET_STRING, OID, SET, encode, sequence};
 
 const SHA256: &[u8] = &[0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x02, 0x01];
 const ANY_EXTENDED_KEY_USAGE: &[u8] = &[0x55, 0x1d, 0x25, 0x00];

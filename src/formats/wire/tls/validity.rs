@@ -1,39 +1,24 @@
-//! Reads the version and the dates of any certificate. WebPKI cannot parse X.509 version 1, which `openssl x509 -req`
-//! creates by default, and does not check the dates of a certificate that is itself trusted.
+//! The dates of a certificate. WebPKI does not check those of one that is itself trusted.
 
+use der::asn1::AnyRef;
+use der::{Sequence, Tag, Tagged};
 use rustls::CertificateError;
 use rustls::pki_types::UnixTime;
 
-use super::der::{Der, SEQUENCE};
+use super::certificate::Certificate;
 
-const UTC_TIME: u8 = 0x17;
-
-struct Parts {
-    is_version_1: bool,
-    not_before: i64,
-    not_after: i64,
-}
-
-fn parts(certificate: &[u8]) -> Option<Parts> {
-    let (outer, _) = Der(certificate).expect(SEQUENCE)?;
-    let (tbs, _) = outer.expect(SEQUENCE)?;
-    let is_version_1 = tbs.next()?.0 != 0xa0;
-    // version, serial, signature, issuer, validity
-    let (_, validity) = tbs.values().nth(if is_version_1 { 3 } else { 4 })?;
-    let (before_tag, before, rest) = validity.next()?;
-    let (after_tag, after, _) = rest.next()?;
-    Some(Parts {
-        is_version_1,
-        not_before: seconds(before_tag, before.0)?,
-        not_after: seconds(after_tag, after.0)?,
-    })
+/// The times of the crate `der` begin in 1970, and those of certificates need not.
+#[derive(Clone, Sequence)]
+pub(super) struct Validity<'a> {
+    not_before: AnyRef<'a>,
+    not_after: AnyRef<'a>,
 }
 
 /// Parses a `UTCTime` (`YYMMDDhhmmssZ`) or `GeneralizedTime` (`YYYYMMDDhhmmssZ`) into seconds since 1970.
-fn seconds(tag: u8, text: &[u8]) -> Option<i64> {
-    let text = std::str::from_utf8(text).ok()?.strip_suffix('Z')?;
-    let text = match tag {
-        UTC_TIME => format!(
+fn seconds(time: AnyRef<'_>) -> Option<i64> {
+    let text = std::str::from_utf8(time.value()).ok()?.strip_suffix('Z')?;
+    let text = match time.tag() {
+        Tag::UtcTime => format!(
             "{}{text}",
             if text.get(..2)?.parse::<u8>().ok()? < 50 {
                 "20"
@@ -47,18 +32,16 @@ fn seconds(tag: u8, text: &[u8]) -> Option<i64> {
     Some(time.and_utc().timestamp())
 }
 
-pub(super) fn is_version_1(certificate: &[u8]) -> bool {
-    parts(certificate).is_some_and(|p| p.is_version_1)
-}
-
 /// Checks that a certificate of any version is currently valid.
 pub(super) fn check_dates(certificate: &[u8], now: UnixTime) -> Result<(), CertificateError> {
-    let parts = parts(certificate).ok_or(CertificateError::BadEncoding)?;
+    let validity = Certificate::parse(certificate).map(|c| c.signed.validity);
+    let dates = validity.and_then(|v| seconds(v.not_before).zip(seconds(v.not_after)));
+    let (not_before, not_after) = dates.ok_or(CertificateError::BadEncoding)?;
     let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
-    if now < parts.not_before {
+    if now < not_before {
         return Err(CertificateError::NotValidYet);
     }
-    if now > parts.not_after {
+    if now > not_after {
         return Err(CertificateError::Expired);
     }
     Ok(())
@@ -82,6 +65,7 @@ mod tests {
     #[test]
     fn a_version_1_certificate_needs_a_trusted_issuer_and_must_be_current() {
         let (leaf, ca) = (fixture("version1.pem"), fixture("ca.pem"));
+        let is_version_1 = |bytes: &[u8]| Certificate::parse(bytes).unwrap().is_version_1();
         assert!(is_version_1(&leaf) && !is_version_1(&ca));
         let verify = |leaf: &CertificateDer<'_>, trusted: &CertificateDer<'static>, secs| {
             let verifier = super::super::server_verifier(std::slice::from_ref(trusted), true).unwrap();
@@ -104,7 +88,7 @@ mod tests {
             Err(CertificateError::BadSignature.into())
         );
         for cut in 0..leaf.len() {
-            assert!(parts(&leaf[..cut]).is_none());
+            assert!(Certificate::parse(&leaf[..cut]).is_none());
         }
     }
 }
