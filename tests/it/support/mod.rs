@@ -8,6 +8,7 @@ pub mod nodes;
 pub mod process;
 pub mod rdkafka;
 pub mod running;
+pub mod session;
 pub mod terminal;
 pub mod tools;
 pub mod usage;

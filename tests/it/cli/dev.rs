@@ -1,0 +1,74 @@
+//! `kt dev` and the processes of its command.
+
+use std::process::Command;
+
+use crate::support::kt;
+use crate::support::running::Running;
+use crate::support::session::Session;
+
+fn dev(script: &str) -> Running {
+    Running::start(Command::new(kt()).args(["dev", "--", "sh", "-c", script]), "")
+}
+
+/// An interactive shell that has started `line`.
+fn shell(line: &str) -> Session {
+    let mut command = Command::new("bash");
+    command
+        .args(["--norc", "-i"])
+        .env("KT", kt())
+        .env("PS1", "prompt>")
+        .env("HISTFILE", "");
+    let mut session = Session::start(command);
+    session.wait_for("prompt>");
+    session.press(&format!("{line}\n"));
+    session
+}
+
+// `finish` waits until no process has stdout open any more.
+#[test]
+fn what_the_command_leaves_behind_is_ended() {
+    assert_eq!(dev("sleep 600 & exit 3").finish().0, 3);
+    assert_eq!(dev("trap '' TERM; sleep 600 & exit 4").finish().0, 4);
+}
+
+#[test]
+fn a_signal_to_kt_ends_all_processes_of_the_command() {
+    for signal in [libc::SIGTERM, libc::SIGINT] {
+        let mut running = dev("sleep 600 & echo started; wait");
+        running.wait_for("started");
+        running.signal(signal);
+        assert_eq!(running.finish().0, 128 + signal);
+    }
+}
+
+#[test]
+fn the_command_reads_the_terminal_and_gets_ctrl_c_and_ctrl_z() {
+    // With a pipe, the command gets the terminal only when it reads.
+    for pipe in ["", "| cat"] {
+        let script = r#"'echo ready $((1+1)); while read -r line; do echo "<$line>"; done'"#;
+        let mut session = shell(&format!("set -o pipefail; $KT dev -- sh -c {script} {pipe}"));
+        session.wait_for("ready 2");
+        session.press("one\n");
+        session.wait_for("<one>");
+        session.press("\x1a");
+        session.wait_for("Stopped");
+        session.wait_for("prompt>");
+        session.press("fg\n");
+        session.wait_for("dev -- sh");
+        session.press("two\n");
+        session.wait_for("<two>");
+        session.press("\x03");
+        session.wait_for("prompt>");
+        session.press("echo code $?\n");
+        session.wait_for("code 130");
+    }
+}
+
+#[test]
+fn a_script_has_its_terminal_back_afterwards() {
+    let script = r#"'$KT dev -- true; $KT dev -- /nowhere; echo done $?; read -r line; echo "<$line>"'"#;
+    let mut session = shell(&format!("sh -c {script}"));
+    session.wait_for("done 127");
+    session.press("one\n");
+    session.wait_for("<one>");
+}
