@@ -12,6 +12,8 @@ use tokio::process::Command;
 use super::broker::{ClusterArgs, start};
 use super::broker_ctl::CONTROL_VARIABLE;
 use crate::connect::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
+use crate::process::shutdown::ShutdownSignal;
+use crate::process::system;
 use crate::{CliError, CliResult, Ui};
 use kt_broker::Cluster;
 use kt_broker::control::{Answer, Command as Control, View};
@@ -66,6 +68,7 @@ pub struct Args {
 /// The broker does not start, or a command exits non-zero.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let (steps, nodes) = args.subject.plan();
+    let mut shutdown = ShutdownSignal::listen()?;
     let data = kt_formats::files::temp_dir("kt-tour-")?;
     let cluster = start(&ClusterArgs::in_dir(data.path()).with_nodes(nodes)).await?;
     let servers = cluster.bootstrap_servers().to_owned();
@@ -80,22 +83,29 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         data: data.path(),
         leader: None,
     };
-    let mut result = Ok(());
-    for (i, s) in steps.iter().enumerate() {
-        result = tour.run_step(ui, s).await;
-        let is_last = i + 1 == steps.len();
-        if result.is_err() || (stops && !is_last && !ui.wait_for_enter()?) {
-            break;
-        }
-    }
+    let ran = tokio::select! {
+        biased;
+        end = shutdown.requested() => Err(end),
+        ran = tour.run_steps(ui, steps, stops) => ran,
+    };
     tour.cluster.stop().await;
-    result?;
+    let commands = crate::ui::count(ran?, "command");
     writeln!(
         ui.out(),
-        "\n# Ran {} commands. 'kt TOOL --help' lists all options of a tool.",
-        steps.len()
+        "\n# Ran {commands}. 'kt TOOL --help' lists all options of a tool."
     )?;
     Ok(())
+}
+
+/// Waits for Enter. Returns false if the user wants to stop, or at the end of stdin.
+async fn goes_on(ui: &mut Ui) -> CliResult<bool> {
+    write!(ui.err(), "\nPress Enter to go on, or q and Enter to stop. ")?;
+    ui.flush()?;
+    let (send, line) = tokio::sync::oneshot::channel();
+    // After Ctrl-C, the runtime would wait for one of its own threads, and thus for input.
+    std::thread::spawn(move || send.send(std::io::stdin().lines().next()));
+    let answer = line.await.ok().flatten().transpose()?;
+    Ok(answer.is_some_and(|answer| !answer.trim().eq_ignore_ascii_case("q")))
 }
 
 /// Where a tour takes place.
@@ -107,6 +117,17 @@ struct Tour<'a> {
 }
 
 impl Tour<'_> {
+    /// Returns how many steps the user has seen.
+    async fn run_steps(&mut self, ui: &mut Ui, steps: &[Step], stops: bool) -> CliResult<usize> {
+        for (done, step) in steps.iter().enumerate() {
+            if stops && done > 0 && !goes_on(ui).await? {
+                return Ok(done);
+            }
+            self.run_step(ui, step).await?;
+        }
+        Ok(steps.len())
+    }
+
     /// Fills in `{data}` and `{leader}`.
     async fn words(&mut self, step: &Step) -> CliResult<Vec<String>> {
         if self.leader.is_none() && step.words.contains(&"{leader}") {
@@ -135,8 +156,14 @@ impl Tour<'_> {
             // These belong to another cluster, whose nodes the tour must not kill.
             .env_remove(CONFIG_VARIABLE)
             .env_remove(CONTROL_VARIABLE)
+            .env("KT_PAGER", "")
             .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
+            // Commands print tables if they write to a terminal themselves.
+            .stdout(if ui.out_is_terminal() {
+                Stdio::inherit()
+            } else {
+                Stdio::piped()
+            })
             .kill_on_drop(true)
             .spawn()?;
         if let Some(mut stdin) = child.stdin.take() {
@@ -145,14 +172,15 @@ impl Tour<'_> {
         let done = child.wait_with_output().await?;
         ui.out().write_all(&done.stdout)?;
         ui.flush()?;
-        if done.status.success() {
-            Ok(())
-        } else {
-            Err(CliError::failed(format!(
+        match system::exit_code(done.status) {
+            0 => Ok(()),
+            // Ctrl-C has reached the command first.
+            130 => Err(CliError::Exit(130)),
+            _ => Err(CliError::failed(format!(
                 "kt {} failed: {}",
                 words.join(" "),
                 done.status
-            )))
+            ))),
         }
     }
 }

@@ -22,7 +22,7 @@ pub(super) const STEPS: &[Step] = &[
             "--reader-property",
             "key.separator=:",
         ],
-        stdin: "alice:apples\nbob:bread\nalice:avocado\ncarol:cheese\nbob:beer\n",
+        stdin: "alice:apples\nbob:bread\nalice:avocado\ncarol:cheese\ndave:dates\n",
     },
     step(
         "Read them back as a member of a consumer group.",
@@ -131,16 +131,12 @@ pub(super) const STEPS: &[Step] = &[
         &["reassign-partitions", "--list"],
     ),
     step(
-        "List the API versions that the broker supports.",
-        &["broker-api-versions"],
-    ),
-    step(
         "Dump a log segment, record by record.",
         &[
             "dump-log",
             "--print-data-log",
             "--files",
-            "{data}/orders-1/00000000000000000000.log",
+            "{data}/orders-2/00000000000000000000.log",
         ],
     ),
     step(
