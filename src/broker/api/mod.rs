@@ -320,6 +320,14 @@ pub(crate) async fn call_locally<R: Request>(node: &Arc<Node>, request: &R) -> R
 /// # Errors
 /// The request is malformed. The connection must be closed.
 pub async fn dispatch(cx: &RequestContext, body: Bytes) -> Result<Dispatch, FrameError> {
+    tracing::trace!(
+        broker = cx.node.id(),
+        peer = %cx.connection.peer,
+        client_id = cx.client_id(),
+        "{:?} v{}",
+        cx.api_key,
+        cx.api_version
+    );
     let fault = cx.node.api_faults().trigger(faults::Call {
         api: cx.api_key,
         client_id: cx.client_id(),

@@ -13,7 +13,8 @@ use super::member::BoundNode;
 use crate::config::{BrokerConfig, Endpoint, key};
 use crate::link::{Dialer, Faults, Link, Peer};
 use crate::metadata::topics::new_topic_id;
-use crate::node::Roles;
+use crate::node::log::Log;
+use crate::node::{NodeOptions, Roles};
 
 /// How long a controller may take to answer, and how long to wait before asking again.
 const ASK_TIMEOUT: Duration = Duration::from_secs(1);
@@ -36,7 +37,7 @@ pub(super) fn is_sole_controller(config: &BrokerConfig, endpoint: Option<&Endpoi
 ///
 /// # Errors
 /// No controller answers within `initial.broker.registration.timeout.ms`.
-pub(super) async fn cluster_id(bound: &[BoundNode], faults: &Arc<Faults>) -> io::Result<String> {
+pub(super) async fn cluster_id(bound: &[BoundNode], faults: &Arc<Faults>, options: NodeOptions) -> io::Result<String> {
     let random = || uuid_text(new_topic_id().as_bytes());
     let [only] = bound else {
         check_one_cluster(bound)?;
@@ -55,7 +56,7 @@ pub(super) async fn cluster_id(bound: &[BoundNode], faults: &Arc<Faults>) -> io:
             return Ok(random());
         }
     }
-    ask(config, faults).await
+    ask(config, faults, options).await
 }
 
 /// Checks that the nodes of one process are all new, or all of one cluster. An empty node could become the leader of
@@ -80,7 +81,7 @@ fn check_one_cluster(bound: &[BoundNode]) -> io::Result<()> {
     Ok(())
 }
 
-async fn ask(config: &BrokerConfig, faults: &Arc<Faults>) -> io::Result<String> {
+async fn ask(config: &BrokerConfig, faults: &Arc<Faults>, options: NodeOptions) -> io::Result<String> {
     let voters = config.quorum_voters().map_err(super::invalid)?;
     let voters = voters.into_iter().flat_map(|v| v.endpoints).map(|e| (e.host, e.port));
     let servers = voters.chain(config.quorum_bootstrap_servers());
@@ -91,6 +92,8 @@ async fn ask(config: &BrokerConfig, faults: &Arc<Faults>) -> io::Result<String> 
     let limit = u64::try_from(config.i64(key!("initial.broker.registration.timeout.ms"))).unwrap_or(0);
     let deadline = Instant::now() + Duration::from_millis(limit);
     let mut why = "controller.quorum.bootstrap.servers is not set".to_owned();
+    let broker = config.node_id();
+    let mut log = Some(Log { broker, options });
     loop {
         for server in &servers {
             match link.call(server, &request, ASK_TIMEOUT).await {
@@ -104,6 +107,13 @@ async fn ask(config: &BrokerConfig, faults: &Arc<Faults>) -> io::Result<String> 
                 "the directories are new, and no controller tells which cluster they belong to ({why}). Start the \
                  controllers first, or format the directories with kafka-storage.sh"
             )));
+        }
+        if let Some(log) = log.take() {
+            let addresses: Vec<String> = servers.iter().map(|s| format!("{}:{}", s.host, s.port)).collect();
+            log.warn(&format!(
+                "waiting for a controller: no answer from {}",
+                addresses.join(", ")
+            ));
         }
         tokio::time::sleep(RETRY).await;
     }

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use tokio::task::JoinHandle;
+use tokio::task::{AbortHandle, JoinHandle};
 use uuid::Uuid;
 
 use super::{Nodes, discovery, failed, invalid};
@@ -23,7 +23,7 @@ use crate::net::listener::Listener;
 use crate::node::assembly::Parts;
 use crate::node::registration::Registration;
 use crate::node::storage::Storage;
-use crate::node::{Node, NodeOptions, Roles, lifecycle};
+use crate::node::{Node, NodeOptions, Roles, lifecycle, news};
 use crate::raft::{self, QuorumOptions, RaftNode, Timeouts};
 use crate::replica::{self, ReplicaManager};
 use crate::tasks::clock::Clock;
@@ -144,6 +144,8 @@ impl BoundNode {
 pub(super) struct Member {
     node: Arc<Node>,
     tasks: Vec<JoinHandle<()>>,
+    /// The task of [`news::run`], which is among `tasks`.
+    news: AbortHandle,
     /// Keeps the directories locked.
     _storage: Storage,
     is_stopped: bool,
@@ -205,9 +207,13 @@ impl Member {
             tasks.push(spawn(lifecycle::register_controller(node.clone())));
             tasks.push(spawn(raft::membership::run(node.clone())));
         }
+        let reporting = spawn(news::run(node.clone()));
+        let news = reporting.abort_handle();
+        tasks.push(reporting);
         Ok(Self {
             node,
             tasks,
+            news,
             _storage: storage,
             is_stopped: false,
         })
@@ -230,6 +236,8 @@ impl Member {
 
     /// Hands the broker's partitions over to others.
     pub(super) async fn leave(&self) {
+        // The others may be stopping, too, and that is no news.
+        self.news.abort();
         if self.node.roles().is_broker
             && self.node.registration().epoch() >= 0
             && let Err(e) = lifecycle::leave(&self.node).await
@@ -257,6 +265,7 @@ impl Member {
         self.is_stopped = true;
         let node = self.node.clone();
         let mut problems = Vec::new();
+        self.news.abort();
         node.begin_shutdown();
         // Pending changes will not be committed any more. Resigning ends the wait for them.
         node.quorum().resign();

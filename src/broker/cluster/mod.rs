@@ -142,7 +142,8 @@ impl ClusterBuilder {
         self
     }
 
-    /// Logs to stderr (malformed requests, file errors). The default is no logging.
+    /// Logs to stderr (malformed requests, file errors, dead nodes). Without this, the log consists only of `tracing`
+    /// events.
     pub fn log_to_stderr(mut self) -> Self {
         self.options.log_to_stderr = true;
         self
@@ -183,7 +184,7 @@ impl ClusterBuilder {
         let faults = Arc::new(Faults::default());
         let shared = Shared {
             options: self.options,
-            cluster_id: discovery::cluster_id(&bound, &faults).await?,
+            cluster_id: discovery::cluster_id(&bound, &faults, self.options).await?,
             faults,
             ..Shared::default()
         };

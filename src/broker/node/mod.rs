@@ -5,8 +5,10 @@ pub(crate) mod background;
 mod controller_calls;
 pub(crate) mod forwarding;
 pub(crate) mod lifecycle;
+pub(crate) mod log;
 pub(crate) mod loggers;
 pub(crate) mod maintenance;
+pub(crate) mod news;
 mod publishing;
 pub(crate) mod registration;
 pub mod release;
@@ -76,6 +78,7 @@ pub struct Node {
 /// Options that are not in server.properties.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NodeOptions {
+    /// Also writes the log to stderr, for programs without a `tracing` subscriber.
     pub log_to_stderr: bool,
     /// Also logs details that only help to debug the broker itself.
     pub is_verbose: bool,
@@ -219,19 +222,21 @@ impl Node {
         self.shutdown.begin();
     }
 
-    /// Logs something the operator should know. Embedded brokers are silent unless [`NodeOptions::log_to_stderr`] is
-    /// set.
+    /// Logs something the operator should know, as a `tracing` warning. It also goes to stderr if
+    /// [`NodeOptions::log_to_stderr`] is set.
     pub fn log(&self, text: &str) {
-        if self.options.log_to_stderr {
-            // The text may contain names that clients chose.
-            eprintln!("[broker {}] {}", self.id, kt_formats::printable::line(text));
-        }
+        self.logger().warn(text);
     }
 
     /// Logs details that only help to debug the broker itself.
     pub(crate) fn debug(&self, text: impl FnOnce() -> String) {
-        if self.options.is_verbose {
-            self.log(&text());
+        self.logger().debug(text);
+    }
+
+    fn logger(&self) -> log::Log {
+        log::Log {
+            broker: self.id,
+            options: self.options,
         }
     }
 

@@ -697,6 +697,18 @@ impl RaftNode {
             .map_or_else(|_| Vec::new(), |inner| inner.raft.progress().collect())
     }
 
+    /// See [`Raft::working_leader`].
+    pub(crate) fn working_leader(&self) -> Option<i32> {
+        self.inner().ok()?.raft.working_leader()
+    }
+
+    /// The other voters that have not fetched from this leader for so long.
+    pub(crate) fn silent_voters(&self, for_ms: i64) -> Vec<i32> {
+        let since_ms = self.now_ms().saturating_sub(for_ms);
+        self.inner()
+            .map_or_else(|_| Vec::new(), |inner| inner.raft.silent_voters(since_ms))
+    }
+
     /// The end of the log, from where a follower continues.
     pub fn log_end(&self) -> LogEnd {
         self.inner().map_or_else(|_| LogEnd::default(), |inner| inner.log.end())

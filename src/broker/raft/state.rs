@@ -172,6 +172,28 @@ impl Raft {
         self.election.leader_id
     }
 
+    /// The leader, if this node is in touch with it, or leads a majority itself.
+    pub(crate) fn working_leader(&self) -> Option<i32> {
+        let is_working =
+            matches!(self.role, Role::Follower { has_fetched: true, .. }) || self.high_watermark().is_some();
+        self.leader_id().filter(|_| is_working)
+    }
+
+    /// The other voters that have not fetched from this leader since `since_ms`.
+    pub(crate) fn silent_voters(&self, since_ms: i64) -> Vec<i32> {
+        let Role::Leader(leader) = &self.role else {
+            return Vec::new();
+        };
+        let last_ms = |id: i32| {
+            let fetches = self.progress().filter(|(key, _)| key.id == id);
+            fetches
+                .map(|(_, progress)| progress.last_fetch_ms)
+                .fold(leader.since_ms, i64::max)
+        };
+        let others = self.voters.keys().copied().filter(|id| *id != self.me.id);
+        others.filter(|id| last_ms(*id) < since_ms).collect()
+    }
+
     pub fn voters(&self) -> &Voters {
         &self.voters
     }

@@ -1,7 +1,6 @@
 //! `kt dev -- COMMAND`: starts a broker, runs a command against it, and returns the command's exit code.
 
 use std::io::Write as _;
-use std::process::ExitStatus;
 
 use tokio::process::Command;
 
@@ -22,14 +21,19 @@ pub struct Args {
     command: Vec<String>,
 }
 
-/// Starts the broker, runs the command, stops the broker.
+/// Starts the broker, runs the command, ends what that has left running, and stops the broker.
 ///
 /// # Errors
 /// The broker or the command cannot be started. If the command fails, [`CliError::Exit`] with its exit code (128 + N if
 /// signal N killed it).
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let (builder, client_config) = args.broker.prepare(0)?;
-    let cluster = broker::start_cluster(builder).await?;
+    let (mut interrupt, mut terminate) = (system::interrupt()?, system::terminate()?);
+    let cluster = tokio::select! {
+        started = args.broker.start(builder) => started?,
+        _ = interrupt.recv() => return Err(CliError::Exit(130)),
+        _ = terminate.recv() => return Err(CliError::Exit(143)),
+    };
     let servers = cluster.bootstrap_servers().to_string();
     let control = broker::serve_control(&cluster, args.broker.control()).await?;
     let mut config_file = tempfile::Builder::new()
@@ -56,12 +60,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     if let Some(url) = broker::schema_registry_url(&cluster) {
         command.env("SCHEMA_REGISTRY_URL", url);
     }
-    system::terminate_with_parent(&mut command);
-    let child = command.spawn();
-    let ended = match child {
-        Ok(child) => wait(child).await,
-        Err(e) => Err(e),
-    };
+    let ended = system::run_job(&mut command).await;
     cluster.stop().await;
     match ended {
         Ok(status) => match system::exit_code(status) {
@@ -71,22 +70,6 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         Err(e) => {
             ui.print_err(&format!("{program}: {e}"))?;
             Err(CliError::Exit(127))
-        }
-    }
-}
-
-/// Waits for the child and forwards SIGTERM to it. (SIGINT from the terminal reaches both.)
-async fn wait(mut child: tokio::process::Child) -> std::io::Result<ExitStatus> {
-    let mut terminate = system::terminate()?;
-    let mut interrupt = system::interrupt()?;
-    loop {
-        tokio::select! {
-            status = child.wait() => return status,
-            _ = terminate.recv() => if let Some(pid) = child.id().and_then(|p| i32::try_from(p).ok()) {
-                // The child has not been reaped yet, so the pid is still its own.
-                let _ = system::send_signal(pid, libc::SIGTERM);
-            },
-            _ = interrupt.recv() => {}
         }
     }
 }

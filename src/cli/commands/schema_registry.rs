@@ -1,6 +1,6 @@
 //! `kt schema-registry`: a schema registry in front of any Kafka cluster.
 
-use super::broker::StopCondition;
+use super::broker::{LogArgs, StopCondition};
 use crate::args::opts::WAIT;
 use crate::connect::{Access, ServerArgs};
 use crate::{CliError, CliResult, Ui};
@@ -23,6 +23,8 @@ pub struct Args {
     level: Level,
     #[command(flatten)]
     server: ServerArgs,
+    #[command(flatten)]
+    log: LogArgs,
 }
 
 /// Runs the registry until SIGINT or SIGTERM.
@@ -30,6 +32,7 @@ pub struct Args {
 /// # Errors
 /// The address is taken, the cluster does not answer, or its topic would lose schemas.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+    args.log.install()?;
     let mut stop_condition = StopCondition::new(false)?;
     let mut choice = args.server.choose(ui)?;
     if !ui.common.has(WAIT) {

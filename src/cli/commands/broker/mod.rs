@@ -1,7 +1,9 @@
 //! `kt broker`: runs the embedded cluster in the foreground.
 
+mod advice;
 mod certificates;
 mod leases;
+mod log;
 mod security;
 mod shared;
 mod started;
@@ -11,6 +13,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use leases::Leases;
+pub use log::LogArgs;
 use security::{Security, SecurityArgs};
 pub use started::STARTED;
 use started::Started;
@@ -52,6 +55,8 @@ pub struct Args {
     #[cfg(feature = "schemas")]
     #[arg(long, value_name = "PORT", num_args = 0..=1, require_equals = true)]
     schema_registry: Option<Option<u16>>,
+    #[command(flatten)]
+    log: LogArgs,
 }
 
 /// How `kt broker` runs, and when it ends.
@@ -151,8 +156,6 @@ pub fn run(ui: &mut Ui, args: &Args, how: &RunArgs) -> CliResult {
         ));
     }
     let (builder, mut client_config) = args.prepare(9092)?;
-    // The log would garble the screen.
-    let builder = if how.watch { builder } else { builder.log_to_stderr() };
     let shared_config = how.leases.as_ref().map(|file| file.with_extension("properties"));
     client_config.path = client_config.path.or(shared_config.as_deref());
     let service = Service {
@@ -162,6 +165,8 @@ pub fn run(ui: &mut Ui, args: &Args, how: &RunArgs) -> CliResult {
         until_eof: how.until_eof,
         leases: how.leases.as_deref(),
         logs_start: false,
+        log: args.log,
+        topics: &args.cluster.topics,
     };
     serve(ui, builder, &service)
 }
@@ -178,6 +183,9 @@ pub struct Service<'a> {
     leases: Option<&'a Path>,
     /// Whether to log the start as Kafka does.
     logs_start: bool,
+    log: LogArgs,
+    /// The values of `--topic`.
+    topics: &'a [String],
 }
 
 impl Service<'_> {
@@ -194,6 +202,14 @@ impl Args {
     /// The address for the HTTP endpoint.
     pub fn control(&self) -> Option<&str> {
         self.control.as_deref()
+    }
+
+    /// Starts a cluster from [`Self::prepare`] and its log, for a command that runs in the same process.
+    pub(super) async fn start(&self, builder: ClusterBuilder) -> CliResult<Cluster> {
+        self.log.install()?;
+        let cluster = start_cluster(builder).await?;
+        advice::log(&cluster, &self.cluster.topics);
+        Ok(cluster)
     }
 
     /// Configures the cluster, and what clients need to connect to it.
@@ -314,6 +330,7 @@ pub async fn serve_control(cluster: &Cluster, address: Option<&str>) -> CliResul
 pub fn serve(ui: &mut Ui, builder: ClusterBuilder, service: &Service<'_>) -> CliResult {
     argv::hide_secrets(secret_at);
     system::raise_open_files_limit();
+    service.log.install()?;
     runtime::block_on_all(async {
         let mut stop_condition = StopCondition::new(service.until_eof)?;
         // The start may take long: a broker waits for its controllers.
@@ -321,9 +338,7 @@ pub fn serve(ui: &mut Ui, builder: ClusterBuilder, service: &Service<'_>) -> Cli
             started = builder.start() => started.map_err(|e| CliError::failed(e.to_string()))?,
             () = stop_condition.wait() => return Ok(()),
         };
-        for (kind, names) in cluster.ignored_configs() {
-            ui.print_err(&format!("{kind}: {}", names.join(", ")))?;
-        }
+        advice::log(&cluster, service.topics);
         let control = serve_control(&cluster, service.control).await?;
         let mut started = service.client_config.started(&cluster, control)?;
         let leases = match service.leases {

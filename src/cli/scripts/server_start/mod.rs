@@ -68,7 +68,6 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
     let props = broker::read_properties(std::path::Path::new(file))?;
     let builder = Cluster::builder()
-        .log_to_stderr()
         .configs(jaas_file::settings(&std::env::var("KAFKA_OPTS").unwrap_or_default())?)
         .configs(props)
         .configs(broker::parse_overrides(&overrides)?);

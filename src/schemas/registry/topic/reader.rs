@@ -9,7 +9,7 @@ use kt_client::fetch::{FetchSettings, Fetched, Fetcher, Start};
 use kt_client::{ApiError, ConnectConfig};
 
 use super::claim::Writer;
-use super::{Loaded, Shared, partition};
+use super::{Loaded, Shared, TOPIC, partition};
 use crate::registry::state::{Record, State};
 
 /// How long to wait before the topic is read again after an error.
@@ -20,7 +20,9 @@ const BACKOFF: Duration = Duration::from_millis(200);
 pub(super) async fn follow(shared: Arc<Shared>, connect: ConnectConfig, admin: Admin) {
     loop {
         // Whatever the error is, what was read stays valid, and writers have their own timeouts.
-        let _ = read(&shared, &connect, &admin).await;
+        if let Err(e) = read(&shared, &connect, &admin).await {
+            tracing::debug!("cannot read the topic {TOPIC}: {}", e.text());
+        }
         tokio::time::sleep(BACKOFF).await;
     }
 }

@@ -65,8 +65,10 @@ impl Queue {
             if let Err(e) = self.write(&mut changes).await {
                 self.claim = None;
                 if e.is_retriable() || is_fenced(&e) {
+                    tracing::debug!("a change is not stored yet: {}", e.text());
                     tokio::time::sleep(BACKOFF).await;
                 } else {
+                    tracing::warn!("{}", refusal(&e).message);
                     for change in changes.drain(..) {
                         let _ = change.answer.send(Err(refusal(&e)));
                     }
@@ -81,7 +83,11 @@ impl Queue {
     async fn write(&mut self, changes: &mut VecDeque<Change>) -> Result<(), ApiError> {
         let claim = match self.claim.take().filter(|claim| claim.is_valid(&self.shared)) {
             Some(claim) => claim,
-            None => Claim::take(&self.shared, &mut self.producer, &self.url).await?,
+            None => {
+                let claim = Claim::take(&self.shared, &mut self.producer, &self.url).await?;
+                tracing::debug!("this registry writes the changes from now on");
+                claim
+            }
         };
         let claim = self.claim.insert(claim);
         let mut batch = claim.batch();
