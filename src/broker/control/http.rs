@@ -43,7 +43,7 @@ pub(crate) async fn start(nodes: &Arc<Nodes>, address: &str) -> io::Result<Socke
         .refusals(|_, why| refused(why));
     let router = Router::new().fallback(respond).with_state(Arc::downgrade(nodes));
     let mut end = nodes.end();
-    kt_formats::spawn(server.serve(router, async move { drop(end.wait_for(|end| *end).await) }));
+    tokio::spawn(server.serve(router, async move { drop(end.wait_for(|end| *end).await) }));
     Ok(bound)
 }
 

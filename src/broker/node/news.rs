@@ -72,7 +72,11 @@ async fn missing_controllers(node: &Node) -> Vec<(Peer, String)> {
         let why = node.link().call(&peer, request, PROBE_TIMEOUT).await.err()?.to_string();
         Some((peer, why))
     });
-    kt_formats::join_all(probes).await.into_iter().flatten().collect()
+    futures_util::future::join_all(probes)
+        .await
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 fn waiting_line(voters: usize, missing: &[(Peer, String)]) -> String {

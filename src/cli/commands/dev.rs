@@ -60,6 +60,10 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     if let Some(url) = broker::schema_registry_url(&cluster) {
         command.env("SCHEMA_REGISTRY_URL", url);
     }
+    if system::is_run_by_script() {
+        // As the leader of a process group, a `kt` would believe that a person has started it.
+        command.env("KT_PAGER", "");
+    }
     let ended = system::run_job(&mut command).await;
     cluster.stop().await;
     match ended {

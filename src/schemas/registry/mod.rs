@@ -58,7 +58,7 @@ impl Registry {
             .tls(options.tls.map(|tls| tls.server))
             .logins("schema-registry", options.users);
         let (running, dropped) = oneshot::channel();
-        kt_formats::spawn(server.serve(http, async { drop(dropped.await) }));
+        tokio::spawn(server.serve(http, async { drop(dropped.await) }));
         Ok(Self {
             url,
             tasks,

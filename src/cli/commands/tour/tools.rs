@@ -127,10 +127,6 @@ pub(super) const STEPS: &[Step] = &[
         &["log-dirs", "--describe", "--topic-list", "orders"],
     ),
     step(
-        "List ongoing partition reassignments.",
-        &["reassign-partitions", "--list"],
-    ),
-    step(
         "Dump a log segment, record by record.",
         &[
             "dump-log",
