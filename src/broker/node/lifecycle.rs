@@ -143,11 +143,14 @@ async fn heartbeat(node: &Arc<Node>, wants_shutdown: bool) -> Result<BrokerState
 
 /// Tells the controller immediately which log directories have failed or are cordoned.
 pub(crate) async fn report(node: Arc<Node>) {
-    if let Err(e) = heartbeat(&node, false).await {
-        node.log(&format!(
+    match heartbeat(&node, false).await {
+        Ok(_) => {}
+        // The next heartbeat tells it.
+        Err(e) if node.replicas().offline_dir_ids().is_empty() => node.debug(|| format!("no heartbeat: {}", e.text())),
+        Err(e) => node.log(&format!(
             "cannot give up leadership of partitions in failed log directories: {}",
             e.text()
-        ));
+        )),
     }
 }
 

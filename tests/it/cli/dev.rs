@@ -24,6 +24,22 @@ fn shell(line: &str) -> Session {
     session
 }
 
+#[test]
+fn the_broker_logs_only_on_request() {
+    let script = "$0 broker-ctl kill 3 && $0 broker-ctl wait leader orders";
+    let log = |more: &[&str]| {
+        let mut command = Command::new(kt());
+        command
+            .args(["dev", "--nodes", "3", "--topic", "orders:3:3", "--topic", "lonely"])
+            .args(more);
+        let (code, text) = Running::start(command.args(["--", "sh", "-c", script]).arg(kt()), "").finish();
+        assert!(code == 0 && text.contains("topic lonely has one replica"), "{text}");
+        text
+    };
+    assert!(!log(&[]).contains("[broker "));
+    assert!(log(&["-v"]).contains("[broker 1] "));
+}
+
 // `finish` waits until no process has stdout open any more.
 #[test]
 fn what_the_command_leaves_behind_is_ended() {

@@ -51,16 +51,27 @@ impl LogArgs {
     /// # Errors
     /// A variable has an unknown value.
     pub fn install(self) -> CliResult {
+        self.install_or(Some(Detail::Info))
+    }
+
+    /// Like [`Self::install`], where stderr belongs to another program: the servers log only if the user asks for it.
+    pub(super) fn install_on_request(self) -> CliResult {
+        self.install_or(self.log_format.map(|_| Detail::Info))
+    }
+
+    fn install_or(self, default: Option<Detail>) -> CliResult {
         let detail = match self.verbose {
-            0 => variable(LEVEL_VARIABLE)?.unwrap_or(Detail::Info),
-            1 => Detail::Debug,
-            _ => Detail::Trace,
+            0 => variable(LEVEL_VARIABLE)?.or(default),
+            1 => Some(Detail::Debug),
+            _ => Some(Detail::Trace),
         };
-        let level = match detail {
-            Detail::Warn => Level::WARN,
-            Detail::Info => Level::INFO,
-            Detail::Debug => Level::DEBUG,
-            Detail::Trace => Level::TRACE,
+        let (target, level) = match detail {
+            // Only what is wrong with the command line.
+            None => ("kt_cli", Level::WARN),
+            Some(Detail::Warn) => ("kt_", Level::WARN),
+            Some(Detail::Info) => ("kt_", Level::INFO),
+            Some(Detail::Debug) => ("kt_", Level::DEBUG),
+            Some(Detail::Trace) => ("kt_", Level::TRACE),
         };
         let chosen = match self.log_format {
             Some(chosen) => chosen,
@@ -75,7 +86,7 @@ impl LogArgs {
         };
         let subscriber = tracing_subscriber::registry()
             .with(layer)
-            .with(Targets::new().with_target("kt_", level));
+            .with(Targets::new().with_target(target, level));
         let _ = tracing::subscriber::set_global_default(subscriber);
         Ok(())
     }

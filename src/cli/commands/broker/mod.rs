@@ -206,7 +206,7 @@ impl Args {
 
     /// Starts a cluster from [`Self::prepare`] and its log, for a command that runs in the same process.
     pub(super) async fn start(&self, builder: ClusterBuilder) -> CliResult<Cluster> {
-        self.log.install()?;
+        self.log.install_on_request()?;
         let cluster = start_cluster(builder).await?;
         advice::log(&cluster, &self.cluster.topics);
         Ok(cluster)
