@@ -170,29 +170,16 @@ fn assert_schema_is_registered(data: &Path) {
 }
 
 #[test]
-#[ignore = "not recorded yet: see tests/releases/README.md"]
 fn one_node_of_703e3dd6() {
     one_node("703e3dd6");
 }
 
 #[test]
-#[ignore = "not recorded yet: see tests/releases/README.md"]
 fn one_node_of_77549b17() {
     one_node("77549b17");
 }
 
 #[test]
-#[ignore = "not recorded yet: see tests/releases/README.md"]
 fn three_nodes_of_77549b17() {
     three_nodes("77549b17");
-}
-
-#[test]
-fn one_node_of_an_unreleased_build() {
-    one_node("unreleased");
-}
-
-#[test]
-fn three_nodes_of_an_unreleased_build() {
-    three_nodes("unreleased");
 }
