@@ -1,6 +1,6 @@
 //! The fastest producer, with a callback for each record. Made for performance tests. Feature `librdkafka`.
 
-use std::ffi::{CStr, CString};
+use std::ffi::CStr;
 use std::ptr::NonNull;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,11 +16,11 @@ use rdkafka::types::RDKafkaRespErr;
 use super::backlog::Backlog;
 use super::error::ApiError;
 use super::librdkafka::statistics::{self, Statistics};
+use super::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
 use super::librdkafka::{self, partitioner::Partitioner};
 use super::produce::{Destination, ProducerCallbacks, Sending, to_api_error};
 use super::props::Properties;
 use super::record_size;
-use kt_formats::wire::ErrorCode;
 
 /// Receives delivery reports, on the producer's event thread.
 pub trait Completions: Send + Sync + 'static {
@@ -259,36 +259,6 @@ pub enum Payloads<'a> {
     Static(&'a [&'static [u8]]),
 }
 
-/// A librdkafka topic handle.
-struct NativeTopic(NonNull<rdkafka_sys::rd_kafka_topic_t>);
-
-// SAFETY: librdkafka's topic handles may be used by any thread; they are reference-counted and locked inside.
-unsafe impl Send for NativeTopic {}
-// SAFETY: as above.
-unsafe impl Sync for NativeTopic {}
-
-impl Drop for NativeTopic {
-    fn drop(&mut self) {
-        // SAFETY: the handle came from rd_kafka_topic_new, and this is its only reference.
-        unsafe { rdkafka_sys::rd_kafka_topic_destroy(self.0.as_ptr()) }
-    }
-}
-
-impl NativeTopic {
-    fn new(producer: &NativeProducer, name: &str) -> Result<Self, ApiError> {
-        let invalid = || ApiError::with_text(ErrorCode::INVALID_TOPIC_EXCEPTION, format!("Invalid topics: [{name}]"));
-        let c_name = CString::new(name).map_err(|_| invalid())?;
-        // SAFETY: the client is alive, the name is null-terminated, and a null configuration means the defaults.
-        let topic = unsafe {
-            rdkafka_sys::rd_kafka_topic_new(producer.client().native_ptr(), c_name.as_ptr(), std::ptr::null_mut())
-        };
-        NonNull::new(topic).map(NativeTopic).ok_or_else(invalid)
-    }
-}
-
-/// Any partition: the partitioner chooses (`RD_KAFKA_PARTITION_UA`).
-const ANY_PARTITION: i32 = -1;
-
 impl std::fmt::Debug for BulkProducer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("BulkProducer").finish_non_exhaustive()
@@ -319,7 +289,7 @@ impl BulkProducer {
         let inner = config.create(context, |p: &NativeProducer| p.client())?;
         let inner = Arc::new(inner);
         let topic_name = topic.to_owned();
-        let topic = NativeTopic::new(&inner, topic)?;
+        let topic = NativeTopic::new(inner.client(), topic)?;
         let (budget, latest) = (
             Arc::new(Budget::new(options.max_unacked_bytes)),
             Arc::new(Latest::default()),
@@ -344,17 +314,7 @@ impl BulkProducer {
     /// Queues records, blocking while the buffer is full. Without a `partition`, the partitioner chooses. Calls
     /// `rejected` for each record that is too large or that librdkafka refuses. Those never complete.
     pub fn send(&self, partition: Option<i32>, payloads: Payloads<'_>, tag: usize, mut rejected: impl FnMut(ApiError)) {
-        let message = |payload: &[u8]| rdkafka_sys::rd_kafka_message_t {
-            err: RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR,
-            rkt: std::ptr::null_mut(),
-            partition: ANY_PARTITION,
-            payload: payload.as_ptr().cast_mut().cast(),
-            len: payload.len(),
-            key: std::ptr::null_mut(),
-            key_len: 0,
-            offset: 0,
-            _private: std::ptr::without_provenance_mut(tag),
-        };
+        let message = |payload: &[u8]| topic::message(None, Some(payload), tag);
         let (mut messages, copy_flag): (Vec<_>, _) = match payloads {
             Payloads::Copied(payloads) => (
                 payloads.iter().map(|p| message(p)).collect(),
@@ -381,10 +341,7 @@ impl BulkProducer {
         partitioner.announce(client, topic, 1, bytes(first));
         self.produce(ANY_PARTITION, first, copy_flag, &mut rejected);
         if !rest.is_empty() {
-            let partition = partitioner.follow(topic, rest.len(), bytes(rest)).unwrap_or_else(|| {
-                partitioner.announce(client, topic, rest.len(), bytes(rest));
-                ANY_PARTITION
-            });
+            let partition = partitioner.place(client, topic, rest.len(), bytes(rest));
             self.produce(partition, rest, copy_flag, &mut rejected);
         }
     }
@@ -408,14 +365,8 @@ impl BulkProducer {
             flags |= rdkafka_sys::RD_KAFKA_MSG_F_PARTITION;
             messages.iter_mut().for_each(|message| message.partition = partition);
         }
-        let count = i32::try_from(messages.len()).unwrap_or(i32::MAX);
-        // SAFETY: the topic lives as long as `self`, and `messages` holds at least `count` messages. Their payloads
-        // outlive the call, which copies them (F_COPY), or are `'static`. librdkafka only reads them, and writes only
-        // to the messages' own fields.
-        let queued = unsafe {
-            rdkafka_sys::rd_kafka_produce_batch(self.topic.0.as_ptr(), partition, flags, messages.as_mut_ptr(), count)
-        };
-        if queued != count {
+        // SAFETY: the payloads outlive the call, which copies them (F_COPY), or are `'static`.
+        if !unsafe { self.topic.produce(partition, flags, messages) } {
             for message in messages {
                 if message.err != RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR {
                     self.budget.release(1, message.len);

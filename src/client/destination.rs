@@ -43,6 +43,7 @@ pub async fn wait_on_metadata(props: &Properties, topic: &str, max_block: Durati
 pub struct Destination {
     /// `max.message.bytes`, if the user may read it.
     pub(super) max_batch_bytes: Option<usize>,
+    partitions: usize,
 }
 
 impl Destination {
@@ -55,7 +56,15 @@ impl Destination {
         let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;
         let found = await_topic(&admin.with_timeout(max_block(props)), topic).await?;
         let max_batch_bytes = batch_size::limit_of(&admin, topic, found.topic_authorized_operations).await;
-        Ok(Self { max_batch_bytes })
+        Ok(Self {
+            max_batch_bytes,
+            partitions: found.partitions.len(),
+        })
+    }
+
+    /// How many partitions the topic has.
+    pub fn partitions(&self) -> usize {
+        self.partitions
     }
 }
 

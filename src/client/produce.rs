@@ -1,5 +1,7 @@
 //! A producer built on librdkafka, with the errors of Java's producer. Feature `librdkafka`.
 
+mod many;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -24,6 +26,7 @@ use super::librdkafka::{self, Callbacks, DataConfig};
 use super::props::Properties;
 use super::record_size;
 
+pub use self::many::KeyAndValue;
 pub use super::destination::{Destination, max_block, wait_on_metadata};
 
 /// A record that could not be delivered.
@@ -141,6 +144,26 @@ impl Sending {
         !self.is_transactional && bytes < self.batch_size.bytes()
     }
 
+    /// Waits a moment, because the buffer has had no room for a record of `size` bytes since `full_since`.
+    fn wait_for_room<C: ClientContext>(
+        &self,
+        client: &Client<C>,
+        full_since: Instant,
+        size: usize,
+    ) -> Result<(), ApiError> {
+        if full_since.elapsed() > self.max_block {
+            let ms = self.max_block.as_millis();
+            return Err(ApiError::with_class(
+                "org.apache.kafka.clients.producer.BufferExhaustedException",
+                format!("Failed to allocate {size} bytes within the configured max blocking time {ms} ms."),
+            ));
+        }
+        // As in Java, batches stop lingering while the buffer is full.
+        // SAFETY: the client is alive.
+        unsafe { rdkafka_sys::rd_kafka_flush(client.native_ptr(), 1) };
+        Ok(())
+    }
+
     /// The timeout of each transaction call. librdkafka pauses between their steps, so it needs longer than Java.
     pub fn transaction_timeout(&self) -> Duration {
         let longest = Duration::from_millis(i32::MAX.unsigned_abs().into());
@@ -205,6 +228,10 @@ impl Producer {
     /// Kafka's `ConfigException`, or librdkafka's error for a setting.
     pub fn new(props: &Properties) -> Result<Self, ApiError> {
         let mut config = librdkafka::producer(props)?;
+        // librdkafka counts only values for `buffer.memory`, but needs more than 200 bytes for any record.
+        let records = record_size::Limits::new(&config.props).buffer_memory() / 256;
+        let records = records.clamp(1000, 10_000_000).to_string();
+        config.rdkafka.set("queue.buffering.max.messages", records);
         let reports = Arc::new(Reports::default());
         let context = Context {
             data: config.context()?,
@@ -409,16 +436,7 @@ where
         if e.rdkafka_error_code() != Some(RDKafkaErrorCode::QueueFull) {
             return Err(to_api_error(&e));
         }
-        if full_since.get_or_insert_with(Instant::now).elapsed() > sending.max_block {
-            let ms = sending.max_block.as_millis();
-            return Err(ApiError::with_class(
-                "org.apache.kafka.clients.producer.BufferExhaustedException",
-                format!("Failed to allocate {size} bytes within the configured max blocking time {ms} ms."),
-            ));
-        }
-        // As in Java, batches stop lingering while the buffer is full.
-        // SAFETY: the client lives as long as `producer`.
-        unsafe { rdkafka_sys::rd_kafka_flush(producer.client().native_ptr(), 1) };
+        sending.wait_for_room(producer.client(), *full_since.get_or_insert_with(Instant::now), size)?;
         base = back;
     }
     Ok(())

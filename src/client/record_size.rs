@@ -78,6 +78,10 @@ impl Limits {
         }
     }
 
+    pub(crate) fn buffer_memory(&self) -> usize {
+        self.buffer_memory
+    }
+
     /// Returns Java's error for a record of `size` bytes if that exceeds `max.request.size` or `buffer.memory`.
     pub fn error(&self, size: usize) -> Option<ApiError> {
         let exceeds_buffer = || {

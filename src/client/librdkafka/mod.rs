@@ -11,6 +11,7 @@ pub(super) mod partitioner;
 mod producer;
 mod relay;
 pub mod statistics;
+pub(super) mod topic;
 mod tunnel;
 pub(super) mod unread;
 

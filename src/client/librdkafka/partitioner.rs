@@ -49,6 +49,8 @@ pub struct Partitioner {
     strategy: Strategy,
     batch_bytes: usize,
     topics: Mutex<HashMap<String, Topic>>,
+    /// How many partitions each topic had when a key was last hashed for it.
+    counts: Mutex<HashMap<String, i32>>,
 }
 
 #[derive(Debug, Default)]
@@ -73,6 +75,7 @@ impl Partitioner {
             strategy: Strategy::of(&config.props),
             batch_bytes: batch_bytes.unwrap_or(16_384),
             topics: Mutex::default(),
+            counts: Mutex::default(),
         }
     }
 
@@ -118,6 +121,20 @@ impl Partitioner {
         state.current
     }
 
+    /// Like [`Partitioner::follow`]. If that has no partition, announces the records and returns librdkafka's number for
+    /// any.
+    pub(crate) fn place<C: ClientContext>(&self, client: &Client<C>, topic: &str, records: usize, bytes: usize) -> i32 {
+        self.follow(topic, records, bytes).unwrap_or_else(|| {
+            self.announce(client, topic, records, bytes);
+            super::topic::ANY_PARTITION
+        })
+    }
+
+    /// How many partitions librdkafka knew when it last asked about a key.
+    pub(crate) fn partition_count(&self, topic: &str) -> Option<i32> {
+        self.counts.lock().get(topic).copied()
+    }
+
     fn choose(&self, state: &mut Topic, count: i32, is_available: impl Fn(i32) -> bool) -> i32 {
         let bytes = state.announced_bytes / state.announced_records.max(1);
         state.announced_bytes -= bytes;
@@ -144,16 +161,23 @@ impl Partitioner {
     }
 }
 
+/// Java's choice among `count` partitions.
+pub(crate) fn partition_of(key: &[u8], count: i32) -> i32 {
+    let (no_topic, no_opaque) = (std::ptr::null(), std::ptr::null_mut());
+    let (start, len) = (key.as_ptr().cast(), key.len());
+    // SAFETY: the function reads only the key.
+    unsafe { rdkafka_sys::rd_kafka_msg_partitioner_murmur2(no_topic, start, len, count, no_opaque, no_opaque) }
+}
+
 impl rdkafka::producer::Partitioner for Partitioner {
     /// librdkafka asks only if the topic has partitions.
     fn partition(&self, topic: &str, key: Option<&[u8]>, count: i32, is_available: impl Fn(i32) -> bool) -> i32 {
         if let Some(key) = key.filter(|_| self.strategy == Strategy::ByKey) {
-            let (no_topic, no_opaque) = (std::ptr::null(), std::ptr::null_mut());
-            let (start, len) = (key.as_ptr().cast(), key.len());
-            // SAFETY: the function reads only the key.
-            return unsafe {
-                rdkafka_sys::rd_kafka_msg_partitioner_murmur2(no_topic, start, len, count, no_opaque, no_opaque)
-            };
+            let mut counts = self.counts.lock();
+            if counts.get(topic) != Some(&count) {
+                counts.insert(topic.to_owned(), count);
+            }
+            return partition_of(key, count);
         }
         match self.topics.lock().get_mut(topic) {
             Some(state) => self.choose(state, count, is_available),
@@ -172,6 +196,7 @@ mod tests {
             strategy,
             batch_bytes: 30,
             topics: Mutex::default(),
+            counts: Mutex::default(),
         };
         (state.announced_records, state.announced_bytes) = (records, records * 10);
         let choose = |_| partitioner.choose(state, 8, |p| available.contains(&p));
