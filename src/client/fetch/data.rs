@@ -12,7 +12,9 @@ use kt_formats::TopicPartition;
 use kt_formats::record::batch::MAGIC_OFFSET;
 use kt_formats::record::control::EndTxnMarker;
 use kt_formats::record::legacy::LegacyBatch;
-use kt_formats::record::{Batch, Headers, NO_SEQUENCE, Record, RecordError, TimestampType, batch};
+use kt_formats::record::{
+    Batch, Compression, Headers, NO_SEQUENCE, Record, RecordError, RecordReader, TimestampType, batch,
+};
 
 /// An unknown leader epoch.
 pub(super) const NO_EPOCH: i32 = -1;
@@ -39,6 +41,8 @@ pub struct Fetched {
     /// `None` for `read_uncommitted`.
     pub(super) aborted: Option<Vec<Aborted>>,
     pub(super) check_crcs: bool,
+    /// The decompressed bodies of the first batches.
+    pub(super) inflated: Vec<Vec<u8>>,
     pub(super) _buffer_permit: Option<Arc<OwnedSemaphorePermit>>,
 }
 
@@ -124,6 +128,7 @@ impl Fetched {
             records,
             aborted: None,
             check_crcs,
+            inflated: Vec::new(),
             _buffer_permit: None,
         }
     }
@@ -156,6 +161,28 @@ impl Fetched {
         self.records.len()
     }
 
+    /// Decompresses the first batches, so that the thread that reads them does not have to. Returns their size. What
+    /// exceeds `limit` or is damaged is left to that thread, which reads it as a stream and reports the damage.
+    pub(super) fn inflate(&mut self, limit: usize) -> usize {
+        let (mut rest, mut size) = (&self.records[..], 0);
+        while let Ok(Some(bytes)) = next_batch(&mut rest)
+            && !is_legacy(bytes)
+            && let Ok(batch) = parse(bytes)
+            && let Ok(codec) = batch.header.compression()
+        {
+            // A batch that turns out too large would be decompressed twice.
+            if codec == Compression::None || size > limit / 2 {
+                break;
+            }
+            let Ok(body) = codec.decompress(batch.body(), limit - size) else {
+                break;
+            };
+            size += body.capacity().min(limit - size);
+            self.inflated.push(body);
+        }
+        size
+    }
+
     /// Calls `each` for every record until it breaks. Skips control records, records before [`Fetched::from`] and, with
     /// `read_committed`, those of aborted transactions. Returns the next offset to read.
     ///
@@ -172,14 +199,14 @@ impl Fetched {
     pub fn read(&self, each: &mut dyn FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, Damage> {
         let mut filter = Filter::new(self.aborted.as_deref());
         let mut rest = &self.records[..];
-        let mut offset = self.from;
+        let (mut offset, mut inflated) = (self.from, self.inflated.iter());
         while let Some(bytes) = next_batch(&mut rest).map_err(|error| Damage { offset, error })? {
             let flow = if is_legacy(bytes) {
                 self.legacy(bytes, each)
             } else {
                 parse(bytes).and_then(|batch| {
                     offset = offset.max(batch.header.base_offset);
-                    self.batch(&batch, &mut filter, each)
+                    self.batch(&batch, inflated.next(), &mut filter, each)
                 })
             };
             if let ControlFlow::Break(next) = flow.map_err(|error| Damage { offset, error })? {
@@ -193,6 +220,7 @@ impl Fetched {
     fn batch(
         &self,
         batch: &Batch<'_>,
+        inflated: Option<&Vec<u8>>,
         filter: &mut Filter,
         each: &mut RecordVisitor<'_>,
     ) -> Result<ControlFlow<i64>, RecordError> {
@@ -202,7 +230,11 @@ impl Fetched {
         if !filter.accepts(batch)? || batch.header.record_count == 0 {
             return Ok(ControlFlow::Continue(()));
         }
-        batch.records()?.visit(self.from, each)
+        let records = match inflated {
+            Some(body) => RecordReader::decompressed(&batch.header, body),
+            None => batch.records(),
+        };
+        records?.visit(self.from, each)
     }
 
     fn legacy(&self, bytes: &[u8], each: &mut RecordVisitor<'_>) -> Result<ControlFlow<i64>, RecordError> {

@@ -503,7 +503,14 @@ impl Shared {
     }
 
     async fn deliver(&self, mut fetched: Fetched) -> Result<(), ApiError> {
-        let kib = u32::try_from(fetched.records.len() / 1024 + 1).unwrap_or(u32::MAX);
+        // Both threads decompress: this one while the other is busy, and within half of the buffer.
+        let is_waited_for = self.buffer.available_permits() == self.buffer_kib as usize;
+        let inflated = if is_waited_for {
+            0
+        } else {
+            fetched.inflate(self.settings.buffer_bytes / 2)
+        };
+        let kib = u32::try_from((fetched.records.len() + inflated) / 1024 + 1).unwrap_or(u32::MAX);
         let permit = self.buffer.clone().acquire_many_owned(kib.min(self.buffer_kib)).await;
         fetched._buffer_permit = permit.ok().map(Arc::new);
         // Fails only if the fetcher is being dropped.
@@ -595,6 +602,7 @@ impl Shared {
             records: records.slice(..size),
             aborted,
             check_crcs: self.settings.check_crcs,
+            inflated: Vec::new(),
             _buffer_permit: None,
         };
         Ok(Outcome::Data(fetched, end.leader_epoch))

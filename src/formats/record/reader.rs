@@ -255,6 +255,18 @@ impl<'a> RecordReader<'a> {
                 buffered: 0,
             },
         };
+        Self::of(header, source)
+    }
+
+    /// Like [`RecordReader::new`], for a body that has been decompressed.
+    ///
+    /// # Errors
+    /// Fails for a negative record count.
+    pub fn decompressed(header: &BatchHeader, body: &'a [u8]) -> Result<Self, RecordError> {
+        Self::of(header, Source::Slice(body))
+    }
+
+    fn of(header: &BatchHeader, source: Source<'a>) -> Result<Self, RecordError> {
         if header.record_count < 0 {
             return Err(invalid(format!(
                 "Found invalid record count {} in magic v{} batch",
@@ -287,8 +299,7 @@ impl<'a> RecordReader<'a> {
         )
     }
 
-    /// Calls `each` for every record from offset `from` on, until it breaks. Then returns the next offset. This loop is
-    /// faster than one in a package that is not optimized for speed.
+    /// Calls `each` for every record from offset `from` on, until it breaks. Then returns the next offset.
     ///
     /// # Errors
     /// A record is malformed. `each` has seen those before it.

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::io::{self, ErrorKind, Read};
+use std::ops::Range;
 
 use encoding_rs::Decoder;
 
@@ -26,6 +27,24 @@ pub struct Lines<R> {
     has_ended: bool,
     number: u64,
     bytes_read: u64,
+}
+
+/// Lines that arrived together, in one piece of text.
+#[derive(Debug, Default)]
+pub struct Block {
+    text: String,
+    lines: Vec<Range<usize>>,
+}
+
+impl Block {
+    pub fn lines(&self) -> impl ExactSizeIterator<Item = &str> {
+        self.lines.iter().map(|line| &self.text[line.clone()])
+    }
+
+    fn push(&mut self, line: &str) {
+        self.lines.push(self.text.len()..self.text.len() + line.len());
+        self.text.push_str(line);
+    }
 }
 
 enum Reading {
@@ -91,6 +110,53 @@ impl<R: Read> Lines<R> {
         let ready = &self.ready[self.at..];
         let skipped = usize::from(self.skip_line_feed && ready.starts_with(b"\n"));
         memchr::memchr2(b'\n', b'\r', &ready[skipped..]).is_some()
+    }
+
+    /// Waits for the next line, and returns it with those that have arrived with it. Does not allocate for each of
+    /// them. The lines before an error come with it. Without any of the two, the input has ended.
+    pub fn next_block(&mut self) -> (Block, Option<Problem>) {
+        let mut block = Block::default();
+        loop {
+            match self.next() {
+                Some(Ok(line)) => block.push(&line),
+                end => return (block, end.and_then(Result::err)),
+            }
+            if block.lines.len() == 1 {
+                self.take_plain_lines(&mut block);
+            }
+            if !self.has_whole_line() {
+                return (block, None);
+            }
+        }
+    }
+
+    /// Takes all whole lines that are ready, unless one of them needs a closer look.
+    fn take_plain_lines(&mut self, block: &mut Block) {
+        let ready = &self.ready[self.at..];
+        let skipped = usize::from(self.skip_line_feed && ready.starts_with(b"\n"));
+        let Some(last) = memchr::memrchr2(b'\n', b'\r', ready).filter(|last| (skipped..=self.limit).contains(last))
+        else {
+            return;
+        };
+        let bytes = &ready[skipped..=last];
+        let Some(text) = simdutf8::basic::from_utf8(bytes)
+            .ok()
+            .filter(|text| text.is_ascii() || !text.contains(MARK))
+        else {
+            return;
+        };
+        let (base, before) = (block.text.len(), block.lines.len());
+        block.text.push_str(text);
+        let mut start = 0;
+        for end in memchr::memchr2_iter(b'\n', b'\r', bytes) {
+            if !(end == start && bytes[..=end].ends_with(b"\r\n")) {
+                block.lines.push(base + start..base + end);
+            }
+            start = end + 1;
+        }
+        self.number += (block.lines.len() - before) as u64;
+        self.skip_line_feed = ready[last] == b'\r';
+        self.at += last + 1;
     }
 
     fn next_line(&mut self) -> Result<Option<String>, Problem> {
@@ -282,5 +348,45 @@ mod tests {
     fn java_keeps_marks_and_replaces_bytes() {
         let lines = all(Lines::as_in_java(&b"\xef\xbb\xbfa\r\nb\xff\r\rc"[..]));
         assert_eq!(lines, ["\u{feff}a", "b\u{fffd}", "", "c"]);
+    }
+
+    #[test]
+    fn blocks_have_the_same_lines_and_errors() {
+        use rand::seq::IndexedRandom;
+        use rand::{RngExt, SeedableRng};
+        let mut random = rand::rngs::StdRng::seed_from_u64(7);
+        let pieces: [&[u8]; 9] = [
+            b"a",
+            b"bc",
+            b"\n",
+            b"\n",
+            b"\r",
+            b"\r\n",
+            "é".as_bytes(),
+            b"\xef\xbb\xbf",
+            b"\xff",
+        ];
+        for round in 0..3000 {
+            let pieces = &pieces[..7 + round % 3];
+            let input: Vec<u8> = (0..30)
+                .flat_map(|_| pieces.choose(&mut random).unwrap().to_vec())
+                .collect();
+            let (first, rest) = input.split_at(random.random_range(0..input.len()));
+            let open = || match round % 2 {
+                0 => Lines::new(first.chain(rest)).with_limit(4 + round % 50),
+                _ => Lines::as_in_java(first.chain(rest)),
+            };
+            let one_by_one: Vec<_> = open().map(|line| line.map_err(|e| e.to_string())).collect();
+            let (mut lines, mut in_blocks) = (open(), Vec::new());
+            loop {
+                let (block, problem) = lines.next_block();
+                if block.lines().len() == 0 && problem.is_none() {
+                    break;
+                }
+                in_blocks.extend(block.lines().map(|line| Ok(line.to_owned())));
+                in_blocks.extend(problem.map(|e| Err(e.to_string())));
+            }
+            assert_eq!(in_blocks, one_by_one, "{input:?}");
+        }
     }
 }

@@ -15,7 +15,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 pub use encoding::{decode, decode_keeping_line_ends, decode_or_windows_1252};
-pub use lines::Lines;
+pub use lines::{Block, Lines};
 
 /// The size of a file that is read as a whole: plans, schemas.
 pub const MAX_FILE_BYTES: usize = 128 << 20;

@@ -105,7 +105,7 @@ pub async fn read_content<S: AsyncRead + Unpin>(stream: &mut S, len: usize) -> R
     Ok(content.freeze())
 }
 
-/// A request of any API. Functions that take this instead of a type parameter are compiled only once.
+/// A request of any API.
 #[derive(Clone, Copy)]
 pub struct AnyRequest<'a> {
     pub key: i16,
