@@ -11,7 +11,6 @@ use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use futures_util::future::BoxFuture;
 use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use kt_formats::wire::protocol::{Message, Request, StrBytes, VersionRange};
@@ -373,15 +372,15 @@ impl Conn {
         Ok(frame::decode_response::<R>(response, version)?)
     }
 
-    /// The part of [`Self::call`] that is the same for every API. Boxed so that it is compiled only once.
+    /// The part of [`Self::call`] that is the same for every API.
     pub(crate) fn call_encoded<'a>(
         &'a self,
         encode: &(dyn Fn(i32, &str) -> Result<BytesMut, FrameError> + '_),
         timeout: Duration,
-    ) -> BoxFuture<'a, Result<Bytes, ApiError>> {
+    ) -> impl Future<Output = Result<Bytes, ApiError>> + use<'a> {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let out = encode(id, &self.client_id);
-        Box::pin(async move {
+        async move {
             let out = out?;
             self.wait_while_throttled().await;
             let response = tokio::time::timeout(timeout, self.exchange(id, &out)).await;
@@ -394,7 +393,7 @@ impl Conn {
                 *self.throttled_until.lock() = Some(Instant::now() + time);
             }
             Ok(response)
-        })
+        }
     }
 
     /// Returns once the node reads requests again. One that is sent earlier would use up its timeout in the socket.

@@ -113,6 +113,7 @@ pub fn obstacle(error: &ApiError) -> String {
         ErrorCode::REQUEST_TIMED_OUT if text.contains("node assignment") => "it is down",
         ErrorCode::REQUEST_TIMED_OUT => "a request timed out",
         ErrorCode::LEADER_NOT_AVAILABLE => "there is no leader",
+        ErrorCode::NOT_LEADER_OR_FOLLOWER => "it is not the leader",
         ErrorCode::COORDINATOR_NOT_AVAILABLE => "there is no coordinator",
         ErrorCode::NOT_CONTROLLER => "there is no active controller",
         ErrorCode::KAFKA_STORAGE_ERROR => "its log directory is offline",

@@ -83,15 +83,12 @@ impl Admin {
                 .push(replica.partition.clone());
         }
         let asks = by_broker.iter().map(|(&broker, partitions)| async move {
-            (
-                broker,
-                self.log_dirs_of(broker, "describeReplicaLogDirs", Some(partitions))
-                    .await,
-            )
+            let dirs = self.log_dirs_of(broker, "describeReplicaLogDirs", Some(partitions));
+            (broker, dirs.await.map(locate))
         });
         let answers: HashMap<i32, _> = join_all(asks).await.into_iter().collect();
         let item = |replica: &TopicPartitionReplica| match answers.get(&replica.broker_id) {
-            Some(Ok(dirs)) => Ok(locate(dirs, &replica.partition)),
+            Some(Ok(found)) => Ok(found.get(&replica.partition).cloned().unwrap_or_else(nowhere)),
             Some(Err(e)) => Err(e.clone()),
             None => Err(ErrorCode::BROKER_NOT_AVAILABLE.into()),
         };
@@ -209,14 +206,19 @@ fn descriptions(answer: &DescribeLogDirsResponse) -> Vec<LogDirDescription> {
     answer.results.iter().map(description).collect()
 }
 
-fn locate(dirs: &[LogDirDescription], partition: &TopicPartition) -> ReplicaLogDirInfo {
-    let mut out = ReplicaLogDirInfo {
+fn nowhere() -> ReplicaLogDirInfo {
+    ReplicaLogDirInfo {
         current_offset_lag: -1,
         future_offset_lag: -1,
         ..ReplicaLogDirInfo::default()
-    };
+    }
+}
+
+fn locate(dirs: Vec<LogDirDescription>) -> HashMap<TopicPartition, ReplicaLogDirInfo> {
+    let mut found = HashMap::new();
     for dir in dirs {
-        for (_, info) in dir.replicas.iter().filter(|(tp, _)| tp == partition) {
+        for (partition, info) in dir.replicas {
+            let out = found.entry(partition).or_insert_with(nowhere);
             if info.is_future {
                 out.future_log_dir = Some(dir.log_dir.clone());
                 out.future_offset_lag = info.offset_lag;
@@ -226,7 +228,7 @@ fn locate(dirs: &[LogDirDescription], partition: &TopicPartition) -> ReplicaLogD
             }
         }
     }
-    out
+    found
 }
 
 fn alter_request(moves: &[(&TopicPartition, &str)]) -> AlterReplicaLogDirsRequest {
