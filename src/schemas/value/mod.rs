@@ -10,6 +10,7 @@ use std::collections::HashMap;
 
 pub use number::{Number, push_f32, push_f64};
 pub use reader::{Comments, MAX_DEPTH, read, read_exact, read_first};
+pub(crate) use writer::find_byte;
 pub use writer::{Numbers, push_string};
 
 #[derive(Debug, Clone, PartialEq)]

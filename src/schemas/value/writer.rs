@@ -92,14 +92,19 @@ impl Value {
     }
 }
 
+/// Like `position`, and tests 16 bytes at a time. The compiler vectorizes that if `is_wanted` has no branches.
+pub(crate) fn find_byte(text: &str, is_wanted: impl Fn(u8) -> bool) -> Option<usize> {
+    let has_none = |part: &&[u8; 16]| !part.iter().fold(false, |any, byte| any | is_wanted(*byte));
+    let skipped = 16 * text.as_bytes().as_chunks().0.iter().take_while(has_none).count();
+    let found = text.as_bytes()[skipped..].iter().position(|byte| is_wanted(*byte));
+    found.map(|at| skipped + at)
+}
+
 /// A string in quotes, with the escape sequences that Jackson uses.
 pub fn push_string(text: &mut String, string: &str) {
     text.push('"');
     let mut rest = string;
-    while let Some(at) = rest
-        .bytes()
-        .position(|byte| byte < b' ' || byte == b'"' || byte == b'\\')
-    {
+    while let Some(at) = find_byte(rest, |byte| (byte < b' ') | (byte == b'"') | (byte == b'\\')) {
         text.push_str(&rest[..at]);
         match rest.as_bytes()[at] {
             b'"' => text.push_str("\\\""),

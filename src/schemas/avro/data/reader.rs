@@ -265,12 +265,13 @@ impl<'a> Reader<'a> {
     }
 
     fn push_text(&mut self, bytes: &[u8]) {
-        let text = String::from_utf8_lossy(bytes);
-        if matches!(text, Cow::Owned(_)) {
+        // The lossy conversion reads even valid text byte by byte.
+        let text = std::str::from_utf8(bytes).map(Cow::Borrowed).unwrap_or_else(|_| {
             self.flaw.get_or_insert("a string is not UTF-8");
-        }
+            String::from_utf8_lossy(bytes)
+        });
         // Characters outside the Basic Multilingual Plane begin with a byte from 0xf0 on.
-        if self.is_readable || bytes.iter().all(|&byte| byte < 0xf0) {
+        if self.is_readable || bytes.iter().max() < Some(&0xf0) {
             push_string(&mut self.json, &text);
         } else {
             self.push_with_surrogate_pairs(&text);

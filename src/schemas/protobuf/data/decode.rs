@@ -256,8 +256,12 @@ impl<'a> Decoder<'a> {
 
 /// A string with the escape sequences that `JsonFormat` uses: its output can be put into a web page.
 fn push_text(json: &mut String, text: &str) {
+    // U+2028 and U+2029 begin with 0xe2.
+    let may_be_escaped = |byte| b"\"\\<>&='\xe2".iter().fold(byte < b' ', |any, b| any | (*b == byte));
+    let (plain, rest) = text.split_at(crate::value::find_byte(text, may_be_escaped).unwrap_or(text.len()));
     json.push('"');
-    for c in text.chars() {
+    json.push_str(plain);
+    for c in rest.chars() {
         match c {
             '"' | '\\' => json.extend(['\\', c]),
             '\n' => json.push_str("\\n"),
