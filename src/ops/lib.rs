@@ -3,6 +3,7 @@
 
 pub mod groups;
 pub mod health;
+pub mod jq;
 pub mod lag;
 pub mod patience;
 pub mod plan;

@@ -52,9 +52,9 @@ impl Chunk {
     /// # Errors
     /// A batch is corrupt. The records before it have been visited.
     pub fn visit(&self, each: &mut dyn FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
-        let partition = self.partition();
+        let (partition, mut spare) = (self.partition(), Vec::new());
         let visited = self.fetched.read(&mut |raw| match raw.offset < self.end {
-            true if self.times.contains(raw.timestamp) => Record::of(partition, raw, |record| each(&record)),
+            true if self.times.contains(raw.timestamp) => Record::reusing(&mut spare, partition, raw, &mut *each),
             true => ControlFlow::Continue(()),
             false => ControlFlow::Break(()),
         });

@@ -65,6 +65,7 @@ pub struct Record<'a> {
     header_names: Vec<&'a [u8]>,
 }
 
+pub(super) type HeaderList<'a> = Vec<(&'a str, Option<&'a [u8]>)>;
 type Header<'a> = (&'a [u8], Option<&'a [u8]>);
 
 impl<'a> From<Received<'a>> for Record<'a> {
@@ -79,7 +80,36 @@ impl<'a> From<Received<'a>> for Record<'a> {
 impl<'a> Record<'a> {
     /// Calls `then` with a record of a batch. Allocates only for headers.
     pub fn of<T>(partition: &TopicPartition, raw: &record::Record<'_>, then: impl FnOnce(Record<'_>) -> T) -> T {
-        let received = Received {
+        let received = Self::without_headers(partition, raw);
+        Record::with_headers(received, raw.headers.map(|h| (h.key, h.value)), then)
+    }
+
+    /// Like [`Record::of`], but keeps the list of headers in `spare`, so that only the first records allocate.
+    pub(super) fn reusing<T>(
+        spare: &mut HeaderList<'static>,
+        partition: &TopicPartition,
+        raw: &record::Record<'_>,
+        then: impl FnOnce(&Record<'_>) -> T,
+    ) -> T {
+        let mut record = Record::from(Self::without_headers(partition, raw));
+        if raw.headers.is_empty() {
+            return then(&record);
+        }
+        record.received.headers = std::mem::take(spare);
+        for header in raw.headers {
+            let Ok(name) = std::str::from_utf8(header.key) else {
+                return Self::of(partition, raw, |record| then(&record));
+            };
+            record.received.headers.push((name, header.value));
+        }
+        let end = then(&record);
+        // Collecting in place keeps the allocation.
+        *spare = record.received.headers.into_iter().map_while(|_| None).collect();
+        end
+    }
+
+    fn without_headers<'r>(partition: &'r TopicPartition, raw: &record::Record<'r>) -> Received<'r> {
+        Received {
             topic: &partition.topic,
             partition: partition.partition,
             offset: raw.offset,
@@ -92,8 +122,7 @@ impl<'a> Record<'a> {
             key: raw.key,
             value: raw.value,
             ..Received::default()
-        };
-        Record::with_headers(received, raw.headers.map(|h| (h.key, h.value)), then)
+        }
     }
 
     /// Calls `then` with a record that has these headers.

@@ -1,0 +1,186 @@
+//! Expressions in jq's language, run by jaq.
+
+use std::fmt;
+use std::io;
+
+use jaq_core::data::JustLut;
+use jaq_core::load::{self, Arena, File, Loader};
+use jaq_core::native::{self, bome};
+use jaq_core::{Compiler, Ctx, ValT as _, Vars};
+use jaq_json::write::Pp;
+use jaq_json::{Val, read};
+
+/// jaq's parser recurses, and records come from anybody.
+pub const MAX_DEPTH: usize = 512;
+
+/// A compiled expression.
+pub struct Jq(jaq_core::Filter<JustLut<Val>>);
+
+impl fmt::Debug for Jq {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Jq").finish_non_exhaustive()
+    }
+}
+
+/// The input or a result of an expression.
+#[derive(Clone, Debug)]
+pub struct Json(Val);
+
+impl Json {
+    /// # Errors
+    /// The bytes are not one JSON value, or nested deeper than [`MAX_DEPTH`].
+    pub fn parse(bytes: &[u8]) -> Result<Self, String> {
+        let mut nesting = Nesting::default();
+        if bytes.len() > MAX_DEPTH && bytes.iter().any(|byte| nesting.take(*byte) > MAX_DEPTH) {
+            return Err(format!("it is nested deeper than {MAX_DEPTH} levels"));
+        }
+        read::parse_single(bytes).map(Self).map_err(|e| e.to_string())
+    }
+
+    pub fn is_null(&self) -> bool {
+        matches!(self.0, Val::Null)
+    }
+
+    pub fn is_number(&self) -> bool {
+        matches!(self.0, Val::Num(_))
+    }
+
+    /// Whether jq's `select` would keep its input.
+    pub fn is_true(&self) -> bool {
+        self.0.as_bool()
+    }
+
+    /// Writes a string without quotes, and anything else as JSON.
+    ///
+    /// # Errors
+    /// Writing failed.
+    pub fn write(&self, is_indented: bool, out: &mut dyn io::Write) -> io::Result<()> {
+        if let Val::TStr(text) | Val::BStr(text) = &self.0 {
+            return out.write_all(text);
+        }
+        let layout = Pp {
+            indent: is_indented.then(|| "  ".to_owned()),
+            sep_space: is_indented,
+            ..Pp::default()
+        };
+        jaq_json::write::write(out, &layout, 0, &self.0)
+    }
+}
+
+/// Follows the brackets of JSON byte by byte.
+#[derive(Debug, Default)]
+pub struct Nesting {
+    depth: usize,
+    is_in_string: bool,
+    is_escaped: bool,
+}
+
+impl Nesting {
+    /// Returns how many brackets are open after the byte. A string counts as one.
+    pub fn take(&mut self, byte: u8) -> usize {
+        match byte {
+            _ if std::mem::take(&mut self.is_escaped) => {}
+            b'"' => self.is_in_string ^= true,
+            b'\\' => self.is_escaped = self.is_in_string,
+            b'[' | b'{' if !self.is_in_string => self.depth += 1,
+            b']' | b'}' if !self.is_in_string => self.depth = self.depth.saturating_sub(1),
+            _ => {}
+        }
+        self.depth + usize::from(self.is_in_string)
+    }
+}
+
+impl Jq {
+    /// # Errors
+    /// Says what is wrong with the expression, and where.
+    pub fn compile(code: &str) -> Result<Self, String> {
+        let at = |rest: &str| match rest.is_empty() {
+            true => "at the end".to_owned(),
+            false => format!("at '{rest}'"),
+        };
+        let unreadable = |errors: load::Errors<&str, ()>| {
+            let first = errors.iter().find_map(|(_, error)| match error {
+                load::Error::Io(all) => all.first().map(|_| "modules are not supported".to_owned()),
+                load::Error::Lex(all) => all
+                    .first()
+                    .map(|(what, rest)| format!("expected {} {}", what.as_str(), at(rest))),
+                load::Error::Parse(all) => all
+                    .first()
+                    .map(|(what, rest)| format!("expected {} {}", what.as_str(), at(rest))),
+            });
+            first.unwrap_or_default()
+        };
+        let arena = Arena::default();
+        let loader = Loader::new(jaq_core::defs().chain(jaq_std::defs()).chain(jaq_json::defs()));
+        let modules = loader.load(&arena, File { code, path: () }).map_err(unreadable)?;
+        let from_json = native::run::<JustLut<Val>>(("fromjson", native::v(0), |(_, input)| {
+            let parsed = match &input {
+                Val::TStr(text) => Json::parse(text).map(|json| json.0),
+                _ => Err("it is not a string".to_owned()),
+            };
+            bome(parsed.map_err(|why| jaq_core::Error::str(format_args!("fromjson: {why}"))))
+        }));
+        let others = jaq_core::funs().chain(jaq_std::funs()).chain(jaq_json::funs());
+        let functions = others.filter(|(name, ..)| *name != "fromjson").chain([from_json]);
+        let compiled = Compiler::default().with_funs(functions).compile(modules);
+        compiled.map(Self).map_err(|errors| {
+            let unknown = errors.iter().flat_map(|(_, all)| all).next();
+            unknown.map_or_else(String::new, |(name, kind)| {
+                format!("there is no {} '{name}'", kind.as_str())
+            })
+        })
+    }
+
+    /// The results for one input. An error is the last one.
+    pub fn run(&self, input: Json) -> impl Iterator<Item = Result<Json, String>> {
+        let context = Ctx::<JustLut<Val>>::new(&self.0.lut, Vars::new([]));
+        self.0.id.run((context, input.0)).map(|result| {
+            result
+                .map(Json)
+                .map_err(|e| match e.get_err().map(jaq_core::Error::into_val) {
+                    Ok(Val::TStr(text)) => String::from_utf8_lossy(&text).into_owned(),
+                    Ok(other) => other.to_string(),
+                    Err(_) => "it has halted".to_owned(),
+                })
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn results(code: &str, input: &str) -> Result<String, String> {
+        let mut out = Vec::new();
+        for result in Jq::compile(code)?.run(Json::parse(input.as_bytes())?) {
+            result?.write(false, &mut out).unwrap();
+            out.push(b' ');
+        }
+        Ok(String::from_utf8(out).unwrap())
+    }
+
+    #[test]
+    fn strings_lose_their_quotes_and_numbers_keep_their_digits() {
+        let input = r#"["a b", {"n": 9007199254740993}, 1.10]"#;
+        assert_eq!(results(".[]", input).unwrap(), r#"a b {"n":9007199254740993} 1.10 "#);
+    }
+
+    #[test]
+    fn mistakes_are_named() {
+        assert_eq!(results("lenght", "1").unwrap_err(), "there is no filter 'lenght'");
+        assert!(results(".a | (", "1").unwrap_err().ends_with("at the end"));
+        assert_eq!(results("halt", "1").unwrap_err(), "it has halted");
+    }
+
+    #[test]
+    fn deep_input_is_refused_also_inside_a_string() {
+        let deep = "[".repeat(1 << 20);
+        assert!(results(".", &deep).unwrap_err().contains("nested deeper"));
+        assert!(
+            results("fromjson", &format!("\"{deep}\""))
+                .unwrap_err()
+                .contains("nested deeper")
+        );
+        assert_eq!(results("fromjson | .a", r#""{\"a\": 1}""#).unwrap(), "1 ");
+    }
+}
