@@ -3,19 +3,19 @@
 use super::opts::{self, Arity, Opt, OptError, Parsed};
 use crate::Invocation;
 
-/// The options that say which cluster is meant, and how it is treated.
-const CONNECTION: [&Opt; 3] = [opts::CONTEXT, opts::YES, opts::WAIT];
+/// The options that no tool reads itself.
+const TAKEN: [&Opt; 4] = [opts::CONTEXT, opts::YES, opts::WAIT, opts::JQ];
 
-/// Adds `--context`, `--yes` and `--wait` to `common`, if `options` has them.
+/// Adds `--context`, `--yes`, `--wait` and `--jq` to `common`, if `options` has them.
 pub fn add(common: &mut Parsed, options: &Parsed) {
     for (given, value) in options.given() {
-        if let Some(option) = CONNECTION.into_iter().find(|o| o.name == given.name) {
+        if let Some(option) = TAKEN.into_iter().find(|o| o.name == given.name) {
             common.set(option, value.map(str::to_owned));
         }
     }
 }
 
-/// Removes `--context`, `--yes` and `--wait` from `words`, and parses them.
+/// Removes `--context`, `--yes`, `--wait` and `--jq` from `words`, and parses them.
 ///
 /// # Errors
 /// A missing value.
@@ -27,7 +27,7 @@ pub fn take(words: &mut Vec<String>) -> Result<Parsed, OptError> {
             Some((name, _)) => (name, true),
             None => (words[i].as_str(), false),
         };
-        match CONNECTION.iter().find(|o| name.strip_prefix("--") == Some(o.name)) {
+        match TAKEN.iter().find(|o| name.strip_prefix("--") == Some(o.name)) {
             Some(o) => {
                 let count = if o.arity == Arity::Flag || has_value { 1 } else { 2 };
                 taken.extend(words.drain(i..words.len().min(i + count)));

@@ -70,7 +70,13 @@ pub fn command(out: &mut dyn Write, tool: &Tool, command: &Command, invocation: 
 
 /// Writes a tool's options, which some tools also print after an error.
 pub fn options(out: &mut dyn Write, tool: &Tool, invocation: Invocation) -> io::Result<()> {
-    option_tables(out, tool.opts.iter(), invocation)
+    let has_letters = invocation == Invocation::Kt || matches!(tool.grammar, Grammar::Own);
+    let shown = |o: &Opt| Opt {
+        short: o.short.filter(|_| has_letters),
+        ..*o
+    };
+    let opts: Vec<Opt> = tool.opts.iter().map(shown).collect();
+    option_tables(out, opts.iter(), invocation)
 }
 
 fn option_tables<'o>(

@@ -3,6 +3,7 @@
 pub mod argparse;
 pub mod argv;
 pub mod common;
+pub(crate) mod escapes;
 pub mod extensions;
 pub mod help;
 pub mod key_values;

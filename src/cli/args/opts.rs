@@ -43,6 +43,7 @@ pub enum Arity {
 pub struct Opt {
     /// The name without dashes.
     pub name: &'static str,
+    /// Of the tools that use jopt-simple, only `kt TOOL` has it.
     pub short: Option<char>,
     pub arity: Arity,
     /// The value's name in help: `String: server to connect to`.
@@ -166,7 +167,10 @@ pub const NO_PAGER: &Opt = &Opt::flag("no-pager")
 pub const WAIT: &Opt = &Opt::value("wait", "DURATION")
     .extension()
     .help("How long to wait for a cluster that does not answer, e.g. 60s or 5m (10s by default).");
-pub const COMMON: &[Opt] = &[*OUTPUT, *CONTEXT, *YES, *WAIT, *NO_PAGER];
+pub const JQ: &Opt = &Opt::value("jq", "EXPRESSION")
+    .extension()
+    .help("Pass the JSON output through an expression in jq's language. Strings are printed without quotes.");
+pub const COMMON: &[Opt] = &[*OUTPUT, *JQ, *CONTEXT, *YES, *WAIT, *NO_PAGER];
 
 /// How `kt TOOL` asks for an action if none, or more than one, is given.
 pub fn choose_one(actions: &[&Opt]) -> String {
@@ -241,6 +245,8 @@ pub struct Parsed {
     pub positional: Vec<String>,
     /// Whether the command finds a cluster without being told, as `kt TOOL` does.
     finds_cluster: bool,
+    /// Whether the action was a word without dashes, which no script accepts: `kt topics describe`.
+    pub(crate) is_short_form: bool,
 }
 
 /// Parses `argv` (without the program's name).
@@ -306,6 +312,7 @@ fn lookup(opts: &'static [Opt], invocation: Invocation, word: &str, name: &str) 
     let long = word.starts_with("--");
     let mut letters = name.chars();
     if !long
+        && invocation == Invocation::Kt
         && let (Some(c), None) = (letters.next(), letters.next())
         && let Some(o) = visible().find(|o| o.short == Some(c))
     {
@@ -337,6 +344,11 @@ impl Parsed {
     /// Adds an option, as if it had been given.
     pub fn set(&mut self, opt: &'static Opt, value: Option<String>) {
         self.given.push((opt, value));
+    }
+
+    /// Forgets an option, as if it had not been given.
+    pub fn remove(&mut self, opt: &Opt) {
+        self.given.retain(|(given, _)| *given != opt);
     }
 
     /// Replaces an option by another one that means the same.

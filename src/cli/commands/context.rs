@@ -9,6 +9,7 @@ use toml_edit::Table;
 
 use crate::connect::contexts_file::{self, Contexts};
 use crate::connect::{Choice, ConnectionOptions, Source};
+use crate::dispatch::completions;
 use crate::process::runtime;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
@@ -29,11 +30,13 @@ pub enum Command {
     /// Switch to a context
     Use {
         /// Name of the context.
+        #[arg(add = completions::of_contexts())]
         name: String,
     },
     /// Show a context, by default the current one
     Show {
         /// Name of the context.
+        #[arg(add = completions::of_contexts())]
         name: Option<String>,
     },
     /// Add a context
@@ -46,6 +49,7 @@ pub enum Command {
     /// Change settings of a context
     Edit {
         /// Name of the context.
+        #[arg(add = completions::of_contexts())]
         name: String,
         #[command(flatten)]
         settings: Settings,
@@ -53,6 +57,7 @@ pub enum Command {
     /// Remove a context
     Remove {
         /// Name of the context.
+        #[arg(add = completions::of_contexts())]
         name: String,
     },
 }

@@ -2,10 +2,12 @@
 
 pub mod broker;
 pub mod broker_ctl;
+pub mod consume;
 pub mod container;
 pub mod context;
 pub mod dev;
 pub mod install_links;
+pub mod produce;
 pub mod ready;
 #[cfg(feature = "schemas")]
 pub mod schema;

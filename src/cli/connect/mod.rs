@@ -103,7 +103,7 @@ pub struct ServerArgs {
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
     command_config: Option<String>,
     /// Context to use.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", add = crate::dispatch::completions::of_contexts())]
     context: Option<String>,
     /// Allow changes to a cluster whose context is protected.
     #[arg(long)]

@@ -6,7 +6,7 @@ use std::path::Path;
 use clap::{Arg, ArgAction, Command};
 
 use super::tool::Tool;
-use super::{completions, native, reference};
+use super::{completions, manual, reference};
 use crate::args::help::plain_value_name;
 use crate::args::opts::{Arity, COMMON, Opt};
 use crate::{CliError, CliResult};
@@ -47,7 +47,13 @@ fn tool_command(tool: &'static Tool, name: &'static str) -> Command {
     }
     c = add_options(c, tool.opts.iter());
     if let Some(completer) = completions::of_words(tool) {
-        c = c.arg(Arg::new("WORDS").action(ArgAction::Append).hide(true).add(completer));
+        c = c.arg(
+            Arg::new("WORDS")
+                .action(ArgAction::Append)
+                .num_args(1..)
+                .hide(true)
+                .add(completer),
+        );
     }
     c
 }
@@ -84,6 +90,6 @@ pub fn run(dir: &Path) -> CliResult {
     for (shell, file) in [("bash", "kt.bash"), ("zsh", "_kt"), ("fish", "kt.fish")] {
         std::fs::write(scripts.join(file), completions::script(shell)?).map_err(failed)?;
     }
-    clap_mangen::generate_to(native::command(), &man).map_err(failed)?;
+    manual::write_pages(&man).map_err(failed)?;
     std::fs::write(docs.join("output.md"), reference::page()).map_err(failed)
 }

@@ -3,7 +3,7 @@
 
 use clap::CommandFactory;
 
-use super::multicall::{TOOLS, all_scripts};
+use super::multicall::{SHORT_FORMS, TOOLS, all_scripts};
 use super::native;
 use super::tool::Tool;
 use crate::args::opts::{BOOTSTRAP_SERVER, COMMAND_CONFIG, COMMON, Opt};
@@ -53,6 +53,17 @@ pub fn find(words: &[String]) -> CliResult<Command> {
     find(&name.chain(words[1..].iter().cloned()).collect::<Vec<_>>())
 }
 
+/// Puts the command before the options, and spells it out if it is abbreviated.
+pub(super) fn spell_out(words: &mut [String]) {
+    words.clone_from_slice(&options_last(words));
+    if words.first().is_some_and(|first| !native::is_command(first))
+        && tool(words).is_none()
+        && let Ok(name) = expand_abbreviation(&words[0], &native::Kt::command())
+    {
+        words[0] = name;
+    }
+}
+
 /// `kt help`, `kt help topics` and `kt help --json`.
 fn help(words: &[String]) -> CliResult<Command> {
     match words {
@@ -86,7 +97,7 @@ fn options_last(words: &[String]) -> Vec<String> {
 /// Finds the tool that the first words name. Also returns the number of words in that name.
 fn tool(words: &[String]) -> Option<(&'static Tool, usize)> {
     let mut best: Option<(&'static Tool, usize)> = None;
-    for tool in all_scripts() {
+    for tool in all_scripts().chain(SHORT_FORMS.iter().copied()) {
         for name in tool.names {
             let parts: Vec<&str> = name.split(' ').collect();
             let longer = best.is_none_or(|(_, n)| parts.len() > n);
@@ -110,7 +121,9 @@ fn expand_abbreviation(word: &str, natives: &clap::Command) -> CliResult<String>
     match begins.as_slice() {
         [one] => Ok((*one).clone()),
         [] => {
-            let hint = closest(word, names.iter().map(String::as_str)).map_or_else(
+            // These are not abbreviated, so that `kt consum` stays `kt consumer-groups`.
+            let short_forms = SHORT_FORMS.iter().map(|tool| tool.names[0]);
+            let hint = closest(word, names.iter().map(String::as_str).chain(short_forms)).map_or_else(
                 || "see 'kt --help'".to_owned(),
                 |name| format!("did you mean 'kt {name}'?"),
             );

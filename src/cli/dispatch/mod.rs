@@ -3,6 +3,7 @@
 pub mod completions;
 pub mod generate;
 pub mod lookup;
+mod manual;
 pub mod multicall;
 pub mod native;
 pub mod old_options;

@@ -12,8 +12,8 @@ use crate::args::spelling::closest;
 use crate::args::{argv, common, help};
 use crate::process::{ending, runtime, shutdown};
 use crate::scripts::{self, jvm_scripts, run_class};
-use crate::ui::table;
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::ui::{Format, table};
+use crate::{CliError, CliResult, Invocation, Ui, commands};
 
 /// All scripts that `kt` can run, sorted by name.
 #[rustfmt::skip] // one per line
@@ -111,6 +111,15 @@ fn run(argv: &[OsString]) -> u8 {
 
 /// Runs the command that the words after `kt` name. Also returns the tool, for the end of an error message.
 fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResult) {
+    if let [help, json, jq, expression] = words
+        && [help, json, jq] == ["help", "--json", "--jq"]
+    {
+        return (
+            None,
+            ui.set_jq(expression, Format::Json)
+                .and_then(|()| overview::print_json(ui)),
+        );
+    }
     match lookup::find(words) {
         Ok(Command::Tool(tool, words)) => {
             let (tool, words) = run_class::resolve(tool, words);
@@ -161,6 +170,14 @@ fn report_gaps(ui: &mut Ui, mut end: CliResult) -> CliResult {
         end = end.and(ui.print_err(&gap)).and(Err(CliError::reported()));
     }
     end
+}
+
+/// The commands that have a table of options like the scripts, but are none.
+pub static SHORT_FORMS: &[&Tool] = &[&commands::consume::TOOL, &commands::produce::TOOL];
+
+/// What `kt` runs by a table of options.
+pub(super) fn with_tables() -> impl Iterator<Item = &'static Tool> {
+    TOOLS.iter().chain(SHORT_FORMS).copied()
 }
 
 /// All scripts, including those that `kt` cannot run.
@@ -223,10 +240,38 @@ fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
             p
         }
     };
+    apply_jq(ui, tool, &options, &mut words)?;
     if cfg!(debug_assertions) && tool.names[0].starts_with("perf-test ") {
         ui.print_err(scripts::perf_test::DEBUG_BUILD)?;
     }
     runtime::block_on(shutdown::interruptible((tool.run)(ui, Line { tool, words, options })))?
+}
+
+/// With `--jq`, a tool prints JSON as if `-o` had asked for it: a line for each record, or else one array.
+fn apply_jq(ui: &mut Ui, tool: &Tool, options: &Parsed, words: &mut Vec<String>) -> CliResult {
+    let Some(expression) = ui.common.value(opts::JQ)?.map(str::to_owned) else {
+        return Ok(());
+    };
+    let prints_events = tool.script.starts_with("kafka-verifiable-");
+    if tool.shapes.is_empty() && !prints_events {
+        return Err(CliError::usage(format!(
+            "--jq reads JSON, which 'kt {}' does not print",
+            tool.names[0]
+        )));
+    }
+    options.forbid(opts::JQ, &[scripts::console_consumer::options::opt::FORMAT])?;
+    let name = tool.names[0];
+    let prints_records = ["consume", "dump-log"].contains(&name) || name.contains("console-");
+    let (format, name) = if prints_records {
+        (Format::Jsonl, "jsonl")
+    } else {
+        (Format::Json, "json")
+    };
+    let has_format = words.iter().any(|word| word == "-o" || word.starts_with("--output"));
+    if matches!(tool.grammar, Grammar::Own) && !has_format && !prints_events {
+        words.extend(["--output", name].map(str::to_owned));
+    }
+    ui.set_jq(&expression, format)
 }
 
 /// Reads the words without dashes: an action (`kt topics list`) and what it applies to (`kt topics describe orders`).
@@ -248,6 +293,7 @@ fn apply_positional(tool: &Tool, p: &mut Parsed) -> CliResult {
             Arity::Flag | Arity::Optional => None,
         };
         p.set(verb, value);
+        p.is_short_form = true;
     }
     for word in words {
         match tool.subject {

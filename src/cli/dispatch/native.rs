@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{CommandFactory, Parser, Subcommand};
 
 use super::tool::Purpose;
-use super::{completions, generate, multicall};
+use super::{completions, generate, manual, multicall};
 use crate::commands::{broker, broker_ctl, container, context, dev, install_links, ready, status, tour};
 #[cfg(feature = "schemas")]
 use crate::commands::{schema, schema_registry};
@@ -174,8 +174,8 @@ pub fn purpose(name: &str) -> Purpose {
 
 /// The complete clap command: `kt`'s own commands, and the scripts with their option tables.
 pub fn command() -> clap::Command {
-    let mut all = Kt::command();
-    for tool in multicall::TOOLS {
+    let mut all = manual::with_examples(Kt::command(), "");
+    for tool in multicall::with_tables() {
         all = generate::add_tool(all, tool);
     }
     all

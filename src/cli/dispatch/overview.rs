@@ -3,7 +3,8 @@
 use clap::CommandFactory;
 use serde_json::{Value, json};
 
-use super::multicall::TOOLS;
+use super::manual;
+use super::multicall::with_tables;
 use super::native::{self, Kt};
 use super::tool::{Purpose, Tool};
 use crate::args::opts::{Arity, COMMON, Opt};
@@ -24,9 +25,7 @@ pub fn print(ui: &mut Ui) -> CliResult {
             (native::purpose(c.get_name()), c.get_name().to_owned(), about)
         })
         .collect();
-    let tools = TOOLS
-        .iter()
-        .map(|t| (t.purpose, t.names[0].to_owned(), t.summary.to_owned()));
+    let tools = with_tables().map(|t| (t.purpose, t.names[0].to_owned(), t.summary.to_owned()));
     let mut all: Vec<_> = tools.chain(own).collect();
     all.sort();
     let width = all.iter().map(|(_, name, _)| name.len()).max().unwrap_or(0);
@@ -49,12 +48,12 @@ pub fn print(ui: &mut Ui) -> CliResult {
 
 /// Prints all commands and their options as JSON.
 pub fn print_json(ui: &mut Ui) -> CliResult {
-    let mut commands: Vec<Value> = TOOLS.iter().map(|tool| tool_json(tool)).collect();
+    let mut commands: Vec<Value> = with_tables().map(tool_json).collect();
     commands.extend(
         Kt::command()
             .get_subcommands()
             .filter(|c| !c.is_hide_set())
-            .map(native_json),
+            .map(|command| native_json(command, command.get_name())),
     );
     let all = json!({ "name": "kt", "version": env!("CARGO_PKG_VERSION"), "commands": commands });
     serde_json::to_writer_pretty(&mut *ui.out(), &all).map_err(|e| CliError::Io(e.into()))?;
@@ -63,10 +62,6 @@ pub fn print_json(ui: &mut Ui) -> CliResult {
 }
 
 fn tool_json(tool: &Tool) -> Value {
-    let examples = tool
-        .examples
-        .iter()
-        .map(|(line, what)| json!({"command": line, "what": what}));
     let commands = tool.commands.iter().map(|c| {
         json!({
             "name": c.name,
@@ -77,13 +72,18 @@ fn tool_json(tool: &Tool) -> Value {
     json!({
         "name": tool.names[0],
         "aliases": &tool.names[1..],
-        "script": format!("{}.sh", tool.script),
+        "script": (!tool.script.is_empty()).then(|| format!("{}.sh", tool.script)),
         "summary": tool.summary,
         "actions": tool.verbs.iter().map(|o| o.name).collect::<Vec<_>>(),
         "options": tool.opts.iter().chain(COMMON).map(option_json).collect::<Vec<_>>(),
         "commands": commands.collect::<Vec<_>>(),
-        "examples": examples.collect::<Vec<_>>(),
+        "examples": examples_json(tool.names[0]),
     })
+}
+
+fn examples_json(name: &str) -> Vec<Value> {
+    let all = manual::examples(name).into_iter();
+    all.map(|(line, what)| json!({"command": line, "what": what})).collect()
 }
 
 fn option_json(o: &Opt) -> Value {
@@ -99,7 +99,7 @@ fn option_json(o: &Opt) -> Value {
     })
 }
 
-fn native_json(command: &clap::Command) -> Value {
+fn native_json(command: &clap::Command, name: &str) -> Value {
     let options = command.get_arguments().filter(|a| !a.is_hide_set()).map(|a| {
         let takes_value = a.get_action().takes_values();
         let value = a
@@ -114,11 +114,13 @@ fn native_json(command: &clap::Command) -> Value {
             "help": a.get_help().map(ToString::to_string),
         })
     });
-    let commands = command.get_subcommands().filter(|c| !c.is_hide_set()).map(native_json);
+    let commands = command.get_subcommands().filter(|c| !c.is_hide_set());
+    let commands = commands.map(|c| native_json(c, &format!("{name} {}", c.get_name())));
     json!({
         "name": command.get_name(),
         "summary": command.get_about().map(ToString::to_string),
         "options": options.collect::<Vec<_>>(),
         "commands": commands.collect::<Vec<_>>(),
+        "examples": examples_json(name),
     })
 }

@@ -18,6 +18,13 @@ The commands on this page print their results as data if you ask for it with `-o
 | `-o table` | a table for people, the default on a terminal |
 | `-o kafka` | the text of Kafka's script, the default in pipes and files |
 
+`--jq EXPRESSION` passes the JSON through an expression in jq's language, and prints strings without quotes. It gets one array,
+as with `-o json`, except that records come one by one. [jaq](https://github.com/01mf02/jaq) runs it; `input` and modules are missing.
+
+```sh
+kt topics describe orders --jq '.[] | select(.leader != null) | .partition'
+```
+
 Field names do not change between releases, but there may be new ones. A field that does not apply is `null`.
 Warnings and progress go to stderr. In CSV, text that a spreadsheet would take for a formula gets a `'` before it.
 
@@ -58,9 +65,7 @@ fn examples() -> impl Iterator<Item = Example> {
 
 /// All shapes with the commands that print them, sorted by command.
 pub fn shapes() -> Vec<(&'static str, &'static Shape)> {
-    let tools = multicall::TOOLS
-        .iter()
-        .flat_map(|tool| tool.shapes.iter().map(|shape| (tool.names[0], *shape)));
+    let tools = multicall::with_tables().flat_map(|tool| tool.shapes.iter().map(|shape| (tool.names[0], *shape)));
     let mut all: Vec<_> = tools.chain(native::SHAPES.iter().copied()).collect();
     all.sort_by_key(|(command, _)| *command);
     all
@@ -164,7 +169,9 @@ mod tests {
     #[test]
     fn every_table_has_an_example() {
         let page = page();
-        assert_eq!(page.matches("| field |").count(), page.matches("```sh").count());
+        // The introduction has an example of its own.
+        let (_, commands) = page.split_once("\n## ").unwrap();
+        assert_eq!(commands.matches("| field |").count(), commands.matches("```sh").count());
     }
 
     #[test]

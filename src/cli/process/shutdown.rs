@@ -44,6 +44,7 @@ struct State {
     ending: Mutex<()>,
 }
 
+static IS_SIGNALLED: AtomicBool = AtomicBool::new(false);
 static STATE: LazyLock<State> = LazyLock::new(State::default);
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -72,7 +73,8 @@ impl ShutdownSignal {
     }
 
     pub fn is_requested(&self) -> bool {
-        self.0.borrow().is_some()
+        // Asked for every record, which is too often for the lock of the channel.
+        IS_SIGNALLED.load(Ordering::Acquire)
     }
 }
 
@@ -157,6 +159,7 @@ async fn supervise(mut interrupt: system::Interrupt, mut terminate: system::Term
         _ = interrupt.recv() => libc::SIGINT,
         _ = terminate.recv() => libc::SIGTERM,
     };
+    IS_SIGNALLED.store(true, Ordering::Release);
     STATE.signal.send_replace(Some(signal));
     let second = async {
         let first = Instant::now();

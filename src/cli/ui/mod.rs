@@ -4,6 +4,7 @@
 //! script's stdout stays as Kafka's. What `kt` draws itself goes through [`Ui::write_styled`].
 
 pub mod error;
+mod jq;
 pub mod layout;
 pub(crate) mod pager;
 pub mod progress;
@@ -20,8 +21,10 @@ use super::{CliError, CliResult};
 use crate::args::opts::Parsed;
 use crate::connect::opened::Opened;
 use crate::process::system;
+use crate::ui::jq::Filtered;
 use crate::ui::pager::{Output, Pager};
 use crate::ui::terminal::Escaping;
+use kt_ops::jq::Jq;
 
 pub use crate::ui::pager::Screen;
 
@@ -56,7 +59,7 @@ pub struct Ui {
     /// The options that every `kt TOOL` has: `--context`, `--yes` and `--wait`.
     pub common: Parsed,
     pub(crate) clusters: Opened,
-    out: Escaping<Output>,
+    out: Filtered<Escaping<Output>>,
     err: Box<dyn Write + Send>,
     out_is_stdout: bool,
     /// The size of the terminal that `out` writes to. `None` if it is not a terminal.
@@ -85,7 +88,7 @@ impl Ui {
             invocation,
             common: Parsed::default(),
             clusters: Opened::default(),
-            out: Escaping::new(out, screen.is_some() && invocation == Invocation::Kt),
+            out: Filtered::new(Escaping::new(out, screen.is_some() && invocation == Invocation::Kt)),
             err: Box::new(terminal::stderr()),
             out_is_stdout: true,
             screen,
@@ -104,7 +107,7 @@ impl Ui {
             invocation,
             common: Parsed::default(),
             clusters: Opened::default(),
-            out: Escaping::new(Output::new(out), false),
+            out: Filtered::new(Escaping::new(Output::new(out), false)),
             err,
             out_is_stdout: false,
             screen: None,
@@ -117,7 +120,7 @@ impl Ui {
     /// Treats stdout as a terminal of this size, for tests.
     pub fn set_screen(&mut self, screen: Screen) {
         self.screen = Some(screen);
-        self.out.is_on = self.invocation == Invocation::Kt;
+        self.out.inner.is_on = self.invocation == Invocation::Kt;
     }
 
     /// The stream for data.
@@ -130,12 +133,12 @@ impl Ui {
     /// # Errors
     /// Writing failed.
     pub fn write_styled(&mut self, text: &str) -> io::Result<()> {
-        self.out.inner.write_all(text.as_bytes())
+        self.out.inner.inner.write_all(text.as_bytes())
     }
 
     /// Lets escape sequences through [`Ui::out`] from now on, for a command that colours records and escapes them itself.
     pub fn allow_styles(&mut self) {
-        self.out.is_on = false;
+        self.out.inner.is_on = false;
     }
 
     /// Runs `print`, and shows its output in a pager if that is longer than the screen. For commands that print and
@@ -147,12 +150,12 @@ impl Ui {
         let (Some(screen), Some(pager)) = (self.screen, &self.pager) else {
             return print(self);
         };
-        if self.out.inner.is_in_page() {
+        if self.out.inner.inner.is_in_page() {
             return print(self);
         }
-        self.out.inner.begin_page(pager.clone(), screen.height);
+        self.out.inner.inner.begin_page(pager.clone(), screen.height);
         let end = print(self);
-        let shown = self.out.inner.end_page();
+        let shown = self.out.inner.inner.end_page();
         end?;
         Ok(shown?)
     }
@@ -167,7 +170,7 @@ impl Ui {
     /// # Errors
     /// The process is out of file descriptors.
     pub fn out_file(&self) -> io::Result<Option<File>> {
-        if !self.out_is_stdout {
+        if !self.out_is_stdout || self.out.jq.is_some() {
             return Ok(None);
         }
         let file = system::stdout_file()?;
@@ -243,8 +246,8 @@ impl Ui {
     pub fn print_err(&mut self, line: &str) -> CliResult {
         let line = self.worded(line.to_owned(), error::plain(line));
         // Text on stderr would garble the pager's screen.
-        if self.err_is_terminal && self.out.inner.is_in_page() {
-            return Ok(writeln!(self.out, "{line}")?);
+        if self.err_is_terminal && self.out.inner.inner.is_in_page() {
+            return Ok(writeln!(self.out.inner, "{line}")?);
         }
         self.out.flush()?;
         match self.err_is_terminal {
@@ -299,7 +302,27 @@ impl Ui {
                 )));
             }
         });
-        Ok(())
+        self.check_jq()
+    }
+
+    /// Passes the JSON output through an expression. Sets the format to `default`, unless `-o` has set one.
+    ///
+    /// # Errors
+    /// The expression is invalid, or the format is not JSON.
+    pub fn set_jq(&mut self, expression: &str, default: Format) -> CliResult {
+        let jq = Jq::compile(expression).map_err(|why| CliError::usage(format!("--jq '{expression}': {why}")))?;
+        (self.out.jq, self.out.is_indented) = (Some(jq), self.out_is_terminal());
+        self.format.get_or_insert(default);
+        self.check_jq()
+    }
+
+    fn check_jq(&self) -> CliResult {
+        match self.out.jq.is_none() || matches!(self.format, Some(Format::Json | Format::Jsonl)) {
+            true => Ok(()),
+            false => Err(CliError::usage(
+                "--jq reads JSON; use -o json or -o jsonl, or leave -o out",
+            )),
+        }
     }
 }
 
@@ -309,6 +332,9 @@ pub struct OutputArgs {
     /// Output format: table, json, jsonl or csv.
     #[arg(short, long, value_name = "FORMAT", global = true)]
     output: Option<String>,
+    /// Pass the JSON output through an expression in jq's language.
+    #[arg(long, value_name = "EXPRESSION", global = true)]
+    jq: Option<String>,
     /// Do not use a pager for output that is longer than the screen.
     #[arg(long, global = true)]
     no_pager: bool,
@@ -321,10 +347,8 @@ impl OutputArgs {
         if self.no_pager {
             ui.disable_pager();
         }
-        match &self.output {
-            Some(format) => ui.set_format(format),
-            None => Ok(()),
-        }
+        self.output.iter().try_for_each(|format| ui.set_format(format))?;
+        self.jq.iter().try_for_each(|jq| ui.set_jq(jq, Format::Json))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Every example in the help of a tool works, on a broker with a few topics and a group.
 
+use std::path::Path;
 use std::process::Command;
 
 use serde_json::Value;
@@ -8,30 +9,44 @@ use crate::support::broker::Broker;
 use crate::support::kt;
 
 /// Runs a shell command in which `kt` is this binary and the broker is the default.
-fn shell(line: &str, servers: &str) -> std::process::Output {
+fn shell(line: &str, servers: &str, home: &Path) -> std::process::Output {
     let line = format!("kt() {{ \"$KT\" \"$@\"; }}\n{line}");
     let mut command = Command::new("bash");
     command
         .args(["-c", &line])
         .env("KT", kt())
+        .env("KT_CONFIG", home.join("contexts.toml"))
+        .env("KT_CLIENT_CONFIG", home.join("client.properties"))
         .env("KT_BOOTSTRAP_SERVER", servers);
     command.output().expect("bash runs")
 }
 
 /// Whether an example needs only a plain broker: none of the user's files (words in capitals), and no access control.
+/// Servers do not end, and the tour has its own test.
 fn can_run(line: &str) -> bool {
     let needs_files = line
         .split_whitespace()
-        .any(|word| word.len() > 2 && word.chars().all(|c| c.is_ascii_uppercase()));
+        .any(|word| word.len() > 2 && word != "FULL" && word.chars().all(|c| c.is_ascii_uppercase()));
     !needs_files
-        && !["kt acls", "kt delegation-tokens"]
-            .iter()
-            .any(|tool| line.starts_with(tool))
+        && ![
+            "kt acls",
+            "kt delegation-tokens",
+            "kt broker ",
+            "kt schema-registry",
+            "kt tour",
+        ]
+        .iter()
+        .any(|tool| line.starts_with(tool))
 }
 
 #[test]
 fn every_example_works() {
-    let broker = Broker::start();
+    let home = tempfile::tempdir().unwrap();
+    let settings = home.path().join("client.properties").display().to_string();
+    let registry = cfg!(feature = "schemas").then_some("--schema-registry=0");
+    let broker = Broker::with_args(&Vec::from_iter(
+        ["--client-config", &settings].into_iter().chain(registry),
+    ));
     let servers = broker.bootstrap();
     for line in [
         "kt topics create orders --partitions 3",
@@ -40,7 +55,7 @@ fn every_example_works() {
         "seq 30 | sed 's/.*/&:&/' | kt console-producer orders --reader-property parse.key=true --reader-property key.separator=:",
         "kt console-consumer orders --group billing --from-beginning --max-messages 3",
     ] {
-        let done = shell(line, servers);
+        let done = shell(line, servers, home.path());
         assert!(
             done.status.success(),
             "{line}: {}",
@@ -57,7 +72,7 @@ fn every_example_works() {
         .into_iter()
         .filter(|line| can_run(line))
         .filter_map(|line| {
-            let done = shell(line, servers);
+            let done = shell(line, servers, home.path());
             let err = String::from_utf8_lossy(&done.stderr).into_owned();
             (!done.status.success()).then(|| format!("$ {line}\n{err}"))
         })

@@ -234,7 +234,12 @@ fn under_a_scripts_name_kt_behaves_like_the_script() {
     let words = ["--describe", "--group", "nobody"];
     let (theirs, ours) = (script(&words), b.run(&[&["consumer-groups"], &words[..]].concat(), b""));
     assert_eq!((theirs.exit, ours.exit), (0, 1));
-    assert_eq!(theirs.out(), ours.out());
+    assert!(
+        theirs
+            .out()
+            .contains("GroupIdNotFoundException: Group nobody not found.")
+    );
+    assert_eq!([ours.out(), ours.err()], ["", "Group nobody not found.\n"]);
     let help = script(&["--help"]);
     assert_eq!((help.exit, help.out().len()), (1, 0), "help goes to stderr");
     assert_eq!(b.run(&["consumer-groups", "--help"], b"").exit, 0);

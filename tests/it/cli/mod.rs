@@ -1,6 +1,7 @@
 //! Tests by tool: the binary, from arguments to exit code, stdout and stderr.
 
 mod broker_ctl;
+mod completion;
 mod container;
 mod contexts;
 mod dev;
@@ -12,11 +13,13 @@ mod generated;
 #[cfg(target_os = "linux")]
 mod github_action;
 mod idle_consumer;
+mod jq;
 mod jvm_scripts;
 mod output;
 mod perf;
 mod perf_extensions;
 mod perf_kafka;
+mod plain_words;
 #[cfg(feature = "schemas")]
 mod schema_files;
 mod schemas;

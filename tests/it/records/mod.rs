@@ -5,6 +5,7 @@ mod groups;
 mod producing;
 mod ranges;
 mod round_trip;
+mod short_forms;
 
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, ChildStdout, Command, Stdio};

@@ -24,7 +24,9 @@ use std::time::{Duration, Instant};
 
 /// The `kt` binary under test.
 pub fn kt() -> &'static Path {
-    Path::new(env!("CARGO_BIN_EXE_kt"))
+    static GIVEN: std::sync::LazyLock<Option<PathBuf>> =
+        std::sync::LazyLock::new(|| std::env::var_os("KT_TEST_BINARY").map(PathBuf::from));
+    GIVEN.as_deref().unwrap_or(Path::new(env!("CARGO_BIN_EXE_kt")))
 }
 
 /// The package's root directory.

@@ -116,3 +116,12 @@ fn read_all(from: Option<impl Read>) -> Vec<u8> {
     }
     bytes
 }
+
+/// Runs a command line, whose words are separated by spaces, with these servers and no contexts.
+pub fn run_line(servers: &str, line: &str, stdin: &str) -> Outcome {
+    let (home, words) = (
+        tempfile::tempdir().expect("a temp dir"),
+        line.split(' ').collect::<Vec<_>>(),
+    );
+    kt_with(home.path(), Some(servers), &words, stdin.as_bytes())
+}

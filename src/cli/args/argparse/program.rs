@@ -44,6 +44,9 @@ impl Program {
                 }
                 // Only this parser finds them if they are abbreviated, or in an @FILE.
                 common::add(&mut ui.common, &invoked.connection);
+                if let Some(expression) = invoked.connection.value(opts::JQ)? {
+                    ui.set_jq(expression, crate::ui::Format::Json)?;
+                }
                 Ok(invoked)
             }
             Err(Stop::Help(command)) => {

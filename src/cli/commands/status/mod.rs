@@ -7,6 +7,7 @@ use std::time::Duration;
 use crate::args::time::parse_duration;
 use crate::connect::{Access, ServerArgs, patience};
 use crate::ui::Format;
+use crate::ui::OutputArgs;
 use crate::{CliError, CliResult, Ui};
 use kt_ops::status;
 pub use report::STATUS;
@@ -18,9 +19,8 @@ pub struct Args {
     /// Print the status again at this interval, until interrupted.
     #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "2s", value_parser = parse_duration)]
     watch: Option<Duration>,
-    /// Output format: table, json or jsonl.
-    #[arg(short, long, value_name = "FORMAT")]
-    output: Option<String>,
+    #[command(flatten)]
+    output: OutputArgs,
 }
 
 /// Prints the status.
@@ -28,23 +28,18 @@ pub struct Args {
 /// # Errors
 /// Something is wrong with the cluster, or it cannot be reached.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
-    if let Some(format) = &args.output {
-        ui.set_format(format)?;
-    }
+    args.output.apply(ui)?;
     if ui.format() == Format::Csv {
         return Err(CliError::usage("kt status does not support csv; use -o json"));
     }
     let target = args.server.choose(ui)?.open(ui, Access::Read)?;
     let admin = target.admin(ui).await?;
     loop {
+        let asked = status::status(&admin, patience::given(&ui.common)?);
         let status = status::Status {
             servers: target.bootstrap_servers().to_owned(),
             chosen_by: target.source().to_string(),
-            ..ui.waiting(
-                "asking the brokers",
-                status::status(&admin, patience::given(&ui.common)?),
-            )
-            .await?
+            ..ui.waiting("asking the brokers", asked).await?
         };
         let problems = report::problems(&status);
         if args.watch.is_some() && ui.out_is_terminal() {

@@ -86,8 +86,17 @@ pub fn answer(argv: &[OsString]) -> bool {
     done.unwrap_or(true)
 }
 
-/// The words of the command line that is being completed, without quotes.
+/// The words of the command line that is being completed, with the command first and in full.
 fn words() -> Vec<String> {
+    let mut words = typed_words();
+    if let [_, finished @ .., _] = &mut words[..] {
+        super::lookup::spell_out(finished);
+    }
+    words
+}
+
+/// The words as they were typed, without quotes.
+fn typed_words() -> Vec<String> {
     if let Ok(text) = std::env::var(LINE_VARIABLE) {
         let Line { mut finished, last, .. } = Line::parse(&text);
         finished.push(last);
@@ -164,6 +173,11 @@ fn values_of(option: &str) -> Option<Values> {
 pub fn of_option(option: &Opt) -> Option<ArgValueCompleter> {
     let values = values_of(option.name)?;
     Some(ArgValueCompleter::new(move |prefix: &OsStr| candidates(values, prefix)))
+}
+
+/// Completes the name of a context that exists.
+pub fn of_contexts() -> ArgValueCompleter {
+    ArgValueCompleter::new(|prefix: &OsStr| candidates(Values::Contexts, prefix))
 }
 
 /// Completes the words without dashes: first an action, then what it applies to.

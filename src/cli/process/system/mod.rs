@@ -8,9 +8,9 @@ mod imp;
 mod job;
 
 pub use imp::{
-    IgnoredInterrupts, Interrupt, SIGNALS, TerminalMode, Terminate, detach, end_by_signal, exit_code, interrupt,
-    is_append_mode, is_run_by_script, link, private_file, raise_open_files_limit, run_as, send_signal, stdout_closed,
-    stdout_file, terminal_size, terminate, terminate_with_parent,
+    IgnoredInterrupts, Interrupt, SIGNALS, TerminalMode, Terminate, detach, end_by_signal, enlarge_stdout_pipe,
+    exit_code, interrupt, is_append_mode, is_run_by_script, link, private_file, raise_open_files_limit, run_as,
+    send_signal, stdout_closed, stdout_file, terminal_size, terminate, terminate_with_parent,
 };
 pub(crate) use job::run_job;
 pub use kt_formats::files::create_private_dir;

@@ -43,6 +43,15 @@ pub fn send_signal(pid: i32, signal: i32) -> io::Result<()> {
     }
 }
 
+/// Lets a pipe on stdout hold 1 MiB instead of 64 KiB, so that its two ends wait for each other less often.
+pub fn enlarge_stdout_pipe() {
+    // SAFETY: the call takes only numbers. It fails for anything but a pipe, which is fine.
+    #[cfg(target_os = "linux")]
+    unsafe {
+        libc::fcntl(libc::STDOUT_FILENO, libc::F_SETPIPE_SZ, 1 << 20)
+    };
+}
+
 /// Ends the process as if it had not caught the signal.
 pub fn end_by_signal(signal: i32) -> ! {
     // SAFETY: the default action runs no handler, and both calls take only numbers.

@@ -104,3 +104,6 @@ pub fn link(binary: &Path, link: &Path) -> io::Result<()> {
 pub fn private_file(path: &Path) -> io::Result<File> {
     File::create(path)
 }
+
+/// A pipe has the size that its creator chose.
+pub fn enlarge_stdout_pipe() {}

@@ -2,26 +2,26 @@
 
 use std::io::Write;
 
-use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use base64::write::EncoderWriter;
 use kt_ops::records::{Decoded, Received, Record, Timestamp};
 use serde::Serialize;
 use serde::de::IgnoredAny;
 
 /// Appends `r`, which is `raw` after decoding, on one line.
 pub fn write(raw: &Record<'_>, r: &Received<'_>, out: &mut Vec<u8>) {
-    put(out, r#"{"topic":"#, r.topic);
-    put(out, r#","partition":"#, r.partition);
-    put(out, r#","offset":"#, r.offset);
+    put_bytes(out, "{\"topic", Some(r.topic.as_bytes()));
+    put_number(out, r#","partition":"#, r.partition);
+    put_number(out, r#","offset":"#, r.offset);
     if let Some(ms) = r.timestamp.ms() {
-        put(out, r#","timestamp":"#, ms);
+        put_number(out, r#","timestamp":"#, ms);
         out.extend_from_slice(match r.timestamp {
             Timestamp::LogAppend(_) => br#","timestamp_type":"log_append""#,
             _ => br#","timestamp_type":"create""#,
         });
     }
     if let Some(count) = r.delivery_count {
-        put(out, r#","delivery_count":"#, count);
+        put_number(out, r#","delivery_count":"#, count);
     }
     put_field(out, ",\"key", r.key, r.key_decoded);
     put_field(out, ",\"value", r.value, r.value_decoded);
@@ -32,6 +32,19 @@ pub fn write(raw: &Record<'_>, r: &Received<'_>, out: &mut Vec<u8>) {
         out.push(b'}');
     }
     out.extend_from_slice(b"]}");
+}
+
+fn put_number(out: &mut Vec<u8>, before: &str, number: impl itoa::Integer) {
+    out.extend_from_slice(before.as_bytes());
+    out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
+}
+
+/// Whether the bytes are ASCII that JSON leaves as it is. Without a branch for each byte, the compiler vectorizes this.
+fn is_plain(bytes: &[u8]) -> bool {
+    let is_special = |b: &u8| !(b' '..0x80).contains(b) | (*b == b'"') | (*b == b'\\');
+    bytes
+        .chunks(128)
+        .all(|part| !part.iter().fold(false, |any, b| any | is_special(b)))
 }
 
 fn put(out: &mut Vec<u8>, before: &str, value: impl Serialize) {
@@ -53,20 +66,34 @@ fn put_field(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>, decoded: Decod
         None => put_bytes(out, open, bytes),
     }
     if let Some(id) = decoded.schema {
-        let (before, id) = (format!("{open}_schema_id\":"), id.to_string());
-        match id.parse::<u32>() {
-            Ok(number) => put(out, &before, number),
-            Err(_) => put(out, &before, id),
+        out.extend_from_slice(open.as_bytes());
+        out.extend_from_slice(b"_schema_id\":");
+        // A number, or the digits and dashes of a UUID.
+        let start = out.len();
+        let _ = write!(out, "{id}");
+        if !out[start..].iter().all(u8::is_ascii_digit) {
+            out.insert(start, b'"');
+            out.push(b'"');
         }
     }
 }
 
 fn put_bytes(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>) {
     out.extend_from_slice(open.as_bytes());
-    match bytes.map(|b| std::str::from_utf8(b).map_err(|_| b)).transpose() {
-        Ok(text) => put(out, "\":", text),
-        Err(bytes) => put(out, "_base64\":", STANDARD.encode(bytes)),
+    let Some(bytes) = bytes else {
+        return out.extend_from_slice(b"\":null");
+    };
+    if is_plain(bytes) {
+        out.extend_from_slice(b"\":\"");
+        out.extend_from_slice(bytes);
+    } else if let Ok(text) = std::str::from_utf8(bytes) {
+        return put(out, "\":", text);
+    } else {
+        out.extend_from_slice(b"_base64\":\"");
+        // Writing to a `Vec` cannot fail, and the encoder finishes when it is dropped.
+        let _ = EncoderWriter::new(&mut *out, &STANDARD).write_all(bytes);
     }
+    out.push(b'"');
 }
 
 /// Copies valid JSON without the blanks between its tokens. Parsing it would round numbers and merge repeated keys.

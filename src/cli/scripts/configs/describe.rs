@@ -7,12 +7,16 @@ use super::{quotas, resource, validate_topic, with_timeout};
 use crate::ui::Format;
 use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Ui};
+use kt_client::ApiError;
 use kt_client::admin::{
-    Admin, ConfigEntry, DescribeClusterOptions, DescribeConfigsOptions, ListGroupsOptions, ResourceType,
+    Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, ListGroupsOptions, ResourceType,
 };
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
 use kt_ops::plan::configs::own_source;
+
+/// Their answer takes about 300 kB.
+const TOPICS_PER_REQUEST: usize = 100;
 
 pub const ENTITY_TYPE: Column = table::text("entity_type", "topic, broker, broker-logger, client-metric or group")
     .headed("TYPE")
@@ -84,22 +88,36 @@ async fn describe_resources(
         None => all_entities(admin, entity_type).await?,
     };
     let mut sheet = Sheet::new(&CONFIGS);
-    for entity in entities {
-        let as_text = ui.format() == Format::Kafka;
-        if as_text && entity.is_empty() {
-            writeln!(
-                ui.out(),
-                "Default configs for {} in the cluster are:",
-                entity_type.name()
-            )?;
-        } else if as_text {
-            let which = if all { "All" } else { "Dynamic" };
-            writeln!(ui.out(), "{which} configs for {singular} {entity} are:")?;
-        }
-        for entry in entries(admin, entity_type, &entity, all).await? {
-            match as_text {
-                true => writeln!(ui.out(), "  {}", entry_text(&entry))?,
-                false => sheet.push(entry_row(entity_type, &entity, &entry)),
+    let as_text = ui.format() == Format::Kafka;
+    // Each broker answers for itself, and one that is down must not hold back the output for those before it.
+    let per_request = if entity_type == EntityType::Topics {
+        TOPICS_PER_REQUEST
+    } else {
+        1
+    };
+    for names in entities.chunks(per_request) {
+        let mut answers = None;
+        for (at, entity) in names.iter().enumerate() {
+            if as_text && entity.is_empty() {
+                writeln!(
+                    ui.out(),
+                    "Default configs for {} in the cluster are:",
+                    entity_type.name()
+                )?;
+            } else if as_text {
+                let which = if all { "All" } else { "Dynamic" };
+                writeln!(ui.out(), "{which} configs for {singular} {entity} are:")?;
+            }
+            // As in Kafka, the heading stands before an error.
+            let answers = match &mut answers {
+                Some(answers) => answers,
+                none => none.insert(entries_of(admin, entity_type, names, all).await?),
+            };
+            for entry in answers[at].as_ref().map_err(ApiError::clone)? {
+                match as_text {
+                    true => writeln!(ui.out(), "  {}", entry_text(entry))?,
+                    false => sheet.push(entry_row(entity_type, entity, entry)),
+                }
             }
         }
     }
@@ -215,23 +233,36 @@ async fn configured_groups(admin: &Admin) -> CliResult<Option<Vec<String>>> {
 /// # Errors
 /// The name is invalid, or the request failed.
 pub async fn entries(admin: &Admin, entity_type: EntityType, name: &str, all: bool) -> CliResult<Vec<ConfigEntry>> {
-    if entity_type == EntityType::Topics && !name.is_empty() {
-        validate_topic(name)?;
+    let mut answers = entries_of(admin, entity_type, &[name.to_owned()], all).await?;
+    Ok(answers.pop().transpose()?.unwrap_or_default())
+}
+
+/// Like [`entries`] for each name, in one request.
+async fn entries_of(
+    admin: &Admin,
+    entity_type: EntityType,
+    names: &[String],
+    all: bool,
+) -> CliResult<Vec<Result<Vec<ConfigEntry>, ApiError>>> {
+    let mut resources = Vec::new();
+    for name in names {
+        if entity_type == EntityType::Topics && !name.is_empty() {
+            validate_topic(name)?;
+        }
+        resources.push(resource(entity_type, name)?);
     }
-    let resources = [resource(entity_type, name)?];
-    let own_source = (entity_type != EntityType::BrokerLoggers).then(|| own_source(&resources[0]));
     let options = DescribeConfigsOptions {
         include_synonyms: true,
         include_documentation: false,
     };
     let items = with_timeout(30, admin.describe_configs(&resources, options)).await?;
-    let mut entries = Vec::new();
-    for (_, outcome) in items {
-        entries.extend(outcome?);
-    }
-    entries.retain(|e| all || own_source.is_none_or(|source| e.source == source));
-    entries.sort_by(|a, b| a.name.cmp(&b.name));
-    Ok(entries)
+    let wanted = |(resource, outcome): (ConfigResource, Result<Vec<ConfigEntry>, ApiError>)| {
+        let mut entries = outcome?;
+        entries.retain(|e| all || entity_type == EntityType::BrokerLoggers || e.source == own_source(&resource));
+        entries.sort_by(|a, b| a.name.cmp(&b.name));
+        Ok(entries)
+    };
+    Ok(items.into_iter().map(wanted).collect())
 }
 
 fn or_null(value: &Option<String>) -> &str {

@@ -24,7 +24,7 @@ use self::read::{End, Session, unknown_error};
 use self::source::Wanted;
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::ui::count;
-use crate::{CliError, CliResult, Invocation, Ui, runs};
+use crate::{CliError, CliResult, Invocation, Parsed, Ui, runs};
 use options::opt;
 
 pub static TOOL: Tool = Tool {
@@ -65,7 +65,18 @@ const ADVERT: &str = "The consumer rebalance protocol (KIP-848) is production-re
 /// # Errors
 /// See [`CliError`].
 pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let opts = &line.options;
+    read(ui, &line.options, Manner::Console).await
+}
+
+/// Which command reads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Manner {
+    Console,
+    /// `kt consume`, which joins no group unless it is given one, and does not count the records at the end.
+    Short,
+}
+
+pub(crate) async fn read(ui: &mut Ui, opts: &Parsed, manner: Manner) -> CliResult {
     options::check(ui, opts)?;
     let (mut props, is_new_group) = options::consumer_props(ui, opts)?;
     let start = options::start(opts)?;
@@ -78,7 +89,10 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     if ui.invocation == Invocation::Kt {
         props.set("allow.auto.create.topics", "false");
     }
-    let wanted = Wanted::parse(opts, props, is_new_group, start)?;
+    let mut wanted = Wanted::parse(opts, props, is_new_group, start)?;
+    if manner == Manner::Short && !opts.has(opt::GROUP) {
+        wanted.read_without_group();
+    }
     if let (Invocation::Kt, Some(topic)) = (ui.invocation, opts.value(opt::TOPIC)?) {
         source::ensure_exists(&wanted.props, topic, wanted.partition).await?;
     }
@@ -114,7 +128,9 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         finished?;
         ui.flush()?;
     }
-    writeln!(ui.err(), "Processed a total of {read} messages")?;
+    if manner == Manner::Console {
+        writeln!(ui.err(), "Processed a total of {read} messages")?;
+    }
     if opts.has(opt::ENABLE_SYSTEST_EVENTS) && !closed_pipe {
         ui.print_notice("shutdown_complete")?;
     }

@@ -50,7 +50,8 @@ crate::options! {
     UNTIL_TIME = Opt::value("until-time", "TIME").extension().help("Print only records before this time. Implies --stop-at-end."),
     FILTER = Opt::value("filter", "FIELD OP TEXT").extension().help(
         "Print only records whose key, value or header.NAME equals (=), differs from (!=), matches (~) or does not match \
-         (!~) the text: 'key=a', 'value~^err', 'header.trace!=x'. May be repeated; all filters must match.",
+         (!~) the text: 'key=a', 'value~^err', 'header.trace!=x'. Fields of JSON and of decoded records also take < \
+         and >: 'value.total>=10', or a condition as in jq: '.total >= 10 and .paid'. All filters must match.",
     ),
     KEY_FORMAT = *format::KEY_FORMAT,
     VALUE_FORMAT = *format::VALUE_FORMAT,

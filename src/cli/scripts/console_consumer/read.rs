@@ -11,6 +11,7 @@ use super::options::opt;
 use super::printer::{PrintError, Printer};
 use super::source::{self, Source, Wanted};
 use crate::process::shutdown::{self, ShutdownSignal};
+use crate::process::system;
 use crate::ui::progress::Work;
 use crate::{CliError, CliResult, Invocation, Parsed, Ui};
 use kt_client::{ApiError, librdkafka};
@@ -121,6 +122,7 @@ impl<'a> Session<'a> {
             }
             return wanted.source(topics).map_err(|e| self.unknown(&e));
         }
+        system::enlarge_stdout_pipe();
         let failed = |e: ApiError| End::Fatal(CliError::failed(e.text()));
         let partitions = wanted.partitions(&topics).await.map_err(failed)?;
         if partitions.has_no_topic() {

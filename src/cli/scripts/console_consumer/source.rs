@@ -79,6 +79,20 @@ impl Wanted {
         })
     }
 
+    /// Follows the partitions from their start, or from the offset, unless a range is wanted already.
+    pub fn read_without_group(&mut self) {
+        if !self.is_range() {
+            self.range = Some(Range {
+                offset: match self.start {
+                    Start::Offset(offset) => Some(offset),
+                    Start::Earliest | Start::Latest => None,
+                },
+                stop_at_end: false,
+                ..Range::ALL
+            });
+        }
+    }
+
     /// Whether each record has to be read for the command to succeed. Otherwise `auto.offset.reset` decides.
     pub fn is_range(&self) -> bool {
         self.range.is_some() || self.last.is_some()

@@ -5,6 +5,7 @@ use std::io::Write;
 use kt_ops::records::{Received, Record};
 
 use super::safe_text;
+use crate::args::escapes::escaped;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
@@ -129,24 +130,6 @@ fn parse(text: &str) -> Result<Vec<Part>, String> {
         parts.push(Part::Text(literal));
     }
     Ok(parts)
-}
-
-/// The byte that the characters after a backslash stand for.
-fn escaped(chars: &mut std::str::Chars<'_>) -> Result<u8, String> {
-    let bad = |given: &str| format!("unknown escape '\\{given}': use \\n, \\t, \\r, \\\\ or \\x and two hex digits");
-    match chars.next() {
-        Some('n') => Ok(b'\n'),
-        Some('t') => Ok(b'\t'),
-        Some('r') => Ok(b'\r'),
-        Some('\\') => Ok(b'\\'),
-        Some('x') => {
-            let digits: String = chars.by_ref().take(2).collect();
-            let is_hex = digits.len() == 2 && digits.bytes().all(|b| b.is_ascii_hexdigit());
-            let byte = u8::from_str_radix(&digits, 16).ok().filter(|_| is_hex);
-            byte.ok_or_else(|| bad(&format!("x{digits}")))
-        }
-        other => Err(bad(&other.map(String::from).unwrap_or_default())),
-    }
 }
 
 #[cfg(test)]

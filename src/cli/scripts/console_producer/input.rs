@@ -9,12 +9,10 @@ use super::options::opt;
 use crate::{CliError, CliResult, Invocation, Parsed};
 use anyhow::Context as _;
 use kt_client::props::Properties;
-use kt_formats::text::{Lines, MAX_LINE_BYTES, Problem};
+use kt_formats::text::{Block, Lines, MAX_LINE_BYTES, Problem};
 
-/// Maximum lines per batch from the reader thread to the sender.
-const BATCH_LINES: usize = 1000;
-/// Maximum batches in the queue.
-const QUEUED_BATCHES: usize = 4;
+/// Maximum blocks of lines in the queue.
+const QUEUED_BLOCKS: usize = 4;
 
 pub(super) struct Input {
     lines: Lines<Box<dyn Read + Send>>,
@@ -45,21 +43,21 @@ impl Input {
         })
     }
 
-    /// Reads on a separate thread, because reading from a terminal cannot be interrupted. Sends lines in batches, but
-    /// never holds one back to wait for more input.
-    pub fn spawn(mut self) -> mpsc::Receiver<CliResult<Vec<String>>> {
-        let (sender, receiver) = mpsc::channel(QUEUED_BATCHES);
+    /// Reads on a separate thread, because reading from a terminal cannot be interrupted. Sends the lines that have
+    /// arrived together, with the number of bytes read so far, and never holds one back to wait for more.
+    pub fn spawn(mut self) -> mpsc::Receiver<CliResult<(Block, u64)>> {
+        let (sender, receiver) = mpsc::channel(QUEUED_BLOCKS);
         std::thread::spawn(move || {
-            let mut batch = Vec::new();
-            // Sending fails if the command has already ended, which is fine.
-            while let Some(line) = self.lines.next() {
-                let failure = line.map(|line| batch.push(line)).err();
-                let is_full = batch.len() >= BATCH_LINES || !self.lines.has_whole_line();
-                if is_full && !batch.is_empty() && sender.blocking_send(Ok(std::mem::take(&mut batch))).is_err() {
-                    return;
-                }
-                if let Some(problem) = failure {
+            loop {
+                let (block, problem) = self.lines.next_block();
+                let has_lines = block.lines().len() > 0;
+                // Sending fails if the command has already ended, which is fine.
+                let is_sent = has_lines && sender.blocking_send(Ok((block, self.lines.bytes_read()))).is_ok();
+                if let Some(problem) = problem {
                     let _ = sender.blocking_send(Err(self.failed(&problem)));
+                }
+                if !is_sent {
+                    return;
                 }
             }
         });

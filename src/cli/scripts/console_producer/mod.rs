@@ -6,24 +6,24 @@
 mod input;
 pub mod lines;
 pub mod options;
+mod parser;
 pub mod reader;
+mod sender;
 
 use std::io::IsTerminal;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 
 use self::input::Input;
+pub(crate) use self::parser::Fixed;
+use self::parser::Parser;
 use self::reader::LineReader;
-use crate::connect::log_producer_error;
+use self::sender::Sender;
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::process::shutdown::{self, ShutdownSignal};
-use crate::records::json_record::{self, JsonRecord};
 use crate::records::record_format::{self, Writer};
 use crate::ui::progress::Work;
 use crate::{CliError, CliResult, Invocation, Parsed, Ui, runs};
-use kt_client::produce::{Destination, FailedRecord, OutgoingRecord, Producer};
-use kt_client::props::Properties;
-use kt_client::{ApiError, java_class, waits};
+use kt_client::{java_class, waits};
 use options::opt;
 
 pub static TOOL: Tool = Tool {
@@ -49,7 +49,10 @@ pub static TOOL: Tool = Tool {
 /// # Errors
 /// See [`CliError`].
 pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let opts = &line.options;
+    write(ui, &line.options, Fixed::default()).await
+}
+
+pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult {
     options::check(ui, opts)?;
     let class = opts.value(opt::LINE_READER)?.unwrap_or_default();
     if class != options::LINE_READER && record_format::options::format_of_line_reader(class).is_none() {
@@ -62,7 +65,7 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let topic = opts.value(opt::TOPIC)?.unwrap_or_default().to_string();
     let json = input_is_json(opts)?;
     let reader_props = options::reader_props_as(ui.invocation, opts)?;
-    let mut reader = LineReader::new(&reader_props)
+    let reader = LineReader::new(&reader_props)
         .map_err(|e| CliError::failed(format!("org.apache.kafka.common.KafkaException: {e}")))?;
     let (mut props, _) = options::producer_props(ui, opts)?;
     let atomic = opts.has(opt::ATOMIC);
@@ -85,6 +88,7 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut sender = Sender::new(&props, topic, opts.has(opt::SYNC))?;
     let is_kt = ui.invocation == Invocation::Kt;
     sender.reports_line_numbers = json || (is_kt && record_format::options::has_format(opts));
+    sender.partition = fixed.partition;
     sender.report_progress(atomic);
     if atomic {
         sender.producer.begin_transaction()?;
@@ -96,24 +100,15 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         opts.has(opt::FILE) || !std::io::stdin().is_terminal(),
         Work::Bytes(input.total_bytes),
     );
-    let ignore_partitions = opts.has(opt::IGNORE_PARTITIONS);
-    let mut read = |line: &str| -> Result<Option<JsonRecord>, String> {
-        let mut parsed = match json {
-            true => match json_record::parse_line(line, writer.takes_json())? {
-                Some(parsed) => parsed,
-                None => return Ok(None),
-            },
-            false => reader.read(line)?.into(),
-        };
-        if ignore_partitions {
-            parsed.record.partition = None;
-        }
-        match writer.write(&mut parsed.record) {
-            // With a schema, the lines are JSON.
-            Err(_) if is_kt && line.trim().is_empty() => Ok(None),
-            written => written.map(|()| Some(parsed)),
-        }
+    let mut parser = Parser {
+        reader,
+        writer,
+        fixed,
+        is_json: json,
+        ignores_partitions: opts.has(opt::IGNORE_PARTITIONS),
+        skips_blank_lines: is_kt,
     };
+    kt_client::allocator::keep_freed_memory();
     let mut batches = input.spawn();
     let mut stop = ShutdownSignal::listen()?;
     sender.stop = Some(stop.clone());
@@ -134,11 +129,11 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
         };
         let Some(lines) = lines else { break Ok(()) };
         let done = match lines {
-            Ok(lines) => {
-                progress.advance(lines.iter().map(|l| l.len() as u64 + 1).sum());
+            Ok((lines, bytes_read)) => {
+                progress.set(bytes_read);
                 tokio::select! {
                     biased;
-                    done = sender.send_lines(ui, &lines, &mut read) => done,
+                    done = sender.send_lines(ui, &lines, &mut parser) => done,
                     signal = stop.requested() => Err(signal),
                 }
             }
@@ -207,172 +202,5 @@ fn input_is_json(opts: &Parsed) -> CliResult<bool> {
         Some(other) => Err(CliError::usage(format!(
             "unknown input format '{other}': expected lines or jsonl"
         ))),
-    }
-}
-
-struct Sender {
-    producer: Producer,
-    props: Properties,
-    topic: String,
-    sync: bool,
-    topic_is_known: bool,
-    any_failed: bool,
-    in_transaction: bool,
-    /// How many lines were read.
-    lines: u64,
-    /// How many records were sent.
-    sent: Arc<AtomicU64>,
-    stop: Option<ShutdownSignal>,
-    /// Whether an error names the line in plain words. Otherwise it is an exception, like Kafka's.
-    reports_line_numbers: bool,
-}
-
-impl Sender {
-    fn new(props: &Properties, topic: String, sync: bool) -> CliResult<Self> {
-        let java = |e: ApiError| CliError::failed(e.to_string());
-        Ok(Self {
-            producer: Producer::new(props).map_err(java)?,
-            props: props.clone(),
-            topic,
-            sync,
-            topic_is_known: false,
-            any_failed: false,
-            in_transaction: false,
-            lines: 0,
-            sent: Arc::default(),
-            stop: None,
-            reports_line_numbers: false,
-        })
-    }
-
-    /// Prepares for a signal.
-    fn report_progress(&self, atomic: bool) {
-        let (sent, acknowledged) = (self.sent.clone(), self.producer.acknowledged());
-        shutdown::watch_backlog(self.producer.backlog());
-        shutdown::report_progress(move || {
-            let (acknowledged, sent) = (acknowledged(), sent.load(Ordering::Relaxed));
-            match atomic {
-                true => format!("the transaction with {acknowledged} records was not committed"),
-                false => format!(
-                    "the cluster has acknowledged {acknowledged} of {} records",
-                    sent.max(acknowledged)
-                ),
-            }
-        });
-    }
-
-    fn is_interrupted(&self) -> bool {
-        self.stop.as_ref().is_some_and(ShutdownSignal::is_requested)
-    }
-
-    async fn send_lines(
-        &mut self,
-        ui: &mut Ui,
-        lines: &[String],
-        read: &mut impl FnMut(&str) -> Result<Option<JsonRecord>, String>,
-    ) -> CliResult {
-        for line in lines {
-            if self.is_interrupted() {
-                break;
-            }
-            self.lines += 1;
-            let record = read(line).map_err(|e| {
-                CliError::failed(match self.reports_line_numbers {
-                    true => format!("line {}: {}", self.lines, e.replace("line 1 column", "column")),
-                    false => format!("org.apache.kafka.common.KafkaException: {e}"),
-                })
-            })?;
-            if let Some(record) = record {
-                self.send(ui, &record).await?;
-                self.sent.fetch_add(1, Ordering::Relaxed);
-            }
-        }
-        self.report_failures(ui)
-    }
-
-    async fn send(&mut self, ui: &mut Ui, JsonRecord { record, headers }: &JsonRecord) -> CliResult {
-        if !self.in_transaction && self.props.contains_key("transactional.id") {
-            // Like Kafka's tool, which never begins a transaction.
-            return Err(CliError::failed(format!(
-                "java.lang.IllegalStateException: Cannot add partition {}-{} to transaction before completing a call to \
-                 initTransactions",
-                self.topic,
-                record.partition.unwrap_or(0)
-            )));
-        }
-        if !self.topic_is_known {
-            let destination = Destination::find(&self.props, &self.topic).await;
-            if let Err(error) = destination.map(|found| self.producer.fit_batches(found)) {
-                let failed = FailedRecord {
-                    topic: self.topic.clone(),
-                    key_len: record.key.as_ref().map(Vec::len),
-                    value_len: record.value.as_ref().map(Vec::len),
-                    error,
-                };
-                return self.report(ui, &failed);
-            }
-            self.topic_is_known = true;
-        }
-        let outgoing = OutgoingRecord {
-            topic: &self.topic,
-            partition: record.partition,
-            key: record.key.as_deref(),
-            value: record.value.as_deref(),
-            headers: &[],
-            timestamp: record.timestamp,
-        };
-        self.producer.send_with_headers(outgoing, headers);
-        if self.sync {
-            self.producer.flush();
-            self.report_failures(ui)?;
-        }
-        Ok(())
-    }
-
-    fn report_failures(&mut self, ui: &mut Ui) -> CliResult {
-        for failed in self.producer.take_failed() {
-            self.report(ui, &failed)?;
-        }
-        Ok(())
-    }
-
-    /// Reports a failed record. With `--sync` it ends the command, otherwise it is only logged.
-    fn report(&mut self, ui: &mut Ui, failed: &FailedRecord) -> CliResult {
-        self.any_failed = true;
-        if self.is_interrupted() {
-            // The summary counts them.
-            return Ok(());
-        }
-        if self.sync {
-            log_producer_error(ui, &self.props, &failed.topic, &failed.error)?;
-            return Err(CliError::failed(format!(
-                "java.util.concurrent.ExecutionException: {}",
-                failed.error
-            )));
-        }
-        let size = |n: Option<usize>| n.map_or("null".to_string(), |n| format!("{n} bytes"));
-        let text = format!(
-            "Error when sending message to topic {} with key: {}, value: {} with error:",
-            failed.topic,
-            size(failed.key_len),
-            size(failed.value_len)
-        );
-        ui.log_again(
-            &text,
-            "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback",
-        )?;
-        ui.print_err(&ui.worded(
-            failed.error.to_string(),
-            format!("a record was not sent: {}", failed.error.text()),
-        ))
-    }
-
-    /// Sends all buffered records and logs those that fail.
-    fn finish(&mut self, ui: &mut Ui) -> CliResult {
-        self.producer.flush();
-        let sync = std::mem::replace(&mut self.sync, false);
-        let result = self.report_failures(ui);
-        self.sync = sync;
-        result
     }
 }

@@ -1,5 +1,7 @@
 //! The options of `kafka-console-producer.sh`, and the producer and reader properties that result from them.
 
+use std::io::IsTerminal;
+
 use crate::args::key_values::{self, merge};
 use crate::connect::{Access, Choice, ConnectionOptions, Target, properties_file};
 use crate::records::record_format::options as format;
@@ -147,6 +149,9 @@ pub fn producer_props(ui: &Ui, options: &Parsed) -> CliResult<(Properties, Targe
     };
     props.set("compression.type", codec);
     props.set_default("client.id", "console-producer");
+    if ui.invocation == Invocation::Kt && (options.has(opt::FILE) || !std::io::stdin().is_terminal()) {
+        suit_bulk_input(&mut props, options);
+    }
     merge::<i64>(&mut props, "linger.ms", options, opt::TIMEOUT)?;
     merge::<String>(&mut props, "acks", options, opt::REQUEST_REQUIRED_ACKS)?;
     merge::<i32>(&mut props, "request.timeout.ms", options, opt::REQUEST_TIMEOUT_MS)?;
@@ -159,6 +164,24 @@ pub fn producer_props(ui: &Ui, options: &Parsed) -> CliResult<(Properties, Targe
     merge::<i64>(&mut props, "metadata.max.age.ms", options, opt::METADATA_EXPIRY_MS)?;
     merge::<i64>(&mut props, "max.block.ms", options, opt::MAX_BLOCK_MS)?;
     Ok((props, target))
+}
+
+/// Defaults for files and pipes. Kafka's batches of 16 KiB cost the broker a request for every 150 small records.
+fn suit_bulk_input(props: &mut Properties, options: &Parsed) {
+    // A user who sets a size has reasons that larger batches or a smaller buffer could defeat.
+    if options.has(opt::MAX_MEMORY_BYTES)
+        || ["buffer.memory", "max.request.size"]
+            .iter()
+            .any(|key| props.contains_key(key))
+    {
+        return;
+    }
+    props.set_default("batch.size", (512 << 10).to_string());
+    props.set_default("buffer.memory", (16 << 20).to_string());
+    if !options.has(opt::SOCKET_BUFFER_SIZE) {
+        // The kernel sizes it.
+        props.set_default("send.buffer.bytes", "-1");
+    }
 }
 
 /// Returns the line reader's properties (Kafka: `ConsoleProducerOptions.readerProps`).

@@ -1,5 +1,6 @@
 //! Parses a line of input into a record (Kafka: `LineMessageReader`).
 
+use kt_client::produce::KeyAndValue;
 use kt_client::props::Properties;
 use kt_java::regex::JavaSplit;
 
@@ -78,6 +79,17 @@ impl LineReader {
     /// # Errors
     /// A missing separator without `ignore.error`, with Kafka's message.
     pub fn read(&mut self, line: &str) -> Result<Record, String> {
+        let (headers, (key, value)) = self.split(line)?;
+        Ok(Record {
+            key: key.map(<[u8]>::to_vec),
+            value: value.map(<[u8]>::to_vec),
+            headers: headers.map_or(Ok(Vec::new()), |headers| self.split_headers(headers))?,
+            ..Record::default()
+        })
+    }
+
+    /// Like [`LineReader::read`] without copying. Returns the headers as they are in the line.
+    pub(super) fn split<'a>(&mut self, line: &'a str) -> Result<(Option<&'a str>, KeyAndValue<'a>), String> {
         self.line_number += 1;
         let (headers, rest) = self.split_field(
             self.parse_headers,
@@ -87,17 +99,15 @@ impl LineReader {
             "headers delimiter",
         )?;
         let (key, value) = self.split_field(self.parse_key, line, rest, &self.key_separator, "key separator")?;
-        let headers = match headers.filter(|h| self.non_null(h).is_some()) {
-            Some(h) => self.split_headers(h)?,
-            None => Vec::new(),
-        };
-        let bytes = |s: &str| self.non_null(s).map(|s| s.as_bytes().to_vec());
-        Ok(Record {
-            key: key.and_then(bytes),
-            value: bytes(value),
-            headers,
-            ..Record::default()
-        })
+        let bytes = |s: &'a str| self.non_null(s).map(str::as_bytes);
+        Ok((
+            headers.and_then(|h| self.non_null(h)),
+            (key.and_then(bytes), bytes(value)),
+        ))
+    }
+
+    pub(super) fn has_headers(&self) -> bool {
+        self.parse_headers
     }
 
     /// Returns `None` if the text is the null marker.
@@ -116,7 +126,12 @@ impl LineReader {
         if !enabled {
             return Ok((None, rest));
         }
-        match rest.split_once(separator) {
+        // A search for a string has to prepare a table each time.
+        let parts = match separator.as_bytes() {
+            &[byte] => rest.split_once(char::from(byte)),
+            _ => rest.split_once(separator),
+        };
+        match parts {
             Some((head, tail)) => Ok((Some(head), tail)),
             None if self.ignore_error => Ok((None, rest)),
             None => Err(format!("No {name} found on line number {}: '{line}'", self.line_number)),

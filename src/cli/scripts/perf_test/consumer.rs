@@ -149,9 +149,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 
 fn check(ui: &mut Ui, opts: &Parsed) -> CliResult {
     let is_script = ui.invocation == Invocation::Script;
-    if is_script {
-        opts.require(&[opt::BOOTSTRAP_SERVER])?;
-    }
+    opts.require(&[opt::BOOTSTRAP_SERVER])?;
     require_one(opts, opt::TOPIC, opt::INCLUDE)
         .map_err(|e| e.with_plain_message("name either a topic, or several with --include".to_owned()))?;
     // Otherwise the test reads to the end of the topics.

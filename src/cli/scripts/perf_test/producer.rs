@@ -52,11 +52,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let Some(ns) = parse(ui, &words)? else {
         let invocation = ui.invocation;
         help::write(ui.out(), line.tool, invocation)?;
-        return if ui.invocation == Invocation::Script {
-            Err(CliError::Exit(1))
-        } else {
-            Ok(())
-        };
+        return Err(CliError::Exit(ui.worded(1, 0)));
     };
     let plan = plan(ui, &ns)?;
     if let Some(extensions) = extensions {

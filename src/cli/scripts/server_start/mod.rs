@@ -97,12 +97,6 @@ fn start_in_background(ui: &mut Ui, words: &[String]) -> CliResult {
     // Otherwise, closing the terminal would end the broker.
     system::detach(&mut command);
     let broker = command.spawn()?;
-    if ui.invocation == Invocation::Kt {
-        let pid = broker.id();
-        ui.print_err(&format!(
-            "started in the background: process {pid}, output in {}",
-            output.display()
-        ))?;
-    }
-    Ok(())
+    let (pid, output) = (broker.id(), output.display());
+    ui.note(&format!("started in the background: process {pid}, output in {output}"))
 }

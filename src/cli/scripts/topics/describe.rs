@@ -9,7 +9,7 @@ use super::options::opt;
 use super::{existing_topics, missing};
 use crate::ui::Format;
 use crate::ui::table::{self, Column, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Parsed, Ui};
+use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::admin::{
     Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, NodeInfo,
     PartitionReassignment, ResourceType, TopicDescription, TopicPartitionInfo, format_topic_id,
@@ -154,7 +154,8 @@ async fn described_topics(ui: &Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<T
         .unwrap_or(PARTITIONS_PER_RESPONSE);
     let described = admin.describe_topics_limited(&names, false, limit).await;
     let topics: Vec<TopicDescription> = described.into_iter().map(|(_, t)| t).collect::<Result<_, _>>()?;
-    if ui.invocation == Invocation::Kt {
+    // With Kafka's options, Kafka's text has Kafka's order.
+    if p.is_short_form || ui.format() != Format::Kafka {
         return Ok(topics);
     }
     let count = topics.len();

@@ -41,7 +41,7 @@ pub static TOOL: Tool = Tool {
     examples: &[
         ("kt topics list", "List the topics"),
         ("kt topics describe orders", "Show the partitions of a topic"),
-        ("kt topics create returns --partitions 3", "Create a topic"),
+        ("kt topics create returns -p 3", "Create a topic"),
         ("kt topics delete payments", "Delete a topic"),
     ],
     ..Tool::DEFAULT

@@ -12,7 +12,7 @@ crate::options! {
     AT_MIN_ISR_PARTITIONS = Opt::flag("at-min-isr-partitions").help("With --describe: only partitions whose number of in-sync replicas equals min.insync.replicas."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to").help("REQUIRED: the Kafka servers to connect to, host:port, comma-separated."),
     COMMAND_CONFIG = Opt::value("command-config", "String: command config property file").help("A properties file for the Admin client."),
-    CONFIG = Opt::value("config", "String: name=value").help("With --create: a configuration of the new topic. May be repeated. Names:\n\
+    CONFIG = Opt::value("config", "String: name=value").short('c').help("With --create: a configuration of the new topic. May be repeated. Names:\n\
         cleanup.policy\ncompression.gzip.level\ncompression.lz4.level\ncompression.type\ncompression.zstd.level\n\
         delete.retention.ms\nfile.delete.delay.ms\nflush.messages\nflush.ms\nfollower.replication.throttled.replicas\n\
         index.interval.bytes\nleader.replication.throttled.replicas\nlocal.retention.bytes\nlocal.retention.ms\n\
@@ -30,9 +30,9 @@ crate::options! {
     IF_NOT_EXISTS = Opt::flag("if-not-exists").help("With --create: do nothing if the topic already exists."),
     LIST = Opt::flag("list").help("List the names of all topics."),
     PARTITION_SIZE_LIMIT_PER_RESPONSE = Opt::value("partition-size-limit-per-response", "Integer: maximum number of partitions per response").help("Maximum number of partitions in a DescribeTopicPartitions response."),
-    PARTITIONS = Opt::value("partitions", "Integer: # of partitions").help("Number of partitions for --create (by default the broker's num.partitions), or new total for --alter. Adding partitions changes which partition a key maps to."),
+    PARTITIONS = Opt::value("partitions", "Integer: # of partitions").short('p').help("Number of partitions for --create (by default the broker's num.partitions), or new total for --alter. Adding partitions changes which partition a key maps to."),
     REPLICA_ASSIGNMENT = Opt::value("replica-assignment", "String: broker_id_for_part1_replica1 : broker_id_for_part1_replica2 , broker_id_for_part2_replica1 : broker_id_for_part2_replica2 , ...").help("Brokers for the replicas of each partition. By default, Kafka chooses them."),
-    REPLICATION_FACTOR = Opt::value("replication-factor", "Integer: replication factor").help("Number of replicas of each partition of the new topic. By default the broker's default.replication.factor."),
+    REPLICATION_FACTOR = Opt::value("replication-factor", "Integer: replication factor").short('r').help("Number of replicas of each partition of the new topic. By default the broker's default.replication.factor."),
     TOPIC = Opt::value("topic", "String: topic").help("Topic name. Except with --create, this can be a regular expression, or several separated by commas."),
     TOPIC_ID = Opt::value("topic-id", "String: topic-id").help("With --describe: id of the topic."),
     TOPICS_WITH_OVERRIDES = Opt::flag("topics-with-overrides").help("With --describe: only topics that override configurations, without their partitions."),

@@ -1,0 +1,169 @@
+//! Man pages, with the examples and exit codes of every command.
+
+use std::io;
+use std::path::Path;
+
+use clap::Command;
+use clap_mangen::Man;
+use clap_mangen::roff::{Roff, bold, roman};
+
+use super::{multicall, native};
+
+/// A command line, and what it does.
+type Example = (&'static str, &'static str);
+
+/// Those of `kt`'s own commands. Each belongs to the commands that it names. A test runs those that end by themselves
+/// and have no word in capitals, in this order.
+#[rustfmt::skip] // one per line
+const EXAMPLES: &[Example] = &[
+    ("kt broker --port 9092 --topic orders:3", "Start a broker with a topic"),
+    ("kt broker --nodes 3 --topic orders:3:3 --watch", "Watch three nodes and a topic with three replicas"),
+    ("kt broker-ctl show partitions orders", "Show leaders and in-sync replicas"),
+    ("kt broker-ctl delay Produce 10ms", "Delay every response to a producer"),
+    ("kt broker-ctl heal", "End all faults"),
+    ("kt dev --topic orders:3 -- printenv KT_BOOTSTRAP_SERVER", "Run a command with a broker of its own"),
+    ("kt ready --timeout 60s", "Wait until the cluster is up"),
+    ("kt ready --round-trip", "Also write and read a record"),
+    ("kt status", "See what is wrong"),
+    ("kt status --jq .problems", "Print only the problems"),
+    ("kt tour", "See the everyday tools at work"),
+    ("kt tour replication", "See a cluster replace a dead broker"),
+    ("kt context add staging --bootstrap-server 127.0.0.1:19092", "Name a cluster"),
+    ("kt context edit staging --property client.id=ops", "Set a client property"),
+    ("kt context use staging", "Connect to it from now on"),
+    ("kt context list", "List the contexts"),
+    ("kt context show staging", "Show one, without its passwords"),
+    ("kt context remove staging", "Remove it"),
+    ("kt schema-registry --port 8081", "Serve the schemas of a cluster"),
+    ("kt schema list", "List the subjects"),
+    ("kt schema register orders-value FILE", "Register a schema"),
+    ("kt schema get SUBJECT --version 1", "Print the first version of a subject"),
+    ("kt schema check NEW --against OLD", "Check two files, without a registry"),
+    ("kt schema config --set FULL", "Set the compatibility level of all subjects"),
+    ("kt schema mode", "Show whether the registry takes changes"),
+    ("kt schema contexts", "List the contexts of the registry"),
+    ("kt schema delete SUBJECT --version 1", "Delete a version"),
+    ("kt perf-test compare BEFORE AFTER --fail-above 1.2", "Fail if a saved result is 20 % worse than another"),
+    ("kt completions bash", "Print the script for bash"),
+    ("kt install-links DIR", "Create kafka-topics.sh and the others in a directory"),
+];
+
+/// The examples of a command such as `context use`, and of those below it.
+pub(super) fn examples(name: &str) -> Vec<Example> {
+    let is_below = |full: &str| {
+        full.strip_prefix(name)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+    };
+    let names_it = |(line, _): &&Example| line.strip_prefix("kt ").is_some_and(is_below);
+    let mut all: Vec<Example> = EXAMPLES.iter().filter(names_it).copied().collect();
+    for tool in multicall::with_tables() {
+        all.extend(
+            tool.examples
+                .iter()
+                .filter(|example| tool.names[0] == name || names_it(example)),
+        );
+    }
+    all
+}
+
+/// When a command exits with 0, and when with 1.
+fn exit_codes(name: &str) -> [&'static str; 2] {
+    match name {
+        "status" => [
+            "Nothing is wrong.",
+            "Something is wrong with the cluster, or it does not answer.",
+        ],
+        "ready" => ["The cluster is up.", "It was not up in time."],
+        "schema check" => ["The schema is compatible.", "It is not, or the check failed."],
+        "perf-test compare" => [
+            "The results were compared.",
+            "One is worse than --fail-above allows, or cannot be read.",
+        ],
+        "broker" | "schema-registry" => ["It was stopped by Ctrl-C or SIGTERM.", "It could not start, or failed."],
+        "dev" => [
+            "The command succeeded. Any other exit code of it is passed on, too.",
+            "The broker could not start.",
+        ],
+        _ => [
+            "Everything succeeded.",
+            "Anything failed, or the command line is invalid. The reason is on stderr.",
+        ],
+    }
+}
+
+fn name_below(parent: &str, command: &Command) -> String {
+    format!("{parent} {}", command.get_name()).trim_start().to_owned()
+}
+
+/// Adds their examples to the help of the commands below `command`, which is called `name`.
+pub(super) fn with_examples(command: Command, name: &str) -> Command {
+    command.mut_subcommands(|below| {
+        let name = name_below(name, &below);
+        let lines = examples(&name)
+            .into_iter()
+            .map(|(line, what)| format!("\n  {what}:\n    $ {line}"));
+        let before = below.get_after_help().map(|text| format!("{text}\n\n"));
+        let help = format!("{}Examples:{}", before.unwrap_or_default(), lines.collect::<String>());
+        with_examples(below.after_long_help(help), &name)
+    })
+}
+
+/// Writes a page for `kt` and for each command.
+pub(super) fn write_pages(dir: &Path) -> io::Result<()> {
+    let mut all = native::command().disable_help_subcommand(true);
+    all.build();
+    write_page(&all, "", dir)
+}
+
+fn write_page(command: &Command, name: &str, dir: &Path) -> io::Result<()> {
+    for below in command.get_subcommands().filter(|below| !below.is_hide_set()) {
+        write_page(below, &name_below(name, below), dir)?;
+    }
+    let mut more = Roff::new();
+    let examples = examples(name);
+    if !examples.is_empty() {
+        more.control("SH", ["EXAMPLES"]);
+    }
+    for (line, what) in examples {
+        more.control("TP", []).text([roman(what)]).text([bold(line)]);
+    }
+    more.control("SH", ["EXIT STATUS"]);
+    for (code, meaning) in ["0", "1"].into_iter().zip(exit_codes(name)) {
+        more.control("TP", []).text([bold(code)]).text([roman(meaning)]);
+    }
+    if !matches!(name, "broker" | "schema-registry" | "dev") {
+        let signals = [roman("Ctrl-C or SIGTERM ended it before it was done.")];
+        more.control("TP", []).text([bold("130, 143")]).text(signals);
+    }
+    // The examples get a section of their own.
+    let man = Man::new(command.clone().after_long_help(None::<&str>));
+    let mut page = Vec::new();
+    man.render(&mut page)?;
+    page.extend_from_slice(more.to_roff().as_bytes());
+    std::fs::write(dir.join(man.get_filename()), page)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+
+    #[test]
+    fn each_of_kts_own_commands_has_an_example() {
+        let all = native::Kt::command();
+        for command in all.get_subcommands().filter(|command| !command.is_hide_set()) {
+            let below = command
+                .get_subcommands()
+                .map(|below| name_below(command.get_name(), below));
+            for name in below.chain([command.get_name().to_owned()]) {
+                assert!(!examples(&name).is_empty(), "{name}");
+            }
+        }
+        assert!(
+            examples("schema")
+                .iter()
+                .all(|(line, _)| line.starts_with("kt schema "))
+        );
+    }
+}

@@ -1,0 +1,197 @@
+//! Sends the records of lines, and reports those that fail.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use kt_client::ApiError;
+use kt_client::produce::{Destination, FailedRecord, OutgoingRecord, Producer};
+use kt_client::props::Properties;
+use kt_formats::text::Block;
+
+use super::parser::Parser;
+use crate::connect::log_producer_error;
+use crate::process::shutdown::{self, ShutdownSignal};
+use crate::records::json_record::JsonRecord;
+use crate::{CliError, CliResult, Ui};
+
+pub(super) struct Sender {
+    pub producer: Producer,
+    props: Properties,
+    topic: String,
+    /// The one for all records, if an option names it.
+    pub partition: Option<i32>,
+    sync: bool,
+    topic_is_known: bool,
+    pub any_failed: bool,
+    pub in_transaction: bool,
+    /// How many lines were read.
+    lines: u64,
+    /// How many records were sent.
+    pub sent: Arc<AtomicU64>,
+    pub stop: Option<ShutdownSignal>,
+    /// Whether an error names the line in plain words. Otherwise it is an exception, like Kafka's.
+    pub reports_line_numbers: bool,
+}
+
+impl Sender {
+    pub fn new(props: &Properties, topic: String, sync: bool) -> CliResult<Self> {
+        let java = |e: ApiError| CliError::failed(e.to_string());
+        Ok(Self {
+            producer: Producer::new(props).map_err(java)?,
+            props: props.clone(),
+            topic,
+            partition: None,
+            sync,
+            topic_is_known: false,
+            any_failed: false,
+            in_transaction: false,
+            lines: 0,
+            sent: Arc::default(),
+            stop: None,
+            reports_line_numbers: false,
+        })
+    }
+
+    /// Prepares for a signal.
+    pub fn report_progress(&self, atomic: bool) {
+        let (sent, acknowledged) = (self.sent.clone(), self.producer.acknowledged());
+        shutdown::watch_backlog(self.producer.backlog());
+        shutdown::report_progress(move || {
+            let (acknowledged, sent) = (acknowledged(), sent.load(Ordering::Relaxed));
+            match atomic {
+                true => format!("the transaction with {acknowledged} records was not committed"),
+                false => format!(
+                    "the cluster has acknowledged {acknowledged} of {} records",
+                    sent.max(acknowledged)
+                ),
+            }
+        });
+    }
+
+    fn is_interrupted(&self) -> bool {
+        self.stop.as_ref().is_some_and(ShutdownSignal::is_requested)
+    }
+
+    pub async fn send_lines(&mut self, ui: &mut Ui, block: &Block, parser: &mut Parser) -> CliResult {
+        let mut lines = block.lines();
+        // The first record finds the topic.
+        while !(self.topic_is_known && !self.sync && parser.is_plain()) {
+            let Some(line) = lines.next().filter(|_| !self.is_interrupted()) else {
+                return self.report_failures(ui);
+            };
+            self.lines += 1;
+            if let Some(record) = parser.read(line).map_err(|e| self.bad_line(&e))? {
+                self.send(ui, &record).await?;
+                self.sent.fetch_add(1, Ordering::Relaxed);
+            }
+        }
+        let mut records = Vec::with_capacity(lines.len());
+        let end = parser.split_all(lines, &mut records);
+        let sent = (self.producer).send_all(&self.topic, self.partition, &records, &|| self.is_interrupted());
+        self.sent.fetch_add(sent as u64, Ordering::Relaxed);
+        self.lines += records.len() as u64 + u64::from(end.is_err());
+        end.map_err(|e| self.bad_line(&e))?;
+        self.report_failures(ui)
+    }
+
+    fn bad_line(&self, why: &str) -> CliError {
+        CliError::failed(match self.reports_line_numbers {
+            true => format!("line {}: {}", self.lines, why.replace("line 1 column", "column")),
+            false => format!("org.apache.kafka.common.KafkaException: {why}"),
+        })
+    }
+
+    async fn send(&mut self, ui: &mut Ui, JsonRecord { record, headers }: &JsonRecord) -> CliResult {
+        if !self.in_transaction && self.props.contains_key("transactional.id") {
+            // Like Kafka's tool, which never begins a transaction.
+            return Err(CliError::failed(format!(
+                "java.lang.IllegalStateException: Cannot add partition {}-{} to transaction before completing a call to \
+                 initTransactions",
+                self.topic,
+                record.partition.unwrap_or(0)
+            )));
+        }
+        if !self.topic_is_known {
+            let destination = Destination::find(&self.props, &self.topic).await;
+            if let (Some(partition), Ok(found)) = (self.partition, &destination)
+                && usize::try_from(partition).is_ok_and(|n| n >= found.partitions())
+            {
+                let (topic, last) = (&self.topic, found.partitions().saturating_sub(1));
+                return Err(CliError::failed(format!(
+                    "there is no partition {partition} in topic '{topic}'; the last one is {last}"
+                )));
+            }
+            if let Err(error) = destination.map(|found| self.producer.fit_batches(found)) {
+                let failed = FailedRecord {
+                    topic: self.topic.clone(),
+                    key_len: record.key.as_ref().map(Vec::len),
+                    value_len: record.value.as_ref().map(Vec::len),
+                    error,
+                };
+                return self.report(ui, &failed);
+            }
+            self.topic_is_known = true;
+        }
+        let outgoing = OutgoingRecord {
+            topic: &self.topic,
+            partition: record.partition,
+            key: record.key.as_deref(),
+            value: record.value.as_deref(),
+            headers: &[],
+            timestamp: record.timestamp,
+        };
+        self.producer.send_with_headers(outgoing, headers);
+        if self.sync {
+            self.producer.flush();
+            self.report_failures(ui)?;
+        }
+        Ok(())
+    }
+
+    pub fn report_failures(&mut self, ui: &mut Ui) -> CliResult {
+        for failed in self.producer.take_failed() {
+            self.report(ui, &failed)?;
+        }
+        Ok(())
+    }
+
+    /// Reports a failed record. With `--sync` it ends the command, otherwise it is only logged.
+    fn report(&mut self, ui: &mut Ui, failed: &FailedRecord) -> CliResult {
+        self.any_failed = true;
+        if self.is_interrupted() {
+            // The summary counts them.
+            return Ok(());
+        }
+        if self.sync {
+            log_producer_error(ui, &self.props, &failed.topic, &failed.error)?;
+            return Err(CliError::failed(format!(
+                "java.util.concurrent.ExecutionException: {}",
+                failed.error
+            )));
+        }
+        let size = |n: Option<usize>| n.map_or("null".to_string(), |n| format!("{n} bytes"));
+        let text = format!(
+            "Error when sending message to topic {} with key: {}, value: {} with error:",
+            failed.topic,
+            size(failed.key_len),
+            size(failed.value_len)
+        );
+        ui.log_again(
+            &text,
+            "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback",
+        )?;
+        ui.print_err(&ui.worded(
+            failed.error.to_string(),
+            format!("a record was not sent: {}", failed.error.text()),
+        ))
+    }
+
+    /// Sends all buffered records and logs those that fail.
+    pub fn finish(&mut self, ui: &mut Ui) -> CliResult {
+        self.producer.flush();
+        let sync = std::mem::replace(&mut self.sync, false);
+        let result = self.report_failures(ui);
+        self.sync = sync;
+        result
+    }
+}
