@@ -49,9 +49,9 @@ golden-record PICK='':
 golden-replay PICK='' CORNER='kt_on_kt_broker':
     KT_GOLDEN='{{PICK}}' cargo test --test it golden::{{CORNER}} -- --nocapture
 
-# Compare kt with Apache Kafka: prints a table and writes target/bench.json. Needs Java and Maven for Kafka.
+# Compare kt with Apache Kafka and kcat: prints tables and writes target/bench*.json. Needs Java and Maven.
 bench:
-    cargo bench --bench ratios
+    cargo bench --bench ratios --bench console --bench control
 
 # Measure many connections, topics, partitions and groups on one broker: a table and target/bench-crowd.json.
 bench-crowd:

@@ -19,6 +19,7 @@ use kt_formats::wire::messages::{
 use kt_formats::wire::protocol::StrBytes;
 use serde_json::json;
 use support::kafka::{self, Kafka};
+use support::usage::Cost;
 use support::wire::Wire;
 
 // Shared with the integration tests, which use more of it.
@@ -37,12 +38,6 @@ const CREATION_LIMIT: Duration = Duration::from_secs(120);
 struct Task<'a> {
     script: &'static str,
     args: Vec<&'a str>,
-}
-
-struct Cost {
-    seconds: f64,
-    peak_mib: f64,
-    lines: usize,
 }
 
 fn text(text: String) -> StrBytes {
@@ -133,28 +128,13 @@ fn commit_offsets(bootstrap: &str, topics: usize, groups: usize) {
 }
 
 /// Runs a command with its output redirected to a file.
-#[allow(clippy::zombie_processes)] // wait4 reaps the child
-fn run(mut command: Command, out: &Path) -> Cost {
+fn run(mut command: Command, out: &Path) -> (Cost, usize) {
     let file = File::create(out).expect("a file in a fresh folder");
-    command.stdin(Stdio::null()).stdout(file).stderr(Stdio::null());
-    let start = Instant::now();
-    let child = command.spawn().unwrap_or_else(|e| panic!("{command:?}: {e}"));
-    let pid = i32::try_from(child.id()).expect("a pid fits i32");
-    let mut status = 0;
-    // SAFETY: All zeros is a valid value of this plain struct. Nothing else waits for the child.
-    let usage = unsafe {
-        let mut usage: libc::rusage = std::mem::zeroed();
-        assert_eq!(libc::wait4(pid, &raw mut status, 0, &raw mut usage), pid);
-        usage
-    };
-    let seconds = start.elapsed().as_secs_f64();
-    assert_eq!(status, 0, "{command:?}");
-    let lines = BufReader::new(File::open(out).expect("the output")).lines().count();
-    Cost {
-        seconds,
-        peak_mib: usage.ru_maxrss as f64 / 1024.0,
-        lines,
-    }
+    let cost = Cost::of(command.stdin(Stdio::null()).stdout(file).stderr(Stdio::null()), drop);
+    (
+        cost,
+        BufReader::new(File::open(out).expect("the output")).lines().count(),
+    )
 }
 
 fn kafka_command(task: &Task<'_>) -> Command {
@@ -230,8 +210,8 @@ fn main() {
     let servers = cluster.brokers.join(",");
     let mut rows = Vec::new();
     println!(
-        "{:52} {:>9} {:>9} {:>8} {:>9} {:>9} {:>8}",
-        "", "kt, s", "Kafka, s", "ratio", "kt, MiB", "Kafka, MiB", "lines"
+        "{:52} {:>9} {:>9} {:>9} {:>8} {:>9} {:>9} {:>8}",
+        "", "kt, s", "its CPU", "Kafka, s", "ratio", "kt, MiB", "Kafka, MiB", "lines"
     );
     for task in tasks(&servers, moves.to_str().expect("a temp dir in UTF-8")) {
         let name = [&[task.script.trim_end_matches(".sh")], &task.args[2..]].concat();
@@ -241,17 +221,19 @@ fn main() {
             .copied()
             .collect::<Vec<_>>()
             .join(" ");
-        let kafka = run(kafka_command(&task), &work.path().join("kafka"));
-        let kt = run(kt_command(&task), &work.path().join("kt"));
-        assert_eq!(kt.lines, kafka.lines, "{name}");
+        // The brokers compile their code during the first run.
+        run(kt_command(&task), &work.path().join("kt"));
+        let (kafka, their_lines) = run(kafka_command(&task), &work.path().join("kafka"));
+        let (kt, lines) = run(kt_command(&task), &work.path().join("kt"));
+        assert_eq!(lines, their_lines, "{name}");
         let ratio = kafka.seconds / kt.seconds;
         println!(
-            "{name:52} {:>9.2} {:>9.2} {ratio:>7.1}x {:>9.0} {:>9.0} {:>8}",
-            kt.seconds, kafka.seconds, kt.peak_mib, kafka.peak_mib, kt.lines
+            "{name:52} {:>9.2} {:>9.2} {:>9.2} {ratio:>7.1}x {:>9.0} {:>9.0} {lines:>8}",
+            kt.seconds, kt.cpu_seconds, kafka.seconds, kt.peak_mib, kafka.peak_mib
         );
         rows.push(json!({
             "what": name, "kt_seconds": kt.seconds, "kafka_seconds": kafka.seconds, "ratio": ratio,
-            "kt_peak_mib": kt.peak_mib, "kafka_peak_mib": kafka.peak_mib, "lines": kt.lines,
+            "kt_peak_mib": kt.peak_mib, "kafka_peak_mib": kafka.peak_mib, "kt_cpu_seconds": kt.cpu_seconds, "lines": lines,
         }));
     }
     let path = support::root().join("target/bench-control.json");

@@ -111,8 +111,16 @@ fn partitions(bootstrap: &str, count: usize) -> Vec<(&'static str, &'static str,
     let names: Vec<String> = (0..count / PARTITIONS_OF_A_TOPIC)
         .map(|n| format!("wide-{count}-{n}"))
         .collect();
-    let topics = names.iter().map(|n| (n.clone(), PARTITIONS_OF_A_TOPIC)).collect();
-    let mut figures = vec![("partitions created", "s", seconds(|| create(bootstrap, topics)))];
+    // Kafka refuses a request that writes more than 10,000 records of metadata.
+    let create_all = || {
+        for half in names.chunks(names.len().div_ceil(2)) {
+            create(
+                bootstrap,
+                half.iter().map(|n| (n.clone(), PARTITIONS_OF_A_TOPIC)).collect(),
+            );
+        }
+    };
+    let mut figures = vec![("partitions created", "s", seconds(create_all))];
     let mut wire = Wire::connect_for(bootstrap, LIMIT);
     let topics = names
         .iter()
