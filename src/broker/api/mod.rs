@@ -128,9 +128,11 @@ pub struct Api {
 }
 
 impl Api {
-    /// The versions to support: fewer, or none, if the broker pretends to be an older release.
+    /// The versions to support: fewer, or none, if the broker pretends to be an older release. It does not pretend
+    /// to other nodes, whose requests have fields of the latest versions.
     fn versions_of(&self, cx: &RequestContext) -> Option<VersionRange> {
-        match cx.node.as_version().filter(|_| !cx.connection.is_controller) {
+        let is_client = || !cx.connection.is_controller && !cx.client_id().starts_with(crate::link::NODE_CLIENT_ID);
+        match cx.node.as_version().filter(|_| is_client()) {
             None => Some(self.versions),
             Some(release) => release.versions(self.key, self.versions),
         }
