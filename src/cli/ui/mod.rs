@@ -6,6 +6,7 @@
 pub mod error;
 mod jq;
 pub mod layout;
+pub mod live;
 pub(crate) mod pager;
 pub mod progress;
 pub mod tabbed;

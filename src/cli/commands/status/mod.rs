@@ -1,22 +1,22 @@
 //! `kt status`: what is wrong with a cluster, and what to do next. The first command in an incident.
 
 mod report;
+mod screen;
 
 use std::time::Duration;
 
 use crate::args::time::parse_duration;
 use crate::connect::{Access, ServerArgs, patience};
-use crate::ui::Format;
-use crate::ui::OutputArgs;
+use crate::ui::{Format, OutputArgs, live};
 use crate::{CliError, CliResult, Ui};
-use kt_ops::status;
+use kt_ops::status::{self, Status};
 pub use report::STATUS;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
     #[command(flatten)]
     server: ServerArgs,
-    /// Print the status again at this interval, until interrupted.
+    /// Ask again at this interval. On a terminal, this is a live screen; q ends it.
     #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "2s", value_parser = parse_duration)]
     watch: Option<Duration>,
     #[command(flatten)]
@@ -34,18 +34,24 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     }
     let target = args.server.choose(ui)?.open(ui, Access::Read)?;
     let admin = target.admin(ui).await?;
-    loop {
-        let asked = status::status(&admin, patience::given(&ui.common)?);
-        let status = status::Status {
+    let limit = patience::given(&ui.common)?;
+    let ask = async || {
+        Ok(Status {
             servers: target.bootstrap_servers().to_owned(),
             chosen_by: target.source().to_string(),
-            ..ui.waiting("asking the brokers", asked).await?
-        };
+            ..status::status(&admin, limit).await?
+        })
+    };
+    if let Some(interval) = args
+        .watch
+        .filter(|_| ui.out_is_terminal() && ui.format() == Format::Table)
+    {
+        let screen = screen::Screen::new(ui.out_has_colour());
+        return live::watch(ui, screen, interval, ask).await;
+    }
+    loop {
+        let status = ui.waiting("asking the brokers", ask()).await?;
         let problems = report::problems(&status);
-        if args.watch.is_some() && ui.out_is_terminal() {
-            // Move to the top left and clear the screen.
-            ui.write_styled("\x1b[H\x1b[2J")?;
-        }
         report::print(ui, &status, &problems)?;
         let Some(interval) = args.watch else {
             return match problems.is_empty() {

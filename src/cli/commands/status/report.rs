@@ -1,5 +1,7 @@
 //! What `kt status` says about a cluster.
 
+use std::io::{self, Write};
+
 use serde_json::json;
 
 use crate::args::time::short_duration;
@@ -141,63 +143,63 @@ pub fn print(ui: &mut Ui, status: &Status, problems: &[Problem]) -> CliResult {
             Ok(writeln!(ui.out())?)
         }
         Format::Jsonl => Ok(writeln!(ui.out(), "{}", as_json(status, problems))?),
-        _ => print_text(ui, status, problems),
+        _ => Ok(write_text(ui.out(), status, problems)?),
     }
 }
 
-fn print_text(ui: &mut Ui, s: &Status, problems: &[Problem]) -> CliResult {
+pub fn write_text(out: &mut dyn Write, s: &Status, problems: &[Problem]) -> io::Result<()> {
     let cluster = s.cluster_id.as_deref().unwrap_or("unknown");
     writeln!(
-        ui.out(),
+        out,
         "Cluster {cluster}: {}, {}, {}, {}",
         count(s.brokers.len(), "broker"),
         count(s.topics, "topic"),
         count(s.partitions, "partition"),
         count(s.groups.len(), "consumer group"),
     )?;
-    writeln!(ui.out(), "Servers {}, from {}", s.servers, s.chosen_by)?;
+    writeln!(out, "Servers {}, from {}", s.servers, s.chosen_by)?;
     if !s.moving.is_empty() {
         writeln!(
-            ui.out(),
+            out,
             "{} moving: {}",
             count(s.moving.len(), "partition"),
             brief(&s.moving)
         )?;
     }
     if problems.is_empty() {
-        writeln!(ui.out(), "\nAll is well.")?;
+        writeln!(out, "\nAll is well.")?;
     }
     for problem in problems {
-        writeln!(ui.out(), "\n! {}\n  {}", problem.what, problem.next)?;
+        writeln!(out, "\n! {}\n  {}", problem.what, problem.next)?;
     }
     let behind: Vec<_> = s.groups.iter().filter(|g| g.lag > 0).take(MAX_ITEMS).collect();
     if !behind.is_empty() {
-        writeln!(ui.out(), "\nGroups furthest behind")?;
+        writeln!(out, "\nGroups furthest behind")?;
     }
     for g in behind {
         let age = g
             .lag_ms
             .map_or_else(String::new, |ms| format!(", oldest from {} ago", short_duration(ms)));
         writeln!(
-            ui.out(),
+            out,
             "  {} ({}): {} unread{age}",
             kt_formats::printable::line(&g.group),
             g.state,
             count_records(g.lag)
         )?;
     }
-    writeln!(ui.out(), "\nFullest disks")?;
+    writeln!(out, "\nFullest disks")?;
     for disk in s.disks.all.iter().take(MAX_ITEMS) {
-        writeln!(ui.out(), "  {}", disk_text(disk))?;
+        writeln!(out, "  {}", disk_text(disk))?;
     }
     if let Some(e) = &s.disks.error {
-        writeln!(ui.out(), "  not known: {}", waits::obstacle(e))?;
+        writeln!(out, "  not known: {}", waits::obstacle(e))?;
     }
     if !s.disks.topic_sizes.is_empty() {
-        writeln!(ui.out(), "\nLargest topics")?;
+        writeln!(out, "\nLargest topics")?;
     }
     for (topic, bytes) in s.disks.topic_sizes.iter().take(MAX_ITEMS) {
-        writeln!(ui.out(), "  {topic}: {}", indicatif::BinaryBytes(bytes.unsigned_abs()))?;
+        writeln!(out, "  {topic}: {}", indicatif::BinaryBytes(bytes.unsigned_abs()))?;
     }
     Ok(())
 }
