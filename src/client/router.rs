@@ -158,6 +158,15 @@ impl Router {
         }
     }
 
+    /// Returns a router for requests that only validate. It neither refuses nor counts them as changes.
+    pub(crate) fn validating(self) -> Self {
+        Self {
+            is_read_only: false,
+            changes: Arc::default(),
+            ..self
+        }
+    }
+
     /// Returns a router whose calls end with their first failure.
     pub(crate) fn once(&self) -> Self {
         Self {

@@ -1,11 +1,14 @@
 //! What `kt` can do with a cluster, without a terminal or a command line. Commands parse, call this, and print.
 #![warn(unused_crate_dependencies)]
 
+pub mod apply;
 pub mod groups;
 pub mod health;
+pub mod journal;
 pub mod jq;
 pub mod lag;
 pub mod patience;
 pub mod plan;
+pub mod reassign;
 pub mod records;
 pub mod status;

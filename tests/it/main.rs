@@ -3,9 +3,11 @@
 //! `support` starts and stops brokers, tools and clusters. `golden` runs the recorded scenarios of tests/golden. The
 //! other tests are grouped by subject: `cli` (the tools), `every_tool` (what all of them must do, on sick clusters too),
 //! `older` (the tools on older releases), `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas),
-//! `settings` (client properties), `ops` (the library under the commands), `interop` (other clients) and `manual` (the examples of the docs).
+//! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `interop`
+//! (other clients) and `manual` (the examples of the docs).
 
 mod api;
+mod changes;
 mod cli;
 mod cluster;
 mod every_tool;
@@ -21,3 +23,10 @@ mod records;
 mod registry;
 mod settings;
 mod support;
+
+/// Keeps the changes of all tests out of the user's journal.
+#[ctor::ctor]
+fn use_a_journal_of_their_own() {
+    // SAFETY: this runs before `main`, so there is no other thread.
+    unsafe { std::env::set_var("KT_JOURNAL", concat!(env!("CARGO_TARGET_TMPDIR"), "/journal")) };
+}

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use super::argparse::Command;
-use super::opts::{Arity, COMMON, Opt};
+use super::opts::{Arity, Opt, with_common};
 use crate::dispatch::tool::Grammar;
 use crate::{Invocation, Tool};
 
@@ -97,11 +97,7 @@ fn option_tables<'o>(
         if has_script_opts {
             writeln!(out)?;
         }
-        table(
-            out,
-            "kt extensions",
-            &rows(extensions.into_iter().chain(COMMON).collect()),
-        )?;
+        table(out, "kt extensions", &rows(with_common(extensions)))?;
     }
     Ok(())
 }

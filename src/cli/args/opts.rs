@@ -170,7 +170,19 @@ pub const WAIT: &Opt = &Opt::value("wait", "DURATION")
 pub const JQ: &Opt = &Opt::value("jq", "EXPRESSION")
     .extension()
     .help("Pass the JSON output through an expression in jq's language. Strings are printed without quotes.");
+/// Of the tools that change a cluster, and lack one of Kafka's.
+pub const DRY_RUN: &Opt = &Opt::flag("dry-run")
+    .extension()
+    .help("Show what would change, and change nothing.");
 pub const COMMON: &[Opt] = &[*OUTPUT, *JQ, *CONTEXT, *YES, *WAIT, *NO_PAGER];
+
+/// A tool's options, and the common ones that it does not replace.
+pub fn with_common<'a>(own: impl IntoIterator<Item = &'a Opt>) -> Vec<&'a Opt> {
+    let mut all = Vec::from_iter(own);
+    let common = Vec::from_iter(COMMON.iter().filter(|common| !all.contains(common)));
+    all.extend(common);
+    all
+}
 
 /// How `kt TOOL` asks for an action if none, or more than one, is given.
 pub fn choose_one(actions: &[&Opt]) -> String {
@@ -366,6 +378,11 @@ impl Parsed {
     /// Whether an option that Kafka's script requires is missing. `kt TOOL` needs none to choose a cluster.
     pub fn lacks(&self, opt: &Opt) -> bool {
         !(self.has(opt) || self.finds_cluster && CONNECTION.contains(&opt))
+    }
+
+    /// Whether the option was given to a script, which may allow it with fewer actions than `kt TOOL` does.
+    pub fn has_as_script(&self, opt: &Opt) -> bool {
+        self.has(opt) && !self.finds_cluster
     }
 
     /// Whether the option was given with a value.

@@ -1,12 +1,17 @@
 //! `kt`'s own commands, which clap parses.
 
+pub mod apply;
+pub mod batch;
 pub mod broker;
 pub mod broker_ctl;
 pub mod consume;
 pub mod container;
 pub mod context;
 pub mod dev;
+pub mod export;
 pub mod install_links;
+pub mod log;
+pub mod plan_moves;
 pub mod produce;
 pub mod ready;
 #[cfg(feature = "schemas")]
@@ -15,3 +20,4 @@ pub mod schema;
 pub mod schema_registry;
 pub mod status;
 pub mod tour;
+pub mod undo;

@@ -12,6 +12,7 @@ use kt_client::probe::Servers;
 use kt_client::props::Properties;
 use kt_client::reach::Observer;
 use kt_client::{ApiError, Bootstrap, ConnectConfig, java_class};
+use kt_ops::journal::Origin;
 
 /// The server that `kt TOOL` connects to by default.
 pub const DEFAULT_BOOTSTRAP_SERVER: &str = "localhost:9092";
@@ -53,6 +54,9 @@ pub struct Choice {
     unidentified_context: Option<String>,
     /// Whether the command has its own rules for how long it waits.
     waits_by_itself: bool,
+    /// Where its properties come from, for the journal.
+    context: Option<String>,
+    config_file: Option<String>,
 }
 
 impl Choice {
@@ -63,7 +67,19 @@ impl Choice {
     /// # Errors
     /// The properties file cannot be read, or the context does not exist.
     pub fn new(ui: &Ui, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        Self::with_context(ui.invocation, ui.common.value(opts::CONTEXT)?, given)
+        Self::in_context(ui, ui.common.value(opts::CONTEXT)?, given)
+    }
+
+    /// Like [`Choice::new`], with the value of `--context`. In a batch, its options stand in for missing ones.
+    pub(crate) fn in_context<'a>(
+        ui: &'a Ui,
+        mut name: Option<&'a str>,
+        mut given: ConnectionOptions<'a>,
+    ) -> CliResult<Self> {
+        if let Some(pool) = &ui.clusters.pool {
+            pool.options.fill_in(&mut name, &mut given);
+        }
+        Self::with_context(ui.invocation, name, given)
     }
 
     /// Like [`Choice::new`], with the value of `--context`.
@@ -92,6 +108,7 @@ impl Choice {
             false => None,
         };
 
+        let context_name = context.as_ref().map(|(name, _)| name.clone());
         let (mut props, mut unidentified_context) = (Properties::new(), None);
         if let Some((name, context)) = context {
             props = context.client_properties()?;
@@ -120,6 +137,8 @@ impl Choice {
             source,
             unidentified_context,
             waits_by_itself: false,
+            context: context_name,
+            config_file: given.config_file.map(str::to_owned),
         })
     }
 
@@ -146,14 +165,14 @@ impl Choice {
     ///
     /// # Errors
     /// The command would change a protected cluster, and `--yes` is missing.
-    pub fn open(self, ui: &Ui, access: Access) -> CliResult<Target> {
+    pub fn open(mut self, ui: &Ui, access: Access) -> CliResult<Target> {
         java_class::left_out(self.props())
             .iter()
             .try_for_each(|line| ui.warn(line))?;
         if ui.invocation == Invocation::Kt {
             let limit = patience::limit(&ui.common, self.props())?;
             let limit = (!self.waits_by_itself).then_some(limit);
-            ui.clusters.add(self.props().observer(), limit);
+            ui.clusters.add(&mut self.connect, limit);
             shutdown::report_progress(|| "nothing was changed".to_owned());
             shutdown::catch_if_interruptible()?;
             if access == Access::Change && !ui.common.has(opts::YES) {
@@ -163,7 +182,27 @@ impl Choice {
                 shutdown::report_progress(|| "a part of the work may be done".to_owned());
             }
         }
-        Ok(self.into_target(ui.invocation, access))
+        let gate = match (ui.invocation, access) {
+            (Invocation::Kt, Access::Change) => ui.changes.gate(self.origin()),
+            _ => ui.changes.rehearsal(),
+        };
+        Ok(Target {
+            gate,
+            pool: ui.clusters.pool.clone(),
+            ..self.into_target(ui.invocation, access)
+        })
+    }
+
+    fn origin(&self) -> Origin {
+        Origin {
+            servers: self.bootstrap_servers().to_owned(),
+            context: self.context.clone(),
+            command_config: self
+                .config_file
+                .as_ref()
+                .and_then(|file| std::path::absolute(file).ok()),
+            ..Origin::default()
+        }
     }
 
     pub(super) fn into_target(self, invocation: Invocation, access: Access) -> Target {
@@ -173,6 +212,8 @@ impl Choice {
             unidentified_context: self.unidentified_context,
             invocation,
             access,
+            gate: None,
+            pool: None,
         }
     }
 

@@ -8,7 +8,7 @@ use crate::{CliResult, Invocation, Ui};
 fn unprotected(ui: &Ui, choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {
     if let (Invocation::Kt, Some(options)) = (ui.invocation, wait_in) {
         let limit = patience::limit(options, choice.props())?;
-        ui.clusters.add(choice.props().observer(), Some(limit));
+        ui.clusters.add(&mut choice.connect_config().clone(), Some(limit));
     }
     Ok(choice.into_target(ui.invocation, Access::Change))
 }

@@ -4,6 +4,7 @@
 //! [`Target`] that clients connect to. `--context`, `--yes` and `--wait` are read here, from [`Ui::common`], so no
 //! command has to know them.
 
+pub mod changes;
 mod choice;
 mod client_log;
 pub mod contexts_file;
@@ -13,6 +14,7 @@ pub mod patience;
 pub mod properties_file;
 pub mod protection;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::ui::count;
@@ -23,6 +25,8 @@ use kt_client::admin::Admin;
 use kt_client::changes::Changes;
 use kt_client::props::Properties;
 use kt_client::{AdminError, Bootstrap, ConnectConfig};
+use kt_ops::plan::Gate;
+use opened::Pool;
 
 pub use choice::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, Choice, DEFAULT_BOOTSTRAP_SERVER, Source};
 pub use client_log::{
@@ -63,6 +67,9 @@ pub struct Target {
     unidentified_context: Option<String>,
     invocation: Invocation,
     access: Access,
+    gate: Option<Arc<Gate>>,
+    /// The clients that the commands of a batch share.
+    pool: Option<Arc<Pool>>,
 }
 
 /// A tool's connection options. Each tool sets those it has.
@@ -94,7 +101,7 @@ impl<'a> ConnectionOptions<'a> {
 }
 
 /// The connection options of `kt`'s own commands.
-#[derive(Debug, clap::Args)]
+#[derive(Clone, Debug, clap::Args)]
 pub struct ServerArgs {
     /// Brokers to connect to, HOST:PORT, comma-separated.
     #[arg(long, value_name = "SERVERS")]
@@ -126,6 +133,7 @@ impl ServerArgs {
     pub fn choose(&self, ui: &mut Ui) -> CliResult<Choice> {
         for (option, value) in [(opts::CONTEXT, &self.context), (opts::WAIT, &self.wait)] {
             if value.is_some() {
+                ui.common.remove(option);
                 ui.common.set(option, value.clone());
             }
         }
@@ -133,6 +141,38 @@ impl ServerArgs {
             ui.common.set(opts::YES, None);
         }
         Choice::new(ui, self.given())
+    }
+
+    /// Takes the place of a journal's entry, unless the command line names a cluster.
+    pub(crate) fn default_to(&mut self, origin: &kt_ops::journal::Origin) {
+        if !self.is_given() {
+            self.context.clone_from(&origin.context);
+            self.bootstrap_server = Some(origin.servers.clone());
+            self.command_config = origin.command_config.as_ref().map(|path| path.display().to_string());
+        }
+    }
+
+    pub(crate) fn has_yes(&self) -> bool {
+        self.yes
+    }
+
+    /// Lets these stand in for the options that a command of a batch lacks.
+    pub(crate) fn fill_in<'a>(&'a self, context: &mut Option<&'a str>, given: &mut ConnectionOptions<'a>) {
+        // A login must not go to another cluster.
+        if context.is_none() && given.servers.is_none() && given.controllers.is_none() {
+            (*context, given.servers) = (self.context.as_deref(), self.bootstrap_server.as_deref());
+            given.config_file = given.config_file.or(self.command_config.as_deref());
+        }
+    }
+
+    /// The common options that a command of a batch starts with.
+    pub(crate) fn hand_down(&self, words: &[String], common: &mut Parsed) {
+        if self.yes {
+            common.set(opts::YES, None);
+        }
+        if self.wait.is_some() && !words.iter().any(|word| word.starts_with("--wait")) {
+            common.set(opts::WAIT, self.wait.clone());
+        }
     }
 
     fn given(&self) -> ConnectionOptions<'_> {
@@ -190,7 +230,13 @@ impl Target {
     /// # Errors
     /// The properties are invalid.
     pub async fn admin_without_warnings(&self) -> Result<Admin, AdminError> {
-        let admin = Admin::connect(&self.connect).await?;
+        let mut admin = match &self.pool {
+            Some(pool) => pool.admin(&self.connect).await?,
+            None => Admin::connect(&self.connect).await?,
+        };
+        if let Some(gate) = &self.gate {
+            admin = gate.guard(&admin);
+        }
         if let Some(context) = &self.unidentified_context
             && let Some(id) = &admin.cluster().await?.cluster_id
         {

@@ -8,7 +8,7 @@ use clap::{Arg, ArgAction, Command};
 use super::tool::Tool;
 use super::{completions, manual, reference};
 use crate::args::help::plain_value_name;
-use crate::args::opts::{Arity, COMMON, Opt};
+use crate::args::opts::{Arity, Opt, with_common};
 use crate::{CliError, CliResult};
 
 /// Adds a script to the clap command, for completions and man pages. `perf-test producer` becomes a subcommand of
@@ -59,7 +59,7 @@ fn tool_command(tool: &'static Tool, name: &'static str) -> Command {
 }
 
 fn add_options(mut c: Command, opts: impl Iterator<Item = &'static Opt>) -> Command {
-    for o in opts.chain(COMMON) {
+    for o in with_common(opts) {
         let mut arg = Arg::new(o.name).long(o.name).help(o.help).hide(o.deprecated);
         if let Some(s) = o.short {
             arg = arg.short(s);

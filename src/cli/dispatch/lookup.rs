@@ -42,8 +42,17 @@ pub fn find(words: &[String]) -> CliResult<Command> {
         }
         _ => {}
     }
-    if let Some((tool, used)) = tool(&words) {
-        return Ok(Command::Tool(tool, words[used..].to_vec()));
+    if let Some((found, used)) = tool(&words) {
+        // Options may come between the words of a name: `reassign-partitions --context prod plan`.
+        let reordered = [&words[..used], &options_last(&words[used..])].concat();
+        return Ok(match tool(&reordered) {
+            Some((longer, more)) if more > used => Command::Tool(longer, reordered[more..].to_vec()),
+            _ => Command::Tool(found, words[used..].to_vec()),
+        });
+    }
+    // This was short for `log-dirs` before there was a journal.
+    if first == "log" && words.iter().any(|word| word.trim_start_matches('-') == "describe") {
+        return find(&[&["log-dirs".to_owned()], &words[1..]].concat());
     }
     if native::is_command(first) {
         return Ok(Command::Native(words));
@@ -117,7 +126,8 @@ fn expand_abbreviation(word: &str, natives: &clap::Command) -> CliResult<String>
         .map(|c| c.get_name().to_owned())
         .chain(TOOLS.iter().map(|t| t.names[0].to_owned()))
         .collect();
-    let begins: Vec<&String> = names.iter().filter(|n| n.starts_with(word)).collect();
+    // `kt lo` stays `kt log-dirs`.
+    let begins: Vec<&String> = names.iter().filter(|n| n.starts_with(word) && *n != "log").collect();
     match begins.as_slice() {
         [one] => Ok((*one).clone()),
         [] => {

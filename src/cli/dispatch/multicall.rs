@@ -99,14 +99,24 @@ fn run(argv: &[OsString]) -> u8 {
         }
         None => {
             let mut ui = Ui::stdio(Invocation::Kt);
-            let (tool, end) = run_command(&mut ui, words.get(1..).unwrap_or_default());
-            (Invocation::Kt, conclude(&mut ui, tool, end))
+            let end = run_line(&mut ui, words.get(1..).unwrap_or_default());
+            for entry in ui.changes.close().into_iter().filter(|_| ui.err_is_terminal()) {
+                crate::ui::progress::tell(&format!("noted as change {entry}; see 'kt log {entry}' and 'kt undo'"));
+            }
+            (Invocation::Kt, end)
         }
     };
     match result {
         Ok(()) => 0,
         Err(e) => e.exit_code(invocation),
     }
+}
+
+/// Runs the command that the words after `kt` name, and prints its error.
+pub(crate) fn run_line(ui: &mut Ui, words: &[String]) -> CliResult {
+    let (tool, end) = run_command(ui, words);
+    let end = ui.end_rehearsal(end);
+    conclude(ui, tool, end)
 }
 
 /// Runs the command that the words after `kt` name. Also returns the tool, for the end of an error message.
@@ -173,7 +183,11 @@ fn report_gaps(ui: &mut Ui, mut end: CliResult) -> CliResult {
 }
 
 /// The commands that have a table of options like the scripts, but are none.
-pub static SHORT_FORMS: &[&Tool] = &[&commands::consume::TOOL, &commands::produce::TOOL];
+pub static SHORT_FORMS: &[&Tool] = &[
+    &commands::consume::TOOL,
+    &commands::produce::TOOL,
+    &commands::plan_moves::TOOL,
+];
 
 /// What `kt` runs by a table of options.
 pub(super) fn with_tables() -> impl Iterator<Item = &'static Tool> {
@@ -241,6 +255,15 @@ fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
         }
     };
     apply_jq(ui, tool, &options, &mut words)?;
+    let verb = tool.verbs.iter().find(|verb| options.has(verb)).map(|verb| verb.name);
+    let verb = verb.or_else(|| {
+        tool.commands
+            .iter()
+            .map(|c| c.name)
+            .find(|name| words.iter().any(|word| word == name))
+    });
+    ui.changes
+        .name_command(Vec::from_iter([tool.names[0]].into_iter().chain(verb)).join(" "));
     if cfg!(debug_assertions) && tool.names[0].starts_with("perf-test ") {
         ui.print_err(scripts::perf_test::DEBUG_BUILD)?;
     }

@@ -6,14 +6,16 @@ use clap::{CommandFactory, Parser, Subcommand};
 
 use super::tool::Purpose;
 use super::{completions, generate, manual, multicall};
-use crate::commands::{broker, broker_ctl, container, context, dev, install_links, ready, status, tour};
+use crate::commands::{
+    apply, batch, broker, broker_ctl, container, context, dev, export, install_links, log, ready, status, tour, undo,
+};
 #[cfg(feature = "schemas")]
 use crate::commands::{schema, schema_registry};
 use crate::process::runtime;
 use crate::process::shutdown::interruptible;
 use crate::scripts::perf_test;
-use crate::ui::OutputArgs;
 use crate::ui::table::Shape;
+use crate::ui::{OutputArgs, edits};
 use crate::{CliError, CliResult, Invocation, Ui};
 
 /// Apache Kafka's command-line tools in one binary, with an embedded Kafka broker.
@@ -58,6 +60,27 @@ enum Native {
     Tour(tour::Args),
     /// See what is wrong with a cluster, and what to do next
     Status(status::Args),
+    /// Make a cluster match files of topics, users and schemas
+    ///
+    /// It reads Strimzi's KafkaTopic and KafkaUser, and the files of Jikkou and topicctl. It prints only what really
+    /// changes, and asks the cluster whether it would accept all of that before it changes anything.
+    Apply(apply::Args),
+    /// Write topics, users and schemas as files for kt apply
+    Export(export::Args),
+    /// Run the commands in a file over one set of connections
+    ///
+    /// Each line is a command, with or without 'kt', quoted as in a shell. The first one that fails ends the batch. The
+    /// options here apply to all lines that name no cluster. In the journal, the batch is one change.
+    Batch(batch::Args),
+    /// List the changes that were made from this machine
+    ///
+    /// The journal is in $KT_JOURNAL, or else in kt/journal in $XDG_STATE_HOME or ~/.local/state.
+    Log(log::Args),
+    /// Take a change back
+    ///
+    /// It restores configs, offsets, quotas, ACLs and assignments. It shows its plan first, says what cannot come back, and
+    /// refuses if somebody has changed the same thing since.
+    Undo(undo::Args),
     /// Name clusters and choose between them
     ///
     /// A context holds the servers of a cluster and the client properties for it. After 'kt context use NAME', commands
@@ -126,6 +149,7 @@ enum PerfTest {
 
 /// What these commands print as JSON or CSV.
 pub static SHAPES: &[(&str, &Shape)] = &[
+    ("apply", &edits::EDITS),
     ("broker", &broker::STARTED),
     ("broker-ctl", &broker_ctl::DONE),
     ("broker-ctl", &broker_ctl::LOGS),
@@ -140,9 +164,11 @@ pub static SHAPES: &[(&str, &Shape)] = &[
     ("context show", &context::CONTEXT),
     ("context use", &context::CHANGED),
     ("install-links", &install_links::LINKS),
+    ("log", &log::ENTRIES),
     ("perf-test compare", &perf_test::compare::COMPARISON),
     ("ready", &ready::READY),
     ("status", &status::STATUS),
+    ("undo", &edits::EDITS),
     #[cfg(feature = "schemas")]
     ("schema check", &schema::FAULTS),
     #[cfg(feature = "schemas")]
@@ -164,7 +190,8 @@ pub static SHAPES: &[(&str, &Shape)] = &[
 /// What a command is for.
 pub fn purpose(name: &str) -> Purpose {
     match name {
-        "context" | "ready" | "status" => Purpose::Cluster,
+        "batch" | "context" | "log" | "ready" | "status" | "undo" => Purpose::Cluster,
+        "apply" | "export" => Purpose::Topics,
         "schema" => Purpose::Schemas,
         "perf-test" => Purpose::Performance,
         "install-links" | "completions" => Purpose::Setup,
@@ -214,7 +241,15 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
         }
     };
     let kt = <Kt as clap::FromArgMatches>::from_arg_matches(&matches).map_err(|e| CliError::usage(e.to_string()))?;
+    let below = matches.subcommand().and_then(|(_, below)| below.subcommand_name());
+    ui.changes
+        .name_command(Vec::from_iter(matches.subcommand_name().into_iter().chain(below)).join(" "));
     match kt.command {
+        Native::Apply(a) => runtime::block_on(interruptible(apply::run(ui, a)))?,
+        Native::Export(a) => runtime::block_on(interruptible(export::run(ui, a)))?,
+        Native::Batch(a) => batch::run(ui, &a),
+        Native::Log(a) => log::run(ui, &a),
+        Native::Undo(a) => runtime::block_on(interruptible(undo::run(ui, a)))?,
         Native::Broker(command) => command.run(ui),
         Native::BrokerCtl { args, output } => {
             output.apply(ui)?;

@@ -7,7 +7,7 @@ use super::manual;
 use super::multicall::with_tables;
 use super::native::{self, Kt};
 use super::tool::{Purpose, Tool};
-use crate::args::opts::{Arity, COMMON, Opt};
+use crate::args::opts::{Arity, Opt, with_common};
 use crate::{CliError, CliResult, Ui};
 
 /// Prints all commands, grouped by purpose.
@@ -75,7 +75,7 @@ fn tool_json(tool: &Tool) -> Value {
         "script": (!tool.script.is_empty()).then(|| format!("{}.sh", tool.script)),
         "summary": tool.summary,
         "actions": tool.verbs.iter().map(|o| o.name).collect::<Vec<_>>(),
-        "options": tool.opts.iter().chain(COMMON).map(option_json).collect::<Vec<_>>(),
+        "options": with_common(tool.opts).into_iter().map(option_json).collect::<Vec<_>>(),
         "commands": commands.collect::<Vec<_>>(),
         "examples": examples_json(tool.names[0]),
     })

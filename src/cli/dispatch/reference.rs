@@ -29,7 +29,8 @@ Field names do not change between releases, but there may be new ones. A field t
 Warnings and progress go to stderr. In CSV, text that a spreadsheet would take for a formula gets a `'` before it.
 
 Commands that change something print a row for each thing they changed, and `error` says why a change failed. If
-anything failed, the command exits with 1 and also prints the message to stderr.
+anything failed, the command exits with 1 and also prints the message to stderr. `kt log ID`, and `--dry-run` where Kafka's
+script has none, print the rows of [`kt apply`](#kt-apply).
 
 `kt status` and the performance tests print a single object.
 

@@ -1,15 +1,35 @@
 //! Runs async code to its end.
 
+use std::cell::RefCell;
 use std::io;
+use std::rc::Rc;
 
-use tokio::runtime::Builder;
+use tokio::runtime::{Builder, Runtime};
+
+thread_local! {
+    static SHARED: RefCell<Option<Rc<Runtime>>> = const { RefCell::new(None) };
+}
 
 /// Runs on this thread alone.
 ///
 /// # Errors
 /// The system has no resources left.
 pub fn block_on<T>(future: impl Future<Output = T>) -> io::Result<T> {
-    Ok(Builder::new_current_thread().enable_all().build()?.block_on(future))
+    match SHARED.with_borrow(Clone::clone) {
+        Some(runtime) => Ok(runtime.block_on(future)),
+        None => Ok(Builder::new_current_thread().enable_all().build()?.block_on(future)),
+    }
+}
+
+/// Lets all calls of [`block_on`] in `work` use one runtime, so that connections outlast them.
+///
+/// # Errors
+/// The system has no resources left.
+pub fn sharing<T>(work: impl FnOnce() -> T) -> io::Result<T> {
+    SHARED.set(Some(Rc::new(Builder::new_current_thread().enable_all().build()?)));
+    let done = work();
+    SHARED.set(None);
+    Ok(done)
 }
 
 /// Runs on all processors, for brokers and the like.

@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::connect::{Access, Target, log_client_error};
+use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
@@ -55,6 +55,7 @@ crate::options! {
     DELETE = Opt::flag("delete").help("Delete a subscription."),
     DESCRIBE = Opt::flag("describe").help("Show the settings of one subscription, or of all."),
     GENERATE_NAME = Opt::flag("generate-name").help("With --alter: create a subscription with a random name."),
+    DRY_RUN = *crate::args::opts::DRY_RUN,
     HELP = Opt::flag("help").help("Print this help."),
     INTERVAL = Opt::value("interval", "String: push interval")
         .help("Milliseconds between two pushes of a client. '' restores the default."),
@@ -96,7 +97,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     check(p)?;
-    let target = Target::open(ui, p, Access::change_if(p.has(opt::ALTER) || p.has(opt::DELETE)))?;
+    let access = ui.access(p.has(opt::ALTER) || p.has(opt::DELETE), p.has(opt::DRY_RUN));
+    let target = Target::open(ui, p, access)?;
     let end = act(ui, p, &target).await;
     if let Err(CliError::Exception(e) | CliError::Request(e)) = &end {
         log_client_error(ui, &target.connect, e)?;

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::args::argparse::{Command, Invoked, Number, Program, Spec};
 use crate::args::opts;
-use crate::connect::{Access, Target, report_request};
+use crate::connect::{Target, report_request};
 use crate::dispatch::tool::{Grammar, Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
@@ -16,6 +16,7 @@ use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_client::router::NodeInfo;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
+use kt_ops::plan::{self, actions::Intervention};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-cluster",
@@ -95,6 +96,7 @@ static PROGRAM: Program = Program {
                     *opt::CONFIG,
                     *opt::COMMAND_CONFIG,
                     *opt::ID,
+                    *crate::args::opts::DRY_RUN,
                 ],
                 numbers: &[(opt::ID, Number::Integer)],
                 required: &[opt::ID],
@@ -156,11 +158,11 @@ static ENDPOINTS: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut invoked = PROGRAM.read(ui, &line)?;
     read_old_config(ui, &mut invoked)?;
-    let target = Target::open_over_controllers(
-        ui,
-        &invoked.connection,
-        Access::change_if(invoked.command == "unregister"),
-    )?;
+    let access = ui.access(
+        invoked.command == "unregister",
+        invoked.options.has(crate::args::opts::DRY_RUN),
+    );
+    let target = Target::open_over_controllers(ui, &invoked.connection, access)?;
     let admin = target.admin(ui).await?;
     let end = match invoked.command {
         "cluster-id" => cluster_id(ui, &admin).await,
@@ -203,7 +205,7 @@ async fn cluster_id(ui: &mut Ui, admin: &Admin) -> CliResult {
 }
 
 async fn unregister(ui: &mut Ui, admin: &Admin, broker: i32) -> CliResult {
-    let end = admin.unregister_broker(broker).await;
+    let end = plan::apply(admin, Intervention::UnregisterBroker(broker)).await;
     if ui.format() != Format::Kafka {
         return table::print_change(ui, &UNREGISTERED, vec![json!(broker)], end);
     }

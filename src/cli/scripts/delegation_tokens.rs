@@ -10,7 +10,7 @@ use chrono::{DateTime, Local, SecondsFormat};
 use serde_json::{Value, json};
 
 use crate::args::opts::OptError;
-use crate::connect::{Access, Target, log_client_error};
+use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
@@ -18,6 +18,7 @@ use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, CreateDelegationTokenOptions, DelegationToken, Principal};
 use kt_java::lang;
+use kt_ops::plan::{self, actions::SetTokenExpiry};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-delegation-tokens",
@@ -52,6 +53,7 @@ crate::options! {
     EXPIRE = Opt::flag("expire").help("Let a token expire. Requires --hmac and --expiry-time-period."),
     EXPIRY_TIME_PERIOD = Opt::optional("expiry-time-period", "Long")
         .help("With --expire: milliseconds until the token expires. -1 means now."),
+    DRY_RUN = *crate::args::opts::DRY_RUN,
     HELP = Opt::flag("help").help("Print this help."),
     HMAC = Opt::optional("hmac", "String").help("HMAC of the token to renew or expire."),
     MAX_LIFE_TIME_PERIOD = Opt::optional("max-life-time-period", "Long").help(
@@ -96,7 +98,8 @@ static CHANGES: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     let action = check(p)?;
-    let target = Target::open(ui, p, Access::change_if(action != opt::DESCRIBE))?;
+    let access = ui.access(action != opt::DESCRIBE, p.has(opt::DRY_RUN));
+    let target = Target::open(ui, p, access)?;
     let admin = target.admin(ui).await?;
     let end = match action.name {
         "create" => create(ui, &admin, p).await,
@@ -174,7 +177,7 @@ async fn create(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
         owner: principals(p, opt::OWNER_PRINCIPAL)?.into_iter().next(),
         max_lifetime_ms,
     };
-    let created = admin.create_delegation_token(&options).await;
+    let created = plan::apply(admin, options).await;
     if !as_text {
         return match created {
             Ok(t) => report(
@@ -209,10 +212,15 @@ async fn change_expiry(ui: &mut Ui, admin: &Admin, p: &Parsed, action: &Opt) -> 
         )?;
     }
     let secret = lang::base64_decode(hmac).map_err(CliError::illegal_argument)?;
-    let expiry = match renews {
-        true => admin.renew_delegation_token(&secret, period_ms).await,
-        false => admin.expire_delegation_token(&secret, period_ms).await,
-    };
+    let expiry = plan::apply(
+        admin,
+        SetTokenExpiry {
+            hmac: secret,
+            period_ms,
+            renews,
+        },
+    )
+    .await;
     if !as_text {
         return report(ui, None, Some(hmac), expiry);
     }

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::args::opts;
 use crate::args::opts::OptError;
-use crate::connect::{Access, Choice, ConnectionOptions, Target, log_client_error};
+use crate::connect::{Choice, ConnectionOptions, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::json_layouts::{Election, Partitions};
 use crate::shared::json_value::{array, field, integer, missing, object, string};
@@ -21,6 +21,7 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::{duplicates, hash_map_order};
 use kt_java::jackson;
+use kt_ops::plan::{self, leaders::ElectLeaders};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-leader-election",
@@ -56,6 +57,7 @@ crate::options! {
         "REQUIRED: 'preferred' makes the first replica the leader if it is in sync. 'unclean' gives partitions without a \
          leader a replica that may lack records, which are then lost.",
     ),
+    DRY_RUN = *crate::args::opts::DRY_RUN,
     HELP = Opt::flag("help").help("Print this help."),
     PARTITION = Opt::value("partition", "Integer: partition id").help("With --topic: the partition. REQUIRED then."),
     PATH_TO_JSON_FILE = Opt::value("path-to-json-file", "String: Path to JSON file").help(
@@ -86,7 +88,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let partitions = partitions(ui.invocation, p)?;
     let target = target(ui, p)?;
     let admin = target.admin(ui).await?;
-    let results = match admin.elect_leaders(election, partitions.as_deref()).await {
+    let results = match plan::apply(&admin, ElectLeaders { election, partitions }).await {
         Ok(results) => hash_map_order(results, |(tp, _)| tp),
         Err(e) => {
             log_client_error(ui, &target.connect, &e)?;
@@ -209,7 +211,8 @@ fn target(ui: &mut Ui, p: &Parsed) -> CliResult<Target> {
         config_file,
         overrides: Properties::new(),
     };
-    let mut target = Choice::new(ui, given)?.open(ui, Access::Change)?;
+    let access = ui.access(true, p.has(opt::DRY_RUN));
+    let mut target = Choice::new(ui, given)?.open(ui, access)?;
     target.connect.props.set_default("default.api.timeout.ms", "30000");
     target.connect.props.set_default("request.timeout.ms", "15000");
     Ok(target)

@@ -4,6 +4,7 @@ pub mod feature_levels;
 pub mod group_tools;
 pub(crate) mod json_layouts;
 pub mod json_value;
+pub mod moving;
 pub mod plan_file;
 pub mod topic_filter;
 pub mod verifiable_events;

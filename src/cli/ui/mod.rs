@@ -3,6 +3,7 @@
 //! Names and messages come from other clients, so control characters are escaped on their way to a terminal. Only a
 //! script's stdout stays as Kafka's. What `kt` draws itself goes through [`Ui::write_styled`].
 
+pub mod edits;
 pub mod error;
 mod jq;
 pub mod layout;
@@ -20,6 +21,7 @@ use std::io::{self, BufWriter, IsTerminal, Write};
 
 use super::{CliError, CliResult};
 use crate::args::opts::Parsed;
+use crate::connect::changes::Changes;
 use crate::connect::opened::Opened;
 use crate::process::system;
 use crate::ui::jq::Filtered;
@@ -60,6 +62,9 @@ pub struct Ui {
     /// The options that every `kt TOOL` has: `--context`, `--yes` and `--wait`.
     pub common: Parsed,
     pub(crate) clusters: Opened,
+    pub(crate) changes: Changes,
+    /// The real stdout, while [`Ui::out`] leads nowhere.
+    muted: Option<(Filtered<Escaping<Output>>, Option<Pager>)>,
     out: Filtered<Escaping<Output>>,
     err: Box<dyn Write + Send>,
     out_is_stdout: bool,
@@ -89,6 +94,8 @@ impl Ui {
             invocation,
             common: Parsed::default(),
             clusters: Opened::default(),
+            changes: Changes::default(),
+            muted: None,
             out: Filtered::new(Escaping::new(out, screen.is_some() && invocation == Invocation::Kt)),
             err: Box::new(terminal::stderr()),
             out_is_stdout: true,
@@ -108,6 +115,8 @@ impl Ui {
             invocation,
             common: Parsed::default(),
             clusters: Opened::default(),
+            changes: Changes::default(),
+            muted: None,
             out: Filtered::new(Escaping::new(Output::new(out), false)),
             err,
             out_is_stdout: false,
@@ -159,6 +168,42 @@ impl Ui {
         let shown = self.out.inner.inner.end_page();
         end?;
         Ok(shown?)
+    }
+
+    /// Discards what is printed to stdout from now on.
+    pub(crate) fn mute(&mut self) {
+        if self.muted.is_none() {
+            let nowhere = Filtered::new(Escaping::new(Output::new(Box::new(io::sink())), false));
+            self.muted = Some((std::mem::replace(&mut self.out, nowhere), self.pager.take()));
+        }
+    }
+
+    pub(crate) fn unmute(&mut self) {
+        if let Some(real) = self.muted.take() {
+            (self.out, self.pager) = real;
+        }
+    }
+
+    /// Prints what a command is about to do. If nobody reads it, the command still has to do it.
+    ///
+    /// # Errors
+    /// Those of `print`, except for a closed pipe.
+    pub fn announce(&mut self, print: impl FnOnce(&mut Self) -> CliResult) -> CliResult {
+        let pager = self.pager.take();
+        let printed = print(self).and_then(|()| self.flush());
+        self.pager = pager;
+        match printed {
+            Err(CliError::Io(e)) if e.kind() == io::ErrorKind::BrokenPipe => {
+                self.mute();
+                Ok(())
+            }
+            printed => printed,
+        }
+    }
+
+    /// Forgets the options of a command, for the next one.
+    pub(crate) fn reset(&mut self) {
+        (self.common, self.format, self.out.jq, self.pager) = (Parsed::default(), None, None, None);
     }
 
     /// `--no-pager`
@@ -231,7 +276,7 @@ impl Ui {
 
     /// Asks a yes-or-no question. Returns true without asking if nobody is there to answer.
     pub fn confirm(&mut self, question: &str) -> CliResult<bool> {
-        if !(self.err_is_terminal && io::stdin().is_terminal()) {
+        if self.is_rehearsing() || !(self.err_is_terminal && io::stdin().is_terminal()) {
             return Ok(true);
         }
         self.out.flush()?;
@@ -270,6 +315,7 @@ impl Ui {
     /// stderr if stdout is not in Kafka's format.
     pub fn print_notice(&mut self, line: &str) -> CliResult {
         match self.format() {
+            _ if self.is_rehearsing() => Ok(()),
             Format::Kafka => Ok(writeln!(self.out, "{line}")?),
             _ => self.print_err(line),
         }

@@ -3,6 +3,7 @@
 //! Only `kt TOOL` shows them, on a terminal, and only once the work has taken a second. They leave nothing behind.
 
 use std::borrow::Cow;
+use std::io::Write;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -31,6 +32,11 @@ pub fn hide() {
     SHOWN.set_draw_target(ProgressDrawTarget::hidden());
 }
 
+/// Prints a line to stderr from anywhere. There is no better place to report that stderr is closed.
+pub fn tell(line: &str) {
+    let _ = suspend(|| writeln!(super::terminal::stderr(), "{line}"));
+}
+
 /// What is counted.
 #[derive(Clone, Copy, Debug)]
 pub enum Work<'a> {
@@ -40,6 +46,8 @@ pub enum Work<'a> {
     Items(&'a str, Option<u64>),
     /// What the command is doing.
     Waiting(&'a str),
+    /// A total, with the text of [`Progress::describe`].
+    Described(u64),
 }
 
 /// A bar, which disappears when this is dropped.
@@ -57,6 +65,12 @@ impl Progress {
 
     pub fn set(&self, done: u64) {
         self.bar.set_position(done);
+    }
+
+    pub fn describe(&self, done: u64, total: u64, text: String) {
+        self.bar.set_length(total);
+        self.bar.set_position(done);
+        self.bar.set_message(text);
     }
 
     fn show_later(&self) {
@@ -95,6 +109,7 @@ impl Ui {
             Work::Bytes(total) => ("{bar:40} {bytes}/{total_bytes} {bytes_per_sec} {eta}", "".into(), total),
             Work::Items(what, None) => ("{spinner} {human_pos} {msg} {elapsed}", what.into(), None),
             Work::Items(what, total) => ("{bar:40} {human_pos}/{human_len} {msg} {eta}", what.into(), total),
+            Work::Described(total) => ("{bar:40} {wide_msg}", "".into(), Some(total)),
             Work::Waiting(what) => (
                 "{spinner} {wide_msg} {elapsed}",
                 kt_formats::printable::text(what),

@@ -306,7 +306,7 @@ impl Sheet {
     /// Those of `end`.
     pub fn print_and_end(&self, ui: &mut Ui, end: CliResult) -> CliResult {
         self.print(ui)?;
-        let is_shown = ui.out_is_terminal() && ui.format() == Format::Table;
+        let is_shown = ui.out_is_terminal() && ui.format() == Format::Table && !ui.is_rehearsing();
         match end {
             Err(_) if is_shown && self.rows.iter().any(|row| failure(row).is_some()) => Err(CliError::reported()),
             end => end,

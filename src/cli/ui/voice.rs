@@ -26,7 +26,7 @@ impl Ui {
 
     /// Whether [`Ui::note`] prints anything, for notes that take a request.
     pub fn takes_notes(&self) -> bool {
-        self.worded(false, true)
+        self.worded(false, !self.is_rehearsing())
     }
 
     /// Prints a line to stderr that Kafka's script does not have.
@@ -55,8 +55,10 @@ impl Ui {
 
     /// Prints a problem as one line, unless Kafka's script has its own way.
     pub fn report(&mut self, line: &str, in_kafkas_way: impl FnOnce(&mut Self) -> CliResult) -> CliResult {
-        self.note(line)?;
-        self.as_in_kafka(in_kafkas_way)
+        match self.invocation {
+            Invocation::Script => in_kafkas_way(self),
+            Invocation::Kt => self.print_err(line),
+        }
     }
 
     /// Lets a script print or rewrap the error that ends it. `kt TOOL` passes it on, to be printed like any other.

@@ -15,9 +15,9 @@ use super::*;
 macro_rules! coded_enum {
     ($(#[$doc:meta])* $name:ident { $($variant:ident = $code:literal $text:literal),* $(,)? }) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
         #[repr(i8)]
-        pub enum $name { $($variant = $code),* }
+        pub enum $name { $(#[serde(rename = $text)] $variant = $code),* }
 
         impl $name {
             pub const ALL: &'static [Self] = &[$(Self::$variant),*];
@@ -99,7 +99,7 @@ coded_enum! {
 }
 
 /// The resources that an ACL is for. Kafka: `ResourcePattern`, and `ResourcePatternFilter` in a filter.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ResourcePattern {
     pub resource_type: AclResourceType,
     pub name: String,
@@ -118,7 +118,7 @@ impl std::fmt::Display for ResourcePattern {
 }
 
 /// Who may do what. Kafka: `AccessControlEntry`.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct AccessControlEntry {
     /// `User:alice`
     pub principal: String,
@@ -140,7 +140,7 @@ impl std::fmt::Display for AccessControlEntry {
 }
 
 /// An ACL. Kafka: `AclBinding`.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct AclBinding {
     pub pattern: ResourcePattern,
     pub entry: AccessControlEntry,

@@ -10,7 +10,8 @@ use super::versions::{Novelty, OrTooOld};
 use super::*;
 
 /// Kafka: `ConfigResource.Type`, with its codes on the wire.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 #[repr(i8)]
 pub enum ResourceType {
     Topic = 2,
@@ -55,7 +56,7 @@ impl ResourceType {
 }
 
 /// Kafka: `ConfigResource`. An empty broker name means the cluster-wide default.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ConfigResource {
     pub resource_type: ResourceType,
     pub name: String,
@@ -302,7 +303,8 @@ impl Admin {
             let judge = |r: &kt_formats::wire::messages::IncrementalAlterConfigsResponse| {
                 judge_codes(r.responses.iter().map(|item| item.error_code))
             };
-            match self.request("incrementalAlterConfigs", target, make, judge).await {
+            let admin = self.validating_if(validate_only);
+            match admin.request("incrementalAlterConfigs", target, make, judge).await {
                 Err(e) => group.into_iter().map(|r| (r, Err(e.clone()))).collect::<Items<_, _>>(),
                 Ok(answer) => answer
                     .responses

@@ -28,6 +28,7 @@ mod topics;
 mod transactions;
 mod versions;
 
+use std::any::Any;
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::sync::Arc;
@@ -37,6 +38,7 @@ use super::probe::Servers;
 use futures_util::future::join_all;
 use kt_formats::wire::messages::{BrokerId, TopicName};
 use kt_formats::wire::protocol::{Request, StrBytes};
+use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::config::{Bootstrap, ClientConfig, ConnectConfig};
@@ -77,6 +79,7 @@ pub struct Admin {
     timeout: Duration,
     /// How long to wait for a topic that the cluster does not know. `None` stands for the timeout, as in Kafka.
     unknown_topic_limit: Option<Duration>,
+    attachment: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 impl Admin {
@@ -108,6 +111,7 @@ impl Admin {
             timeout: router.config().api_timeout,
             router,
             unknown_topic_limit: None,
+            attachment: None,
         }
     }
 
@@ -138,6 +142,29 @@ impl Admin {
             router: self.router.read_only(),
             ..self
         }
+    }
+
+    /// Returns the same client for a request that only validates, which even a client that only reads may send.
+    fn validating_if(&self, validate_only: bool) -> Admin {
+        let mut admin = self.clone();
+        if validate_only {
+            admin.router = admin.router.validating();
+        }
+        admin
+    }
+
+    /// Returns the same client with a value of the caller's, or without one. Its clones have the value, too.
+    #[must_use]
+    pub fn with_attachment(&self, attachment: Option<Arc<dyn Any + Send + Sync>>) -> Admin {
+        Admin {
+            attachment,
+            ..self.clone()
+        }
+    }
+
+    /// The value of [`Admin::with_attachment`], if it has this type.
+    pub fn attachment<T: Any>(&self) -> Option<&T> {
+        self.attachment.as_deref()?.downcast_ref()
     }
 
     /// Returns the same client, but its calls end with their first failure. For callers that have looked up a leader or

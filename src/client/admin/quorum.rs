@@ -202,7 +202,8 @@ impl Admin {
                 .with_validate_only(validate_only)
         };
         let judge = |r: &UpdateFeaturesResponse| judge_codes([r.error_code]);
-        let answer = self.request("updateFeatures", Target::Controller, make, judge).await?;
+        let admin = self.validating_if(validate_only);
+        let answer = admin.request("updateFeatures", Target::Controller, make, judge).await?;
         let request_result = ApiError::check(answer.error_code, answer.error_message.as_deref());
         let outcome = |name: &String| {
             request_result.clone()?;

@@ -9,7 +9,7 @@ use kt_formats::wire::messages::{
 use super::*;
 
 /// Kafka: `ClientQuotaEntity`. Pairs of type (`user`, `client-id`, `ip`) and name; `None` is the type's default.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct QuotaEntity(pub Vec<(String, Option<String>)>);
 
 impl QuotaEntity {
@@ -126,7 +126,8 @@ impl Admin {
                 .with_validate_only(validate_only)
         };
         let judge = |r: &AlterClientQuotasResponse| judge_codes(r.entries.iter().map(|e| e.error_code));
-        let answer = self
+        let admin = self.validating_if(validate_only);
+        let answer = admin
             .request("alterClientQuotas", self.any_or_controller(), make, judge)
             .await?;
         let mut items: Items<QuotaEntity, ()> = Items::new();

@@ -94,7 +94,7 @@ impl Admin {
                     )
                 };
                 let spec = spec.since(4, !incomplete.is_empty());
-                let answer = self.router.call(spec, make, judge).await.or_too_old(refusal)?;
+                let answer = self.validating_if(validate_only).router.call(spec, make, judge).await.or_too_old(refusal)?;
                 let outcome = |t: &CreatableTopicResult| {
                     let result = ApiError::check(t.error_code, t.error_message.as_deref()).map(|()| created(t));
                     (t.name.to_string(), result)
@@ -150,7 +150,7 @@ impl Admin {
                         .with_validate_only(validate_only)
                 };
                 let judge = |r: &CreatePartitionsResponse| judge_codes(r.results.iter().map(|t| t.error_code));
-                let answer = self.router.call(spec, make, judge).await?;
+                let answer = self.validating_if(validate_only).router.call(spec, make, judge).await?;
                 let outcome = |r: &CreatePartitionsTopicResult| {
                     (
                         r.name.to_string(),

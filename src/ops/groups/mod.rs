@@ -10,7 +10,8 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
 /// Kafka has a tool for each.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Kind {
     /// Both protocols of consumer groups.
     Consumer,

@@ -3,9 +3,12 @@
 use std::collections::BTreeSet;
 
 use kt_client::ApiError;
-use kt_client::admin::{AccessControlEntry, AclBinding, AclBindingFilter, Admin, Items, ResourcePattern};
+use kt_client::admin::{
+    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermission, AclResourceType, Admin, Items,
+    PatternType, ResourcePattern,
+};
 
-use super::{Change, Each, WayBack, one_by_one};
+use super::{Change, Each, Edit, MANY, MAX_RECORDS, State, Thing, by_present, from_all, in_requests, one_by_one};
 
 /// Adds entries to one resource pattern.
 #[derive(Clone, Debug)]
@@ -45,37 +48,103 @@ impl AddAcls {
         let all: BTreeSet<AclBinding> = admin.describe_acls(&filter).await?.into_iter().collect();
         Ok(self.bindings().filter(|acl| all.contains(acl)).collect())
     }
+
+    /// The changes that add these ACLs.
+    pub fn all(acls: impl IntoIterator<Item = AclBinding>) -> Vec<Self> {
+        let sorted = Vec::from_iter(BTreeSet::from_iter(acls));
+        let change = |acls: &[AclBinding]| Self {
+            pattern: acls[0].pattern.clone(),
+            entries: acls.iter().map(|acl| acl.entry.clone()).collect(),
+        };
+        sorted.chunk_by(|a, b| a.pattern == b.pattern).map(change).collect()
+    }
+}
+
+impl RemoveAcls {
+    /// The changes that remove just these ACLs.
+    pub fn exactly(acls: impl IntoIterator<Item = AclBinding>) -> Vec<Self> {
+        let filter = |acl: AclBinding| AclBindingFilter {
+            pattern: Some(acl.pattern),
+            entry: Some(acl.entry),
+        };
+        let filters: Vec<_> = acls.into_iter().map(filter).collect();
+        filters.chunks(MAX_RECORDS).map(|some| Self(some.to_vec())).collect()
+    }
+
+    /// The ACLs that the filters name. `None` if any filter may match more than one.
+    fn named(&self) -> Option<Vec<AclBinding>> {
+        let named = |filter: &AclBindingFilter| {
+            let (pattern, entry) = (filter.pattern.clone()?, filter.entry.clone()?);
+            let is_exact = matches!(pattern.pattern_type, PatternType::Literal | PatternType::Prefixed)
+                && pattern.resource_type != AclResourceType::Any
+                && entry.operation != AclOperation::Any
+                && entry.permission != AclPermission::Any;
+            is_exact.then_some(AclBinding { pattern, entry })
+        };
+        self.0.iter().map(named).collect()
+    }
+}
+
+/// All ACLs of a cluster.
+///
+/// # Errors
+/// They cannot be described.
+pub async fn all_acls(admin: &Admin) -> Result<BTreeSet<AclBinding>, ApiError> {
+    Ok(BTreeSet::from_iter(
+        admin.describe_acls(&AclBindingFilter::default()).await?,
+    ))
+}
+
+fn refused<'a>(items: impl IntoIterator<Item = &'a (AclBinding, Result<(), ApiError>)>) -> Vec<(Thing, ApiError)> {
+    let failed = items
+        .into_iter()
+        .filter_map(|(acl, done)| Some((acl, done.clone().err()?)));
+    failed.map(|(acl, e)| (Thing::Acl { acl: acl.clone() }, e)).collect()
 }
 
 impl Change for AddAcls {
     /// Those that are there already.
     type Present = Vec<AclBinding>;
     type Done = Items<AclBinding, ()>;
-    type Back = RemoveAcls;
-
-    fn subject(&self) -> String {
-        format!("the ACLs of {}", self.pattern)
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
-        one_by_one(changes, |change| change.existing(admin)).await
+        if changes.len() < MANY {
+            return one_by_one(changes, |change| change.existing(admin)).await;
+        }
+        from_all(changes, &all_acls(admin).await, |change, all| {
+            change.bindings().filter(|acl| all.contains(acl)).collect()
+        })
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
-        one_by_one(changes, |change| async {
-            let acls: Vec<AclBinding> = change.bindings().collect();
-            admin.create_acls(&acls).await
-        })
-        .await
+        let mut done = Vec::new();
+        for request in in_requests(changes, |change| change.entries.len()) {
+            let acls: Vec<AclBinding> = request.iter().flat_map(Self::bindings).collect();
+            let mut answer = admin.create_acls(&acls).await.map(Vec::into_iter);
+            done.extend(request.iter().map(|change| match &mut answer {
+                Ok(items) => Ok(items.take(change.entries.len()).collect()),
+                Err(e) => Err(e.clone()),
+            }));
+        }
+        done
     }
 
-    fn add_way_back(&self, present: &Self::Present, back: &mut WayBack<RemoveAcls>) {
-        let exactly = |acl: AclBinding| AclBindingFilter {
-            pattern: Some(acl.pattern),
-            entry: Some(acl.entry),
+    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
+        by_present(changes, present, |change, _| {
+            Ok(change.bindings().map(|acl| (acl, Ok(()))).collect())
+        })
+    }
+
+    fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
+        let edit = |acl: AclBinding| {
+            let before = present.map(|present| State::there_if(present.contains(&acl)));
+            Edit::new(Thing::Acl { acl }, before, State::there_if(true))
         };
-        let new = self.bindings().filter(|acl| !present.contains(acl));
-        back.add(RemoveAcls(new.map(exactly).collect()));
+        self.bindings().map(edit).collect()
+    }
+
+    fn refusals(&self, done: &Self::Done) -> Vec<(Thing, ApiError)> {
+        refused(done)
     }
 }
 
@@ -84,14 +153,13 @@ impl Change for RemoveAcls {
     type Present = BTreeSet<AclBinding>;
     /// For each filter, what it has removed.
     type Done = Each<Items<AclBinding, ()>>;
-    type Back = AddAcls;
-
-    fn subject(&self) -> String {
-        "the ACLs that match".to_owned()
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
         one_by_one(changes, |change| async {
+            if let Some(named) = change.named().filter(|named| named.len() >= MANY) {
+                let all = all_acls(admin).await?;
+                return Ok(named.into_iter().filter(|acl| all.contains(acl)).collect());
+            }
             let mut found = BTreeSet::new();
             for filter in &change.0 {
                 found.extend(admin.describe_acls(filter).await?);
@@ -105,13 +173,28 @@ impl Change for RemoveAcls {
         one_by_one(changes, |change| admin.delete_acls(&change.0)).await
     }
 
-    fn add_way_back(&self, present: &Self::Present, back: &mut WayBack<AddAcls>) {
-        let sorted: Vec<&AclBinding> = present.iter().collect();
-        for acls in sorted.chunk_by(|a, b| a.pattern == b.pattern) {
-            back.add(AddAcls {
-                pattern: acls[0].pattern.clone(),
-                entries: acls.iter().map(|acl| acl.entry.clone()).collect(),
-            });
+    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
+        by_present(changes, present, |_, found| {
+            Ok(vec![Ok(found.iter().map(|acl| (acl.clone(), Ok(()))).collect())])
+        })
+    }
+
+    fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
+        let edit = |acl: AclBinding| {
+            let before = present.map(|present| State::there_if(present.contains(&acl)));
+            Edit::new(Thing::Acl { acl }, before, State::Absent)
+        };
+        match self.named().or_else(|| Some(present?.iter().cloned().collect())) {
+            Some(acls) => acls.into_iter().map(edit).collect(),
+            None => vec![Edit::new(Thing::other("acl", "all that match"), None, State::Absent)],
         }
+    }
+
+    fn refusals(&self, done: &Self::Done) -> Vec<(Thing, ApiError)> {
+        let mut all = refused(done.iter().flatten().flatten());
+        for (acl, done) in self.named().unwrap_or_default().into_iter().zip(done) {
+            all.extend(done.as_ref().err().map(|e| (Thing::Acl { acl }, e.clone())));
+        }
+        all
     }
 }

@@ -1,15 +1,25 @@
 //! Configurations of topics, brokers, loggers, groups and client metrics.
 
+use kt_client::ApiError;
 use kt_client::admin::{
-    Admin, AlterConfigOp, ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions, ResourceType,
+    Admin, AlterConfigOp, ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions, OpType, ResourceType,
 };
 
-use super::{Change, Each, WayBack, results};
+use super::{Change, Each, Edit, State, Thing, in_requests, results, throttles};
 
 #[derive(Clone, Debug)]
 pub struct AlterConfigs {
     pub resource: ConfigResource,
     pub ops: Vec<AlterConfigOp>,
+}
+
+/// What a broker says of a key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Found {
+    pub name: String,
+    pub setting: Setting,
+    /// Whether no value of it may be shown or stored.
+    pub is_secret: bool,
 }
 
 /// The present value of a configuration.
@@ -65,49 +75,120 @@ impl AlterConfigs {
         self
     }
 
-    fn settings(&self, entries: &[ConfigEntry]) -> Vec<(String, Setting)> {
-        let setting = |name: &str| match entries.iter().find(|entry| entry.name == name) {
-            Some(entry) if entry.source == own_source(&self.resource) => {
-                entry.value.clone().map_or(Setting::Secret, Setting::Own)
+    fn found(&self, entries: &[ConfigEntry]) -> Vec<Found> {
+        let found = |op: &AlterConfigOp| {
+            let entry = entries.iter().find(|entry| entry.name == op.name);
+            let setting = match entry {
+                Some(entry) if entry.source == own_source(&self.resource) => {
+                    entry.value.clone().map_or(Setting::Secret, Setting::Own)
+                }
+                entry => Setting::Inherited(entry.and_then(|entry| entry.value.clone())),
+            };
+            Found {
+                name: op.name.clone(),
+                setting,
+                is_secret: entry.map_or_else(|| self.may_be_secret(&op.name), |entry| entry.is_sensitive),
             }
-            entry => Setting::Inherited(entry.and_then(|entry| entry.value.clone())),
         };
-        self.ops.iter().map(|op| (op.name.clone(), setting(&op.name))).collect()
+        self.ops.iter().map(found).collect()
     }
+
+    /// For a key that the broker has not described. Only brokers have secrets, and their plugins may have any key.
+    fn may_be_secret(&self, key: &str) -> bool {
+        match self.resource.resource_type {
+            ResourceType::Broker => !throttles::is_rate(key),
+            _ => ["password", "secret", "jaas"].iter().any(|word| key.contains(word)),
+        }
+    }
+
+    async fn alter(admin: &Admin, changes: &[Self], validate_only: bool) -> Each<()> {
+        let mut done = Vec::new();
+        for request in in_requests(changes, |change| change.ops.len()) {
+            let all: Vec<_> = request.iter().map(|c| (c.resource.clone(), c.ops.clone())).collect();
+            done.extend(results(admin.incremental_alter_configs(&all, validate_only).await));
+        }
+        done
+    }
+}
+
+/// Whether two texts are the same value. Brokers describe a value as they have parsed it: `0.50` as `0.5`, `TRUE` as
+/// `true`, and `compact, delete` without the space.
+pub fn mean_the_same(a: &str, b: &str) -> bool {
+    let is_same_item = |(a, b): (&str, &str)| match (a.trim(), b.trim()) {
+        (a, b) if a == b => true,
+        (a, b) if ["true", "false"].iter().any(|word| word.eq_ignore_ascii_case(a)) => a.eq_ignore_ascii_case(b),
+        (a, b) => match (a.parse::<i128>(), b.parse::<i128>()) {
+            (Ok(a), Ok(b)) => a == b,
+            _ => a.parse::<f64>().is_ok_and(|a| b.parse() == Ok(a)),
+        },
+    };
+    a.split(',').count() == b.split(',').count() && a.split(',').zip(b.split(',')).all(is_same_item)
 }
 
 impl Change for AlterConfigs {
     /// For each operation.
-    type Present = Vec<(String, Setting)>;
+    type Present = Vec<Found>;
     type Done = ();
-    type Back = Self;
-
-    fn subject(&self) -> String {
-        let kind = self.resource.resource_type.name().to_lowercase();
-        format!("the configuration of {kind} '{}'", self.resource.name)
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
         let resources: Vec<_> = changes.iter().map(|change| change.resource.clone()).collect();
         let described = admin.describe_configs(&resources, DescribeConfigsOptions::default());
         let both = changes.iter().zip(results(described.await));
-        both.map(|(change, entries)| Ok(change.settings(&entries?))).collect()
+        both.map(|(change, entries)| Ok(change.found(&entries?))).collect()
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
-        let all: Vec<_> = changes.iter().map(|c| (c.resource.clone(), c.ops.clone())).collect();
-        results(admin.incremental_alter_configs(&all, false).await)
+        Self::alter(admin, changes, false).await
     }
 
-    fn add_way_back(&self, present: &Self::Present, back: &mut WayBack<Self>) {
-        let mut change = Self::new(self.resource.clone());
-        for (name, setting) in present {
-            match setting {
-                Setting::Own(value) => change = change.set(name, value),
-                Setting::Inherited(_) => change = change.delete(name),
-                Setting::Secret => back.lost.push(format!("the secret {name} in {}", self.subject())),
-            }
+    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<Self::Present, ApiError>]) -> Each<()> {
+        Self::alter(admin, changes, true).await
+    }
+
+    fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
+        let edit = |(n, op): (usize, &AlterConfigOp)| {
+            let found = present.and_then(|present| present.get(n));
+            let before = found.map(|found| match &found.setting {
+                Setting::Own(value) => State::Is(value.as_str().into()),
+                Setting::Secret => State::Secret,
+                Setting::Inherited(_) => State::Absent,
+            });
+            let after = match op.op {
+                OpType::Set if found.map_or_else(|| self.may_be_secret(&op.name), |f| f.is_secret) => State::Secret,
+                OpType::Set => State::of(op.value.as_deref()),
+                // A logger then has the level of the root.
+                OpType::Delete if self.resource.resource_type == ResourceType::BrokerLogger => State::Unknown,
+                OpType::Delete => State::Absent,
+                OpType::Append | OpType::Subtract => State::Unknown,
+            };
+            let (resource, key) = (self.resource.clone(), op.name.clone());
+            Edit::new(Thing::Config { resource, key }, before, after)
+        };
+        self.ops.iter().enumerate().map(edit).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_are_compared_as_brokers_parse_them() {
+        for (a, b) in [
+            ("0.50", "0.5"),
+            ("TRUE", "true"),
+            ("compact, delete", "compact,delete"),
+            ("+5", "5"),
+        ] {
+            assert!(mean_the_same(a, b), "{a}");
         }
-        back.add(change);
+        for (a, b) in [
+            ("9223372036854775807", "9223372036854775806"),
+            ("a", "A"),
+            ("a,b", "a"),
+            ("", "0"),
+        ] {
+            assert!(!mean_the_same(a, b), "{a}");
+        }
     }
 }

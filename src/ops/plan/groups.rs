@@ -1,10 +1,14 @@
 //! Offsets of groups, and the groups themselves.
 
-use kt_client::admin::{Admin, Items, OffsetAndMetadata};
-use kt_formats::TopicPartition;
+use std::collections::BTreeSet;
 
-use super::{Change, Each, WayBack, one_by_one, results};
-use crate::groups::{Committed, Kind, committed};
+use kt_client::ApiError;
+use kt_client::admin::{Admin, GroupState, Items, OffsetAndMetadata};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+use super::{Change, Each, Edit, State, Thing, by_present, one_by_one, results};
+use crate::groups::{Committed, Kind, committed, states};
 
 /// Sets where a group without members goes on.
 #[derive(Clone, Debug)]
@@ -34,14 +38,49 @@ pub struct DeleteGroup {
     pub group: String,
 }
 
-impl WayBack<SetOffsets> {
-    fn restore(&mut self, kind: Kind, group: &str, present: &Committed, is_touched: impl Fn(&TopicPartition) -> bool) {
-        let touched = present.iter().filter(|(tp, offset)| is_touched(tp) && **offset >= 0);
-        let mut offsets: Vec<_> = touched.map(|(tp, offset)| (tp.clone(), *offset)).collect();
-        offsets.sort();
-        if !offsets.is_empty() {
-            let group = group.to_owned();
-            self.add(SetOffsets { kind, group, offsets });
+fn thing(kind: Kind, group: &str, tp: &TopicPartition) -> Thing {
+    Thing::Offset {
+        group_kind: kind,
+        group: group.to_owned(),
+        topic: tp.topic.to_string(),
+        partition: tp.partition,
+    }
+}
+
+fn edit(kind: Kind, group: &str, tp: &TopicPartition, present: Option<&Committed>, after: Option<i64>) -> Edit {
+    let state = |offset: Option<i64>| State::of(offset.filter(|offset| *offset >= 0));
+    let before = present.map(|present| state(present.get(tp).copied()));
+    Edit::new(thing(kind, group, tp), before, state(after))
+}
+
+/// The deletion of those offsets of a group that `is_deleted` chooses.
+fn deletions(kind: Kind, group: &str, present: Option<&Committed>, is_deleted: impl Fn(&str) -> bool) -> Vec<Edit> {
+    let Some(committed) = present else {
+        return vec![Edit::new(Thing::other("offsets of group", group), None, State::Absent)];
+    };
+    let partitions: BTreeSet<_> = committed.keys().filter(|tp| is_deleted(&tp.topic)).collect();
+    partitions
+        .into_iter()
+        .map(|tp| edit(kind, group, tp, present, None))
+        .collect()
+}
+
+fn refused(kind: Kind, group: &str, done: &Items<TopicPartition, ()>) -> Vec<(Thing, ApiError)> {
+    let failed = done.iter().filter_map(|(tp, done)| Some((tp, done.clone().err()?)));
+    failed.map(|(tp, e)| (thing(kind, group, tp), e)).collect()
+}
+
+/// Returns whether the group exists.
+///
+/// # Errors
+/// It has members.
+async fn check_idle(admin: &Admin, kind: Kind, group: &str) -> Result<bool, ApiError> {
+    match states(admin, kind, &[group.to_owned()]).await?.pop() {
+        None | Some((_, None | Some(GroupState::Dead))) => Ok(false),
+        Some((_, Some(GroupState::Empty))) => Ok(true),
+        Some(_) => {
+            let text = format!("group '{group}' is active; stop its members first");
+            Err(ApiError::with_text(ErrorCode::NON_EMPTY_GROUP, text))
         }
     }
 }
@@ -49,11 +88,6 @@ impl WayBack<SetOffsets> {
 impl Change for SetOffsets {
     type Present = Committed;
     type Done = Items<TopicPartition, ()>;
-    type Back = Self;
-
-    fn subject(&self) -> String {
-        format!("the offsets of group '{}'", self.group)
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
         one_by_one(changes, |change| committed(admin, change.kind, &change.group)).await
@@ -73,28 +107,29 @@ impl Change for SetOffsets {
         .await
     }
 
-    fn add_way_back(&self, present: &Committed, back: &mut WayBack<Self>) {
-        let mut old = Committed::new();
-        for (tp, _) in &self.offsets {
-            match present.get(tp).filter(|offset| **offset >= 0) {
-                Some(offset) => drop(old.insert(tp.clone(), *offset)),
-                None => back
-                    .lost
-                    .push(format!("that group '{}' had no offset for {tp}", self.group)),
-            }
-        }
-        back.restore(self.kind, &self.group, &old, |_| true);
+    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
+        one_by_one(changes, |change| async {
+            check_idle(admin, change.kind, &change.group).await?;
+            Ok(change.offsets.iter().map(|(tp, _)| (tp.clone(), Ok(()))).collect())
+        })
+        .await
+    }
+
+    fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
+        let offsets = self.offsets.iter();
+        offsets
+            .map(|(tp, offset)| edit(self.kind, &self.group, tp, present, Some(*offset)))
+            .collect()
+    }
+
+    fn refusals(&self, done: &Self::Done) -> Vec<(Thing, ApiError)> {
+        refused(self.kind, &self.group, done)
     }
 }
 
 impl Change for DeleteOffsets {
     type Present = Committed;
     type Done = Items<TopicPartition, ()>;
-    type Back = SetOffsets;
-
-    fn subject(&self) -> String {
-        format!("the offsets of group '{}'", self.group)
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
         one_by_one(changes, |change| committed(admin, Kind::Consumer, &change.group)).await
@@ -104,20 +139,27 @@ impl Change for DeleteOffsets {
         one_by_one(changes, |c| admin.delete_group_offsets(&c.group, &c.partitions)).await
     }
 
-    fn add_way_back(&self, present: &Committed, back: &mut WayBack<SetOffsets>) {
-        let deleted: std::collections::HashSet<_> = self.partitions.iter().collect();
-        back.restore(Kind::Consumer, &self.group, present, |tp| deleted.contains(tp));
+    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
+        by_present(changes, present, |change, _| {
+            Ok(change.partitions.iter().map(|tp| (tp.clone(), Ok(()))).collect())
+        })
+    }
+
+    fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
+        let partitions = self.partitions.iter();
+        partitions
+            .map(|tp| edit(Kind::Consumer, &self.group, tp, present, None))
+            .collect()
+    }
+
+    fn refusals(&self, done: &Self::Done) -> Vec<(Thing, ApiError)> {
+        refused(Kind::Consumer, &self.group, done)
     }
 }
 
 impl Change for DeleteShareOffsets {
     type Present = Committed;
     type Done = Items<String, ()>;
-    type Back = SetOffsets;
-
-    fn subject(&self) -> String {
-        format!("the offsets of group '{}'", self.group)
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
         one_by_one(changes, |change| committed(admin, Kind::Share, &change.group)).await
@@ -127,20 +169,24 @@ impl Change for DeleteShareOffsets {
         one_by_one(changes, |c| admin.delete_share_group_offsets(&c.group, &c.topics)).await
     }
 
-    fn add_way_back(&self, present: &Committed, back: &mut WayBack<SetOffsets>) {
-        let is_deleted = |tp: &TopicPartition| self.topics.iter().any(|topic| **topic == *tp.topic);
-        back.restore(Kind::Share, &self.group, present, is_deleted);
+    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
+        one_by_one(changes, |change| async {
+            check_idle(admin, Kind::Share, &change.group).await?;
+            Ok(change.topics.iter().map(|topic| (topic.clone(), Ok(()))).collect())
+        })
+        .await
+    }
+
+    fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
+        deletions(Kind::Share, &self.group, present, |topic| {
+            self.topics.iter().any(|t| t == topic)
+        })
     }
 }
 
 impl Change for DeleteGroup {
     type Present = Committed;
     type Done = ();
-    type Back = SetOffsets;
-
-    fn subject(&self) -> String {
-        format!("{} group '{}'", self.kind.name(), self.group)
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
         one_by_one(changes, |change| committed(admin, change.kind, &change.group)).await
@@ -158,7 +204,21 @@ impl Change for DeleteGroup {
         done
     }
 
-    fn add_way_back(&self, present: &Committed, back: &mut WayBack<SetOffsets>) {
-        back.restore(self.kind, &self.group, present, |_| true);
+    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<()> {
+        one_by_one(changes, |change| async {
+            let exists = check_idle(admin, change.kind, &change.group).await?;
+            exists.then_some(()).ok_or_else(|| ErrorCode::GROUP_ID_NOT_FOUND.into())
+        })
+        .await
+    }
+
+    /// A group comes back with its offsets. One that has none does not.
+    fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
+        let mut edits = deletions(self.kind, &self.group, present, |_| true);
+        if edits.is_empty() {
+            let there = Some(State::there_if(true));
+            edits.push(Edit::new(Thing::other("group", &self.group), there, State::Absent));
+        }
+        edits
     }
 }

@@ -2,55 +2,78 @@
 //!
 //! ```no_run
 //! # use kt_client::admin::{Admin, ConfigResource, ResourceType};
-//! # use kt_ops::plan::{Plan, configs::AlterConfigs};
+//! # use kt_ops::plan::{Plan, configs::AlterConfigs, undo::Undo};
 //! # async fn demo(admin: &Admin) -> Result<(), kt_client::ApiError> {
 //! let topic = ConfigResource::new(ResourceType::Topic, "orders");
 //! let change = AlterConfigs::new(topic).set("retention.ms", "86400000");
 //! let plan = Plan::of([change]).with_present(admin).await; // only reads
 //! plan.apply_all(admin).await?;
-//! plan.back().plan.apply_all(admin).await?;
+//! Undo::plan(admin, plan.edits()).await.plans.apply(admin).await;
 //! # Ok(()) }
 //! ```
 //!
 //! Looking at the present is a step of its own. It takes permissions that the change may not need, and Kafka's scripts
-//! do without it.
+//! do without it. A client that has a [`Gate`] looks anyway, for the journal or for a dry run.
 
 pub mod acls;
+pub mod actions;
 pub mod configs;
+mod edit;
+pub mod features;
+mod gate;
 pub mod groups;
+pub mod leaders;
+mod mixed;
 pub mod quotas;
 pub mod records;
 pub mod replicas;
 pub mod scram;
 pub mod throttles;
 pub mod topics;
+pub mod undo;
 
 use std::fmt::Debug;
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, Items};
 
+pub use edit::{Edit, Outcome, State, Thing};
+pub use gate::Gate;
+pub use mixed::Plans;
+
 /// One result for each change, in their order.
 pub type Each<T> = Vec<Result<T, ApiError>>;
+
+/// From this many changes on, one request for all things of their kind is faster than a request for each.
+const MANY: usize = 8;
+/// KRaft's controller refuses a request that takes more than 10,000 records.
+const MAX_RECORDS: usize = 5_000;
 
 /// What will be, for one thing in a cluster. Changes of one kind are read and sent together.
 pub trait Change: Clone + Debug + Send + Sync {
     /// What is there, as far as the change touches it.
     type Present: Clone + Debug + Send + Sync;
     /// What the cluster answers.
-    type Done: Send;
-    /// The kind of change that takes it back.
-    type Back: Change;
-
-    /// `topic orders`
-    fn subject(&self) -> String;
+    type Done: Send + Sync;
 
     fn read(admin: &Admin, changes: &[Self]) -> impl Future<Output = Each<Self::Present>> + Send;
 
     fn send(admin: &Admin, changes: &[Self]) -> impl Future<Output = Each<Self::Done>> + Send;
 
-    /// Adds the changes that restore `present`, and what they cannot restore.
-    fn add_way_back(&self, present: &Self::Present, back: &mut WayBack<Self::Back>);
+    /// What [`Change::send`] would answer, as far as that can be known. Changes nothing.
+    fn rehearse(
+        admin: &Admin,
+        changes: &[Self],
+        present: &[Result<Self::Present, ApiError>],
+    ) -> impl Future<Output = Each<Self::Done>> + Send;
+
+    /// Each thing that it touches, before and after. `present` is `None` if it could not be read.
+    fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit>;
+
+    /// The things that the cluster has refused within its answer.
+    fn refusals(&self, _done: &Self::Done) -> Vec<(Thing, ApiError)> {
+        Vec::new()
+    }
 }
 
 /// Changes of one kind.
@@ -59,20 +82,6 @@ pub struct Plan<C: Change> {
     changes: Vec<C>,
     /// Empty until the present has been read.
     present: Each<C::Present>,
-}
-
-/// How to take a plan back.
-#[derive(Debug)]
-pub struct WayBack<C: Change> {
-    pub plan: Plan<C>,
-    /// What does not come back: `the records of topic orders`.
-    pub lost: Vec<String>,
-}
-
-impl<C: Change> WayBack<C> {
-    fn add(&mut self, change: C) {
-        self.plan.changes.push(change);
-    }
 }
 
 impl<C: Change> Plan<C> {
@@ -100,12 +109,40 @@ impl<C: Change> Plan<C> {
         &self.present
     }
 
-    /// Makes the changes. One that fails does not stop the others.
-    pub async fn apply(&self, admin: &Admin) -> Items<C, C::Done> {
-        if self.changes.is_empty() {
-            return Vec::new();
+    /// Each thing that it touches, before and after. That includes those that stay as they are.
+    pub fn edits(&self) -> Vec<Edit> {
+        (0..self.changes.len()).flat_map(|n| self.edits_of(n)).collect()
+    }
+
+    fn edits_of(&self, n: usize) -> Vec<Edit> {
+        self.changes[n].edits(self.present.get(n).and_then(|present| present.as_ref().ok()))
+    }
+
+    /// What becomes of each of [`Plan::edits`], by the cluster's answers.
+    fn outcomes(&self, done: &[Result<C::Done, ApiError>]) -> Vec<Outcome> {
+        let mut all = Vec::new();
+        for (n, (change, done)) in self.changes.iter().zip(done).enumerate() {
+            let refusals = done.iter().flat_map(|done| change.refusals(done));
+            let mut refusals: std::collections::HashMap<_, _> = refusals.collect();
+            all.extend(self.edits_of(n).into_iter().map(|edit| Outcome {
+                error: done.as_ref().err().cloned().or_else(|| refusals.remove(&edit.thing)),
+                edit,
+            }));
         }
-        let done = C::send(admin, &self.changes).await;
+        all
+    }
+
+    async fn answers(&self, admin: &Admin) -> Each<C::Done> {
+        match admin.attachment::<Gate>() {
+            _ if self.changes.is_empty() => Vec::new(),
+            Some(gate) => gate.pass(admin, self).await,
+            None => C::send(admin, &self.changes).await,
+        }
+    }
+
+    /// Makes the changes, through the client's [`Gate`] if it has one. One that fails does not stop the others.
+    pub async fn apply(&self, admin: &Admin) -> Items<C, C::Done> {
+        let done = self.answers(admin).await;
         self.changes.iter().cloned().zip(done).collect()
     }
 
@@ -114,33 +151,17 @@ impl<C: Change> Plan<C> {
     /// # Errors
     /// That of the first change that failed.
     pub async fn apply_all(&self, admin: &Admin) -> Result<Vec<C::Done>, ApiError> {
-        self.apply(admin).await.into_iter().map(|(_, done)| done).collect()
-    }
-
-    /// The way back to what [`Plan::with_present`] has read.
-    pub fn back(&self) -> WayBack<C::Back> {
-        let mut back = WayBack {
-            plan: Plan::of([]),
-            lost: Vec::new(),
-        };
-        for (n, change) in self.changes.iter().enumerate() {
-            match self.present.get(n) {
-                Some(Ok(present)) => change.add_way_back(present, &mut back),
-                _ => back.lost.push(format!("{}, which was not read", change.subject())),
-            }
-        }
-        back
+        self.answers(admin).await.into_iter().collect()
     }
 }
 
-/// Makes one change without looking at the present.
+/// Makes one change, like [`Plan::apply`].
 ///
 /// # Errors
 /// The cluster refuses it, or does not answer.
 pub async fn apply<C: Change>(admin: &Admin, change: C) -> Result<C::Done, ApiError> {
-    let missing = || ApiError::kafka(format!("The response had no result for {}", change.subject()));
-    let done = C::send(admin, std::slice::from_ref(&change)).await.pop();
-    done.unwrap_or_else(|| Err(missing()))
+    let done = Plan::of([change]).answers(admin).await.pop();
+    done.unwrap_or_else(|| Err(ApiError::kafka("The response had no result")))
 }
 
 fn results<K, V>(items: Items<K, V>) -> Each<V> {
@@ -155,6 +176,23 @@ fn results_of_request<K, V>(answer: Result<Items<K, V>, ApiError>, count: usize)
     }
 }
 
+/// A result for each change, from an answer about all of them.
+fn from_all<C, A, T>(changes: &[C], all: &Result<A, ApiError>, pick: impl Fn(&C, &A) -> T) -> Each<T> {
+    let one = |change| all.as_ref().map(|all| pick(change, all)).map_err(Clone::clone);
+    changes.iter().map(one).collect()
+}
+
+/// A rehearsal that needs only the present.
+fn by_present<C, P, D>(
+    changes: &[C],
+    present: &[Result<P, ApiError>],
+    expect: impl Fn(&C, &P) -> Result<D, ApiError>,
+) -> Each<D> {
+    let both = changes.iter().zip(present);
+    both.map(|(change, present)| expect(change, present.as_ref().map_err(Clone::clone)?))
+        .collect()
+}
+
 /// For changes that take a request each.
 async fn one_by_one<'a, C, F: Future>(changes: &'a [C], call: impl Fn(&'a C) -> F) -> Vec<F::Output> {
     let mut all = Vec::with_capacity(changes.len());
@@ -162,4 +200,20 @@ async fn one_by_one<'a, C, F: Future>(changes: &'a [C], call: impl Fn(&'a C) -> 
         all.push(call(change).await);
     }
     all
+}
+
+/// Splits changes into requests that the controller accepts, by the number of records that each takes.
+fn in_requests<C>(mut changes: &[C], records: impl Fn(&C) -> usize) -> Vec<&[C]> {
+    let mut requests = Vec::new();
+    while !changes.is_empty() {
+        let mut sum = 0;
+        let fitting = changes.iter().take_while(|change| {
+            sum += records(change);
+            sum <= MAX_RECORDS
+        });
+        let (request, rest) = changes.split_at(fitting.count().max(1));
+        requests.push(request);
+        changes = rest;
+    }
+    requests
 }

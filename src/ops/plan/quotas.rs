@@ -1,8 +1,12 @@
 //! Quotas of users, clients and IP addresses.
 
-use kt_client::admin::{Admin, QuotaAlteration, QuotaEntity, QuotaFilter, QuotaMatch};
+use std::collections::BTreeMap;
 
-use super::{Change, Each, WayBack, one_by_one, results_of_request};
+use kt_client::ApiError;
+use kt_client::admin::{Admin, QuotaAlteration, QuotaEntity, QuotaFilter, QuotaMatch};
+use serde_json::Value;
+
+use super::{Change, Each, Edit, MANY, State, Thing, from_all, in_requests, one_by_one, results_of_request};
 
 fn filters(entity: &QuotaEntity) -> Vec<QuotaFilter> {
     let filter = |(entity_type, name): &(String, Option<String>)| QuotaFilter {
@@ -12,22 +16,53 @@ fn filters(entity: &QuotaEntity) -> Vec<QuotaFilter> {
     entity.0.iter().map(filter).collect()
 }
 
+/// The entity with its types in one order, to compare it.
+pub fn sorted(mut entity: QuotaEntity) -> QuotaEntity {
+    entity.0.sort_by(|a, b| b.0.cmp(&a.0));
+    entity
+}
+
+/// All quotas of a cluster, by their [`sorted`] entities.
+///
+/// # Errors
+/// They cannot be described.
+pub async fn all_quotas(admin: &Admin) -> Result<BTreeMap<QuotaEntity, Vec<(String, f64)>>, ApiError> {
+    let all = admin.describe_client_quotas(&[], false).await?.into_iter();
+    Ok(all.map(|(entity, quotas)| (sorted(entity), quotas)).collect())
+}
+
+/// A quota as people write it: without `.0`.
+pub(crate) fn number(quota: f64) -> Value {
+    match quota.fract() == 0.0 && quota.abs() < 1e15 {
+        true => Value::from(quota as i64),
+        false => Value::from(quota),
+    }
+}
+
+fn state(quota: Option<f64>) -> State {
+    State::of(quota.map(number))
+}
+
+async fn alter(admin: &Admin, changes: &[QuotaAlteration], validate_only: bool) -> Each<()> {
+    let mut done = Vec::new();
+    for request in in_requests(changes, |change| change.ops.len()) {
+        let answer = admin.alter_client_quotas(request, validate_only).await;
+        done.extend(results_of_request(answer, request.len()));
+    }
+    done
+}
+
 impl Change for QuotaAlteration {
     /// All quotas of the entity.
     type Present = Vec<(String, f64)>;
     type Done = ();
-    type Back = Self;
-
-    fn subject(&self) -> String {
-        let part = |(kind, name): &(String, Option<String>)| match name {
-            Some(name) => format!("{kind} '{name}'"),
-            None => format!("the default {kind}"),
-        };
-        let parts: Vec<String> = self.entity.0.iter().map(part).collect();
-        format!("the quotas of {}", parts.join(" with "))
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
+        if changes.len() >= MANY {
+            return from_all(changes, &all_quotas(admin).await, |change, all| {
+                all.get(&sorted(change.entity.clone())).cloned().unwrap_or_default()
+            });
+        }
         one_by_one(changes, |change| async {
             let mut found = admin.describe_client_quotas(&filters(&change.entity), true).await?;
             Ok(found.pop().map(|(_, quotas)| quotas).unwrap_or_default())
@@ -36,14 +71,19 @@ impl Change for QuotaAlteration {
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
-        results_of_request(admin.alter_client_quotas(changes, false).await, changes.len())
+        alter(admin, changes, false).await
     }
 
-    fn add_way_back(&self, present: &Self::Present, back: &mut WayBack<Self>) {
-        let old = |name: &String| present.iter().find(|(key, _)| key == name).map(|(_, value)| *value);
-        back.add(Self {
-            entity: self.entity.clone(),
-            ops: self.ops.iter().map(|(name, _)| (name.clone(), old(name))).collect(),
-        });
+    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<Self::Present, ApiError>]) -> Each<()> {
+        alter(admin, changes, true).await
+    }
+
+    fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
+        let edit = |(key, quota): &(String, Option<f64>)| {
+            let before = present.map(|all| state(all.iter().find(|(name, _)| name == key).map(|(_, old)| *old)));
+            let (entity, key) = (sorted(self.entity.clone()), key.clone());
+            Edit::new(Thing::Quota { entity, key }, before, state(*quota))
+        };
+        self.ops.iter().map(edit).collect()
     }
 }

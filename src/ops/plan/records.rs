@@ -5,7 +5,7 @@ use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, WayBack, results};
+use super::{Change, Each, Edit, State, Thing, by_present, results};
 
 #[derive(Clone, Debug)]
 pub struct DeleteRecords {
@@ -61,11 +61,6 @@ impl Change for DeleteRecords {
     type Present = Extent;
     /// The new start.
     type Done = i64;
-    type Back = Self;
-
-    fn subject(&self) -> String {
-        format!("the deleted records of partition {}", self.partition)
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Extent> {
         let partitions: Vec<TopicPartition> = changes.iter().map(|change| change.partition.clone()).collect();
@@ -85,9 +80,15 @@ impl Change for DeleteRecords {
         results(admin.delete_records(&all).await)
     }
 
-    fn add_way_back(&self, present: &Extent, back: &mut WayBack<Self>) {
-        if self.new_start(present).is_ok_and(|start| start > present.start) {
-            back.lost.push(self.subject());
-        }
+    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Extent, ApiError>]) -> Each<i64> {
+        by_present(changes, present, Self::new_start)
+    }
+
+    fn edits(&self, present: Option<&Extent>) -> Vec<Edit> {
+        let (topic, partition) = (self.partition.topic.to_string(), Some(self.partition.partition));
+        let start = present.and_then(|present| self.new_start(present).ok());
+        let before = present.map(|present| State::Is(present.start.into()));
+        let after = start.map_or(State::Unknown, |start| State::Is(start.into()));
+        vec![Edit::new(Thing::Records { topic, partition }, before, after)]
     }
 }

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use kt_client::ApiError;
-use kt_client::admin::{Admin, TopicPartitionReplica};
+use kt_client::admin::{Admin, PartitionReassignment, TopicPartitionReplica};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, WayBack, results_of_request};
+use super::{Change, Each, Edit, State, Thing, by_present, from_all, in_requests, results, results_of_request};
 
 /// The brokers of each partition, the preferred leader first.
 pub type Assignment = BTreeMap<TopicPartition, Vec<i32>>;
@@ -65,54 +65,123 @@ pub async fn log_dirs(
     known.collect()
 }
 
-impl Change for Reassign {
-    /// The replicas. During a move, those that the partition is moving to.
-    type Present = Vec<i32>;
-    type Done = ();
-    type Back = Self;
+impl Reassign {
+    pub fn to(partition: TopicPartition, replicas: Vec<i32>) -> Self {
+        Self {
+            partition,
+            replicas: Some(replicas),
+            may_change_factor: true,
+        }
+    }
+}
 
-    fn subject(&self) -> String {
-        format!("the replicas of partition {}", self.partition)
+/// Where a partition is, and where it is going.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Placement {
+    /// During a move, the replicas that it is moving to.
+    pub target: Vec<i32>,
+    /// During a move, the replicas that stay if it is cancelled.
+    pub source: Vec<i32>,
+}
+
+impl Placement {
+    pub fn at(replicas: Vec<i32>) -> Self {
+        Self {
+            source: replicas.clone(),
+            target: replicas,
+        }
     }
 
-    async fn read(admin: &Admin, changes: &[Self]) -> Each<Vec<i32>> {
+    pub fn during(r: &PartitionReassignment) -> Self {
+        let without = |ids: &[i32]| r.replicas.iter().copied().filter(|id| !ids.contains(id)).collect();
+        Self {
+            target: without(&r.removing_replicas),
+            source: without(&r.adding_replicas),
+        }
+    }
+}
+
+impl Change for Reassign {
+    type Present = Placement;
+    type Done = ();
+
+    async fn read(admin: &Admin, changes: &[Self]) -> Each<Placement> {
         let topics: BTreeSet<String> = changes.iter().map(|c| c.partition.topic.to_string()).collect();
-        let topics = Vec::from_iter(topics);
-        let both = tokio::try_join!(assignment(admin, &topics), admin.list_partition_reassignments(None));
-        let (assigned, moving): (_, HashMap<_, _>) = match both {
-            Ok((assigned, moving)) => (assigned, moving.into_iter().collect()),
-            Err(e) => return changes.iter().map(|_| Err(e.clone())).collect(),
+        // The moves come first. One that ends in between would leave its old and new replicas as the assignment.
+        let both = async {
+            let moving = HashMap::<_, _>::from_iter(admin.list_partition_reassignments(None).await?);
+            Ok((moving, assignment(admin, &Vec::from_iter(topics)).await?))
         };
-        let replicas = |tp: &TopicPartition| match moving.get(tp) {
-            Some(r) => Ok(Vec::from_iter(
-                r.replicas
-                    .iter()
-                    .copied()
-                    .filter(|id| !r.removing_replicas.contains(id)),
-            )),
-            None => assigned
-                .get(tp)
-                .cloned()
-                .ok_or_else(|| ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into()),
-        };
-        changes.iter().map(|change| replicas(&change.partition)).collect()
+        let found = from_all(changes, &both.await, |change, (moving, assigned)| {
+            let moving = moving.get(&change.partition).map(Placement::during);
+            moving.or_else(|| assigned.get(&change.partition).cloned().map(Placement::at))
+        });
+        let known = |found: Option<Placement>| found.ok_or_else(|| ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into());
+        found.into_iter().map(|found| found.and_then(known)).collect()
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
-        let targets: Vec<_> = changes
-            .iter()
-            .map(|c| (c.partition.clone(), c.replicas.clone()))
-            .collect();
         let may_change_factor = changes.iter().all(|change| change.may_change_factor);
-        let answer = admin.alter_partition_reassignments_with(&targets, may_change_factor);
-        results_of_request(answer.await, changes.len())
+        let mut done = Vec::new();
+        for request in in_requests(changes, |_| 1) {
+            let targets = Vec::from_iter(request.iter().map(|c| (c.partition.clone(), c.replicas.clone())));
+            let answer = admin.alter_partition_reassignments_with(&targets, may_change_factor);
+            done.extend(results_of_request(answer.await, request.len()));
+        }
+        done
     }
 
-    fn add_way_back(&self, present: &Vec<i32>, back: &mut WayBack<Self>) {
-        back.add(Self {
-            partition: self.partition.clone(),
-            replicas: Some(present.clone()),
-            may_change_factor: true,
-        });
+    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Placement, ApiError>]) -> Each<()> {
+        by_present(changes, present, |_, _| Ok(()))
+    }
+
+    fn edits(&self, present: Option<&Placement>) -> Vec<Edit> {
+        let (topic, partition) = (self.partition.topic.to_string(), self.partition.partition);
+        let state = |replicas: &Vec<i32>| State::Is(replicas.as_slice().into());
+        let after = self.replicas.as_ref().or(present.map(|present| &present.source));
+        let before = present.map(|present| state(&present.target));
+        vec![Edit::new(
+            Thing::Replicas { topic, partition },
+            before,
+            after.map_or(State::Unknown, state),
+        )]
+    }
+}
+
+/// Moves a replica to another log directory of its broker.
+#[derive(Clone, Debug)]
+pub struct MoveToDir {
+    pub replica: TopicPartitionReplica,
+    pub log_dir: String,
+}
+
+impl Change for MoveToDir {
+    /// The directory, if the broker has the replica already.
+    type Present = Option<String>;
+    type Done = ();
+
+    async fn read(admin: &Admin, changes: &[Self]) -> Each<Option<String>> {
+        let replicas: Vec<_> = changes.iter().map(|change| change.replica.clone()).collect();
+        let found = admin.describe_replica_log_dirs(&replicas).await;
+        let found: HashMap<_, _> = found.into_iter().collect();
+        let dir = |replica| match found.get(replica) {
+            Some(info) => info.clone().map(|info| info.future_log_dir.or(info.current_log_dir)),
+            None => Ok(None),
+        };
+        replicas.iter().map(dir).collect()
+    }
+
+    async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
+        let moves: Vec<_> = changes.iter().map(|c| (c.replica.clone(), c.log_dir.clone())).collect();
+        results(admin.alter_replica_log_dirs(&moves).await)
+    }
+
+    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Option<String>, ApiError>]) -> Each<()> {
+        by_present(changes, present, |_, _| Ok(()))
+    }
+
+    fn edits(&self, present: Option<&Option<String>>) -> Vec<Edit> {
+        let (before, after) = (present.cloned().map(State::of), State::Is(self.log_dir.as_str().into()));
+        vec![Edit::new(Thing::other("log directory", &self.replica), before, after)]
     }
 }

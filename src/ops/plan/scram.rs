@@ -1,9 +1,12 @@
 //! SCRAM credentials. Brokers never show one, so only a new one can be taken back.
 
+use std::collections::BTreeMap;
+
+use kt_client::ApiError;
 use kt_client::admin::{Admin, ScramAlteration, ScramMechanism};
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, WayBack, one_by_one, results};
+use super::{Change, Each, Edit, MANY, State, Thing, by_present, from_all, one_by_one, results};
 
 #[derive(Clone, Debug)]
 pub struct AlterCredentials {
@@ -11,17 +14,30 @@ pub struct AlterCredentials {
     pub alterations: Vec<ScramAlteration>,
 }
 
+/// The mechanisms and iterations of all users that have a password.
+///
+/// # Errors
+/// They cannot be described.
+pub async fn all_credentials(admin: &Admin) -> Result<BTreeMap<String, Vec<(ScramMechanism, i32)>>, ApiError> {
+    let all = admin.describe_user_scram_credentials(None).await?.into_iter();
+    all.map(|(user, found)| Ok((user, found?))).collect()
+}
+
 impl Change for AlterCredentials {
     /// The mechanisms for which the user has a password.
     type Present = Vec<ScramMechanism>;
     type Done = ();
-    type Back = Self;
-
-    fn subject(&self) -> String {
-        format!("the credentials of user '{}'", self.user)
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
+        if changes.len() >= MANY {
+            return from_all(changes, &all_credentials(admin).await, |change, all| {
+                all.get(&change.user)
+                    .into_iter()
+                    .flatten()
+                    .map(|(mechanism, _)| *mechanism)
+                    .collect()
+            });
+        }
         one_by_one(changes, |change| async {
             let users = Some(std::slice::from_ref(&change.user));
             match results(admin.describe_user_scram_credentials(users).await?).pop() {
@@ -41,19 +57,31 @@ impl Change for AlterCredentials {
         .await
     }
 
-    fn add_way_back(&self, present: &Self::Present, back: &mut WayBack<Self>) {
-        for alteration in &self.alterations {
-            let (ScramAlteration::Upsert { mechanism, .. } | ScramAlteration::Delete { mechanism, .. }) = *alteration;
-            let user = self.user.clone();
-            if present.contains(&mechanism) {
-                back.lost
-                    .push(format!("the {} password of user '{user}'", mechanism.name()));
-            } else if matches!(alteration, ScramAlteration::Upsert { .. }) {
-                back.add(Self {
-                    user: user.clone(),
-                    alterations: vec![ScramAlteration::Delete { user, mechanism }],
-                });
+    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<()> {
+        by_present(changes, present, |change, present| {
+            let lacks = |a: &ScramAlteration| matches!(a, ScramAlteration::Delete { mechanism, .. } if !present.contains(mechanism));
+            match change.alterations.iter().any(lacks) {
+                true => Err(ErrorCode::RESOURCE_NOT_FOUND.into()),
+                false => Ok(()),
             }
-        }
+        })
+    }
+
+    fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
+        let state = |is_set| if is_set { State::Secret } else { State::Absent };
+        let edit = |alteration: &ScramAlteration| {
+            let (ScramAlteration::Upsert { mechanism, .. } | ScramAlteration::Delete { mechanism, .. }) = alteration;
+            let thing = Thing::Credential {
+                user: self.user.clone(),
+                mechanism: mechanism.name().to_owned(),
+            };
+            let before = present.map(|present| state(present.contains(mechanism)));
+            Edit::new(
+                thing,
+                before,
+                state(matches!(alteration, ScramAlteration::Upsert { .. })),
+            )
+        };
+        self.alterations.iter().map(edit).collect()
     }
 }

@@ -14,6 +14,16 @@ const DIR_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 const LEADERS: &str = "leader.replication.throttled.replicas";
 const FOLLOWERS: &str = "follower.replication.throttled.replicas";
 
+/// Whether a broker's key is one of the limits.
+pub fn is_rate(key: &str) -> bool {
+    [LEADER_RATE, FOLLOWER_RATE, DIR_RATE].contains(&key)
+}
+
+/// Whether a topic's key is one of the lists of throttled replicas.
+pub fn is_mark(key: &str) -> bool {
+    [LEADERS, FOLLOWERS].contains(&key)
+}
+
 /// The brokers that a partition moves from and to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Move {

@@ -1,11 +1,16 @@
 //! Creates, grows and deletes topics.
 
+use std::collections::BTreeMap;
+
+use kt_client::ApiError;
 use kt_client::admin::{
     Admin, ConfigResource, ConfigSource, CreatedTopic, DescribeConfigsOptions, NewPartitions, NewTopic, ResourceType,
+    TopicDescription,
 };
 use kt_formats::wire::ErrorCode;
+use serde::{Deserialize, Serialize};
 
-use super::{Change, Each, WayBack, results};
+use super::{Change, Each, Edit, State, Thing, by_present, in_requests, results};
 
 #[derive(Clone, Debug)]
 pub struct AddPartitions {
@@ -16,34 +21,136 @@ pub struct AddPartitions {
 #[derive(Clone, Debug)]
 pub struct DeleteTopic(pub String);
 
+/// What it takes to create a topic. What is missing is the broker's choice.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Definition {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub partitions: Option<i32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replication_factor: Option<i16>,
+    /// The brokers of each partition.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub replicas: Vec<Vec<i32>>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub configs: BTreeMap<String, String>,
+}
+
+impl Definition {
+    pub fn state(&self) -> State {
+        State::of(serde_json::to_value(self).ok())
+    }
+
+    pub fn in_state(state: &State) -> Option<Self> {
+        match state {
+            State::Is(value) => Self::deserialize(value).ok(),
+            _ => None,
+        }
+    }
+
+    pub fn new_topic(&self, name: &str) -> NewTopic {
+        NewTopic {
+            name: name.to_owned(),
+            partitions: self.partitions,
+            replication_factor: self.replication_factor,
+            assignments: (0..).zip(self.replicas.iter().cloned()).collect(),
+            configs: self.configs.clone().into_iter().collect(),
+        }
+    }
+}
+
+/// `None` for a topic that does not exist.
+async fn describe(admin: &Admin, names: &[String]) -> Each<Option<TopicDescription>> {
+    let if_exists = |topic: Result<TopicDescription, ApiError>| match topic {
+        Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => Ok(None),
+        topic => topic.map(Some),
+    };
+    results(admin.describe_topics(names, false).await)
+        .into_iter()
+        .map(if_exists)
+        .collect()
+}
+
+/// The replicas and own configs of topics. `None` for one that does not exist.
+pub async fn definitions(admin: &Admin, names: &[String]) -> Each<Option<Definition>> {
+    let resources = Vec::from_iter(names.iter().map(|name| ConfigResource::new(ResourceType::Topic, name)));
+    let (topics, configs) = tokio::join!(
+        describe(admin, names),
+        admin.describe_configs(&resources, DescribeConfigsOptions::default())
+    );
+    let both = topics.into_iter().zip(results(configs));
+    both.map(|(topic, configs)| {
+        let Some(topic) = topic? else { return Ok(None) };
+        let replicas = topic
+            .partitions
+            .iter()
+            .map(|p| p.replicas.iter().map(|node| node.id).collect());
+        let own = configs?
+            .into_iter()
+            .filter(|c| c.source == ConfigSource::DynamicTopicConfig);
+        Ok(Some(Definition {
+            replicas: replicas.collect(),
+            configs: own.filter_map(|c| Some((c.name, c.value?))).collect(),
+            ..Definition::default()
+        }))
+    })
+    .collect()
+}
+
+async fn create(admin: &Admin, topics: &[NewTopic], validate_only: bool) -> Each<CreatedTopic> {
+    let records = |topic: &NewTopic| {
+        let partitions = usize::try_from(topic.partitions.unwrap_or(1)).unwrap_or(1);
+        1 + partitions.max(topic.assignments.len()) + topic.configs.len()
+    };
+    let mut done = Vec::new();
+    for request in in_requests(topics, records) {
+        done.extend(results(admin.create_topics(request, validate_only).await));
+    }
+    done
+}
+
 impl Change for NewTopic {
     /// Whether the topic exists.
     type Present = bool;
     type Done = CreatedTopic;
-    type Back = DeleteTopic;
-
-    fn subject(&self) -> String {
-        format!("topic '{}'", self.name)
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<bool> {
         let names: Vec<String> = changes.iter().map(|topic| topic.name.clone()).collect();
-        let described = results(admin.describe_topics(&names, false).await).into_iter();
-        let exists = described.map(|topic| match topic {
-            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => Ok(false),
-            topic => topic.map(|_| true),
-        });
-        exists.collect()
+        describe(admin, &names)
+            .await
+            .into_iter()
+            .map(|topic| Ok(topic?.is_some()))
+            .collect()
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<CreatedTopic> {
-        results(admin.create_topics(changes, false).await)
+        create(admin, changes, false).await
     }
 
-    fn add_way_back(&self, exists: &bool, back: &mut WayBack<DeleteTopic>) {
-        if !exists {
-            back.add(DeleteTopic(self.name.clone()));
+    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<bool, ApiError>]) -> Each<CreatedTopic> {
+        create(admin, changes, true).await
+    }
+
+    fn edits(&self, exists: Option<&bool>) -> Vec<Edit> {
+        let definition = Definition {
+            partitions: self.partitions,
+            replication_factor: self.replication_factor,
+            replicas: self.assignments.values().cloned().collect(),
+            configs: self.configs.iter().cloned().collect(),
+        };
+        let (topic, before) = (self.name.clone(), exists.map(|exists| State::there_if(*exists)));
+        vec![Edit::new(Thing::Topic { topic }, before, definition.state())]
+    }
+}
+
+impl AddPartitions {
+    async fn create(admin: &Admin, changes: &[Self], validate_only: bool) -> Each<()> {
+        let mut done = Vec::new();
+        for request in in_requests(changes, |c| usize::try_from(c.partitions.total_count).unwrap_or(0)) {
+            let all = Vec::from_iter(request.iter().map(|c| (c.topic.clone(), c.partitions.clone())));
+            done.extend(results(admin.create_partitions(&all, validate_only).await));
         }
+        done
     }
 }
 
@@ -51,11 +158,6 @@ impl Change for AddPartitions {
     /// The number of partitions.
     type Present = usize;
     type Done = ();
-    type Back = Self;
-
-    fn subject(&self) -> String {
-        format!("the number of partitions of topic '{}'", self.topic)
-    }
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<usize> {
         let names: Vec<String> = changes.iter().map(|change| change.topic.clone()).collect();
@@ -64,67 +166,58 @@ impl Change for AddPartitions {
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
-        let all: Vec<_> = changes
-            .iter()
-            .map(|c| (c.topic.clone(), c.partitions.clone()))
-            .collect();
-        results(admin.create_partitions(&all, false).await)
+        Self::create(admin, changes, false).await
     }
 
-    /// Kafka cannot remove a partition.
-    fn add_way_back(&self, _: &usize, back: &mut WayBack<Self>) {
-        back.lost.push(self.subject());
+    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<usize, ApiError>]) -> Each<()> {
+        Self::create(admin, changes, true).await
+    }
+
+    fn edits(&self, present: Option<&usize>) -> Vec<Edit> {
+        let (topic, before) = (self.topic.clone(), present.map(|count| State::Is((*count).into())));
+        let after = State::Is(self.partitions.total_count.into());
+        vec![Edit::new(Thing::Partitions { topic }, before, after)]
     }
 }
 
 impl Change for DeleteTopic {
-    /// What it takes to create the topic again.
-    type Present = NewTopic;
+    /// `None` if the topic does not exist.
+    type Present = Option<Definition>;
     type Done = ();
-    type Back = NewTopic;
 
-    fn subject(&self) -> String {
-        format!("topic '{}'", self.0)
-    }
-
-    async fn read(admin: &Admin, changes: &[Self]) -> Each<NewTopic> {
-        let names: Vec<String> = changes.iter().map(|change| change.0.clone()).collect();
-        let resources: Vec<_> = names
-            .iter()
-            .map(|n| ConfigResource::new(ResourceType::Topic, n))
-            .collect();
-        let (topics, configs) = tokio::join!(
-            admin.describe_topics(&names, false),
-            admin.describe_configs(&resources, DescribeConfigsOptions::default())
-        );
-        let definitions = results(topics)
-            .into_iter()
-            .zip(results(configs))
-            .map(|(topic, configs)| {
-                let topic = topic?;
-                let partitions = topic.partitions.iter();
-                let replicas = partitions.map(|p| (p.partition, p.replicas.iter().map(|node| node.id).collect()));
-                let own = configs?
-                    .into_iter()
-                    .filter(|c| c.source == ConfigSource::DynamicTopicConfig);
-                Ok(NewTopic {
-                    assignments: replicas.collect(),
-                    configs: own.filter_map(|c| Some((c.name, c.value?))).collect(),
-                    name: topic.name,
-                    ..NewTopic::default()
-                })
-            });
-        definitions.collect()
+    async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
+        definitions(admin, &Vec::from_iter(changes.iter().map(|change| change.0.clone()))).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
-        let names: Vec<String> = changes.iter().map(|change| change.0.clone()).collect();
-        results(admin.delete_topics(&names).await)
+        let mut done = Vec::new();
+        for request in in_requests(changes, |_| 1) {
+            let names: Vec<String> = request.iter().map(|change| change.0.clone()).collect();
+            done.extend(results(admin.delete_topics(&names).await));
+        }
+        done
     }
 
-    fn add_way_back(&self, definition: &NewTopic, back: &mut WayBack<NewTopic>) {
-        back.add(definition.clone());
-        back.lost
-            .push(format!("the records and committed offsets of {}", self.subject()));
+    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<()> {
+        by_present(changes, present, |_, topic| {
+            topic
+                .as_ref()
+                .map(drop)
+                .ok_or_else(|| ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into())
+        })
+    }
+
+    fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
+        let topic = || self.0.clone();
+        let before = present.map(|topic| topic.as_ref().map_or(State::Absent, Definition::state));
+        let records = Thing::Records {
+            topic: topic(),
+            partition: None,
+        };
+        let had_records = present.map(|topic| State::there_if(topic.is_some()));
+        vec![
+            Edit::new(Thing::Topic { topic: topic() }, before, State::Absent),
+            Edit::new(records, had_records, State::Absent),
+        ]
     }
 }

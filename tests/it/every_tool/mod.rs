@@ -91,6 +91,10 @@ impl Home {
         };
         home.write("plan.json", plan);
         home.write("empty.properties", "");
+        home.write(
+            "topic.yaml",
+            "{apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic, metadata: {name: echo}}",
+        );
         home
     }
 

@@ -15,7 +15,8 @@ use kt_ops::plan::records::DeleteRecords;
 use kt_ops::plan::replicas::Reassign;
 use kt_ops::plan::scram::AlterCredentials;
 use kt_ops::plan::topics::{AddPartitions, DeleteTopic};
-use kt_ops::plan::{self, Change, Plan};
+use kt_ops::plan::undo::Undo;
+use kt_ops::plan::{self, Change, Edit, Plan};
 
 use super::connect;
 use crate::support::process::run_kt;
@@ -55,15 +56,35 @@ async fn until<C: Change>(admin: &Admin, change: &C, wanted: impl Fn(&C::Present
         .unwrap_or_else(|_| panic!("{change:?}"))
 }
 
+/// Returns what does not come back.
+async fn undo<C: Change>(admin: &Admin, plan: &Plan<C>) -> Vec<String> {
+    let undo = Undo::plan(admin, plan.edits()).await;
+    assert_eq!(undo.conflicts, [""; 0]);
+    let done = undo.plans.apply(admin).await;
+    assert!(done.iter().all(|outcome| outcome.error.is_none()), "{done:?}");
+    let moves = undo
+        .moves
+        .into_iter()
+        .map(|(partition, replicas)| Reassign::to(partition, replicas));
+    Plan::of(moves).apply_all(admin).await.unwrap();
+    undo.lost
+}
+
+fn losses<C: Change>(plan: &Plan<C>) -> Vec<String> {
+    plan.edits()
+        .iter()
+        .filter(|edit| edit.is_change())
+        .filter_map(Edit::loss)
+        .collect()
+}
+
 /// Returns what was there, and what the change made of it.
 async fn there_and_back<C: Change<Present: PartialEq + Debug>>(admin: &Admin, change: C) -> (C::Present, C::Present) {
     let plan = Plan::of([change.clone()]).with_present(admin).await;
     let before = plan.present()[0].clone().unwrap();
     plan.apply_all(admin).await.unwrap();
     let after = until(admin, &change, |now| *now != before).await;
-    let back = plan.back();
-    assert_eq!(back.lost, [""; 0]);
-    back.plan.apply_all(admin).await.unwrap();
+    assert_eq!(undo(admin, &plan).await, [""; 0]);
     until(admin, &change, |now| *now == before).await;
     (before, after)
 }
@@ -78,9 +99,9 @@ async fn configs_quotas_credentials_and_acls_come_back() {
     let topic = || AlterConfigs::new(ConfigResource::new(ResourceType::Topic, "orders"));
     plan::apply(&admin, topic().set("retention.ms", "5")).await.unwrap();
     let (before, after) = there_and_back(&admin, topic().delete("retention.ms").set("flush.ms", "7")).await;
-    assert_eq!(before[0].1, Setting::Own("5".into()));
-    assert_eq!(after[0].1, Setting::Inherited(Some("604800000".into())));
-    assert_eq!(after[1].1, Setting::Own("7".into()));
+    assert_eq!(before[0].setting, Setting::Own("5".into()));
+    assert_eq!(after[0].setting, Setting::Inherited(Some("604800000".into())));
+    assert_eq!(after[1].setting, Setting::Own("7".into()));
 
     let quota = QuotaAlteration {
         entity: QuotaEntity(vec![("user".into(), Some("alice".into()))]),
@@ -108,7 +129,7 @@ async fn configs_quotas_credentials_and_acls_come_back() {
     );
     plan::apply(&admin, password.clone()).await.unwrap();
     let again = Plan::of([password]).with_present(&admin).await;
-    assert_eq!(again.back().lost, ["the SCRAM-SHA-256 password of user 'alice'"]);
+    assert_eq!(losses(&again), ["the old password SCRAM-SHA-256 of user alice"]);
 
     let allow = |operations: &[AclOperation]| AddAcls {
         pattern: ResourcePattern {
@@ -151,9 +172,8 @@ async fn offsets_come_back_and_records_do_not() {
         group: group.clone(),
         offsets: vec![(orders(0), offset)],
     };
-    let first = Plan::of([set(1)]).with_present(&admin).await;
-    first.apply_all(&admin).await.unwrap();
-    assert_eq!(first.back().lost, ["that group 'billing' had no offset for orders-0"]);
+    assert!(there_and_back(&admin, set(1)).await.0.is_empty());
+    plan::apply(&admin, set(1)).await.unwrap();
 
     let committed = present(&admin, &set(0)).await;
     let shifted = reset::new_offsets(&admin, &[orders(0)], To::Shifted(&committed, 9))
@@ -188,7 +208,7 @@ async fn offsets_come_back_and_records_do_not() {
     }));
     let records = records.with_present(&admin).await;
     assert_eq!(records.apply_all(&admin).await.unwrap(), [5, 0]);
-    assert_eq!(records.back().lost, ["the deleted records of partition orders-0"]);
+    assert_eq!(losses(&records), ["the deleted records of orders-0"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -204,11 +224,18 @@ async fn topics_come_back_empty_and_replicas_move_back() {
     plan::apply(&admin, topic.clone()).await.unwrap();
     let deletion = Plan::of([DeleteTopic("returns".into())]).with_present(&admin).await;
     deletion.apply_all(&admin).await.unwrap();
-    let back = deletion.back();
-    assert_eq!(back.lost, ["the records and committed offsets of topic 'returns'"]);
-    back.plan.apply_all(&admin).await.unwrap();
-    let again = present(&admin, &DeleteTopic("returns".into())).await;
-    assert_eq!((again.assignments.len(), again.configs), (3, topic.configs));
+    until(&admin, &topic, |exists| !exists).await;
+    assert_eq!(
+        undo(&admin, &deletion).await,
+        ["the records and committed offsets of topic returns"]
+    );
+    let again = until(&admin, &DeleteTopic("returns".into()), Option::is_some)
+        .await
+        .unwrap();
+    assert_eq!(
+        (again.replicas.len(), Vec::from_iter(again.configs)),
+        (3, topic.configs)
+    );
 
     let partitions = NewPartitions {
         total_count: 4,
@@ -218,10 +245,7 @@ async fn topics_come_back_empty_and_replicas_move_back() {
         topic: "returns".into(),
         partitions,
     }]);
-    assert_eq!(
-        growth.back().lost,
-        ["the number of partitions of topic 'returns', which was not read"]
-    );
+    assert_eq!(losses(&growth), ["the smaller number of partitions of topic returns"]);
 
     let (_cluster, admin) = start(2).await;
     let to = |replicas| Reassign {
@@ -229,6 +253,6 @@ async fn topics_come_back_empty_and_replicas_move_back() {
         replicas: Some(replicas),
         may_change_factor: true,
     };
-    let other = 3 - present(&admin, &to(vec![])).await[0];
-    assert_eq!(there_and_back(&admin, to(vec![other])).await.1, [other]);
+    let other = 3 - present(&admin, &to(vec![])).await.target[0];
+    assert_eq!(there_and_back(&admin, to(vec![other])).await.1.target, [other]);
 }

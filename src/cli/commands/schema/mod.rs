@@ -1,5 +1,6 @@
 //! `kt schema`: looks at and changes the schemas in a registry, and checks schemas without one.
 
+mod changes;
 mod check;
 pub mod file;
 pub(crate) mod proto;
@@ -151,6 +152,11 @@ pub static CONTEXTS: Shape = Shape {
 /// # Errors
 /// The registry does not answer or refuses, or the schemas are not compatible.
 pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult {
+    let is_change = match &command {
+        Command::Config { set, unset, .. } | Command::Mode { set, unset, .. } => set.is_some() || *unset,
+        command => matches!(command, Command::Register { .. } | Command::Delete { .. }),
+    };
+    ui.access(is_change, registry.dry_run);
     match command {
         Command::List { deleted } => {
             let mut sheet = Sheet::new(&SUBJECTS);
@@ -176,7 +182,7 @@ pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult 
             if schema.kind == SchemaType::Protobuf && !is_descriptor(&schema.text) {
                 schema = with_imports(ui, &client, &subject, args, schema)?;
             }
-            let id = client.register(&subject, &schema, normalize)?;
+            let id = changes::register(ui, &client, &subject, &schema, normalize)?;
             print_result(ui, &REGISTERED, vec![json!(subject), json!(id)], &id.to_string())
         }
         Command::Check(args) => check::run(ui, &args, registry),
@@ -185,9 +191,13 @@ pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult 
             version,
             permanent,
         } => {
-            let deleted = registry
-                .client_for_change(ui)?
-                .delete(&subject, version.as_deref(), permanent)?;
+            let deleted = changes::delete(
+                ui,
+                &registry.client_for_change(ui)?,
+                &subject,
+                version.as_deref(),
+                permanent,
+            )?;
             let mut sheet = Sheet::new(&DELETED);
             for version in deleted {
                 sheet.push(vec![json!(subject), json!(version)]);
@@ -233,7 +243,7 @@ fn with_imports(
         registry,
         subject,
         given,
-        may_register: true,
+        may_register: !ui.is_rehearsing(),
     };
     imports.whole_schema(&sources)
 }
@@ -282,16 +292,9 @@ struct Change {
 impl Change {
     fn run(&self, ui: &mut Ui, registry: &RegistryArgs, setting: Setting) -> CliResult {
         let subject = self.subject.as_deref();
-        let value = match &self.set {
-            Some(value) => registry
-                .client_for_change(ui)?
-                .set(setting, subject, &value.to_ascii_uppercase())?,
-            None if self.unset => {
-                let client = registry.client_for_change(ui)?;
-                client.unset(setting, subject)?;
-                client.setting(setting, subject)?
-            }
-            None => registry.client(ui)?.setting(setting, subject)?,
+        let value = match self.set.as_deref().map(str::to_ascii_uppercase) {
+            None if !self.unset => registry.client(ui)?.setting(setting, subject)?,
+            value => changes::set(ui, &registry.client_for_change(ui)?, setting, subject, value.as_deref())?,
         };
         print_result(ui, &SETTING, vec![json!(subject), json!(value)], &value)
     }

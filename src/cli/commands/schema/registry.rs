@@ -27,6 +27,9 @@ pub struct RegistryArgs {
     /// Allow changes to the registry of a protected context.
     #[arg(long, global = true)]
     yes: bool,
+    /// Show what would change, and change nothing.
+    #[arg(long, global = true)]
+    pub(super) dry_run: bool,
 }
 
 impl RegistryArgs {
@@ -37,9 +40,7 @@ impl RegistryArgs {
             config_file: self.command_config.as_deref(),
             ..ConnectionOptions::default()
         };
-        let mut props = Choice::with_context(ui.invocation, self.context.as_deref(), given)?
-            .props()
-            .clone();
+        let mut props = Choice::in_context(ui, self.context.as_deref(), given)?.props().clone();
         if let Some(url) = &self.schema_registry {
             props.set(URL, url);
         }
@@ -54,7 +55,7 @@ impl RegistryArgs {
     /// See above.
     pub fn client_for_change(&self, ui: &Ui) -> CliResult<Client> {
         let client = self.client(ui)?;
-        if !self.yes {
+        if !self.yes && !ui.common.has(crate::args::opts::YES) && !ui.is_rehearsing() {
             check_protection(client.url())?;
         }
         Ok(client)
@@ -90,7 +91,7 @@ pub fn connect(props: &Properties) -> CliResult<Client> {
 ///
 /// # Errors
 /// The registry is protected.
-fn check_protection(url: &str) -> CliResult {
+pub(crate) fn check_protection(url: &str) -> CliResult {
     let is_same = |c: &Context| {
         let props = c.client_properties().unwrap_or_default();
         let urls = props.get(URL).unwrap_or_default().split(',');

@@ -157,6 +157,7 @@ impl Tour<'_> {
             .env_remove(CONFIG_VARIABLE)
             .env_remove(CONTROL_VARIABLE)
             .env("KT_PAGER", "")
+            .env(crate::connect::changes::JOURNAL_VARIABLE, "off")
             .stdin(Stdio::piped())
             // Commands print tables if they write to a terminal themselves.
             .stdout(if ui.out_is_terminal() {

@@ -10,7 +10,7 @@ mod rules;
 use serde_json::Value;
 
 use crate::args::opts::Parsed;
-use crate::connect::{Access, Target, log_client_error};
+use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Column, Shape, Sheet};
@@ -109,7 +109,8 @@ async fn attempt(ui: &mut Ui, p: &Parsed, action: Action) -> CliResult {
             "Did not load any properties since the property file is not specified"
         )?;
     }
-    let target = Target::open(ui, p, Access::change_if(action != Action::List)).map_err(CliError::into_exception)?;
+    let access = ui.access(action != Action::List, p.has(opt::DRY_RUN));
+    let target = Target::open(ui, p, access).map_err(CliError::into_exception)?;
     let admin = target.admin(ui).await.map_err(CliError::into_exception)?;
     let end = match action {
         Action::Add => add(ui, &admin, p).await,
@@ -208,7 +209,7 @@ async fn remove(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
                 lines(&entries)
             ),
         };
-        if !p.has(opt::FORCE) && !confirm::ask(ui, &question)? {
+        if !p.has(opt::FORCE) && !ui.is_rehearsing() && !confirm::ask(ui, &question)? {
             continue;
         }
         let filters: Vec<AclBindingFilter> = match entries.is_empty() {

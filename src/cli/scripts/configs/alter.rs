@@ -97,7 +97,8 @@ impl Alter<'_> {
         let mut plan = Plan::of([AlterConfigs { resource, ops }]);
         if let Some(old) = &mut self.old {
             plan = plan.with_present(&self.admin.with_timeout(OLD_VALUES_LIMIT)).await;
-            old.extend(plan.present().iter().flatten().flatten().cloned());
+            let found = plan.present().iter().flatten().flatten();
+            old.extend(found.map(|found| (found.name.clone(), found.setting.clone())));
         }
         let admin = self.admin.with_timeout(Duration::from_secs(30));
         let done = with_timeout(60, plan.apply_all(&admin)).await?;

@@ -15,7 +15,7 @@ mod quotas;
 use std::future::Future;
 use std::time::Duration;
 
-use crate::connect::{Access, Target, log_client_error};
+use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::{CliError, CliResult, Tool, Ui, runs};
 use kt_client::ApiError;
@@ -71,7 +71,8 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 async fn attempt(ui: &mut Ui, line: &Line) -> CliResult {
     let p = &line.options;
     let request = options::check(p)?;
-    let target = Target::open_over_controllers(ui, p, Access::change_if(request.is_alter))?;
+    let access = ui.access(request.is_alter, p.has(options::opt::DRY_RUN));
+    let target = Target::open_over_controllers(ui, p, access)?;
     let admin = target.admin(ui).await?;
     let end = match request.is_alter {
         true => alter::run(ui, &admin, p, &request).await,

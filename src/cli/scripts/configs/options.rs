@@ -25,6 +25,7 @@ crate::options! {
     ENTITY_NAME = Opt::value("entity-name", "String").help("Name of the entity: topic, client id, user, broker id, IP address, client metrics resource or group."),
     ENTITY_TYPE = Opt::value("entity-type", "String").help("topics, clients, users, brokers, broker-loggers, ips, client-metrics or groups. users and clients can be combined."),
     GROUP = Opt::value("group", "String").help("Group id."),
+    DRY_RUN = *crate::args::opts::DRY_RUN,
     HELP = Opt::flag("help").help("Show this help."),
     IP = Opt::value("ip", "String").help("IP address."),
     IP_DEFAULTS = Opt::flag("ip-defaults").help("The defaults for all IP addresses."),

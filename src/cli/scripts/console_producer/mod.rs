@@ -178,7 +178,7 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
     let sent = sender.sent.load(Ordering::Relaxed);
     sender.producer.abandon();
     end.map_err(|e| match e {
-        CliError::Failed { message, script_exit } if json || atomic || input_failed => CliError::Failed {
+        CliError::Failed { message, script_exit } if json || atomic || input_failed || is_kt => CliError::Failed {
             message: match (atomic, sent) {
                 (true, _) | (false, 0) => format!("{message}; no record was sent"),
                 (false, 1) => format!("{message}; the record before it was sent"),

@@ -10,6 +10,7 @@ use crate::{CliError, CliResult, Ui};
 use kt_client::admin::{Admin, UpgradeType};
 use kt_formats::features::{FEATURES, METADATA_VERSION, MetadataVersion};
 use kt_java::hash::hash_map_order;
+use kt_ops::plan::{Plan, features::SetFeature};
 
 pub(super) static UPDATES: Shape = Shape {
     action: "upgrade, downgrade, disable",
@@ -46,14 +47,17 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, command: &str, options: &Nam
     }
     let dry_run = options.has(update::opt::DRY_RUN);
     let updates = hash_map_order(updates, |(name, _)| name);
-    let request: Vec<_> = updates
-        .iter()
-        .map(|(name, level)| (name.clone(), *level, kind))
-        .collect();
-    let mut results = match admin.update_features(&request, dry_run).await {
-        Ok(results) => results,
-        Err(e) => updates.iter().map(|(name, _)| (name.clone(), Err(e.clone()))).collect(),
+    let plan = Plan::of(
+        updates
+            .iter()
+            .cloned()
+            .map(|(feature, level)| SetFeature { feature, level, kind }),
+    );
+    let done = match dry_run {
+        true => SetFeature::validate(admin, plan.changes()).await,
+        false => plan.apply(admin).await.into_iter().map(|(_, done)| done).collect(),
     };
+    let mut results: Vec<_> = updates.iter().map(|(name, _)| name.clone()).zip(done).collect();
     results.sort_by(|a, b| a.0.cmp(&b.0));
     let failed = results.iter().filter(|(_, result)| result.is_err()).count();
     let mut sheet = Sheet::new(&UPDATES);

@@ -15,6 +15,7 @@ use kt_client::admin::{Admin, RaftVoterEndpoint};
 use kt_client::props::Properties;
 use kt_formats::internal_topic::uuid_text;
 use kt_java::lang::{parse_int, parse_uuid, split};
+use kt_ops::plan::{self, actions::Intervention};
 
 pub(super) static ADDED: Shape = Shape {
     action: "add-controller",
@@ -43,7 +44,17 @@ pub(super) async fn add(ui: &mut Ui, admin: &Admin, options: &Namespace, props: 
     let dry_run = options.has(DRY_RUN);
     let end = match dry_run {
         true => Ok(()),
-        false => admin.add_raft_voter(id, directory, &endpoints).await,
+        false => {
+            plan::apply(
+                admin,
+                Intervention::AddController {
+                    id,
+                    directory,
+                    endpoints: endpoints.clone(),
+                },
+            )
+            .await
+        }
     };
     let texts: Vec<String> = endpoints.iter().map(endpoint_text).collect();
     let directory = uuid_text(directory.as_bytes());
@@ -71,7 +82,7 @@ pub(super) async fn remove(ui: &mut Ui, admin: &Admin, options: &Namespace) -> C
     let dry_run = options.has(DRY_RUN);
     let end = match dry_run {
         true => Ok(()),
-        false => admin.remove_raft_voter(id, directory).await,
+        false => plan::apply(admin, Intervention::RemoveController { id, directory }).await,
     };
     let directory = uuid_text(directory.as_bytes());
     if ui.format() != Format::Kafka {

@@ -10,7 +10,7 @@ use super::options::{Action, opt};
 use super::plan::{self, Plan, ReplicaKey, joined};
 use super::{cancel, execute, operation_failed, verify};
 use crate::shared::json_layouts::{Partitions, Reassignment, TopicsToMove};
-use crate::shared::plan_file;
+use crate::shared::{moving, plan_file};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Opt, Parsed, Ui};
@@ -27,6 +27,8 @@ pub(super) static REASSIGNMENTS: Shape = Shape {
         table::list("replicas", "all replicas during the move"),
         table::list("adding", "replicas that are being added"),
         table::list("removing", "replicas that are being removed"),
+        moving::BYTES_LEFT,
+        moving::PERCENT,
     ],
 };
 
@@ -67,15 +69,19 @@ pub(super) fn read_plan(ui: &Ui, opts: &Parsed) -> CliResult<Plan> {
 async fn list(ui: &mut Ui, admin: &Admin) -> CliResult {
     let mut current = admin.list_partition_reassignments(None).await?;
     current.sort_by(|a, b| a.0.cmp(&b.0));
+    let copied = moving::copied(ui, admin, &current).await?;
     if ui.format() != Format::Kafka {
         let mut sheet = Sheet::new(&REASSIGNMENTS);
         for (tp, r) in &current {
+            let [bytes_left, percent] = moving::cells(copied.get(tp));
             sheet.push(vec![
                 json!(&*tp.topic),
                 json!(tp.partition),
                 json!(r.replicas),
                 json!(r.adding_replicas),
                 json!(r.removing_replicas),
+                bytes_left,
+                percent,
             ]);
         }
         return sheet.print(ui);

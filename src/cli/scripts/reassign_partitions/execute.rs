@@ -9,6 +9,8 @@ use super::actions::{assignment, read_plan};
 use super::options::opt;
 use super::plan::{self, Plan, joined};
 use super::{command_failed, terse};
+use crate::shared::moving;
+use crate::ui::edits;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliResult, Parsed, Ui};
 use kt_client::ApiError;
@@ -16,8 +18,9 @@ use kt_client::admin::{Admin, DescribeClusterOptions, PartitionReassignment, Top
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
-use kt_ops::plan::replicas::{self, Reassign};
+use kt_ops::plan::replicas::{self, MoveToDir, Reassign};
 use kt_ops::plan::throttles;
+use kt_ops::reassign::{mover::Pace, planner::Move, survey};
 
 pub(super) static EXECUTED: Shape = Shape {
     action: "--execute",
@@ -42,6 +45,9 @@ pub(super) async fn run(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult 
     let dir_throttle: i64 = opts.parsed(opt::REPLICA_ALTER_LOG_DIRS_THROTTLE)?.unwrap_or(-1);
     let timeout: i64 = opts.parsed(opt::TIMEOUT)?.unwrap_or(10_000);
     plan.check()?;
+    if moving::waits(opts) {
+        return in_phases(ui, opts, admin, &plan, throttle).await;
+    }
     let current = admin.list_partition_reassignments(None).await?;
     if !opts.has(opt::ADDITIONAL) && !current.is_empty() {
         return Err(terse(EXISTING));
@@ -84,6 +90,33 @@ pub(super) async fn run(ui: &mut Ui, opts: &Parsed, admin: &Admin) -> CliResult 
         sheet.push(row);
     }
     sheet.print_and_end(ui, end)
+}
+
+/// `--wait`, which only `kt reassign-partitions` has.
+async fn in_phases(ui: &mut Ui, opts: &Parsed, admin: &Admin, plan: &Plan, throttle: i64) -> CliResult {
+    if !plan.log_dirs.is_empty() {
+        return Err(crate::CliError::usage(
+            "--wait cannot follow moves between log directories; leave it out, and use verify",
+        ));
+    }
+    current_replicas(admin, plan).await?;
+    let moves = survey::moves_to(admin, &plan.partitions.iter().cloned().collect()).await?;
+    if let Some(m) = moves
+        .iter()
+        .find(|m| m.from.len() != m.to.len() && opts.has(opt::DISALLOW_REPLICATION_FACTOR_CHANGE))
+    {
+        return Err(terse(format!(
+            "the plan changes the replication factor of {}",
+            m.topic_partition()
+        )));
+    }
+    let planned = edits::planned(moves.iter().map(Move::edit));
+    ui.announce(|ui| edits::print(ui, &planned))?;
+    let pace = Pace {
+        throttle: Some(throttle).filter(|rate| *rate >= 0),
+        ..Pace::default()
+    };
+    moving::run(ui, admin, moves, pace).await
 }
 
 async fn current_replicas(admin: &Admin, plan: &Plan) -> CliResult<BTreeMap<TopicPartition, Vec<i32>>> {
@@ -192,7 +225,11 @@ pub(super) async fn move_between_dirs(
     loop {
         let dirs: HashMap<TopicPartitionReplica, String> = pending.iter().cloned().collect();
         let mut started = Vec::new();
-        for (r, done) in admin.alter_replica_log_dirs(&pending).await {
+        let moves = pending
+            .iter()
+            .cloned()
+            .map(|(replica, log_dir)| MoveToDir { replica, log_dir });
+        for (MoveToDir { replica: r, .. }, done) in kt_ops::plan::Plan::of(moves).apply(admin).await {
             match done {
                 Ok(()) => started.push(r),
                 Err(e) if e.code == ErrorCode::REPLICA_NOT_AVAILABLE => {}

@@ -9,7 +9,7 @@ pub mod plan;
 mod throttle;
 mod verify;
 
-use crate::connect::{Access, Target, log_client_error};
+use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::{CliError, CliResult, Parsed, Ui, runs};
 use options::opt;
@@ -30,7 +30,13 @@ pub static TOOL: Tool = Tool {
         &cancel::CANCELLED,
         &actions::REASSIGNMENTS,
     ],
-    examples: &[("kt reassign-partitions list", "Show the partitions that are moving")],
+    examples: &[
+        ("kt reassign-partitions list", "Show the partitions that are moving"),
+        (
+            "kt reassign-partitions execute --reassignment-json-file FILE --wait",
+            "Make the moves in a file, in phases",
+        ),
+    ],
     ..Tool::DEFAULT
 };
 
@@ -70,7 +76,8 @@ async fn act(ui: &mut Ui, opts: &Parsed, action: options::Action) -> CliResult {
         options::Action::Verify => !opts.has(opt::PRESERVE_THROTTLES),
         options::Action::Generate | options::Action::List => false,
     };
-    let mut target = Target::open(ui, opts, Access::change_if(makes_changes)).map_err(CliError::into_exception)?;
+    let access = ui.access(makes_changes, opts.has(opt::DRY_RUN));
+    let mut target = Target::open(ui, opts, access).map_err(CliError::into_exception)?;
     target
         .connect
         .props

@@ -1,18 +1,20 @@
 //! `--verify`: reports the progress of a plan.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 use serde_json::{Value, json};
 
 use super::plan::{Plan, ReplicaKey, joined};
 use super::throttle;
+use crate::shared::moving;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliResult, Ui};
 use kt_client::ApiError;
-use kt_client::admin::{Admin, TopicDescription};
+use kt_client::admin::{Admin, PartitionReassignment, TopicDescription};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_ops::reassign::survey::Copied;
 
 pub(super) static VERIFIED: Shape = Shape {
     action: "--verify",
@@ -32,6 +34,8 @@ pub(super) static VERIFIED: Shape = Shape {
         ),
         table::text("log_dir", "log directory of that replica"),
         table::text("target_log_dir", "log directory that the plan chooses"),
+        moving::BYTES_LEFT,
+        moving::PERCENT,
     ],
 };
 
@@ -63,7 +67,10 @@ pub enum DirState {
 /// Reports the state of each partition, then of each replica whose directory the plan sets. Removes throttles if no
 /// reassignment or directory move is in progress.
 pub async fn run(ui: &mut Ui, plan: &Plan, preserve_throttles: bool, admin: &Admin) -> CliResult {
-    let (states, ongoing) = partition_states(admin, plan).await?;
+    let current = admin.list_partition_reassignments(None).await?;
+    let (ongoing, states) = (!current.is_empty(), partition_states(admin, plan, &current).await?);
+    let planned = Vec::from_iter(current.into_iter().filter(|(tp, _)| states.contains_key(tp)));
+    let copied = moving::copied(ui, admin, &planned).await?;
     let as_text = ui.format() == Format::Kafka;
     if as_text {
         print_states(ui, &states)?;
@@ -73,7 +80,7 @@ pub async fn run(ui: &mut Ui, plan: &Plan, preserve_throttles: bool, admin: &Adm
         let lines: Vec<String> = dirs.iter().map(|((broker, tp), s)| dir_line(*broker, tp, s)).collect();
         writeln!(ui.out(), "{}", lines.join("\n"))?;
     } else {
-        sheet(plan, &states, &dirs).print(ui)?;
+        sheet(plan, &states, &dirs, &copied).print(ui)?;
     }
     let moving = dirs.values().any(|s| matches!(s, DirState::Active { .. }));
     if ongoing || moving || preserve_throttles {
@@ -100,7 +107,12 @@ fn print_states(ui: &mut Ui, states: &BTreeMap<TopicPartition, State>) -> CliRes
 }
 
 /// A row for each partition, then one for each replica whose log directory the plan sets.
-fn sheet(plan: &Plan, states: &BTreeMap<TopicPartition, State>, dirs: &BTreeMap<ReplicaKey, DirState>) -> Sheet {
+fn sheet(
+    plan: &Plan,
+    states: &BTreeMap<TopicPartition, State>,
+    dirs: &BTreeMap<ReplicaKey, DirState>,
+    copied: &HashMap<TopicPartition, Copied>,
+) -> Sheet {
     let mut sheet = Sheet::new(&VERIFIED);
     let null = Value::Null;
     for (tp, s) in states {
@@ -112,7 +124,14 @@ fn sheet(plan: &Plan, states: &BTreeMap<TopicPartition, State>, dirs: &BTreeMap<
         let replicas = [json!(s.current), json!(s.target)];
         let dirs = [null.clone(), null.clone(), null.clone()];
         let start = [json!(&*tp.topic), json!(tp.partition), json!(state)];
-        sheet.push(start.into_iter().chain(replicas).chain(dirs).collect());
+        sheet.push(
+            start
+                .into_iter()
+                .chain(replicas)
+                .chain(dirs)
+                .chain(moving::cells(copied.get(tp)))
+                .collect(),
+        );
     }
     for (key @ (broker, tp), s) in dirs {
         let target = plan.log_dirs.get(key);
@@ -127,13 +146,24 @@ fn sheet(plan: &Plan, states: &BTreeMap<TopicPartition, State>, dirs: &BTreeMap<
         let replicas = [null.clone(), null.clone()];
         let dirs = [json!(broker), json!(current), json!(target)];
         let start = [json!(&*tp.topic), json!(tp.partition), json!(state)];
-        sheet.push(start.into_iter().chain(replicas).chain(dirs).collect());
+        sheet.push(
+            start
+                .into_iter()
+                .chain(replicas)
+                .chain(dirs)
+                .chain(moving::cells(None))
+                .collect(),
+        );
     }
     sheet
 }
 
-async fn partition_states(admin: &Admin, plan: &Plan) -> CliResult<(BTreeMap<TopicPartition, State>, bool)> {
-    let current: BTreeMap<_, _> = admin.list_partition_reassignments(None).await?.into_iter().collect();
+async fn partition_states(
+    admin: &Admin,
+    plan: &Plan,
+    current: &[(TopicPartition, PartitionReassignment)],
+) -> CliResult<BTreeMap<TopicPartition, State>> {
+    let current: BTreeMap<_, _> = current.iter().cloned().collect();
     let inactive = plan.partitions.iter().filter(|(tp, _)| !current.contains_key(tp));
     let mut topics: Vec<String> = inactive.map(|(tp, _)| tp.topic.to_string()).collect();
     topics.sort();
@@ -156,7 +186,7 @@ async fn partition_states(admin: &Admin, plan: &Plan) -> CliResult<(BTreeMap<Top
         };
         states.insert(tp.clone(), state);
     }
-    Ok((states, !current.is_empty()))
+    Ok(states)
 }
 
 /// The partition's current replicas. Empty if the partition does not exist.

@@ -25,6 +25,7 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
 use kt_ops::groups::Kind;
+use kt_ops::plan::actions::Intervention;
 use kt_ops::plan::{self, Plan, groups::SetOffsets, topics::DeleteTopic};
 use options::{list, opt};
 use positions::{Given, Seeker, latest};
@@ -204,7 +205,8 @@ async fn remove_members(ui: &mut Ui, admin: &Admin, id: &str, p: &Parsed) -> Cli
         if p.has(opt::DRY_RUN) && ui.invocation == Invocation::Kt {
             return Ok(());
         }
-        match admin.remove_all_members(id, "member was removed by an admin").await {
+        let (group, reason) = (id.to_owned(), "member was removed by an admin".to_owned());
+        match plan::apply(admin, Intervention::RemoveMembers { group, reason }).await {
             Ok(()) => return Ok(()),
             Err(e) if e.code == ErrorCode::UNKNOWN_MEMBER_ID && retries < REMOVAL_RETRIES => retries += 1,
             Err(e) => return Err(e.in_execution_exception().into()),

@@ -74,7 +74,7 @@ pub(super) fn check(p: &Parsed) -> CliResult<Action> {
         check_scenarios(p)?;
     }
     check_internal_topics(p)?;
-    if (p.has(opt::DRY_RUN) || p.has(opt::EXECUTE)) && !p.has(opt::RESET_OFFSETS) {
+    if (p.has_as_script(opt::DRY_RUN) || p.has(opt::EXECUTE)) && !p.has(opt::RESET_OFFSETS) {
         return usage("Only Option [reset-offsets] accepts [execute] or [dry-run]");
     }
     p.forbid(opt::LIST, &[opt::MEMBERS, opt::OFFSETS])?;

@@ -7,7 +7,9 @@ use serde_json::{Value, json};
 use super::options::{TopicArgs, opt};
 use super::{existing_topics, missing};
 use crate::args::opts;
+use crate::shared::moving;
 use crate::ui::Format;
+use crate::ui::edits;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Invocation, Parsed, Ui};
 use kt_client::ApiError;
@@ -15,6 +17,7 @@ use kt_client::admin::{Admin, CreatedTopic, NewPartitions, NewTopic, format_topi
 use kt_formats::wire::ErrorCode;
 use kt_ops::plan::Plan;
 use kt_ops::plan::topics::{AddPartitions, DeleteTopic};
+use kt_ops::reassign::planner::Move;
 
 pub static CREATED: Shape = Shape {
     action: "--create",
@@ -159,6 +162,19 @@ pub async fn alter(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
         sheet.push(vec![json!(change.topic), json!(total_count), error(result)]);
     }
     sheet.print_and_end(ui, all_ok(altered))
+}
+
+/// Only `kt topics` can. It prints the moves, as a dry run does.
+pub async fn set_replication_factor(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
+    let (factor, pace) = (p.parsed(opt::REPLICATION_FACTOR)?.unwrap_or(0), moving::pace(p)?);
+    let factors = topics_to_change(ui, admin, p)
+        .await?
+        .into_iter()
+        .map(|name| (name, factor));
+    let moves = kt_ops::apply::drift::moves(admin, &factors.collect()).await?;
+    let planned = edits::planned(moves.iter().map(Move::edit));
+    ui.announce(|ui| edits::print(ui, &planned))?;
+    moving::run(ui, admin, moves, pace).await
 }
 
 /// The number of partitions of each topic. Empty without `--replica-assignment`, whose first entries are for existing

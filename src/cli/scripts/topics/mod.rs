@@ -8,7 +8,7 @@ mod describe;
 mod log_config;
 mod options;
 
-use crate::connect::{Access, Target, log_client_error};
+use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::topic_filter::TopicFilter;
 use crate::ui::Format;
@@ -42,6 +42,10 @@ pub static TOOL: Tool = Tool {
         ("kt topics list", "List the topics"),
         ("kt topics describe orders", "Show the partitions of a topic"),
         ("kt topics create returns -p 3", "Create a topic"),
+        (
+            "kt topics alter orders --replication-factor 1",
+            "Change the number of replicas, and wait for the copies",
+        ),
         ("kt topics delete payments", "Delete a topic"),
     ],
     ..Tool::DEFAULT
@@ -57,11 +61,13 @@ static TOPICS: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     let action = options::check(ui, p)?;
-    let target = Target::open(ui, p, Access::change_if(action.is_change()))?;
+    let access = ui.access(action.is_change(), p.has(opt::DRY_RUN));
+    let target = Target::open(ui, p, access)?;
     let admin = target.admin(ui).await?;
     let end = match action {
         Action::Create => changes::create(ui, &admin, p).await,
         Action::List => list(ui, &admin, p).await,
+        Action::Alter if p.has(opt::REPLICATION_FACTOR) => changes::set_replication_factor(ui, &admin, p).await,
         Action::Alter => changes::alter(ui, &admin, p).await,
         Action::Describe => describe::run(ui, &admin, p).await,
         Action::Delete => changes::delete(ui, &admin, p).await,

@@ -24,6 +24,7 @@ crate::options! {
     DELETE = Opt::flag("delete").help("Delete topics."),
     DELETE_CONFIG = Opt::value("delete-config", "String: name").deprecated().help("Has no effect since 4.0. Use kafka-configs."),
     DESCRIBE = Opt::flag("describe").help("Show topics, their configurations and their partitions."),
+    DRY_RUN = *crate::args::opts::DRY_RUN,
     EXCLUDE_INTERNAL = Opt::flag("exclude-internal").help("With --list or --describe: exclude Kafka's internal topics."),
     HELP = Opt::flag("help").help("Show this help."),
     IF_EXISTS = Opt::flag("if-exists").help("With --alter, --delete or --describe: ignore topics that do not exist."),
@@ -32,7 +33,8 @@ crate::options! {
     PARTITION_SIZE_LIMIT_PER_RESPONSE = Opt::value("partition-size-limit-per-response", "Integer: maximum number of partitions per response").help("Maximum number of partitions in a DescribeTopicPartitions response."),
     PARTITIONS = Opt::value("partitions", "Integer: # of partitions").short('p').help("Number of partitions for --create (by default the broker's num.partitions), or new total for --alter. Adding partitions changes which partition a key maps to."),
     REPLICA_ASSIGNMENT = Opt::value("replica-assignment", "String: broker_id_for_part1_replica1 : broker_id_for_part1_replica2 , broker_id_for_part2_replica1 : broker_id_for_part2_replica2 , ...").help("Brokers for the replicas of each partition. By default, Kafka chooses them."),
-    REPLICATION_FACTOR = Opt::value("replication-factor", "Integer: replication factor").short('r').help("Number of replicas of each partition of the new topic. By default the broker's default.replication.factor."),
+    REPLICATION_FACTOR = Opt::value("replication-factor", "Integer: replication factor").short('r').help("Number of replicas of each partition of the new topic. By default the broker's default.replication.factor. 'kt topics alter' also changes it, and waits for the copies."),
+    THROTTLE = *crate::shared::moving::THROTTLE,
     TOPIC = Opt::value("topic", "String: topic").help("Topic name. Except with --create, this can be a regular expression, or several separated by commas."),
     TOPIC_ID = Opt::value("topic-id", "String: topic-id").help("With --describe: id of the topic."),
     TOPICS_WITH_OVERRIDES = Opt::flag("topics-with-overrides").help("With --describe: only topics that override configurations, without their partitions."),
@@ -110,6 +112,17 @@ pub fn check(ui: &mut Ui, p: &Parsed) -> CliResult<Action> {
             "delete-config option is no longer supported and deprecated since version 4.0. \
              The config will be fully removed in future releases.",
         )?;
+    }
+    if action == Action::Alter && p.has(opt::REPLICATION_FACTOR) && !p.has_as_script(opt::REPLICATION_FACTOR) {
+        p.require(&[opt::TOPIC])?;
+        p.forbid(
+            opt::REPLICATION_FACTOR,
+            &[opt::PARTITIONS, opt::REPLICA_ASSIGNMENT, opt::CONFIG],
+        )?;
+        return Ok(action);
+    }
+    if p.has(opt::THROTTLE) {
+        return Err(CliError::usage("--throttle is for 'alter' with --replication-factor"));
     }
     check_required(ui, p, action)?;
     check_excluded(p)?;

@@ -10,6 +10,7 @@ use crate::ui::table::{self, Shape};
 use crate::{CliError, CliResult, Opt, Ui};
 use kt_client::admin::{AbortTransactionSpec, Admin};
 use kt_formats::TopicPartition;
+use kt_ops::plan::{self, actions::Intervention};
 
 pub(super) static ABORTED: Shape = Shape {
     action: "abort",
@@ -30,7 +31,7 @@ pub(super) static TERMINATED: Shape = Shape {
 /// Writes an abort marker to a partition, without the coordinator.
 pub(super) async fn abort(ui: &mut Ui, admin: &Admin, options: &Namespace) -> CliResult {
     let abort = transaction(admin, options, partition_of(options)).await?;
-    let end = admin.abort_transaction(&abort).await;
+    let end = plan::apply(admin, Intervention::AbortTransaction(abort.clone())).await;
     if ui.format() != Format::Kafka {
         let row = vec![
             json!(&*abort.partition.topic),
@@ -93,8 +94,7 @@ async fn transaction_at(admin: &Admin, partition: TopicPartition, offset: i64) -
 /// Fences the producer, which aborts its transaction.
 pub(super) async fn terminate(ui: &mut Ui, admin: &Admin, options: &Namespace) -> CliResult {
     let id = options.value(opt::TERMINATED_ID).unwrap_or_default().to_owned();
-    let fenced = admin.fence_producers(std::slice::from_ref(&id)).await;
-    let end = fenced.into_iter().try_for_each(|(_, fenced)| fenced.map(|_| ()));
+    let end = plan::apply(admin, Intervention::FenceProducer(id.clone())).await;
     if ui.format() != Format::Kafka {
         return table::print_change(ui, &TERMINATED, vec![json!(id)], end);
     }

@@ -8,7 +8,7 @@ mod show;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use crate::args::argparse::Namespace;
-use crate::connect::{Access, Target, log_client_error};
+use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Grammar, Line, Purpose};
 use crate::{CliError, CliResult, Tool, Ui};
 use kt_client::ApiError;
@@ -49,7 +49,10 @@ pub static TOOL: Tool = Tool {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let invoked = PROGRAM.read(ui, &line)?;
-    let access = Access::change_if(matches!(invoked.command, "abort" | "forceTerminateTransaction"));
+    let access = ui.access(
+        matches!(invoked.command, "abort" | "forceTerminateTransaction"),
+        invoked.options.has(crate::args::opts::DRY_RUN),
+    );
     let target = Target::open(ui, &invoked.connection, access).map_err(|e| match e {
         CliError::Request(e) => report(ui, &because("Failed to load admin client properties")(e)),
         other => other,

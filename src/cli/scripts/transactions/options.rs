@@ -121,6 +121,7 @@ pub const COMMANDS: &[Command] = &[
                 *of::PRODUCER_ID,
                 *of::PRODUCER_EPOCH,
                 *of::COORDINATOR_EPOCH,
+                *crate::args::opts::DRY_RUN,
             ],
             numbers: &[
                 (of::PARTITION, Number::Integer),
@@ -168,7 +169,7 @@ pub const COMMANDS: &[Command] = &[
                 "                      forceTerminateTransaction [-h]",
                 "                      --transactionalId TRANSACTIONALID",
             ],
-            opts: &[*of::TERMINATED_ID],
+            opts: &[*of::TERMINATED_ID, *crate::args::opts::DRY_RUN],
             required: &[of::TERMINATED_ID],
             ..Spec::DEFAULT
         },

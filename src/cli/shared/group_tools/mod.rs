@@ -22,7 +22,7 @@ use std::time::Duration;
 use indexmap::IndexSet;
 
 use crate::args::opts::{self, OptError};
-use crate::connect::{Access, Choice, ConnectionOptions, Target, log_client_error};
+use crate::connect::{Choice, ConnectionOptions, Target, log_client_error};
 use crate::ui::error::without_exceptions;
 use crate::{CliError, CliResult, Opt, Parsed, Ui};
 use groups::Kind;
@@ -53,7 +53,10 @@ impl<'a> Service<'a> {
             p.value(option)?;
         }
         let deletes = p.has(opt::DELETE) || p.has(opt::DELETE_OFFSETS);
-        let access = Access::change_if(deletes || (p.has(opt::RESET_OFFSETS) && p.has(opt::EXECUTE)));
+        let access = ui.access(
+            deletes || (p.has(opt::RESET_OFFSETS) && p.has(opt::EXECUTE)),
+            p.has(opt::DRY_RUN),
+        );
         let target = Target::open(ui, p, access).map_err(|e| match e {
             CliError::Request(e) => e.in_runtime_exception().into(),
             other => other,

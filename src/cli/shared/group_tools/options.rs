@@ -11,7 +11,7 @@ crate::options! {
     COMMAND_CONFIG = Opt::value("command-config", "String: command config property file")
         .help("Client properties file."),
     DESCRIBE = Opt::flag("describe").help("Describe groups: offsets and lag, members, or state."),
-    DRY_RUN = Opt::flag("dry-run").help("Show what --reset-offsets would do, without doing it."),
+    DRY_RUN = Opt::flag("dry-run").help("Show what --reset-offsets would do, without doing it. As 'kt TOOL', also for deletions."),
     EXECUTE = Opt::flag("execute").help("Commit the new offsets of --reset-offsets."),
     EXPORT = Opt::flag("export").help("Print the new offsets of --reset-offsets as CSV."),
     FROM_FILE = Opt::value("from-file", "String: path to CSV file").help("Reset to the offsets that a CSV file lists."),

@@ -1,0 +1,51 @@
+//! Stands in for `registry` in a build without the feature `schemas`.
+
+use kt_client::props::Properties;
+use kt_ops::apply::wanted::Wanted;
+use kt_ops::apply::{Fault, Names};
+use kt_ops::plan::{Edit, Gate, Outcome};
+use serde_json::Value;
+
+use crate::{CliError, CliResult};
+
+#[derive(Debug)]
+pub enum Schemas {}
+
+fn lacking<T>() -> CliResult<T> {
+    Err(CliError::failed("this kt was built without the feature 'schemas'"))
+}
+
+impl Schemas {
+    pub fn find(
+        _: &Properties,
+        _: Option<&str>,
+        wanted: &Wanted,
+        prune: Option<&Names>,
+    ) -> CliResult<Option<(Self, Vec<Fault>)>> {
+        if wanted.subjects.is_empty() && prune.is_none() {
+            Ok(None)
+        } else {
+            lacking()
+        }
+    }
+
+    pub fn edits(&self) -> Vec<Edit> {
+        match *self {}
+    }
+
+    pub fn check_protection(&self) -> CliResult {
+        match *self {}
+    }
+
+    pub fn apply(&self, _: Option<&Gate>) -> Vec<Outcome> {
+        match *self {}
+    }
+}
+
+pub fn export(_: &Properties, url: Option<&str>, _: &Names, is_optional: bool) -> CliResult<Vec<Value>> {
+    if is_optional && url.is_none() {
+        Ok(Vec::new())
+    } else {
+        lacking()
+    }
+}

@@ -1,0 +1,82 @@
+//! The part of `kt apply` and `kt export` that needs a schema registry.
+
+use kt_client::ApiError;
+use kt_client::props::Properties;
+use kt_ops::apply::schemas::{self, Step};
+use kt_ops::apply::wanted::Wanted;
+use kt_ops::apply::{Fault, Names};
+use kt_ops::plan::{Edit, Gate, Outcome};
+use kt_schemas::client::Client;
+use serde_json::Value;
+
+use crate::CliResult;
+use crate::commands::schema::registry::{self, URL};
+
+#[derive(Debug)]
+pub struct Schemas {
+    client: Client,
+    steps: Vec<Step>,
+}
+
+fn connect(props: &Properties, url: Option<&str>) -> CliResult<Client> {
+    let mut props = props.clone();
+    if let Some(url) = url {
+        props.set(URL, url);
+    }
+    registry::connect_or_default(&mut props)
+}
+
+impl Schemas {
+    /// The changes, and the schemas that the registry would refuse. `None` if the files are not about a registry.
+    pub fn find(
+        props: &Properties,
+        url: Option<&str>,
+        wanted: &Wanted,
+        prune: Option<&Names>,
+    ) -> CliResult<Option<(Self, Vec<Fault>)>> {
+        if wanted.subjects.is_empty() && prune.is_none() {
+            return Ok(None);
+        }
+        let client = connect(props, url)?;
+        let (steps, faults) = schemas::find(&client, wanted, prune)?;
+        Ok(Some((Self { client, steps }, faults)))
+    }
+
+    pub fn edits(&self) -> Vec<Edit> {
+        self.steps.iter().map(|step| step.edit.clone()).collect()
+    }
+
+    pub fn check_protection(&self) -> CliResult {
+        if self.steps.is_empty() {
+            Ok(())
+        } else {
+            registry::check_protection(self.client.url())
+        }
+    }
+
+    /// Stops after the first failure.
+    pub fn apply(&self, gate: Option<&Gate>) -> Vec<Outcome> {
+        let mut done: Vec<Outcome> = Vec::new();
+        for step in &self.steps {
+            let make = || step.apply(&self.client);
+            let made = gate.map_or_else(make, |gate| gate.around(vec![step.edit.clone()], make).map(drop));
+            let has_failed = made.is_err();
+            done.push(Outcome {
+                edit: step.edit.clone(),
+                error: made.err().map(|e| ApiError::kafka(e.to_string())),
+            });
+            if has_failed {
+                break;
+            }
+        }
+        done
+    }
+}
+
+/// Unless subjects are asked for by name, a cluster need not have a registry.
+pub fn export(props: &Properties, url: Option<&str>, subjects: &Names, is_optional: bool) -> CliResult<Vec<Value>> {
+    if is_optional && url.is_none() && registry::known_url(props).is_none() {
+        return Ok(Vec::new());
+    }
+    Ok(schemas::export(&connect(props, url)?, subjects)?)
+}

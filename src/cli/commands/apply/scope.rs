@@ -1,0 +1,44 @@
+//! The options that say which topics, users and subjects are meant.
+
+use kt_java::regex::JavaRegex;
+use kt_ops::apply::{Names, Scope};
+
+use crate::{CliError, CliResult};
+
+#[derive(Debug, clap::Args)]
+#[group(id = "scope", multiple = true)]
+pub struct ScopeArgs {
+    /// The topics whose whole name matches. Never those that begin with '_'.
+    #[arg(long, value_name = "REGEX")]
+    topics: Option<String>,
+    /// The ACLs, quotas and passwords of the users whose whole name matches.
+    #[arg(long, value_name = "REGEX")]
+    users: Option<String>,
+    /// The subjects of the schema registry whose whole name matches.
+    #[arg(long, value_name = "REGEX")]
+    subjects: Option<String>,
+}
+
+impl ScopeArgs {
+    pub fn is_given(&self) -> bool {
+        self.topics.is_some() || self.users.is_some() || self.subjects.is_some()
+    }
+
+    /// # Errors
+    /// An expression is invalid.
+    pub fn scope(&self) -> CliResult<Scope> {
+        let names = |option: &str, pattern: &Option<String>| -> CliResult<Option<Names>> {
+            let Some(pattern) = pattern else { return Ok(None) };
+            let regex = JavaRegex::new(pattern).map_err(|why| CliError::usage(format!("--{option}: {why}")))?;
+            let gave_up = |why| crate::ui::progress::tell(&format!("warning: a name is left out of the scope: {why}"));
+            Ok(Some(Box::new(move |name| {
+                regex.try_matches(name).map_err(gave_up).unwrap_or(false)
+            })))
+        };
+        Ok(Scope {
+            topics: names("topics", &self.topics)?,
+            users: names("users", &self.users)?,
+            subjects: names("subjects", &self.subjects)?,
+        })
+    }
+}

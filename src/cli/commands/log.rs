@@ -1,0 +1,95 @@
+//! `kt log`: the changes that were made from this machine.
+
+use kt_ops::journal::{Entry, Journal, Status};
+use serde_json::json;
+
+use crate::connect::changes::{self, JOURNAL_VARIABLE};
+use crate::ui::table::{self, Shape, Sheet};
+use crate::ui::{OutputArgs, edits};
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Show everything that this change did.
+    id: Option<u64>,
+    /// List only so many of the latest changes.
+    #[arg(long, short = 'n', value_name = "N", conflicts_with = "id")]
+    last: Option<usize>,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+pub static ENTRIES: Shape = Shape {
+    action: "",
+    columns: &[
+        table::number("id", "number of the change, the latest first"),
+        table::text("time", "when it began, in the local zone"),
+        table::text("cluster", "its context, or else its servers").above_if_narrow(),
+        table::text("cluster_id", "id of the cluster, null for a schema registry").above(),
+        table::text("command", "the command, without its options"),
+        table::text(
+            "status",
+            "done, unconfirmed if the command got no answer, undone, or final if nothing can come back",
+        ),
+        table::number("changes", "how many things it changed"),
+        table::text("summary", "the first of them").below_if_narrow(),
+    ],
+};
+
+/// # Errors
+/// It is off, or there is no place for it.
+pub(super) fn journal() -> CliResult<Journal> {
+    changes::journal()?
+        .ok_or_else(|| CliError::failed(format!("there is no journal, because {JOURNAL_VARIABLE} is off")))
+}
+
+/// # Errors
+/// There is none, or it cannot be read.
+pub(super) fn entry(journal: &Journal, id: u64) -> CliResult<Entry> {
+    let entry = journal.entry(id).map_err(|e| CliError::failed(e.to_string()))?;
+    entry.ok_or_else(|| CliError::failed(format!("the journal has no change {id}; see 'kt log'")))
+}
+
+pub(super) fn time(entry: &Entry) -> String {
+    let time = chrono::DateTime::from_timestamp_millis(entry.time_ms).unwrap_or_default();
+    time.with_timezone(&chrono::Local)
+        .to_rfc3339_opts(chrono::SecondsFormat::Secs, true)
+}
+
+/// # Errors
+/// The journal cannot be read, or has no such entry.
+pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
+    args.output.apply(ui)?;
+    let journal = journal()?;
+    if let Some(id) = args.id {
+        return edits::print(ui, &edits::planned(entry(&journal, id)?.edits));
+    }
+    let (mut sheet, mut damaged) = (Sheet::new(&ENTRIES), Vec::new());
+    let ids = journal.ids()?.into_iter().rev();
+    let entries = ids.filter_map(|id| journal.entry(id).map_err(|e| damaged.push(e.to_string())).ok()?);
+    for entry in entries.take(args.last.unwrap_or(usize::MAX)) {
+        let origin = &entry.origin;
+        let status = match entry.status {
+            Status::Done => "done",
+            Status::Unconfirmed => "unconfirmed",
+            Status::Undone => "undone",
+            Status::Final => "final",
+        };
+        sheet.push(vec![
+            json!(entry.id),
+            json!(time(&entry)),
+            json!(origin.context.as_ref().unwrap_or(&origin.servers)),
+            json!(origin.cluster_id),
+            json!(
+                origin
+                    .undoes
+                    .map_or_else(|| origin.command.clone(), |id| format!("undo {id}"))
+            ),
+            json!(status),
+            json!(entry.edits.len()),
+            json!(entry.edits.first().map(edits::line)),
+        ]);
+    }
+    sheet.print(ui)?;
+    edits::fail_with(damaged, "these changes are missing in the list")
+}

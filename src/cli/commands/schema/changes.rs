@@ -1,0 +1,104 @@
+//! Changes of a schema registry, which pass the journal or a dry run like those of a cluster.
+
+use kt_ops::apply::schemas::registration;
+use kt_ops::journal::Origin;
+use kt_ops::plan::{Edit, State, Thing};
+use kt_schemas::client::{Client, ClientError, SchemaText, Setting};
+
+use crate::{CliError, CliResult, Ui};
+
+/// In a dry run, the answer is the default.
+fn pass<T: Default>(
+    ui: &Ui,
+    registry: &Client,
+    edit: Option<Edit>,
+    make: impl FnOnce() -> Result<T, ClientError>,
+) -> CliResult<T> {
+    Ok(
+        match ui.changes.gate(Origin {
+            servers: registry.url().to_owned(),
+            ..Origin::default()
+        }) {
+            Some(gate) => gate.around(Vec::from_iter(edit), make)?.unwrap_or_default(),
+            None => make()?,
+        },
+    )
+}
+
+/// The state before. A change can do without it, unless the registry is away, but a dry run cannot.
+fn known<T>(ui: &Ui, read: Result<T, ClientError>) -> CliResult<Option<T>> {
+    match read {
+        Err(e) if ui.is_rehearsing() || matches!(e, ClientError::Unreachable { .. }) => Err(e.into()),
+        read => Ok(read.ok()),
+    }
+}
+
+pub fn register(ui: &Ui, registry: &Client, subject: &str, schema: &SchemaText, normalize: bool) -> CliResult<u32> {
+    let unread = || {
+        Some(Edit::new(
+            Thing::other("schema", subject),
+            None,
+            State::Is("a new version".into()),
+        ))
+    };
+    let edit = known(ui, registration(registry, subject, schema, normalize))?.unwrap_or_else(unread);
+    if let Some(edit) = edit.as_ref().filter(|_| ui.is_rehearsing()) {
+        registry.parse(subject, schema)?;
+        if edit.before != State::Absent
+            && let Some(why) = registry.incompatibilities(subject, None, schema)?
+        {
+            return Err(CliError::failed(format!(
+                "the schema is not compatible: {}",
+                why.join("; ")
+            )));
+        }
+    }
+    pass(ui, registry, edit, || registry.register(subject, schema, normalize))
+}
+
+pub fn delete(
+    ui: &Ui,
+    registry: &Client,
+    subject: &str,
+    version: Option<&str>,
+    permanent: bool,
+) -> CliResult<Vec<i64>> {
+    // What is deleted for good has been deleted softly before, and cannot be read.
+    let found = if permanent {
+        None
+    } else {
+        known(ui, registry.version(subject, version.unwrap_or("latest")))?
+    };
+    let before = found.map(|found| State::Is(format!("version {}, id {}", found.version, found.id).into()));
+    let name = version.map_or_else(|| subject.to_owned(), |version| format!("{subject}, version {version}"));
+    let edit = Edit::new(Thing::other("schema", name), before, State::Absent);
+    pass(ui, registry, Some(edit), || {
+        registry.delete(subject, version, permanent)
+    })
+}
+
+/// Sets or removes a setting, and returns the value that applies then.
+pub fn set(
+    ui: &Ui,
+    registry: &Client,
+    setting: Setting,
+    subject: Option<&str>,
+    value: Option<&str>,
+) -> CliResult<String> {
+    let what = match setting {
+        Setting::Compatibility => "compatibility",
+        Setting::Mode => "mode",
+    };
+    let before = known(ui, registry.setting(setting, subject))?.map(|old| State::Is(old.into()));
+    let edit = Edit::new(
+        Thing::other(what, subject.unwrap_or("of all subjects")),
+        before,
+        State::of(value),
+    );
+    pass(ui, registry, Some(edit), || match value {
+        Some(value) => registry.set(setting, subject, value),
+        None => registry
+            .unset(setting, subject)
+            .and_then(|()| registry.setting(setting, subject)),
+    })
+}

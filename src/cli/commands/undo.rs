@@ -1,0 +1,169 @@
+//! `kt undo`: takes a change in the journal back.
+
+use kt_client::admin::Admin;
+use kt_client::waits::brief;
+use kt_ops::journal::{Entry, Journal, Status};
+use kt_ops::plan::undo::Undo;
+use kt_ops::plan::{Edit, Outcome};
+use kt_ops::reassign::mover::Pace;
+use kt_ops::reassign::survey;
+
+use super::log;
+use crate::connect::{Access, ServerArgs, Source};
+use crate::shared::moving;
+use crate::ui::{OutputArgs, edits};
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// The number in 'kt log'. By default the cluster's latest change that is not undone yet.
+    id: Option<u64>,
+    /// Show the plan, and change nothing.
+    #[arg(long)]
+    dry_run: bool,
+    /// Also overwrite what has changed since, and delete new topics that have records.
+    #[arg(long)]
+    force: bool,
+    /// The bytes per second for each broker if partitions move back, such as 50MB.
+    #[arg(long, value_name = "RATE", value_parser = moving::parse_rate)]
+    throttle: Option<i64>,
+    #[command(flatten)]
+    server: ServerArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+/// The latest entry that is neither an undo nor undone, and fits.
+fn latest(journal: &Journal, fits: impl Fn(&Entry) -> bool) -> CliResult<Entry> {
+    for id in journal.ids()?.into_iter().rev() {
+        let entry = journal.entry(id).map_err(|e| CliError::failed(e.to_string()))?;
+        let is_open = |e: &Entry| e.origin.undoes.is_none() && matches!(e.status, Status::Done | Status::Unconfirmed);
+        if let Some(entry) = entry.filter(is_open).filter(&fits) {
+            return Ok(entry);
+        }
+    }
+    Err(CliError::failed("there is nothing to undo; see 'kt log'"))
+}
+
+/// Finds the entry and its cluster. Where nothing names a cluster, the entry does.
+async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<(Entry, Admin)> {
+    let mut named = args.id.map(|id| log::entry(journal, id)).transpose()?;
+    if named.is_none() && *args.server.choose(ui)?.source() == Source::Default {
+        named = Some(latest(journal, |_| true)?);
+    }
+    if let Some(entry) = &named {
+        check_open(journal, entry, args)?;
+        args.server.default_to(&entry.origin);
+    }
+    let reader = args.server.choose(ui)?.open(ui, Access::Read)?.admin(ui).await?;
+    let cluster_id = reader.cluster().await?.cluster_id.clone();
+    // A change of a schema must not be passed over in silence.
+    let fits = |entry: &Entry| entry.origin.cluster_id.is_none() || entry.origin.cluster_id == cluster_id;
+    let entry = named.map_or_else(|| latest(journal, fits), Ok)?;
+    check_open(journal, &entry, args)?;
+    if entry.origin.cluster_id != cluster_id {
+        let [theirs, ours] = [&entry.origin.cluster_id, &cluster_id].map(|id| id.as_deref().unwrap_or("unknown"));
+        let (id, servers) = (entry.id, &entry.origin.servers);
+        return Err(CliError::failed(format!(
+            "change {id} was made to cluster {theirs} at {servers}, but this is cluster {ours}"
+        )));
+    }
+    Ok((entry, reader))
+}
+
+/// Refuses an entry in which there is nothing to take back.
+fn check_open(journal: &Journal, entry: &Entry, args: &Args) -> CliResult {
+    let (id, command) = (entry.id, &entry.origin.command);
+    if entry.status == Status::Undone {
+        return Err(CliError::failed(format!("change {id} is undone already")));
+    }
+    let Some(lost) = entry.edits.iter().map(Edit::loss).collect::<Option<Vec<_>>>() else {
+        return Ok(());
+    };
+    let is_passed = !args.dry_run && journal.mark(id, Status::Final).is_ok();
+    let next = if is_passed {
+        "\nthe next 'kt undo' takes the change before it"
+    } else {
+        ""
+    };
+    Err(CliError::failed(format!(
+        "change {id} ({command}) cannot be undone: nothing brings back {}{next}",
+        brief(&lost)
+    )))
+}
+
+/// # Errors
+/// There is nothing to undo, somebody has changed the same things since, or the cluster refuses.
+pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
+    args.output.apply(ui)?;
+    let journal = log::journal()?;
+    let (entry, reader) = find(ui, &journal, &mut args).await?;
+    let undo = ui
+        .waiting("reading what is there now", Undo::plan(&reader, entry.edits.clone()))
+        .await;
+    let mut planned = undo.plans.rehearse(&reader).await;
+    planned.extend(edits::planned(undo.move_edits.iter().cloned()));
+    ui.print_err(&format!(
+        "undoing change {} ({}) of {}",
+        entry.id,
+        entry.origin.command,
+        log::time(&entry)
+    ))?;
+    if !ui.wants_data() || args.dry_run {
+        ui.announce(|ui| edits::print(ui, &planned))?;
+    }
+    if !undo.lost.is_empty() {
+        ui.print_err(&format!("this cannot bring back {}", brief(&undo.lost)))?;
+    }
+    if !args.force {
+        edits::fail_with(undo.conflicts, "nothing was undone; --force overwrites that")?;
+    }
+    edits::fail_with(edits::failures(&planned), "nothing was undone")?;
+    if args.dry_run {
+        return ui.print_err("dry run: nothing was changed");
+    }
+    ui.changes.undoes = Some(entry.id);
+    let admin = args.server.choose(ui)?.open(ui, Access::Change)?.admin(ui).await?;
+    if planned.is_empty() {
+        ui.print_err("everything that can come back is as before already")?;
+    } else if !args.server.has_yes() && !ui.confirm("Undo it?")? {
+        return Err(CliError::failed("nothing was undone"));
+    }
+    let mut done: Vec<Outcome> = undo.plans.apply(&admin).await;
+    let end = edits::fail_with(
+        edits::failures(&done),
+        "the rest was not undone; run the same command again to go on",
+    );
+    if end.is_ok() && !undo.moves.is_empty() {
+        let moves = survey::moves_to(&admin, &undo.moves).await?;
+        moving::run(
+            ui,
+            &admin,
+            moves,
+            Pace {
+                throttle: args.throttle,
+                ..Pace::default()
+            },
+        )
+        .await?;
+        done.extend(edits::planned(undo.move_edits));
+    }
+    if end.is_ok() {
+        mark(ui, &journal, &entry)?;
+    }
+    if ui.wants_data() {
+        ui.announce(|ui| edits::print(ui, &done))?;
+    }
+    end
+}
+
+/// Notes that an entry is undone. If it was an undo itself, what it took back counts again, and so on.
+fn mark(ui: &mut Ui, journal: &Journal, entry: &Entry) -> CliResult {
+    let earlier = |entry: &Entry| journal.entry(entry.origin.undoes.filter(|id| *id < entry.id)?).ok()?;
+    let chain = std::iter::successors(Some(entry.clone()), earlier);
+    let mut marks = chain.zip([Status::Undone, Status::Done].into_iter().cycle());
+    match marks.try_for_each(|(entry, status)| journal.mark(entry.id, status)) {
+        Ok(()) => Ok(()),
+        Err(e) => ui.print_err(&format!("warning: the journal cannot note that this is undone: {e}")),
+    }
+}

@@ -1,0 +1,136 @@
+//! What a command's changes pass: the journal, or a dry run. Scripts have neither.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use kt_ops::journal::{Draft, Journal, Origin};
+use kt_ops::plan::Gate;
+use parking_lot::Mutex;
+
+use super::Access;
+use crate::ui::{edits, progress};
+use crate::{CliError, CliResult, Invocation, Ui};
+
+/// The environment variable with the journal's directory, or `off`.
+pub const JOURNAL_VARIABLE: &str = "KT_JOURNAL";
+
+/// The journal in `$KT_JOURNAL`, or else in `kt/journal` in `$XDG_STATE_HOME` or `~/.local/state`. `None` if it is off.
+///
+/// # Errors
+/// There is no place for it.
+pub fn journal() -> CliResult<Option<Journal>> {
+    let variable = |name| {
+        std::env::var_os(name)
+            .filter(|value| !value.is_empty())
+            .map(PathBuf::from)
+    };
+    if let Some(dir) = variable(JOURNAL_VARIABLE) {
+        return Ok((dir.as_os_str() != "off").then(|| Journal::at(dir)));
+    }
+    let base = variable("XDG_STATE_HOME").or_else(|| Some(variable("HOME")?.join(".local/state")));
+    match base.or_else(|| variable("LOCALAPPDATA")) {
+        Some(base) => Ok(Some(Journal::at(base.join("kt/journal")))),
+        None => Err(CliError::failed(format!(
+            "there is no place for the journal; set HOME or {JOURNAL_VARIABLE}"
+        ))),
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Changes {
+    /// The command for the journal. The first one stays, because a batch is one entry.
+    command: Option<String>,
+    pub undoes: Option<u64>,
+    rehearsal: Option<Arc<Gate>>,
+    /// By their servers.
+    gates: Mutex<Vec<(String, Arc<Gate>)>>,
+}
+
+impl Changes {
+    pub fn name_command(&mut self, command: impl Into<String>) {
+        self.command.get_or_insert(command.into());
+    }
+
+    /// The gate for changes at `place`, whose command is filled in here.
+    pub fn gate(&self, place: Origin) -> Option<Arc<Gate>> {
+        let mut gates = self.gates.lock();
+        let known = gates
+            .iter()
+            .find(|(servers, _)| *servers == place.servers)
+            .map(|(_, gate)| gate);
+        if let Some(gate) = self.rehearsal.as_ref().or(known) {
+            return Some(gate.clone());
+        }
+        let origin = Origin {
+            command: self.command.clone().unwrap_or_default(),
+            undoes: self.undoes,
+            ..place
+        };
+        let servers = origin.servers.clone();
+        let draft = match journal() {
+            Ok(journal) => Draft::new(journal?, origin),
+            Err(e) => Draft::nowhere(e.to_string()),
+        };
+        let gate = Gate::journal(draft, progress::tell);
+        gates.push((servers, gate.clone()));
+        Some(gate)
+    }
+
+    /// The gate of a dry run.
+    pub fn rehearsal(&self) -> Option<Arc<Gate>> {
+        self.rehearsal.clone()
+    }
+
+    /// Closes the journal's entries, and returns their numbers.
+    pub fn close(&mut self) -> Vec<u64> {
+        self.gates
+            .get_mut()
+            .drain(..)
+            .filter_map(|(_, gate)| gate.close())
+            .collect()
+    }
+}
+
+impl Ui {
+    /// The access of a tool whose changes are plans. With `--dry-run`, they are only rehearsed: what the tool prints is
+    /// discarded, and the changes are printed after it.
+    pub fn access(&mut self, is_change: bool, is_dry_run: bool) -> Access {
+        if is_change && is_dry_run && self.invocation == Invocation::Kt {
+            self.changes.rehearsal = Some(Gate::dry_run());
+            self.mute();
+        }
+        Access::change_if(is_change && !self.is_rehearsing())
+    }
+
+    pub fn is_rehearsing(&self) -> bool {
+        self.changes.rehearsal.is_some()
+    }
+
+    /// Prints what a dry run has found, if the command was one.
+    pub(crate) fn end_rehearsal(&mut self, end: CliResult) -> CliResult {
+        let Some(gate) = self.changes.rehearsal.take() else {
+            return end;
+        };
+        self.unmute();
+        let mut outcomes = gate.take_rehearsed();
+        // The tool knows which errors mean that all is well, as with `--if-not-exists`.
+        outcomes.retain(|outcome| end.is_err() || outcome.error.is_none());
+        if end.is_ok() || !outcomes.is_empty() {
+            edits::print(self, &outcomes)?;
+        }
+        edits::fail_with(edits::failures(&outcomes), "dry run: the cluster would refuse this")?;
+        end?;
+        let destroyed = Vec::from_iter(outcomes.iter().filter_map(|outcome| outcome.edit.destroys()));
+        if !destroyed.is_empty() {
+            self.print_err(&format!(
+                "kt undo could not bring back {}",
+                kt_client::waits::brief(&destroyed)
+            ))?;
+        }
+        self.print_err(if outcomes.is_empty() {
+            "dry run: nothing would change"
+        } else {
+            "dry run: nothing was changed"
+        })
+    }
+}

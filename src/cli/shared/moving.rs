@@ -1,0 +1,228 @@
+//! Moves partitions while the user waits: for `reassign-partitions`, `topics alter`, `kt apply` and `kt undo`.
+
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+
+use bytesize::ByteSize;
+use kt_client::admin::{Admin, PartitionReassignment};
+use kt_formats::TopicPartition;
+use kt_ops::plan::Plan;
+use kt_ops::reassign::mover::{self, Event, Pace, Progress, Stop};
+use kt_ops::reassign::planner::Move;
+use kt_ops::reassign::survey::{self, Copied};
+use parking_lot::Mutex;
+use serde_json::Value;
+
+use crate::args::time::short_duration;
+use crate::connect::changes;
+use crate::process::shutdown::{self, ShutdownSignal};
+use crate::ui::progress::{self, Work};
+use crate::ui::table::{self, Column};
+use crate::ui::{Format, count};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
+
+pub const THROTTLE: &Opt = &Opt::value("throttle", "RATE")
+    .extension()
+    .help("The bytes per second that each broker may send and receive for the copies, such as 50MB.");
+pub const PHASE_SIZE: &Opt = &Opt::value("phase-size", "N")
+    .extension()
+    .help("How many partitions a broker sends or receives at once (20 by default).");
+pub const WAIT: &Opt = &Opt::optional("wait", "DURATION").extension().help(
+    "With --execute and no value: move in phases, wait for the end, and put the throttles back. With a value: how long to \
+     wait for a cluster that does not answer (10s by default).",
+);
+
+pub const BYTES_LEFT: Column = table::number("bytes_left", "what is still to be copied, if the brokers tell");
+pub const PERCENT: Column = table::number("percent", "how much has been copied");
+
+/// How often the progress is printed where there is no terminal for bars.
+const LINE_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Whether `--wait` was given without a value.
+pub fn waits(p: &Parsed) -> bool {
+    p.given().any(|(option, value)| option == WAIT && value.is_none())
+}
+
+/// Bytes per second: `1048576`, `50MB` or `1.5 MiB/s`.
+///
+/// # Errors
+/// Says what is allowed.
+pub fn parse_rate(text: &str) -> Result<i64, String> {
+    let bytes = text.trim().trim_end_matches("/s").parse::<ByteSize>().ok();
+    let rate = bytes
+        .and_then(|bytes| i64::try_from(bytes.0).ok())
+        .filter(|rate| *rate > 0);
+    rate.ok_or_else(|| format!("'{text}' is no rate; give bytes per second, such as 1048576 or 50MB"))
+}
+
+/// # Errors
+/// An option does not parse.
+pub fn pace(p: &Parsed) -> CliResult<Pace> {
+    let throttle = p.value(THROTTLE)?.map(parse_rate).transpose();
+    let phase_size: Option<std::num::NonZeroUsize> = p.parsed(PHASE_SIZE)?;
+    Ok(Pace {
+        throttle: throttle.map_err(|why| CliError::usage(format!("--throttle: {why}")))?,
+        phase_size: phase_size.map_or(Pace::default().phase_size, usize::from),
+    })
+}
+
+pub fn size(bytes: i64) -> String {
+    ByteSize(bytes.unsigned_abs()).to_string()
+}
+
+pub fn time(duration: Duration) -> String {
+    short_duration(
+        i64::try_from(duration.as_secs().max(1))
+            .unwrap_or(i64::MAX)
+            .saturating_mul(1000),
+    )
+}
+
+fn partitions_text(p: &Progress) -> String {
+    format!(
+        "{} of {} moved, phase {} of {}",
+        p.partitions_done,
+        count(p.partitions, "partition"),
+        p.phase,
+        p.phases
+    )
+}
+
+fn bytes_text(p: &Progress) -> String {
+    let left = p
+        .time_left
+        .filter(|_| p.bytes_left > 0)
+        .map(|left| format!(", about {}", time(left)));
+    format!(
+        "{} of {} left{}",
+        size(p.bytes_left),
+        size(p.bytes),
+        left.unwrap_or_default()
+    )
+}
+
+/// Makes the moves, with progress on stderr. Without any, it still cleans up after a run that has crashed.
+///
+/// # Errors
+/// Not all were made, or not everything was cleaned up. The message says how to go on.
+pub async fn run(ui: &mut Ui, admin: &Admin, moves: Vec<Move>, pace: Pace) -> CliResult {
+    if ui.is_rehearsing() {
+        return Ok(Plan::of(moves.iter().map(Move::change))
+            .apply_all(admin)
+            .await
+            .map(drop)?);
+    }
+    let journal = changes::journal().ok().flatten();
+    let (bars, has_bars) = ([0; 2].map(|_| ui.progress(Work::Described(0))), ui.err_is_terminal());
+    let (began, last_line) = (Instant::now(), Mutex::new((0, Instant::now())));
+    let tell = |event| match event {
+        Event::Note(text) => progress::tell(&text),
+        Event::Progress(p) => {
+            bars[0].describe(p.partitions_done as u64, p.partitions as u64, partitions_text(&p));
+            bars[1].describe(
+                (p.bytes - p.bytes_left).unsigned_abs(),
+                p.bytes.unsigned_abs(),
+                bytes_text(&p),
+            );
+            let mut last = last_line.lock();
+            if !has_bars && (last.0 != p.phase || last.1.elapsed() >= LINE_INTERVAL) {
+                *last = (p.phase, Instant::now());
+                progress::tell(&format!("{}; {}", partitions_text(&p), bytes_text(&p)));
+            }
+        }
+    };
+    let mut signal = ShutdownSignal::listen()?;
+    let mut after_signal = signal.clone();
+    let stop = async {
+        signal.requested().await;
+        // Each answer counts as progress, so the cleaning up gets its time.
+        let changes = admin.changes();
+        shutdown::report_progress(move || {
+            let answers = changes.answered();
+            format!("moves and throttles may be left after {answers} requests; run the same command again")
+        });
+    };
+    let report = mover::run(admin, moves, pace, journal.as_ref().map(|j| j.dir()), &tell, stop).await;
+    drop(bars);
+    let (done, all) = (
+        report.progress.partitions_done,
+        count(report.progress.partitions, "partition"),
+    );
+    let way_on = match &report.stop {
+        None if report.left_over.is_empty() && done == 0 => return Ok(()),
+        None if report.left_over.is_empty() => {
+            let copied = size(report.progress.bytes);
+            return ui.print_err(&format!(
+                "moved {all}, and copied {copied} in {}",
+                time(began.elapsed())
+            ));
+        }
+        None => "run the same command again to clean up",
+        Some(Stop::BrokersDown(_)) => {
+            "once it is back, run the same command again; if it stays down, drain it with 'kt reassign-partitions plan --drain'"
+        }
+        Some(_) => "run the same command again to go on",
+    };
+    let mut lines = Vec::from_iter(report.stop.iter().map(ToString::to_string));
+    let is_clean = report.left_over.is_empty();
+    let rest = if is_clean {
+        "; the others are where they were, and the throttles are as before"
+    } else {
+        ""
+    };
+    lines.push(format!("moved {done} of {all}{rest}"));
+    lines.extend(report.left_over);
+    lines.push(way_on.to_owned());
+    ui.print_err(&lines.join("\n"))?;
+    match report.stop {
+        Some(Stop::Interrupted) => Err(after_signal.requested().await),
+        _ => Err(CliError::reported()),
+    }
+}
+
+/// How far running moves are. Kafka's text has no place for that, so with it, the sum goes to stderr.
+///
+/// # Errors
+/// Stderr cannot be written.
+pub async fn copied(
+    ui: &mut Ui,
+    admin: &Admin,
+    moving: &[(TopicPartition, PartitionReassignment)],
+) -> CliResult<HashMap<TopicPartition, Copied>> {
+    let copied = if ui.takes_notes() {
+        survey::progress(admin, moving).await
+    } else {
+        HashMap::new()
+    };
+    if ui.format() == Format::Kafka && !copied.is_empty() {
+        let [left, total] =
+            [|c: &Copied| c.bytes_left, |c: &Copied| c.bytes_total].map(|part| copied.values().map(part).sum());
+        ui.note(&format!(
+            "{} of {} left to copy for {}",
+            size(left),
+            size(total),
+            count(copied.len(), "partition")
+        ))?;
+    }
+    Ok(copied)
+}
+
+/// The cells of [`BYTES_LEFT`] and [`PERCENT`].
+pub fn cells(copied: Option<&Copied>) -> [Value; 2] {
+    let percent = |c: &Copied| 100 - (c.bytes_left as f64 * 100.0 / c.bytes_total.max(1) as f64).ceil() as i64;
+    [copied.map(|c| c.bytes_left).into(), copied.map(percent).into()]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rates_may_have_units() {
+        let rates = ["1024", "50MB", "1.5 MiB/s", "2k"].map(|text| parse_rate(text).unwrap());
+        assert_eq!(rates, [1024, 50_000_000, 1_572_864, 2000]);
+        for text in ["0", "-1", "fast", ""] {
+            assert!(parse_rate(text).is_err(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! Strimzi's `KafkaTopic` and `KafkaUser`.
+
+use base64::Engine;
+use kt_client::admin::{QuotaEntity, ScramMechanism};
+
+use super::super::Fault;
+use super::super::wanted::{Credential, QUOTAS, Wanted, define};
+use super::common::{self, RESOURCE, Rule};
+use super::yaml::Node;
+use super::{Document, Named, Reading};
+use crate::plan::topics::Definition;
+
+/// They describe what runs in Kubernetes.
+pub const OTHER_KINDS: [&str; 8] = [
+    "Kafka",
+    "KafkaNodePool",
+    "KafkaConnect",
+    "KafkaConnector",
+    "KafkaMirrorMaker",
+    "KafkaMirrorMaker2",
+    "KafkaBridge",
+    "KafkaRebalance",
+];
+
+pub fn read(document: Document<'_>, named: &Named<'_>, reading: &Reading, wanted: &mut Wanted) -> Result<(), Fault> {
+    let node = document.node.only(RESOURCE)?;
+    let is_unmanaged = document
+        .annotation("strimzi.io/managed")
+        .text()
+        .is_ok_and(|text| text == "false")
+        || document.annotation("strimzi.io/pause-reconciliation").is_true();
+    if !node
+        .get("kind")
+        .given()
+        .map_or(Ok(document.kind == "KafkaTopic"), |kind| {
+            kind.choice(&[("KafkaTopic", true), ("KafkaUser", false)])
+        })?
+    {
+        return user(document, is_unmanaged, named, reading, wanted);
+    }
+    let spec = node
+        .get("spec")
+        .only(&["topicName", "partitions", "replicas", "config"])?;
+    let name = spec.get("topicName").given().unwrap_or(document.name());
+    if is_unmanaged {
+        wanted.unmanaged_topics.insert(name.text()?.to_owned());
+        return Ok(());
+    }
+    let definition = Definition {
+        partitions: spec.get("partitions").number(1)?,
+        replication_factor: spec.get("replicas").number(1)?,
+        replicas: Vec::new(),
+        configs: common::configs(spec.get("config"))?,
+    };
+    common::add_topic(name, definition, wanted)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Login {
+    Tls,
+    Scram,
+}
+
+fn user(
+    document: Document<'_>,
+    is_unmanaged: bool,
+    named: &Named<'_>,
+    reading: &Reading,
+    wanted: &mut Wanted,
+) -> Result<(), Fault> {
+    let spec = document
+        .node
+        .get("spec")
+        .only(&["authentication", "authorization", "quotas", "template"])?;
+    let authentication = spec
+        .get("authentication")
+        .only(&["type", "password", "validityDays", "renewalDays"])?;
+    let logins = [
+        ("tls", Login::Tls),
+        ("tls-external", Login::Tls),
+        ("scram-sha-512", Login::Scram),
+    ];
+    let login = authentication
+        .given()
+        .map(|node| node.get("type").choice(&logins))
+        .transpose()?;
+    let name = common::name(document.name())?;
+    let user = if login == Some(Login::Tls) {
+        format!("CN={name}")
+    } else {
+        name.to_owned()
+    };
+    if is_unmanaged {
+        wanted.unmanaged_users.insert(user);
+        return Ok(());
+    }
+    if login == Some(Login::Scram) {
+        let mechanism = ScramMechanism::Sha512;
+        let password = password(name, authentication.get("password"), named, reading)?;
+        let (key, credential) = (
+            (user.clone(), mechanism.name()),
+            Credential {
+                mechanism,
+                iterations: 4096,
+                password,
+            },
+        );
+        define(
+            &mut wanted.credentials,
+            &format!("user {user}"),
+            key,
+            authentication.place(),
+            credential,
+        )?;
+    }
+    if let Some(quotas) = spec.get("quotas").given() {
+        common::add_quotas(
+            quotas,
+            &QUOTAS,
+            QuotaEntity(vec![("user".to_owned(), Some(user.clone()))]),
+            wanted,
+        )?;
+    }
+    let authorization = spec.get("authorization").only(&["type", "acls"])?;
+    authorization
+        .get("type")
+        .given()
+        .map(|node| node.choice(&[("simple", ())]))
+        .transpose()?;
+    for acl in authorization.get("acls").items()? {
+        acl.only(&["resource", "operation", "operations", "host", "type"])?;
+        let resource = acl.get("resource").only(&["type", "name", "patternType"])?;
+        let rule = Rule {
+            resource_type: resource.get("type"),
+            name: resource.get("name"),
+            pattern_type: resource.get("patternType"),
+            host: acl.get("host"),
+            permission: acl.get("type"),
+            operations: acl
+                .get("operations")
+                .items()?
+                .into_iter()
+                .chain(acl.get("operation").given())
+                .collect(),
+        };
+        rule.add(&format!("User:{user}"), wanted)?;
+    }
+    Ok(())
+}
+
+/// The password, or how to give it. Without a reference, it is where Strimzi puts those that it makes up.
+fn password(user: &str, node: Node<'_>, named: &Named<'_>, reading: &Reading) -> Result<Result<String, String>, Fault> {
+    let reference = node
+        .only(&["valueFrom"])?
+        .get("valueFrom")
+        .only(&["secretKeyRef"])?
+        .get("secretKeyRef");
+    let (secret, key) = match node.given() {
+        Some(_) => (reference.get("name").text()?, reference.get("key").text()?),
+        None => (user, "password"),
+    };
+    if let Some(found) = named.get(&("Secret", secret)) {
+        if let Some(text) = found.get("stringData").get(key).optional_text()? {
+            return Ok(Ok(text.to_owned()));
+        }
+        if let Some(encoded) = found.get("data").get(key).given() {
+            let bytes = base64::engine::general_purpose::STANDARD
+                .decode(encoded.text()?.trim())
+                .ok();
+            let text = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
+            return text.map(Ok).ok_or_else(|| {
+                encoded.fault(format!("{key} is not text in base64; plain text belongs in stringData"))
+            });
+        }
+    }
+    let is_plain = |name: &str| !name.contains(['/', '\\']) && name != "..";
+    let file = reading
+        .secrets
+        .as_ref()
+        .filter(|_| is_plain(secret) && is_plain(key))
+        .map(|dir| dir.join(secret).join(key));
+    Ok(match file {
+        Some(file) => match kt_formats::text::read_settings(&file) {
+            Ok(text) => Ok(text.strip_suffix('\n').unwrap_or(&text).to_owned()),
+            Err(e) => Err(format!("{}: {e}", file.display())),
+        },
+        None => Err(format!(
+            "add a Secret '{secret}' with the key '{key}', or use --secrets DIR with a file DIR/{secret}/{key}"
+        )),
+    })
+}

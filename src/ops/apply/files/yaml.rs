@@ -1,0 +1,285 @@
+//! YAML as a tree in which every value knows its line, so that each fault can name it.
+
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+
+use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
+use serde_saphyr::Spanned;
+
+use super::super::{Fault, Place};
+
+#[derive(Debug)]
+pub enum Yaml {
+    Null,
+    Text(String),
+    /// An integer or a boolean, which may also be meant as a name.
+    Word(String),
+    Float(f64),
+    List(Vec<Spanned<Yaml>>),
+    Map(Vec<(Spanned<String>, Spanned<Yaml>)>),
+}
+
+/// Parses all documents of a file.
+pub fn parse(file: &Arc<Path>, text: &str) -> Result<Vec<Spanned<Yaml>>, Fault> {
+    let options = serde_saphyr::options! {
+        // A snippet may show a password.
+        with_snippet: false,
+        // `no` and `007` are names.
+        strict_booleans: true,
+        leading_zero_numbers_as_strings: true,
+        // The size of the file is limited already. The limits of depth and aliases stay.
+        budget: serde_saphyr::budget! {
+            max_documents: usize::MAX,
+            max_nodes: 20_000_000,
+            max_events: 40_000_000,
+            max_total_scalar_bytes: 512 << 20,
+            enforce_alias_anchor_ratio: false,
+        },
+    };
+    serde_saphyr::from_multiple_with_options(text, options).map_err(|e| {
+        let place = Place {
+            file: file.clone(),
+            line: e.location().map_or(0, |at| at.line()),
+        };
+        let text = e.render_with_formatter(&serde_saphyr::UserMessageFormatter);
+        place.fault(format!(
+            "it is not valid YAML: {}",
+            text.split(" at line ").next().unwrap_or(&text)
+        ))
+    })
+}
+
+/// A value, or the lack of one.
+#[derive(Clone, Copy, Debug)]
+pub struct Node<'a> {
+    file: &'a Arc<Path>,
+    line: u64,
+    /// Its key, for messages.
+    name: &'a str,
+    value: &'a Yaml,
+}
+
+impl<'a> Node<'a> {
+    pub fn root(file: &'a Arc<Path>, document: &'a Spanned<Yaml>) -> Self {
+        Self {
+            file,
+            line: document.referenced.line(),
+            name: "the document",
+            value: &document.value,
+        }
+    }
+
+    pub fn place(self) -> Place {
+        Place {
+            file: self.file.clone(),
+            line: self.line,
+        }
+    }
+
+    pub fn name(self) -> &'a str {
+        self.name
+    }
+
+    pub fn fault(self, what: impl fmt::Display) -> Fault {
+        self.place().fault(what)
+    }
+
+    /// `None` if it is missing or empty.
+    pub fn given(self) -> Option<Self> {
+        (!matches!(self.value, Yaml::Null)).then_some(self)
+    }
+
+    pub fn is_map(self) -> bool {
+        matches!(self.value, Yaml::Map(_))
+    }
+
+    fn is_not(self, expected: &str) -> Fault {
+        match self.value {
+            Yaml::Null => self.fault(format!("{} is missing", self.name)),
+            _ => self.fault(format!("{} must be {expected}", self.name)),
+        }
+    }
+
+    /// Nothing counts as no entries.
+    pub fn entries(self) -> Result<Vec<Self>, Fault> {
+        let entry = |(key, value): &'a (Spanned<String>, Spanned<Yaml>)| Self {
+            line: key.referenced.line(),
+            name: &key.value,
+            value: &value.value,
+            ..self
+        };
+        match self.value {
+            Yaml::Null => Ok(Vec::new()),
+            Yaml::Map(entries) => Ok(entries.iter().map(entry).collect()),
+            _ => Err(self.is_not("keys with values; check the indentation")),
+        }
+    }
+
+    /// Nothing counts as no items.
+    pub fn items(self) -> Result<Vec<Self>, Fault> {
+        let item = |item: &'a Spanned<Yaml>| Self {
+            line: item.referenced.line(),
+            value: &item.value,
+            ..self
+        };
+        match self.value {
+            Yaml::Null => Ok(Vec::new()),
+            Yaml::List(items) => Ok(items.iter().map(item).collect()),
+            _ => Err(self.is_not("a list")),
+        }
+    }
+
+    pub fn get(self, key: &'a str) -> Self {
+        let found = self
+            .entries()
+            .unwrap_or_default()
+            .into_iter()
+            .find(|entry| entry.name == key);
+        found.unwrap_or(Self {
+            name: key,
+            value: &Yaml::Null,
+            ..self
+        })
+    }
+
+    /// Refuses all other keys, because a misspelled one would be left out in silence.
+    pub fn only(self, keys: &[&str]) -> Result<Self, Fault> {
+        match self.entries()?.into_iter().find(|entry| !keys.contains(&entry.name)) {
+            Some(other) => Err(other.fault(format!(
+                "{} has no key '{}'; {}",
+                self.name,
+                other.name.escape_debug(),
+                hint(other.name, keys)
+            ))),
+            None => Ok(self),
+        }
+    }
+
+    pub fn text(self) -> Result<&'a str, Fault> {
+        match self.value {
+            Yaml::Text(text) | Yaml::Word(text) => Ok(text),
+            _ => Err(self.is_not("text; put it in quotes")),
+        }
+    }
+
+    pub fn optional_text(self) -> Result<Option<&'a str>, Fault> {
+        self.given().map(Self::text).transpose()
+    }
+
+    pub fn is_true(self) -> bool {
+        self.text().is_ok_and(|text| text == "true")
+    }
+
+    /// The value of a config. A list is joined by commas.
+    pub fn setting(self) -> Result<String, Fault> {
+        match self.value {
+            Yaml::Null => Err(self.fault(format!("{} has no value; write \"\" for an empty one", self.name))),
+            Yaml::Float(number) => Ok(number.to_string()),
+            Yaml::List(_) => Ok(self
+                .items()?
+                .into_iter()
+                .map(Self::setting)
+                .collect::<Result<Vec<_>, _>>()?
+                .join(",")),
+            _ => self
+                .text()
+                .map(str::to_owned)
+                .map_err(|_| self.is_not("a number, text or a list")),
+        }
+    }
+
+    /// A number from `least` on, if there is any value.
+    pub fn number<T: std::str::FromStr + PartialOrd + fmt::Display>(self, least: T) -> Result<Option<T>, Fault> {
+        let parse = |node: Self| match node.setting().ok().and_then(|text| text.trim().parse().ok()) {
+            Some(number) if number >= least => Ok(number),
+            _ => Err(node.is_not(&format!("a number from {least} on, without a unit"))),
+        };
+        self.given().map(parse).transpose()
+    }
+
+    /// The choice that it names, whatever its case and its `_` or `-`.
+    pub fn choice<T: Copy>(self, choices: &[(&str, T)]) -> Result<T, Fault> {
+        let (text, plain) = (self.text()?, |name: &str| {
+            name.replace(['_', '-'], "").to_ascii_lowercase()
+        });
+        let found = choices.iter().find(|(name, _)| plain(name) == plain(text));
+        found.map(|(_, choice)| *choice).ok_or_else(|| {
+            let names = Vec::from_iter(choices.iter().map(|(name, _)| *name));
+            self.fault(format!(
+                "{} cannot be '{}'; {}",
+                self.name,
+                text.escape_debug(),
+                hint(text, &names)
+            ))
+        })
+    }
+}
+
+pub fn hint(word: &str, known: &[&str]) -> String {
+    let distance = |other: &&&str| strsim::damerau_levenshtein(&word.to_lowercase(), &other.to_lowercase());
+    match known
+        .iter()
+        .min_by_key(distance)
+        .filter(|closest| distance(closest) <= 2)
+    {
+        Some(closest) => format!("did you mean '{closest}'?"),
+        None => format!("use one of {}", known.join(", ")),
+    }
+}
+
+impl<'de> Deserialize<'de> for Yaml {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(AnyValue)
+    }
+}
+
+struct AnyValue;
+
+impl<'de> Visitor<'de> for AnyValue {
+    type Value = Yaml;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a value")
+    }
+
+    fn visit_unit<E>(self) -> Result<Yaml, E> {
+        Ok(Yaml::Null)
+    }
+
+    fn visit_none<E>(self) -> Result<Yaml, E> {
+        Ok(Yaml::Null)
+    }
+
+    fn visit_bool<E>(self, value: bool) -> Result<Yaml, E> {
+        Ok(Yaml::Word(value.to_string()))
+    }
+
+    fn visit_i64<E>(self, value: i64) -> Result<Yaml, E> {
+        Ok(Yaml::Word(value.to_string()))
+    }
+
+    fn visit_u64<E>(self, value: u64) -> Result<Yaml, E> {
+        Ok(Yaml::Word(value.to_string()))
+    }
+
+    fn visit_f64<E>(self, value: f64) -> Result<Yaml, E> {
+        Ok(Yaml::Float(value))
+    }
+
+    fn visit_str<E>(self, value: &str) -> Result<Yaml, E> {
+        Ok(Yaml::Text(value.to_owned()))
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Yaml, A::Error> {
+        std::iter::from_fn(|| items.next_element().transpose())
+            .collect::<Result<_, _>>()
+            .map(Yaml::List)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Yaml, A::Error> {
+        std::iter::from_fn(|| entries.next_entry().transpose())
+            .collect::<Result<_, _>>()
+            .map(Yaml::Map)
+    }
+}

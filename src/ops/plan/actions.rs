@@ -1,0 +1,174 @@
+//! Changes that have no state to read and no way back: tokens, transactions, members of groups, and nodes.
+
+use kt_client::ApiError;
+use kt_client::admin::{
+    AbortTransactionSpec, Admin, CreateDelegationTokenOptions, DelegationToken, Principal, RaftVoterEndpoint,
+};
+use uuid::Uuid;
+
+use super::{Change, Each, Edit, State, Thing, one_by_one};
+
+/// A change that takes one request.
+pub trait Action: Clone + std::fmt::Debug + Send + Sync {
+    type Answer: Send + Sync;
+
+    fn act(&self, admin: &Admin) -> impl Future<Output = Result<Self::Answer, ApiError>> + Send;
+
+    /// What stands for the answer in a dry run.
+    fn placeholder() -> Self::Answer;
+
+    /// What it touches, and a word for what becomes of that.
+    fn effect(&self) -> (Thing, &'static str);
+}
+
+impl<A: Action> Change for A {
+    type Present = ();
+    type Done = A::Answer;
+
+    async fn read(_: &Admin, changes: &[Self]) -> Each<()> {
+        vec![Ok(()); changes.len()]
+    }
+
+    async fn send(admin: &Admin, changes: &[Self]) -> Each<A::Answer> {
+        one_by_one(changes, |change| change.act(admin)).await
+    }
+
+    async fn rehearse(_: &Admin, changes: &[Self], _: &[Result<(), ApiError>]) -> Each<A::Answer> {
+        changes.iter().map(|_| Ok(A::placeholder())).collect()
+    }
+
+    fn edits(&self, _: Option<&()>) -> Vec<Edit> {
+        let (thing, effect) = self.effect();
+        vec![Edit::new(thing, None, State::Is(effect.into()))]
+    }
+}
+
+impl Action for CreateDelegationTokenOptions {
+    type Answer = DelegationToken;
+
+    async fn act(&self, admin: &Admin) -> Result<DelegationToken, ApiError> {
+        admin.create_delegation_token(self).await
+    }
+
+    fn placeholder() -> DelegationToken {
+        let nobody = Principal {
+            principal_type: String::new(),
+            name: String::new(),
+        };
+        DelegationToken {
+            token_id: String::new(),
+            hmac: Vec::new(),
+            owner: nobody.clone(),
+            requester: nobody,
+            renewers: Vec::new(),
+            issue_timestamp: 0,
+            expiry_timestamp: 0,
+            max_timestamp: 0,
+        }
+    }
+
+    fn effect(&self) -> (Thing, &'static str) {
+        let owner = self
+            .owner
+            .as_ref()
+            .map_or_else(|| "this user".to_owned(), ToString::to_string);
+        (Thing::other("token", format!("of {owner}")), "created")
+    }
+}
+
+/// Sets when a delegation token expires.
+#[derive(Clone)]
+pub struct SetTokenExpiry {
+    pub hmac: Vec<u8>,
+    pub period_ms: i64,
+    pub renews: bool,
+}
+
+/// Without the secret.
+impl std::fmt::Debug for SetTokenExpiry {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("SetTokenExpiry").finish_non_exhaustive()
+    }
+}
+
+impl Action for SetTokenExpiry {
+    /// The time at which it expires.
+    type Answer = i64;
+
+    async fn act(&self, admin: &Admin) -> Result<i64, ApiError> {
+        match self.renews {
+            true => admin.renew_delegation_token(&self.hmac, self.period_ms).await,
+            false => admin.expire_delegation_token(&self.hmac, self.period_ms).await,
+        }
+    }
+
+    fn placeholder() -> i64 {
+        0
+    }
+
+    fn effect(&self) -> (Thing, &'static str) {
+        let effect = if self.renews { "renewed" } else { "expired" };
+        (Thing::other("token", "with the given HMAC"), effect)
+    }
+}
+
+/// A change whose answer is only whether it was made.
+#[derive(Clone, Debug)]
+pub enum Intervention {
+    /// Writes an abort marker to a partition, without the coordinator.
+    AbortTransaction(AbortTransactionSpec),
+    /// Aborts the transaction of this transactional id.
+    FenceProducer(String),
+    RemoveMembers {
+        group: String,
+        reason: String,
+    },
+    UnregisterBroker(i32),
+    AddController {
+        id: i32,
+        directory: Uuid,
+        endpoints: Vec<RaftVoterEndpoint>,
+    },
+    RemoveController {
+        id: i32,
+        directory: Uuid,
+    },
+}
+
+impl Action for Intervention {
+    type Answer = ();
+
+    async fn act(&self, admin: &Admin) -> Result<(), ApiError> {
+        match self {
+            Self::AbortTransaction(transaction) => admin.abort_transaction(transaction).await,
+            Self::FenceProducer(id) => {
+                let fenced = admin.fence_producers(std::slice::from_ref(id)).await;
+                fenced.into_iter().try_for_each(|(_, fenced)| fenced.map(drop))
+            }
+            Self::RemoveMembers { group, reason } => admin.remove_all_members(group, reason).await,
+            Self::UnregisterBroker(id) => admin.unregister_broker(*id).await,
+            Self::AddController {
+                id,
+                directory,
+                endpoints,
+            } => admin.add_raft_voter(*id, *directory, endpoints).await,
+            Self::RemoveController { id, directory } => admin.remove_raft_voter(*id, *directory).await,
+        }
+    }
+
+    fn placeholder() {}
+
+    fn effect(&self) -> (Thing, &'static str) {
+        match self {
+            Self::AbortTransaction(t) => {
+                let name = format!("of producer {} in {}", t.producer_id, t.partition);
+                (Thing::other("transaction", name), "aborted")
+            }
+            Self::FenceProducer(id) => (Thing::other("transaction", id), "aborted"),
+            Self::RemoveMembers { group, .. } => (Thing::other("members of group", group), "removed"),
+            Self::UnregisterBroker(id) => (Thing::other("broker", id), "unregistered"),
+            Self::AddController { id, .. } => (Thing::other("controller", id), "added"),
+            Self::RemoveController { id, .. } => (Thing::other("controller", id), "removed"),
+        }
+    }
+}

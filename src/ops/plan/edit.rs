@@ -1,0 +1,297 @@
+//! One thing in a cluster, before and after a change. Dry runs show these, and the journal stores them.
+
+use std::fmt;
+
+use kt_client::ApiError;
+use kt_client::admin::{AclBinding, ConfigResource, PatternType, QuotaEntity, ResourceType};
+use kt_formats::wire::ErrorCode;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::groups::Kind;
+
+/// The smallest part of a cluster that can change by itself.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Thing {
+    /// Its state is a [`super::topics::Definition`].
+    Topic {
+        topic: String,
+    },
+    /// Their number.
+    Partitions {
+        topic: String,
+    },
+    /// The first offset of a partition, or all records of a topic.
+    Records {
+        topic: String,
+        partition: Option<i32>,
+    },
+    Replicas {
+        topic: String,
+        partition: i32,
+    },
+    Config {
+        resource: ConfigResource,
+        key: String,
+    },
+    Quota {
+        entity: QuotaEntity,
+        key: String,
+    },
+    Acl {
+        acl: AclBinding,
+    },
+    Credential {
+        user: String,
+        mechanism: String,
+    },
+    Offset {
+        group_kind: Kind,
+        group: String,
+        topic: String,
+        partition: i32,
+    },
+    /// What `kt` only notes, such as `feature` and `group.version`.
+    Other {
+        what: String,
+        name: String,
+    },
+}
+
+impl Thing {
+    pub fn other(what: &str, name: impl ToString) -> Self {
+        Self::Other {
+            what: what.to_owned(),
+            name: name.to_string(),
+        }
+    }
+
+    /// `config`
+    pub fn kind(&self) -> &str {
+        match self {
+            Self::Topic { .. } => "topic",
+            Self::Partitions { .. } => "partitions",
+            Self::Records { .. } => "records",
+            Self::Replicas { .. } => "replicas",
+            Self::Config { .. } => "config",
+            Self::Quota { .. } => "quota",
+            Self::Acl { .. } => "acl",
+            Self::Credential { .. } => "password",
+            Self::Offset { .. } => "offset",
+            Self::Other { what, .. } => what,
+        }
+    }
+
+    /// What it belongs to: `topic orders`.
+    pub fn owner(&self) -> String {
+        let words = |name: &str| name.to_lowercase().replace('_', " ");
+        match self {
+            Self::Topic { topic } => topic.clone(),
+            Self::Partitions { topic } | Self::Records { topic, partition: None } => format!("topic {topic}"),
+            Self::Replicas { topic, partition }
+            | Self::Records {
+                topic,
+                partition: Some(partition),
+            } => {
+                format!("{topic}-{partition}")
+            }
+            Self::Config { resource, .. } => match (words(resource.resource_type.name()), resource.name.as_str()) {
+                (kind, "") => format!("default {kind}"),
+                (kind, name) => format!("{kind} {name}"),
+            },
+            Self::Quota { entity, .. } => {
+                let parts = entity.0.iter().map(|(kind, name)| match name {
+                    Some(name) => format!("{kind} {name}"),
+                    None => format!("default {kind}"),
+                });
+                parts.collect::<Vec<_>>().join(" with ")
+            }
+            Self::Acl { acl } => {
+                let (kind, name) = (words(acl.pattern.resource_type.name()), &acl.pattern.name);
+                match acl.pattern.pattern_type {
+                    PatternType::Prefixed => format!("{kind} prefix {name}"),
+                    _ => format!("{kind} {name}"),
+                }
+            }
+            Self::Credential { user, .. } => format!("user {user}"),
+            Self::Offset { group, .. } => format!("group {group}"),
+            Self::Other { name, .. } => name.clone(),
+        }
+    }
+
+    /// Which of its owner's it is: `retention.ms`.
+    pub fn key(&self) -> Option<String> {
+        match self {
+            Self::Config { key, .. } | Self::Quota { key, .. } | Self::Credential { mechanism: key, .. } => {
+                Some(key.clone())
+            }
+            Self::Acl {
+                acl: AclBinding { entry, .. },
+            } => {
+                let from = if entry.host == "*" {
+                    String::new()
+                } else {
+                    format!(" from {}", entry.host)
+                };
+                Some(format!(
+                    "{} {} {}{from}",
+                    entry.permission, entry.principal, entry.operation
+                ))
+            }
+            Self::Offset { topic, partition, .. } => Some(format!("{topic}-{partition}")),
+            _ => None,
+        }
+    }
+
+    /// The topic that it disappears with.
+    pub fn within_topic(&self) -> Option<&str> {
+        match self {
+            Self::Partitions { topic }
+            | Self::Records { topic, .. }
+            | Self::Replicas { topic, .. }
+            | Self::Offset { topic, .. } => Some(topic),
+            Self::Config { resource, .. } if resource.resource_type == ResourceType::Topic => Some(&resource.name),
+            _ => None,
+        }
+    }
+}
+
+/// `config retention.ms of topic orders`
+impl fmt::Display for Thing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (kind, owner) = (self.kind(), self.owner());
+        match (self, self.key()) {
+            (_, Some(key)) => write!(f, "{kind} {key} of {owner}"),
+            (Self::Topic { .. } | Self::Other { .. }, None) => write!(f, "{kind} {owner}"),
+            (_, None) => write!(f, "{kind} of {owner}"),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum State {
+    Absent,
+    Is(Value),
+    /// It is there, but its value is never shown or stored.
+    Secret,
+    Unknown,
+}
+
+impl State {
+    /// Of a thing that has no value, such as an ACL.
+    pub fn there_if(is_there: bool) -> Self {
+        Self::of(is_there.then_some(true))
+    }
+
+    pub fn of(value: Option<impl Into<Value>>) -> Self {
+        value.map_or(Self::Absent, |value| Self::Is(value.into()))
+    }
+
+    /// Whether both are known, and mean the same.
+    pub fn equals(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Is(Value::String(a)), Self::Is(Value::String(b))) => super::configs::mean_the_same(a, b),
+            (Self::Secret | Self::Unknown, _) => false,
+            _ => self == other,
+        }
+    }
+
+    /// Whether nothing shows a difference.
+    pub fn may_equal(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Secret, state) | (state, Self::Secret) => matches!(state, Self::Secret | Self::Is(_)),
+            _ => self.equals(other),
+        }
+    }
+}
+
+impl fmt::Display for State {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Absent => f.write_str("absent"),
+            Self::Is(Value::Bool(true)) => f.write_str("there"),
+            Self::Is(Value::String(text)) => f.write_str(text),
+            Self::Is(value) => write!(f, "{value}"),
+            Self::Secret => f.write_str("(secret)"),
+            Self::Unknown => f.write_str("(unknown)"),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Edit {
+    pub thing: Thing,
+    pub before: State,
+    pub after: State,
+}
+
+impl Edit {
+    /// `before` is `None` if it could not be read.
+    pub fn new(thing: Thing, before: Option<State>, after: State) -> Self {
+        let before = before.unwrap_or(State::Unknown);
+        Self { thing, before, after }
+    }
+
+    /// Whether anything may be different afterwards.
+    pub fn is_change(&self) -> bool {
+        !self.before.equals(&self.after)
+    }
+
+    /// What the edit destroys for good, if anything: `the deleted records of orders-0`.
+    pub fn destroys(&self) -> Option<String> {
+        let owner = self.thing.owner();
+        let number = |state: &State| {
+            if let State::Is(value) = state {
+                value.as_i64()
+            } else {
+                None
+            }
+        };
+        match &self.thing {
+            _ if !self.is_change() => None,
+            Thing::Records { partition: None, .. } => Some(format!("the records and committed offsets of {owner}")),
+            Thing::Records { .. } => Some(format!("the deleted records of {owner}")),
+            // Kafka refuses a smaller number.
+            Thing::Partitions { .. } if number(&self.before) > number(&self.after) => None,
+            Thing::Partitions { .. } => Some(format!("the smaller number of partitions of {owner}")),
+            thing if self.before == State::Secret => Some(format!("the old {thing}")),
+            _ => None,
+        }
+    }
+
+    /// What an undo cannot restore, if anything.
+    pub fn loss(&self) -> Option<String> {
+        let thing = &self.thing;
+        self.destroys().or_else(|| match (thing, &self.before, &self.after) {
+            (Thing::Other { .. }, ..) => Some(thing.to_string()),
+            (_, State::Unknown, _) | (.., State::Unknown) => Some(format!("{thing}, which could not be read")),
+            (Thing::Topic { .. }, State::Is(_), State::Is(_)) => Some(format!("the earlier {thing}")),
+            (
+                Thing::Offset {
+                    group_kind: Kind::Share,
+                    ..
+                },
+                State::Absent,
+                _,
+            ) => Some(format!("that there was no {thing}")),
+            _ => None,
+        })
+    }
+}
+
+/// An edit that was made or rehearsed.
+#[derive(Clone, Debug)]
+pub struct Outcome {
+    pub edit: Edit,
+    pub error: Option<ApiError>,
+}
+
+impl Outcome {
+    /// Whether the edit was certainly not made. After a timeout, it may have been.
+    pub fn is_refused(&self) -> bool {
+        let is_open = |e: &ApiError| matches!(e.code, ErrorCode::REQUEST_TIMED_OUT | ErrorCode::NETWORK_EXCEPTION);
+        self.error.as_ref().is_some_and(|e| !is_open(e))
+    }
+}

@@ -1,0 +1,188 @@
+//! What every plan of a client passes: the journal, or a dry run.
+
+use std::borrow::Cow;
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kt_client::admin::Admin;
+use kt_client::waits::brief;
+use parking_lot::Mutex;
+
+use super::{Change, Each, Edit, Outcome, Plan, State, Thing};
+use crate::journal::Draft;
+
+/// How long the journal waits for the state before. The change is made without it, too.
+const READ_LIMIT: Duration = Duration::from_secs(5);
+/// How long a change may take to show.
+const SETTLE_LIMIT: Duration = Duration::from_secs(2);
+
+/// Takes a line for the user.
+type Tell = Box<dyn Fn(&str) + Send + Sync>;
+
+pub struct Gate(Mode);
+
+enum Mode {
+    DryRun(Mutex<Vec<Outcome>>),
+    Journal(Box<Mutex<Draft>>, Tell),
+}
+
+impl std::fmt::Debug for Gate {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Gate").finish_non_exhaustive()
+    }
+}
+
+impl Gate {
+    /// Plans get the answers that they would get, and change nothing.
+    pub fn dry_run() -> Arc<Self> {
+        Arc::new(Self(Mode::DryRun(Mutex::default())))
+    }
+
+    /// Plans are noted before they are sent. `tell` gets what they destroy, and problems of the journal.
+    pub fn journal(draft: Draft, tell: impl Fn(&str) + Send + Sync + 'static) -> Arc<Self> {
+        Arc::new(Self(Mode::Journal(Box::new(Mutex::new(draft)), Box::new(tell))))
+    }
+
+    /// Returns the same client, but its plans pass this gate.
+    pub fn guard(self: &Arc<Self>, admin: &Admin) -> Admin {
+        admin.with_attachment(Some(self.clone()))
+    }
+
+    /// Returns the same client without its gate, for changes that the caller takes back itself.
+    pub fn bypass(admin: &Admin) -> Admin {
+        admin.with_attachment(None)
+    }
+
+    pub fn is_dry_run(&self) -> bool {
+        matches!(self.0, Mode::DryRun(_))
+    }
+
+    /// What the plans of a dry run would have done.
+    pub fn take_rehearsed(&self) -> Vec<Outcome> {
+        match &self.0 {
+            Mode::DryRun(seen) => std::mem::take(&mut seen.lock()),
+            Mode::Journal(..) => Vec::new(),
+        }
+    }
+
+    /// Ends the journal's entry, and returns its number if anything was changed.
+    pub fn close(&self) -> Option<u64> {
+        match &self.0 {
+            Mode::DryRun(_) => None,
+            Mode::Journal(draft, _) => draft.lock().close(),
+        }
+    }
+
+    /// Tells the journal which cluster the entry is for. Plans do that by themselves.
+    pub async fn identify(&self, admin: &Admin) {
+        if let Mode::Journal(draft, _) = &self.0
+            && let Ok(cluster) = admin.cluster().await
+        {
+            draft.lock().set_cluster_id(cluster.cluster_id.as_deref());
+        }
+    }
+
+    /// Lets a change pass that is no plan, such as one of a schema registry. `None` in a dry run.
+    ///
+    /// # Errors
+    /// Those of `make`. The change then counts as not made.
+    pub fn around<T, E>(&self, edits: Vec<Edit>, make: impl FnOnce() -> Result<T, E>) -> Result<Option<T>, E> {
+        let edits: Vec<Edit> = edits.into_iter().filter(Edit::is_change).collect();
+        if let Mode::DryRun(seen) = &self.0 {
+            seen.lock()
+                .extend(edits.into_iter().map(|edit| Outcome { edit, error: None }));
+            return Ok(None);
+        }
+        self.announce(&edits);
+        let made = make();
+        self.conclude(&vec![made.is_err(); edits.len()]);
+        made.map(Some)
+    }
+
+    pub(super) async fn pass<C: Change>(&self, admin: &Admin, plan: &Plan<C>) -> Each<C::Done> {
+        let reader = admin.with_timeout(admin.timeout().min(READ_LIMIT));
+        let plan = match plan.present.is_empty() {
+            true => Cow::Owned(
+                plan.clone()
+                    .with_present(if self.is_dry_run() { admin } else { &reader })
+                    .await,
+            ),
+            false => Cow::Borrowed(plan),
+        };
+        if let Mode::DryRun(seen) = &self.0 {
+            let done = C::rehearse(admin, &plan.changes, &plan.present).await;
+            let outcomes = plan.outcomes(&done).into_iter();
+            seen.lock()
+                .extend(outcomes.filter(|o| o.error.is_some() || o.edit.is_change()));
+            return done;
+        }
+        self.identify(&reader).await;
+        self.announce(&Vec::from_iter(plan.edits().into_iter().filter(Edit::is_change)));
+        let done = C::send(admin, &plan.changes).await;
+        let mut outcomes = plan.outcomes(&done);
+        outcomes.retain(|outcome| outcome.edit.is_change());
+        self.conclude(&Vec::from_iter(outcomes.iter().map(Outcome::is_refused)));
+        settle(&reader, &plan.changes, &outcomes).await;
+        done
+    }
+
+    fn announce(&self, edits: &[Edit]) {
+        let Mode::Journal(draft, tell) = &self.0 else { return };
+        let destroyed: Vec<String> = edits.iter().filter_map(Edit::destroys).collect();
+        if !destroyed.is_empty() {
+            tell(&format!("kt undo cannot bring back {}", brief(&destroyed)));
+        }
+        if let Err(e) = draft.lock().begin_step(edits) {
+            tell(&format!("warning: {e}"));
+        }
+    }
+
+    fn conclude(&self, is_refused: &[bool]) {
+        if let Mode::Journal(draft, tell) = &self.0
+            && let Err(e) = draft.lock().end_step(is_refused)
+        {
+            tell(&format!("warning: {e}"));
+        }
+    }
+}
+
+impl<C: Change> Plan<C> {
+    /// Makes the changes past any gate, and waits until they show. Needs the present.
+    pub(crate) async fn apply_and_settle(&self, admin: &Admin) -> Vec<Outcome> {
+        let outcomes = self.outcomes(&self.answers(&Gate::bypass(admin)).await);
+        settle(admin, &self.changes, &outcomes).await;
+        outcomes
+    }
+}
+
+/// Waits until the broker shows what was changed. It learns of that after the controller has answered, and the next
+/// command would otherwise note an outdated state as the one before.
+async fn settle<C: Change>(admin: &Admin, changes: &[C], outcomes: &[Outcome]) {
+    let shows = |o: &&Outcome| {
+        let is_read = o.edit.before != State::Unknown && o.edit.after != State::Unknown;
+        o.error.is_none() && is_read && !matches!(o.edit.thing, Thing::Other { .. } | Thing::Records { .. })
+    };
+    let awaited: HashSet<&Thing> = outcomes.iter().filter(shows).map(|o| &o.edit.thing).collect();
+    let is_missing = |edit: &Edit| {
+        let shows = match (&edit.thing, &edit.before, &edit.after) {
+            (Thing::Topic { .. }, State::Is(_), State::Is(_)) => true,
+            (_, now, wanted) => now.may_equal(wanted),
+        };
+        !shows && awaited.contains(&edit.thing)
+    };
+    let shown = async {
+        let mut pause = Duration::from_millis(2);
+        while !awaited.is_empty() {
+            let now = Plan::of(changes.iter().cloned()).with_present(admin).await;
+            if !now.edits().iter().any(is_missing) {
+                return;
+            }
+            // Kafka has no event for this.
+            tokio::time::sleep(pause).await;
+            pause *= 2;
+        }
+    };
+    // If it does not show in time, it is made all the same.
+    let _ = tokio::time::timeout(SETTLE_LIMIT, shown).await;
+}

@@ -1,0 +1,89 @@
+//! Plans of several kinds, one after the other.
+
+use std::fmt::Debug;
+
+use futures_util::future::{BoxFuture, FutureExt, join_all};
+use kt_client::admin::Admin;
+
+use super::{Change, Edit, Outcome, Plan};
+
+#[derive(Debug, Default)]
+pub struct Plans(Vec<Box<dyn AnyPlan>>);
+
+trait AnyPlan: Debug + Send + Sync {
+    fn read<'a>(&'a mut self, admin: &'a Admin) -> BoxFuture<'a, ()>;
+    fn all_edits(&self) -> Vec<Edit>;
+    fn run<'a>(&'a self, admin: &'a Admin, is_rehearsal: bool) -> BoxFuture<'a, Vec<Outcome>>;
+}
+
+impl<C: Change> AnyPlan for Plan<C> {
+    fn read<'a>(&'a mut self, admin: &'a Admin) -> BoxFuture<'a, ()> {
+        async move { self.present = C::read(admin, &self.changes).await }.boxed()
+    }
+
+    fn all_edits(&self) -> Vec<Edit> {
+        self.edits()
+    }
+
+    fn run<'a>(&'a self, admin: &'a Admin, is_rehearsal: bool) -> BoxFuture<'a, Vec<Outcome>> {
+        async move {
+            let plan = self.without_idle_changes();
+            let done = match is_rehearsal && !plan.changes.is_empty() {
+                true => C::rehearse(admin, &plan.changes, &plan.present).await,
+                false => plan.answers(admin).await,
+            };
+            let mut outcomes = plan.outcomes(&done);
+            outcomes.retain(|outcome| outcome.edit.is_change());
+            outcomes
+        }
+        .boxed()
+    }
+}
+
+impl<C: Change> Plan<C> {
+    /// Leaves out what is so already. A cluster refuses to delete what it does not have.
+    fn without_idle_changes(&self) -> Self {
+        let busy = Vec::from_iter((0..self.changes.len()).filter(|n| self.edits_of(*n).iter().any(Edit::is_change)));
+        Self {
+            changes: busy.iter().map(|n| self.changes[*n].clone()).collect(),
+            present: busy.iter().filter_map(|n| self.present.get(*n).cloned()).collect(),
+        }
+    }
+}
+
+impl Plans {
+    pub fn push<C: Change + 'static>(&mut self, changes: impl IntoIterator<Item = C>) {
+        let plan = Plan::of(changes);
+        if !plan.changes.is_empty() {
+            self.0.push(Box::new(plan));
+        }
+    }
+
+    /// Reads what is there. Changes nothing.
+    pub async fn read(&mut self, admin: &Admin) {
+        join_all(self.0.iter_mut().map(|plan| plan.read(admin))).await;
+    }
+
+    /// See [`Plan::edits`].
+    pub fn edits(&self) -> Vec<Edit> {
+        self.0.iter().flat_map(|plan| plan.all_edits()).collect()
+    }
+
+    /// What would change, and what the cluster would refuse. Call [`Plans::read`] first.
+    pub async fn rehearse(&self, admin: &Admin) -> Vec<Outcome> {
+        let all = join_all(self.0.iter().map(|plan| plan.run(admin, true))).await;
+        all.into_iter().flatten().collect()
+    }
+
+    /// Makes the changes. After a plan with a failure, the later ones are left out: they may depend on it.
+    pub async fn apply(&self, admin: &Admin) -> Vec<Outcome> {
+        let mut all = Vec::new();
+        for plan in &self.0 {
+            all.extend(plan.run(admin, false).await);
+            if all.iter().any(|outcome: &Outcome| outcome.error.is_some()) {
+                break;
+            }
+        }
+        all
+    }
+}

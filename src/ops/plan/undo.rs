@@ -1,0 +1,259 @@
+//! The way back from edits that were made.
+
+use std::collections::{HashMap, HashSet};
+
+use indexmap::IndexMap;
+use kt_client::admin::{
+    AclBinding, Admin, AlterConfigOp, ConfigResource, NewTopic, QuotaAlteration, QuotaEntity, ScramAlteration,
+    ScramMechanism,
+};
+use kt_formats::TopicPartition;
+use serde::Deserialize;
+
+use super::acls::{AddAcls, RemoveAcls};
+use super::configs::AlterConfigs;
+use super::groups::{DeleteOffsets, SetOffsets};
+use super::records::DeleteRecords;
+use super::replicas::{Assignment, Reassign};
+use super::scram::AlterCredentials;
+use super::topics::{Definition, DeleteTopic};
+use super::{Edit, Plan, Plans, State, Thing};
+use crate::groups::Kind;
+
+#[derive(Debug)]
+pub struct Undo {
+    /// With their present.
+    pub plans: Plans,
+    /// Where partitions go back to. That takes time: see [`crate::reassign::mover`].
+    pub moves: Assignment,
+    /// What the moves will change.
+    pub move_edits: Vec<Edit>,
+    /// What does not come back: `the deleted records of orders-0`.
+    pub lost: Vec<String>,
+    /// What has changed since, in a sentence each. Applying the plans would overwrite it.
+    pub conflicts: Vec<String>,
+}
+
+impl Undo {
+    /// Plans the way back from `edits`, which are in the order in which they were made. Only reads.
+    pub async fn plan(admin: &Admin, edits: Vec<Edit>) -> Self {
+        let (mut edits, lost): (Vec<_>, Vec<_>) = net(edits).into_iter().partition(|edit| edit.loss().is_none());
+        let lost = lost.iter().filter_map(Edit::loss).collect();
+        edits.sort_by_key(|edit| edit.thing.owner());
+        let mut ways = Ways::default();
+        edits.iter().for_each(|edit| ways.add(edit));
+        let mut conflicts = topics_with_records(admin, &ways.deleted_topics).await;
+        let moves = std::mem::take(&mut ways.moves);
+        let reassign =
+            |(partition, replicas): (&TopicPartition, &Vec<i32>)| Reassign::to(partition.clone(), replicas.clone());
+        let mut move_edits = Plan::of(moves.iter().map(reassign)).with_present(admin).await.edits();
+        let mut plans = ways.into_plans();
+        plans.read(admin).await;
+        let now = plans.edits().into_iter().chain(move_edits.iter().cloned());
+        let now: HashMap<Thing, State> = now.map(|edit| (edit.thing, edit.before)).collect();
+        conflicts.extend(edits.iter().filter_map(|edit| conflict(edit, now.get(&edit.thing)?)));
+        move_edits.retain(Edit::is_change);
+        Self {
+            plans,
+            moves,
+            move_edits,
+            lost,
+            conflicts,
+        }
+    }
+}
+
+/// One edit for each thing: from its first state to its last.
+pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
+    let mut by_thing: IndexMap<Thing, Edit> = IndexMap::new();
+    for edit in edits {
+        match by_thing.get_mut(&edit.thing) {
+            Some(first) => first.after = edit.after,
+            None => drop(by_thing.insert(edit.thing.clone(), edit)),
+        }
+    }
+    // The parts of a topic that was created or deleted come and go with it.
+    let (mut topics, mut others) = (IndexMap::new(), Vec::new());
+    for edit in by_thing.into_values() {
+        match &edit.thing {
+            Thing::Topic { topic } => drop(topics.insert(topic.clone(), edit)),
+            _ => others.push(edit),
+        }
+    }
+    others.retain(
+        |edit| match edit.thing.within_topic().and_then(|name| topics.get_mut(name)) {
+            Some(topic) => {
+                rewind(&mut topic.before, edit);
+                topic.before != State::Absent && matches!(edit.thing, Thing::Records { partition: None, .. })
+            }
+            None => true,
+        },
+    );
+    topics.into_values().chain(others).filter(Edit::is_change).collect()
+}
+
+/// Takes an edit out of the definition that its topic had when it was deleted.
+fn rewind(topic: &mut State, edit: &Edit) {
+    let Some(mut definition) = Definition::in_state(topic) else {
+        return;
+    };
+    match (&edit.thing, &edit.before) {
+        (Thing::Config { key, .. }, State::Absent) => drop(definition.configs.remove(key)),
+        (Thing::Config { key, .. }, old @ State::Is(_)) => {
+            drop(definition.configs.insert(key.clone(), old.to_string()))
+        }
+        (Thing::Partitions { .. }, old) => definition.replicas.truncate(value(old).unwrap_or(usize::MAX)),
+        (Thing::Replicas { partition, .. }, old) => {
+            let replicas = usize::try_from(*partition)
+                .ok()
+                .and_then(|n| definition.replicas.get_mut(n));
+            if let (Some(replicas), Some(old)) = (replicas, value(old)) {
+                *replicas = old;
+            }
+        }
+        _ => {}
+    }
+    *topic = definition.state();
+}
+
+fn value<T: for<'a> Deserialize<'a>>(state: &State) -> Option<T> {
+    match state {
+        State::Is(value) => T::deserialize(value).ok(),
+        _ => None,
+    }
+}
+
+/// Says what has happened to a thing, unless it is as the edit left it or as it was before.
+fn conflict(edit: &Edit, now: &State) -> Option<String> {
+    let (thing, after) = (&edit.thing, &edit.after);
+    match (thing, now) {
+        (_, State::Unknown) => Some(format!("{thing} cannot be read, or is gone")),
+        (Thing::Topic { .. }, State::Is(_)) if *after == State::Absent => Some(format!("{thing} was created again")),
+        (Thing::Topic { .. }, _) => None,
+        _ if now.may_equal(after) || now.equals(&edit.before) => None,
+        _ => Some(format!("{thing} was {after} after the change, but is {now} now")),
+    }
+}
+
+async fn topics_with_records(admin: &Admin, topics: &[DeleteTopic]) -> Vec<String> {
+    let names: Vec<String> = topics.iter().map(|topic| topic.0.clone()).collect();
+    let mut everything = Vec::new();
+    for (name, topic) in admin.describe_topics(&names, false).await {
+        // Whether the topic is there is found out with its plan.
+        everything.extend(topic.iter().flat_map(|topic| &topic.partitions).map(|p| DeleteRecords {
+            partition: TopicPartition::new(name.as_str(), p.partition),
+            before: -1,
+        }));
+    }
+    let extents = Plan::of(everything).with_present(admin).await;
+    let mut seen = HashSet::new();
+    let used = extents.changes().iter().zip(extents.present());
+    used.filter(|(_, extent)| !extent.as_ref().is_ok_and(|extent| extent.is_empty()))
+        .filter(|(change, _)| seen.insert(&change.partition.topic))
+        .map(|(change, extent)| match extent {
+            Ok(_) => format!(
+                "topic {} has records now, which would be deleted with it",
+                change.partition.topic
+            ),
+            Err(_) => format!(
+                "topic {} may have records; {} does not answer",
+                change.partition.topic, change.partition
+            ),
+        })
+        .collect()
+}
+
+/// The changes that restore things, by their kind.
+#[derive(Default)]
+struct Ways {
+    new_topics: Vec<NewTopic>,
+    configs: IndexMap<ConfigResource, AlterConfigs>,
+    quotas: IndexMap<QuotaEntity, Vec<(String, Option<f64>)>>,
+    added_acls: Vec<AclBinding>,
+    removed_acls: Vec<AclBinding>,
+    credentials: Vec<AlterCredentials>,
+    offsets: IndexMap<(Kind, String), Vec<(TopicPartition, i64)>>,
+    deleted_offsets: IndexMap<String, Vec<TopicPartition>>,
+    moves: Assignment,
+    deleted_topics: Vec<DeleteTopic>,
+}
+
+impl Ways {
+    fn add(&mut self, Edit { thing, before, .. }: &Edit) {
+        let was_absent = *before == State::Absent;
+        match thing.clone() {
+            Thing::Topic { topic } if was_absent => self.deleted_topics.push(DeleteTopic(topic)),
+            Thing::Topic { topic } => self
+                .new_topics
+                .extend(Definition::in_state(before).map(|d| d.new_topic(&topic))),
+            Thing::Config { resource, key } => {
+                let change = self
+                    .configs
+                    .entry(resource.clone())
+                    .or_insert_with(|| AlterConfigs::new(resource));
+                change.ops.push(match value::<String>(before) {
+                    Some(old) => AlterConfigOp::set(key, old),
+                    None => AlterConfigOp::delete(key),
+                });
+            }
+            Thing::Quota { entity, key } => self.quotas.entry(entity).or_default().push((key, value(before))),
+            Thing::Acl { acl } if was_absent => self.removed_acls.push(acl),
+            Thing::Acl { acl } => self.added_acls.push(acl),
+            Thing::Credential { user, mechanism } => {
+                self.credentials
+                    .extend(ScramMechanism::by_name(&mechanism).map(|mechanism| AlterCredentials {
+                        user: user.clone(),
+                        alterations: vec![ScramAlteration::Delete { user, mechanism }],
+                    }));
+            }
+            Thing::Offset {
+                group_kind,
+                group,
+                topic,
+                partition,
+            } => {
+                let partition = TopicPartition::new(topic, partition);
+                match value(before) {
+                    Some(offset) => self
+                        .offsets
+                        .entry((group_kind, group))
+                        .or_default()
+                        .push((partition, offset)),
+                    None => self.deleted_offsets.entry(group).or_default().push(partition),
+                }
+            }
+            Thing::Replicas { topic, partition } => {
+                self.moves
+                    .extend(value(before).map(|replicas| (TopicPartition::new(topic, partition), replicas)));
+            }
+            Thing::Partitions { .. } | Thing::Records { .. } | Thing::Other { .. } => {}
+        }
+    }
+
+    fn into_plans(self) -> Plans {
+        let mut plans = Plans::default();
+        plans.push(self.new_topics);
+        plans.push(self.configs.into_values());
+        plans.push(
+            self.quotas
+                .into_iter()
+                .map(|(entity, ops)| QuotaAlteration { entity, ops }),
+        );
+        plans.push(AddAcls::all(self.added_acls));
+        plans.push(
+            self.offsets
+                .into_iter()
+                .map(|((kind, group), offsets)| SetOffsets { kind, group, offsets }),
+        );
+        plans.push(
+            self.deleted_offsets
+                .into_iter()
+                .map(|(group, partitions)| DeleteOffsets { group, partitions }),
+        );
+        plans.push(self.deleted_topics);
+        // These come last, because they may take away the right to make the others.
+        plans.push(self.credentials);
+        plans.push(RemoveAcls::exactly(self.removed_acls));
+        plans
+    }
+}

@@ -1,0 +1,227 @@
+use std::collections::BTreeMap;
+
+use rand::rngs::StdRng;
+use rand::seq::SliceRandom;
+use rand::{RngExt, SeedableRng};
+
+use super::super::snapshot::{Broker, Partition};
+use super::racks::Racks;
+use super::*;
+
+/// A letter for the rack of each broker from 1, or `-`.
+fn cluster(racks: &str, partitions: &[(&str, &[i32], i64)]) -> Snapshot {
+    let broker = |(id, rack): (i32, char)| Broker {
+        id,
+        rack: (rack != '-').then(|| rack.into()),
+        capacity_bytes: None,
+    };
+    let partition = |(partition, (topic, replicas, size_bytes)): (i32, &(&str, &[i32], i64))| Partition {
+        topic: (*topic).to_owned(),
+        partition,
+        replicas: replicas.to_vec(),
+        size_bytes: *size_bytes,
+    };
+    Snapshot {
+        version: None,
+        brokers: (1..).zip(racks.chars()).map(broker).collect(),
+        partitions: (0..).zip(partitions).map(partition).collect(),
+    }
+}
+
+fn random_cluster(rng: &mut StdRng, racks: &str, used: i32, partitions: usize) -> Snapshot {
+    let one = |_| {
+        let mut ids = Vec::from_iter(1..=used);
+        ids.shuffle(rng);
+        ids.truncate(rng.random_range(1..=2));
+        (ids, rng.random_range(0..100))
+    };
+    let all = Vec::from_iter((0..partitions).map(one));
+    cluster(
+        racks,
+        &Vec::from_iter(all.iter().map(|(ids, size)| ("t", ids.as_slice(), *size))),
+    )
+}
+
+fn moves(snapshot: &Snapshot, goal: &Goal) -> Vec<Move> {
+    plan(snapshot, goal, &|_| true).unwrap().moves
+}
+
+fn after(snapshot: &Snapshot, moves: &[Move]) -> Snapshot {
+    let mut after = snapshot.clone();
+    moves
+        .iter()
+        .for_each(|m| after.partitions[m.partition as usize].replicas.clone_from(&m.to));
+    after
+}
+
+fn held(snapshot: &Snapshot, weight: impl Fn(&Partition, usize) -> i64) -> Vec<i64> {
+    let of = |id| {
+        snapshot
+            .partitions
+            .iter()
+            .filter_map(|p| Some(weight(p, p.replicas.iter().position(|r| *r == id)?)))
+            .sum()
+    };
+    snapshot.brokers.iter().map(|broker| of(broker.id)).collect()
+}
+
+/// By the definition: no replica could move to a free broker in a rack with at least two fewer.
+fn is_spread(racks: &str, usable: &[i32], replicas: &[i32]) -> bool {
+    let rack = |id: i32| racks.as_bytes()[id as usize - 1];
+    let beside = |id| replicas.iter().filter(|other| rack(**other) == rack(id)).count();
+    let free = usable.iter().filter(|id| !replicas.contains(id));
+    free.flat_map(|to| replicas.iter().map(move |from| (*from, *to)))
+        .all(|(from, to)| beside(from) < beside(to) + 2)
+}
+
+#[test]
+fn every_goal_gives_spread_replicas_and_is_then_met() {
+    for (seed, racks) in (0..).zip(["-----", "abcab", "aaaab", "aabbc", "abcde"]) {
+        let mut snapshot = random_cluster(&mut StdRng::seed_from_u64(seed), racks, 4, 40);
+        let goals = [
+            Goal::Drain([2].into()),
+            Goal::ReplicationFactor(3),
+            Goal::BalanceCount,
+            Goal::BalanceLeaders,
+            Goal::ReplicationFactor(2),
+            Goal::BalanceSize,
+        ];
+        for goal in goals {
+            let planned = moves(&snapshot, &goal);
+            let usable = Vec::from_iter((1..=5).filter(|id| !matches!(&goal, Goal::Drain(ids) if ids.contains(id))));
+            for m in &planned {
+                assert!(
+                    m.to.iter().all(|id| usable.contains(id)) && is_spread(racks, &usable, &m.to),
+                    "{racks} {goal:?} {m:?}"
+                );
+                assert!(
+                    m.to[0] == m.from[0] || !m.to.contains(&m.from[0]) || goal == Goal::BalanceLeaders,
+                    "{goal:?} {m:?}"
+                );
+            }
+            snapshot = after(&snapshot, &planned);
+            snapshot.check().unwrap();
+            assert_eq!(moves(&snapshot, &goal), [], "{racks} {goal:?}");
+        }
+    }
+}
+
+#[test]
+fn counts_are_balanced_at_the_least_cost_of_all_placements() {
+    let options: Vec<Vec<i32>> = (1..=4)
+        .flat_map(|a| (a..=4).map(move |b| Vec::from_iter(BTreeSet::from([a, b]))))
+        .collect();
+    for seed in 0..20 {
+        let snapshot = random_cluster(&mut StdRng::seed_from_u64(seed), "aabb", 3, 6);
+        // The least cost for each way to load the brokers.
+        let mut least = BTreeMap::from([([0; 4], 0)]);
+        for p in &snapshot.partitions {
+            let fitting = options
+                .iter()
+                .filter(|to| to.len() == p.replicas.len() && is_spread("aabb", &[1, 2, 3, 4], to));
+            let mut next = BTreeMap::new();
+            for (to, (mut counts, cost)) in fitting.flat_map(|to| least.clone().into_iter().map(move |way| (to, way))) {
+                to.iter().for_each(|id| counts[*id as usize - 1] += 1);
+                let cost = cost + p.size_bytes * to.iter().filter(|id| !p.replicas.contains(id)).count() as i64;
+                next.entry(counts)
+                    .and_modify(|known: &mut i64| *known = cost.min(*known))
+                    .or_insert(cost);
+            }
+            least = next;
+        }
+        let total: i64 = held(&snapshot, |_, _| 1).iter().sum();
+        let is_even = |counts: &[i64]| counts.iter().all(|count| (total / 4..=(total + 3) / 4).contains(count));
+        let best = least
+            .into_iter()
+            .filter(|(counts, _)| is_even(counts))
+            .map(|(_, cost)| cost)
+            .min();
+        let planned = moves(&snapshot, &Goal::BalanceCount);
+        assert!(is_even(&held(&after(&snapshot, &planned), |_, _| 1)), "seed {seed}");
+        // Each move also costs a byte.
+        let excess = planned.iter().map(Move::bytes_to_copy).sum::<i64>() - best.unwrap();
+        assert!((0..=2).contains(&excess), "seed {seed}: {excess}");
+    }
+}
+
+#[test]
+fn an_added_broker_gets_its_share_of_everything_and_of_each_topic() {
+    let pairs: [&[i32]; 3] = [&[1, 2], &[2, 3], &[3, 1]];
+    let partitions = Vec::from_iter(
+        ["a", "b"]
+            .iter()
+            .flat_map(|topic| (0..12).map(move |n| (*topic, pairs[n % 3], 10))),
+    );
+    let snapshot = cluster("----", &partitions);
+    let planned = moves(&snapshot, &Goal::Add([4].into()));
+    assert!(planned.iter().all(|m| m.gaining().eq([4])));
+    let done = after(&snapshot, &planned);
+    assert_eq!(held(&done, |p, _| p.size_bytes)[3], 110);
+    assert!((5..=7).contains(&held(&done, |_, place| i64::from(place == 0))[3]));
+    assert!((5..=6).contains(&held(&done, |p, _| i64::from(p.topic == "a"))[3]));
+
+    let mut shuffled = snapshot.clone();
+    shuffled.partitions.reverse();
+    shuffled.brokers.reverse();
+    assert_eq!(moves(&shuffled, &Goal::Add([4].into())), planned);
+}
+
+#[test]
+fn no_disk_gets_more_than_it_holds() {
+    let mut snapshot = cluster(
+        "---",
+        &[("t", &[1], 50), ("t", &[1], 40), ("t", &[1], 5), ("t", &[1], 5)],
+    );
+    snapshot.brokers[1].capacity_bytes = Some(10);
+    let drain = Goal::Drain([1].into());
+    assert!(held(&after(&snapshot, &moves(&snapshot, &drain)), |p, _| p.size_bytes)[1] <= 10);
+    let balanced = plan(&snapshot, &Goal::BalanceSize, &|_| true).unwrap();
+    assert!(
+        balanced
+            .shortfalls
+            .iter()
+            .any(|line| line.starts_with("broker 2 ends with 10 B")),
+        "{balanced:?}"
+    );
+    snapshot.brokers[2].capacity_bytes = Some(80);
+    assert!(
+        plan(&snapshot, &drain, &|_| true)
+            .unwrap_err()
+            .0
+            .contains("its disks have room for")
+    );
+}
+
+#[test]
+fn only_chosen_topics_move() {
+    let snapshot = cluster("--", &[("a", &[1], 1), ("a", &[1], 1), ("b", &[1], 1), ("c", &[9], 1)]);
+    let chosen = plan(&snapshot, &Goal::BalanceCount, &|topic| topic == "a")
+        .unwrap()
+        .moves;
+    assert_eq!(
+        Vec::from_iter(chosen.iter().map(|m| (m.topic.as_str(), m.to.clone()))),
+        [("a", vec![2])]
+    );
+}
+
+#[test]
+fn refusals_name_their_cause() {
+    let refusal = |racks, replicas: &[i32], goal| {
+        plan(&cluster(racks, &[("t", replicas, 1)]), &goal, &|_| true)
+            .unwrap_err()
+            .0
+    };
+    assert!(refusal("--", &[1, 2], Goal::Drain([2].into())).contains("replicas of t"));
+    assert!(refusal("--", &[1], Goal::ReplicationFactor(3)).contains("factor of 3"));
+    assert!(refusal("--", &[1], Goal::Add([7].into())).contains("broker 7 is not running"));
+    assert!(refusal("---", &[1, 9], Goal::Drain([1].into())).contains("--drain 1,9"));
+    assert!(refusal("a-", &[1], Goal::BalanceSize).contains("broker.rack on 2"));
+}
+
+#[test]
+fn small_racks_have_larger_shares() {
+    let racks = Racks::new(["a", "a", "a", "b", "b", "c"].map(Some));
+    let shares = |factor| Vec::from_iter(racks.shares(&[(factor, 60)].into()).iter().map(|share| share.band(0).0));
+    assert_eq!(shares(3), [20, 20, 20, 30, 30, 60]);
+    assert_eq!(shares(2), [20; 6]);
+}

@@ -1,0 +1,184 @@
+//! Asks a cluster where its replicas are, how large they are, and how far they have been copied.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::time::Duration;
+
+use kt_client::admin::{Admin, DescribeClusterOptions, LogDirDescription, NodeInfo, PartitionReassignment};
+use kt_client::{ApiError, waits};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+use super::planner::Move;
+use super::snapshot::{Broker, Partition, Snapshot};
+use crate::health::ANSWER_LIMIT;
+use crate::plan::replicas::{Assignment, Placement};
+
+/// How long a broker may take to list its replicas for a snapshot.
+const SIZES_LIMIT: Duration = Duration::from_secs(15);
+
+/// What a broker has on its disks.
+#[derive(Debug, Default)]
+pub(super) struct Disks {
+    pub sizes: HashMap<TopicPartition, i64>,
+    /// `None` from brokers before Kafka 3.3.
+    pub free_bytes: Option<i64>,
+}
+
+impl Disks {
+    fn of(dirs: Vec<LogDirDescription>) -> Self {
+        // Directories on one volume report the same size, and nearly the same free space.
+        let mut volumes: Vec<(i64, i64)> = dirs.iter().filter_map(|d| d.total_bytes.zip(d.usable_bytes)).collect();
+        volumes.sort_unstable();
+        volumes.dedup_by(|a, b| a.0 == b.0 && a.1.abs_diff(b.1) < 1 << 20);
+        let replicas = dirs.into_iter().flat_map(|dir| dir.replicas);
+        Self {
+            sizes: replicas
+                .filter(|(_, r)| !r.is_future)
+                .map(|(tp, r)| (tp, r.size.max(0)))
+                .collect(),
+            free_bytes: volumes.iter().map(|(_, free)| *free).reduce(i64::saturating_add),
+        }
+    }
+}
+
+pub(super) async fn live_brokers(admin: &Admin) -> Result<BTreeMap<i32, NodeInfo>, ApiError> {
+    let nodes = admin.describe_cluster(DescribeClusterOptions::default()).await?.nodes;
+    Ok(nodes.into_iter().map(|node| (node.id, node)).collect())
+}
+
+/// The disks of those brokers that answer soon.
+pub(super) async fn disks(admin: &Admin, brokers: BTreeSet<i32>) -> HashMap<i32, Disks> {
+    let admin = admin.with_timeout(ANSWER_LIMIT).once();
+    let described = admin.describe_log_dirs(&Vec::from_iter(brokers)).await.into_iter();
+    described
+        .filter_map(|(id, dirs)| Some((id, Disks::of(dirs.ok()?))))
+        .collect()
+}
+
+/// A partition that is moving counts as being where it is going. Brokers in `may_be_silent` need not answer.
+///
+/// # Errors
+/// The cluster, or a broker that counts as running, does not answer or refuses.
+pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Snapshot, ApiError> {
+    // The moves come first. One that ends in between would leave its old and new replicas as the assignment.
+    let moving = HashMap::<_, _>::from_iter(admin.list_partition_reassignments(None).await?);
+    let (nodes, topics) = tokio::try_join!(live_brokers(admin), admin.list_topics(true))?;
+    let names: Vec<String> = topics.into_iter().map(|topic| topic.name).collect();
+    let (optional, needed): (BTreeSet<i32>, BTreeSet<i32>) = nodes.keys().partition(|id| may_be_silent.contains(id));
+    let (needed, patient) = (
+        Vec::from_iter(needed),
+        admin.with_timeout(SIZES_LIMIT.min(admin.timeout())),
+    );
+    let (topics, mut all_disks, described) = tokio::join!(
+        admin.describe_topics(&names, false),
+        disks(admin, optional),
+        patient.describe_log_dirs(&needed)
+    );
+    for (id, dirs) in described {
+        let unknown = |e: ApiError| {
+            let why = if e.is_retriable() {
+                waits::obstacle(&e)
+            } else {
+                e.text().to_owned()
+            };
+            ApiError::with_text(
+                e.code,
+                format!("broker {id} does not tell the sizes of its replicas: {why}"),
+            )
+        };
+        all_disks.insert(id, Disks::of(dirs.map_err(unknown)?));
+    }
+    let mut partitions = Vec::new();
+    for (topic, described) in topics {
+        let described = match described {
+            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => continue,
+            described => described?,
+        };
+        let first = TopicPartition::new(topic.as_str(), 0);
+        for p in described.partitions {
+            let tp = TopicPartition::new(first.topic.clone(), p.partition);
+            let replicas: Vec<i32> = p.replicas.iter().map(|node| node.id).collect();
+            let size = replicas.iter().filter_map(|id| all_disks.get(id)?.sizes.get(&tp)).max();
+            partitions.push(Partition {
+                topic: topic.clone(),
+                partition: p.partition,
+                size_bytes: size.copied().unwrap_or(0),
+                replicas: moving.get(&tp).map_or(replicas, |r| Placement::during(r).target),
+            });
+        }
+    }
+    partitions.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
+    let capacity = |disks: &Disks| Some(disks.free_bytes?.saturating_add(disks.sizes.values().sum()));
+    let brokers = nodes.into_values().map(|node| Broker {
+        id: node.id,
+        rack: node.rack,
+        capacity_bytes: all_disks.get(&node.id).and_then(capacity),
+    });
+    Ok(Snapshot {
+        version: Some(1),
+        brokers: brokers.collect(),
+        partitions,
+    })
+}
+
+/// The moves that bring partitions to these replicas.
+///
+/// # Errors
+/// See [`snapshot`].
+pub async fn moves_to(admin: &Admin, targets: &Assignment) -> Result<Vec<Move>, ApiError> {
+    if targets.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut others: BTreeSet<i32> = live_brokers(admin).await?.into_keys().collect();
+    others.retain(|id| !targets.values().any(|replicas| replicas.contains(id)));
+    let one = |p: Partition| {
+        let to = targets
+            .get(&TopicPartition::new(p.topic.as_str(), p.partition))
+            .filter(|to| **to != p.replicas)?;
+        Some(Move {
+            topic: p.topic,
+            partition: p.partition,
+            from: p.replicas,
+            to: to.clone(),
+            size_bytes: p.size_bytes,
+        })
+    };
+    Ok(snapshot(admin, &others)
+        .await?
+        .partitions
+        .into_iter()
+        .filter_map(one)
+        .collect())
+}
+
+/// How far the new replicas of a partition are.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Copied {
+    pub bytes_left: i64,
+    pub bytes_total: i64,
+}
+
+/// The progress of those moves whose brokers answer soon.
+pub async fn progress(
+    admin: &Admin,
+    moving: &[(TopicPartition, PartitionReassignment)],
+) -> HashMap<TopicPartition, Copied> {
+    if moving.is_empty() {
+        return HashMap::new();
+    }
+    let disks = disks(
+        admin,
+        moving.iter().flat_map(|(_, r)| r.replicas.iter().copied()).collect(),
+    )
+    .await;
+    let one = |(tp, r): &(TopicPartition, PartitionReassignment)| {
+        let size = *r.replicas.iter().filter_map(|id| disks.get(id)?.sizes.get(tp)).max()?;
+        let left = |id: &i32| Some(size - disks.get(id)?.sizes.get(tp).unwrap_or(&0));
+        let copied = Copied {
+            bytes_left: r.adding_replicas.iter().map(left).sum::<Option<i64>>()?,
+            bytes_total: r.adding_replicas.iter().map(|_| size).sum(),
+        };
+        Some((tp.clone(), copied))
+    };
+    moving.iter().filter_map(one).collect()
+}
