@@ -12,3 +12,6 @@ pub mod plan;
 pub mod reassign;
 pub mod records;
 pub mod status;
+
+/// Says whether a name is meant.
+pub type Names = Box<dyn Fn(&str) -> bool + Send + Sync>;

@@ -3,7 +3,7 @@
 //! `support` starts and stops brokers, tools and clusters. `golden` runs the recorded scenarios of tests/golden. The
 //! other tests are grouped by subject: `cli` (the tools), `every_tool` (what all of them must do, on sick clusters too),
 //! `older` (the tools on older releases), `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas),
-//! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `interop`
+//! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `lag`, `interop`
 //! (other clients) and `manual` (the examples of the docs).
 
 mod api;
@@ -13,6 +13,7 @@ mod cluster;
 mod every_tool;
 mod golden;
 mod interop;
+mod lag;
 #[cfg(feature = "schemas")]
 mod manual;
 mod older;

@@ -20,10 +20,11 @@ pub struct Args {
 }
 
 /// Servers do not end, and the others would not know that they are in a batch.
-const REFUSED: [&str; 7] = [
+const REFUSED: [&str; 8] = [
     "batch",
     "broker",
     "dev",
+    "monitor",
     "schema-registry",
     "server-start",
     "tour",

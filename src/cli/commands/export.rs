@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use kt_ops::Names;
+use kt_ops::apply::Scope;
 use kt_ops::apply::export::{self, Export};
-use kt_ops::apply::{Names, Scope};
 
 use super::apply::registry;
 use super::apply::scope::ScopeArgs;
@@ -81,6 +82,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
             None => ui.out().write_all(text.as_bytes())?,
             // An empty one only replaces what is outdated. Without topics.yaml, the directory might have no file.
             Some(dir) if text.is_empty() && name != FILES[0] && !dir.join(name).exists() => {}
+            Some(dir) if text.is_empty() => write(dir, name, "# The cluster has none.\n")?,
             Some(dir) => write(dir, name, &text)?,
         }
     }

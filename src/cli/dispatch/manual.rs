@@ -26,6 +26,10 @@ const EXAMPLES: &[Example] = &[
     ("kt ready --round-trip", "Also write and read a record"),
     ("kt status", "See what is wrong"),
     ("kt status --jq .problems", "Print only the problems"),
+    ("kt lag GROUP --partitions", "Judge each partition of a group"),
+    ("kt lag --allowed-lag 1000", "Fail if any group is in trouble, and more than a little behind"),
+    ("kt monitor --context prod,staging --alert-webhook URL", "Watch two clusters, and post each change of a verdict"),
+    ("kt monitor --config FILE", "Take the place of Burrow"),
     ("kt export --topics 'orders.*'", "Print some topics as Strimzi's resources"),
     ("kt export DIR", "Write all topics and users to a directory"),
     ("kt apply DIR --dry-run", "Show what would change"),
@@ -82,6 +86,10 @@ fn exit_codes(name: &str) -> [&'static str; 2] {
             "Nothing is wrong.",
             "Something is wrong with the cluster, or it does not answer.",
         ],
+        "lag" => [
+            "No group is in error.",
+            "A group is in error, does not exist, or cannot be judged.",
+        ],
         "apply" => [
             "The cluster matches the files, or would after a dry run.",
             "A file is bad, a change failed, or --check has found a difference.",
@@ -92,7 +100,9 @@ fn exit_codes(name: &str) -> [&'static str; 2] {
             "The results were compared.",
             "One is worse than --fail-above allows, or cannot be read.",
         ],
-        "broker" | "schema-registry" => ["It was stopped by Ctrl-C or SIGTERM.", "It could not start, or failed."],
+        "broker" | "monitor" | "schema-registry" => {
+            ["It was stopped by Ctrl-C or SIGTERM.", "It could not start, or failed."]
+        }
         "dev" => [
             "The command succeeded. Any other exit code of it is passed on, too.",
             "The broker could not start.",
@@ -144,7 +154,7 @@ fn write_page(command: &Command, name: &str, dir: &Path) -> io::Result<()> {
     for (code, meaning) in ["0", "1"].into_iter().zip(exit_codes(name)) {
         more.control("TP", []).text([bold(code)]).text([roman(meaning)]);
     }
-    if !matches!(name, "broker" | "schema-registry" | "dev") {
+    if !matches!(name, "broker" | "monitor" | "schema-registry" | "dev") {
         let signals = [roman("Ctrl-C or SIGTERM ended it before it was done.")];
         more.control("TP", []).text([bold("130, 143")]).text(signals);
     }

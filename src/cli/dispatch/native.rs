@@ -7,7 +7,8 @@ use clap::{CommandFactory, Parser, Subcommand};
 use super::tool::Purpose;
 use super::{completions, generate, manual, multicall};
 use crate::commands::{
-    apply, batch, broker, broker_ctl, container, context, dev, export, install_links, log, ready, status, tour, undo,
+    apply, batch, broker, broker_ctl, container, context, dev, export, install_links, lag, log, monitor, ready, status,
+    tour, undo,
 };
 #[cfg(feature = "schemas")]
 use crate::commands::{schema, schema_registry};
@@ -60,6 +61,13 @@ enum Native {
     Tour(tour::Args),
     /// See what is wrong with a cluster, and what to do next
     Status(status::Args),
+    /// See how far groups are behind, and whether that is a problem
+    ///
+    /// The verdicts follow Burrow's rules, which need no threshold: STOP if a group has stopped committing, STALL if its
+    /// offset stands still, REWIND if it has gone back, and WARN if its lag never falls.
+    Lag(lag::Args),
+    /// Serve the lag of clusters to Prometheus, and with Burrow's API
+    Monitor(monitor::Args),
     /// Make a cluster match files of topics, users and schemas
     ///
     /// It reads Strimzi's KafkaTopic and KafkaUser, and the files of Jikkou and topicctl. It prints only what really
@@ -164,6 +172,8 @@ pub static SHAPES: &[(&str, &Shape)] = &[
     ("context show", &context::CONTEXT),
     ("context use", &context::CHANGED),
     ("install-links", &install_links::LINKS),
+    ("lag", &lag::GROUPS),
+    ("lag", &lag::PARTITIONS),
     ("log", &log::ENTRIES),
     ("perf-test compare", &perf_test::compare::COMPARISON),
     ("ready", &ready::READY),
@@ -191,6 +201,7 @@ pub static SHAPES: &[(&str, &Shape)] = &[
 pub fn purpose(name: &str) -> Purpose {
     match name {
         "batch" | "context" | "log" | "ready" | "status" | "undo" => Purpose::Cluster,
+        "lag" | "monitor" => Purpose::Groups,
         "apply" | "export" => Purpose::Topics,
         "schema" => Purpose::Schemas,
         "perf-test" => Purpose::Performance,
@@ -247,6 +258,8 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     match kt.command {
         Native::Apply(a) => runtime::block_on(interruptible(apply::run(ui, a)))?,
         Native::Export(a) => runtime::block_on(interruptible(export::run(ui, a)))?,
+        Native::Lag(a) => runtime::block_on(interruptible(lag::run(ui, a)))?,
+        Native::Monitor(a) => runtime::block_on_all(monitor::run(ui, a))?,
         Native::Batch(a) => batch::run(ui, &a),
         Native::Log(a) => log::run(ui, &a),
         Native::Undo(a) => runtime::block_on(interruptible(undo::run(ui, a)))?,

@@ -21,7 +21,7 @@ const CONNECT: &str = "Kafka Connect and its plugins are Java programs, which kt
                        own script.";
 
 const JMX: &str = "JMX is the monitoring interface of Java programs, which kt cannot read. Use Apache Kafka's own \
-                   script. 'kt consumer-groups --describe' shows lag, and 'kt log-dirs --describe' disk usage.";
+                   script. 'kt monitor' serves lag, offsets, sizes and problems of any cluster to Prometheus.";
 
 /// Runs the main classes of Kafka's scripts, see [`super::run_class`].
 pub const RUN_CLASS: &str = "kafka-run-class";

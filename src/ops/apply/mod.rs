@@ -15,6 +15,8 @@ use std::sync::Arc;
 use kt_client::ApiError;
 use kt_formats::wire::ErrorCode;
 
+use crate::Names;
+
 /// Where a file says something.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
@@ -49,9 +51,6 @@ impl fmt::Display for Fault {
 }
 
 impl std::error::Error for Fault {}
-
-/// Says whether a name is meant.
-pub type Names = Box<dyn Fn(&str) -> bool + Send + Sync>;
 
 /// What is exported or pruned. `None` is nothing.
 #[derive(Default)]

@@ -7,7 +7,8 @@ use kt_schemas::client::{Client, ClientError, Reference, SchemaText, Setting};
 use serde_json::{Value, json};
 
 use super::wanted::{Subject, Wanted};
-use super::{Fault, Names, Place};
+use super::{Fault, Place};
+use crate::Names;
 use crate::plan::{Edit, State, Thing};
 
 /// A change of a subject.

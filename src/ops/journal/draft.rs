@@ -50,6 +50,10 @@ impl Draft {
         None
     }
 
+    pub(crate) fn is_undo(&self) -> bool {
+        self.origin.undoes.is_some()
+    }
+
     pub(crate) fn set_cluster_id(&mut self, id: Option<&str>) {
         self.origin.cluster_id = id.map(str::to_owned);
     }

@@ -130,7 +130,8 @@ impl Gate {
     fn announce(&self, edits: &[Edit]) {
         let Mode::Journal(draft, tell) = &self.0 else { return };
         let destroyed: Vec<String> = edits.iter().filter_map(Edit::destroys).collect();
-        if !destroyed.is_empty() {
+        // An undo has shown its own plan.
+        if !destroyed.is_empty() && !draft.lock().is_undo() {
             tell(&format!("kt undo cannot bring back {}", brief(&destroyed)));
         }
         if let Err(e) = draft.lock().begin_step(edits) {

@@ -14,6 +14,8 @@ pub struct Disk {
     /// `None` from brokers before Kafka 3.3.
     pub total_bytes: Option<i64>,
     pub usable_bytes: Option<i64>,
+    /// What its replicas take up.
+    pub used_bytes: i64,
 }
 
 impl Disk {
@@ -44,6 +46,7 @@ pub async fn describe(admin: &Admin, brokers: &[i32]) -> Disks {
     let mut sizes: HashMap<String, i64> = HashMap::new();
     for (broker, dirs) in admin.describe_log_dirs(brokers).await {
         for dir in dirs.map_err(|e| disks.error = Some(e)).unwrap_or_default() {
+            let used_bytes = dir.replicas.iter().map(|(_, replica)| replica.size).sum();
             for (tp, replica) in dir.replicas {
                 *sizes.entry(tp.topic.to_string()).or_default() += replica.size;
             }
@@ -53,6 +56,7 @@ pub async fn describe(admin: &Admin, brokers: &[i32]) -> Disks {
                 is_offline: dir.error.is_some(),
                 total_bytes: dir.total_bytes,
                 usable_bytes: dir.usable_bytes,
+                used_bytes,
             });
         }
     }

@@ -78,6 +78,18 @@ pub struct GroupLag {
 /// # Errors
 /// The cluster or its topics cannot be described. Other failures leave out a part of the status.
 pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, ApiError> {
+    find(admin, wait, true).await
+}
+
+/// Like [`status`], for callers that know the groups.
+///
+/// # Errors
+/// See [`status`].
+pub async fn without_groups(admin: &Admin, wait: Option<Duration>) -> Result<Status, ApiError> {
+    find(admin, wait, false).await
+}
+
+async fn find(admin: &Admin, wait: Option<Duration>, with_groups: bool) -> Result<Status, ApiError> {
     let (cluster, topics) = tokio::join!(
         admin.describe_cluster(DescribeClusterOptions::default()),
         describe_all(admin)
@@ -123,7 +135,13 @@ pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, Api
     let (moving, throttles, groups, hanging) = tokio::join!(
         moving,
         throttles(admin, &answering),
-        group_lags(admin, &readable),
+        async {
+            if with_groups {
+                group_lags(admin, &readable).await
+            } else {
+                Ok(Default::default())
+            }
+        },
         admin.list_transactions(&transactions),
     );
     status.throttles = throttles;

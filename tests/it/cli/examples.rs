@@ -32,6 +32,7 @@ fn can_run(line: &str) -> bool {
             "kt acls",
             "kt delegation-tokens",
             "kt broker ",
+            "kt monitor",
             "kt schema-registry",
             "kt tour",
         ]

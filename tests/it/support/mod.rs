@@ -12,6 +12,7 @@ pub mod session;
 pub mod terminal;
 pub mod tools;
 pub mod usage;
+pub mod user;
 pub mod wire;
 
 use std::collections::BTreeSet;

@@ -1,8 +1,9 @@
 //! Stands in for `registry` in a build without the feature `schemas`.
 
 use kt_client::props::Properties;
+use kt_ops::Names;
+use kt_ops::apply::Fault;
 use kt_ops::apply::wanted::Wanted;
-use kt_ops::apply::{Fault, Names};
 use kt_ops::plan::{Edit, Gate, Outcome};
 use serde_json::Value;
 

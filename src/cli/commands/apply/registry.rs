@@ -2,9 +2,10 @@
 
 use kt_client::ApiError;
 use kt_client::props::Properties;
+use kt_ops::Names;
+use kt_ops::apply::Fault;
 use kt_ops::apply::schemas::{self, Step};
 use kt_ops::apply::wanted::Wanted;
-use kt_ops::apply::{Fault, Names};
 use kt_ops::plan::{Edit, Gate, Outcome};
 use kt_schemas::client::Client;
 use serde_json::Value;

@@ -1,7 +1,8 @@
 //! The options that say which topics, users and subjects are meant.
 
 use kt_java::regex::JavaRegex;
-use kt_ops::apply::{Names, Scope};
+use kt_ops::Names;
+use kt_ops::apply::Scope;
 
 use crate::{CliError, CliResult};
 

@@ -4,6 +4,7 @@ mod advice;
 mod certificates;
 mod leases;
 mod log;
+mod metrics;
 mod security;
 mod shared;
 mod started;
@@ -65,6 +66,9 @@ pub struct RunArgs {
     /// Show nodes, leaders, in-sync replicas, groups and their lag until you press q.
     #[arg(long, conflicts_with_all = ["until_eof", "shared"])]
     watch: bool,
+    /// Serve the metrics of 'kt monitor' for this cluster. By default on port 9308.
+    #[arg(long, value_name = "PORT", num_args = 0..=1, require_equals = true, default_missing_value = "9308")]
+    metrics: Option<u16>,
     /// Also stop when standard input ends. If a program starts the broker with a pipe, the broker cannot outlive it.
     #[arg(long)]
     until_eof: bool,
@@ -161,6 +165,9 @@ pub fn run(ui: &mut Ui, args: &Args, how: &RunArgs) -> CliResult {
     let service = Service {
         client_config,
         control: args.control.as_deref(),
+        metrics: how
+            .metrics
+            .map(|port| (args.host.as_deref().unwrap_or("127.0.0.1"), port)),
         is_watched: how.watch,
         until_eof: how.until_eof,
         leases: how.leases.as_deref(),
@@ -177,6 +184,8 @@ pub struct Service<'a> {
     client_config: ClientConfigFile<'a>,
     /// The address of the HTTP endpoint.
     control: Option<&'a str>,
+    /// The host and port for the metrics.
+    metrics: Option<(&'a str, u16)>,
     is_watched: bool,
     until_eof: bool,
     /// The session file, if the broker is shared.
@@ -292,6 +301,7 @@ impl ClientConfigFile<'_> {
             tls_dir: self.security.certificates_dir().map(text),
             control: control.map(|address| address.to_string()),
             log: None,
+            metrics: None,
         })
     }
 }
@@ -341,6 +351,11 @@ pub fn serve(ui: &mut Ui, builder: ClusterBuilder, service: &Service<'_>) -> Cli
         advice::log(&cluster, service.topics);
         let control = serve_control(&cluster, service.control).await?;
         let mut started = service.client_config.started(&cluster, control)?;
+        let monitor = match service.metrics {
+            Some(address) => Some(metrics::serve(&service.client_config.text(&cluster), address).await?),
+            None => None,
+        };
+        started.metrics = monitor.as_ref().map(super::monitor::metrics_url);
         let leases = match service.leases {
             Some(file) => Some(Leases::open(file).await?),
             None => None,
@@ -373,6 +388,7 @@ pub fn serve(ui: &mut Ui, builder: ClusterBuilder, service: &Service<'_>) -> Cli
             // Nobody can connect with it any more. It may be gone already.
             let _ = std::fs::remove_file(path);
         }
+        drop(monitor);
         cluster.stop().await;
         ended
     })?

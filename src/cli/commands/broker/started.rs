@@ -14,6 +14,7 @@ pub static STARTED: Shape = Shape {
         table::text("control", "address of the HTTP endpoint of --control"),
         table::text("schema_registry", "URL of the registry of --schema-registry"),
         table::text("log", "file with the log of a --shared broker"),
+        table::text("metrics", "URL of --metrics"),
     ],
 };
 
@@ -26,6 +27,7 @@ pub struct Started {
     pub control: Option<String>,
     pub schema_registry: Option<String>,
     pub log: Option<String>,
+    pub metrics: Option<String>,
 }
 
 impl Started {
@@ -38,6 +40,7 @@ impl Started {
             control,
             schema_registry,
             log,
+            metrics,
         } = self.clone();
         if ui.wants_data() {
             let mut sheet = Sheet::new(&STARTED);
@@ -48,6 +51,7 @@ impl Started {
                 control.into(),
                 schema_registry.into(),
                 log.into(),
+                metrics.into(),
             ]);
             return sheet.print(ui);
         }
@@ -58,6 +62,7 @@ impl Started {
             ("control", control),
             ("schema.registry.url", schema_registry),
             ("log", log),
+            ("metrics", metrics),
         ];
         for (key, value) in lines {
             if let Some(value) = value {

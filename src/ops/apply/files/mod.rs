@@ -74,6 +74,11 @@ type Named<'a> = BTreeMap<(&'a str, &'a str), Node<'a>>;
 pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<Wanted, Vec<Fault>> {
     let mut faults = Vec::new();
     let found = find(paths).map_err(|fault| vec![fault])?;
+    // As a failed export leaves it. Every cluster would match.
+    let is_empty = |path: &PathBuf| path.metadata().is_ok_and(|file| file.is_file() && file.len() == 0);
+    if let Some(first) = found.first().filter(|_| found.iter().all(is_empty)) {
+        return Err(vec![Fault(format!("{}: it is empty", first.display()))]);
+    }
     let files = Vec::from_iter(
         found
             .iter()

@@ -1,0 +1,211 @@
+//! `kt lag`: how far groups are behind, and whether that is a problem.
+
+mod screen;
+
+use std::time::Duration;
+
+use kt_client::waits::brief;
+use kt_ops::lag::{self, Group, Report, Rules, Tracker, Verdict};
+use serde_json::{Value, json};
+
+use super::monitor::parse_interval;
+use crate::connect::{Access, ServerArgs, patience};
+use crate::ui::table::{self, Shape, Sheet};
+use crate::ui::{Format, OutputArgs, live};
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// The groups. By default all.
+    #[arg(value_name = "GROUP")]
+    groups: Vec<String>,
+    /// A row for each partition.
+    #[arg(long)]
+    partitions: bool,
+    /// Ask again and again. On a terminal, this is a live screen; q ends it.
+    #[arg(long)]
+    watch: bool,
+    /// The time between two rounds of --watch (2s), and between samples where commits cannot be read (6s).
+    #[arg(long, value_name = "DURATION", value_parser = parse_interval)]
+    interval: Option<Duration>,
+    /// A lag of so many records counts as none.
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    allowed_lag: u32,
+    #[command(flatten)]
+    server: ServerArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+const GROUP: table::Column = table::text("group", "id of the group");
+const LAG: table::Column = table::number("lag", "unread records, null if a broker did not tell");
+const LAG_MS: table::Column = table::duration("lag_ms", "age of the oldest unread record");
+const RATE: table::Column = table::number("rate", "records read in a second");
+const CATCH_UP: table::Column =
+    table::duration("catch_up_ms", "time until the lag is gone, null if it does not fall").headed("CATCH-UP");
+
+pub static GROUPS: Shape = Shape {
+    action: "",
+    columns: &[
+        GROUP,
+        table::text("verdict", "OK, WARN, ERR, or UNKNOWN if a broker did not tell"),
+        table::number("members", "number of members"),
+        LAG,
+        LAG_MS,
+        RATE,
+        CATCH_UP,
+        table::text("reason", "what is wrong with its worst partition").below_if_narrow(),
+    ],
+};
+
+pub static PARTITIONS: Shape = Shape {
+    action: "--partitions",
+    columns: &[
+        GROUP.above(),
+        table::text("topic", "name of the topic"),
+        table::number("partition", "number of the partition"),
+        table::text("verdict", "OK, WARN, STOP, STALL, REWIND or UNKNOWN"),
+        table::number("offset", "committed offset"),
+        LAG,
+        LAG_MS,
+        RATE,
+        CATCH_UP,
+    ],
+};
+
+/// Consumers commit every five seconds by default.
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(6);
+const WATCH_INTERVAL: Duration = Duration::from_secs(2);
+
+/// # Errors
+/// A group is in error, does not exist, or cannot be judged.
+pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+    args.output.apply(ui)?;
+    let target = args.server.choose(ui)?.open(ui, Access::Read)?;
+    let admin = target.admin(ui).await?;
+    let defaults = lag::Options::default();
+    let options = lag::Options {
+        rules: Rules {
+            allowed_lag: args.allowed_lag.into(),
+            ..Rules::default()
+        },
+        groups: (!args.groups.is_empty()).then(|| args.groups.iter().cloned().collect()),
+        limit: patience::given(&ui.common)?.unwrap_or(defaults.limit),
+        ..defaults
+    };
+    let mut tracker = Tracker::new(&admin, &target.connect, options);
+    let watch_interval = args.interval.unwrap_or(WATCH_INTERVAL);
+    if args.watch && ui.out_is_terminal() && ui.format() == Format::Table {
+        let screen = screen::Screen::new(ui.out_has_colour());
+        return live::watch(ui, screen, watch_interval, async || tracker.round().await).await;
+    }
+    let mut report = ui.waiting("asking the brokers", tracker.round()).await?;
+    if report.is_sampled
+        && report
+            .groups
+            .iter()
+            .any(|group| group.lag() > Some(args.allowed_lag.into()))
+    {
+        let interval = args.interval.unwrap_or(SAMPLE_INTERVAL);
+        ui.print_err(&format!(
+            "__consumer_offsets cannot be read, so this asks again in {}",
+            humantime::format_duration(interval)
+        ))?;
+        tokio::time::sleep(interval).await;
+        report = tracker.round().await?;
+    }
+    while args.watch {
+        sheet(&report, args.partitions).print(ui)?;
+        report.gaps.iter().try_for_each(|gap| ui.print_err(gap))?;
+        ui.flush()?;
+        tokio::time::sleep(watch_interval).await;
+        report = tracker.round().await?;
+    }
+    // The exit code counts even if nobody reads the rows.
+    ui.announce(|ui| sheet(&report, args.partitions).print(ui))?;
+    let missing = Vec::from_iter(args.groups.iter().filter(|name| report.group(name).is_none()));
+    let failing = Vec::from_iter(
+        report
+            .groups
+            .iter()
+            .filter(|group| group.verdict() == Verdict::Err)
+            .map(|group| &group.name),
+    );
+    let mut problems = report.gaps.clone();
+    problems.extend((!missing.is_empty()).then(|| format!("no such group: {}", brief(&missing))));
+    problems.extend((!failing.is_empty()).then(|| format!("in error: {}", brief(&failing))));
+    if problems.is_empty() {
+        Ok(())
+    } else {
+        Err(CliError::failed(problems.join("\n")))
+    }
+}
+
+/// What is wrong with a group's worst partition.
+fn reason(group: &Group) -> Option<String> {
+    if group.state.is_none() {
+        return Some("its coordinator did not tell".to_owned());
+    }
+    let worst = group.worst()?;
+    let what = match worst.verdict {
+        Verdict::Ok | Verdict::Err => return None,
+        Verdict::Warn => "the lag does not fall",
+        Verdict::Unknown => "the end is not known",
+        Verdict::Stop => "commits have stopped",
+        Verdict::Stall => "the offset stands still",
+        Verdict::Rewind => "the offset has gone back",
+    };
+    Some(format!("{}: {what} in {}", worst.verdict.name(), worst.partition))
+}
+
+fn rounded(rate: Option<f64>) -> Value {
+    rate.map(|rate| (rate * 10.0).round() / 10.0).into()
+}
+
+/// The worst first.
+fn by_urgency(report: &Report) -> Vec<&Group> {
+    let mut groups = Vec::from_iter(&report.groups);
+    groups.sort_by_cached_key(|group| std::cmp::Reverse(group.verdict()));
+    groups
+}
+
+fn sheet(report: &Report, by_partition: bool) -> Sheet {
+    let (mut sheet, now_ms) = (
+        Sheet::new(if by_partition { &PARTITIONS } else { &GROUPS }),
+        report.time_ms,
+    );
+    for group in by_urgency(report) {
+        if !by_partition {
+            let start = [
+                json!(group.name),
+                json!(group.verdict().name()),
+                json!(group.state.map(|_| group.members.len())),
+            ];
+            let figures = [
+                json!(group.lag()),
+                json!(group.lag_ms()),
+                rounded(group.rate(now_ms)),
+                json!(group.catch_up_ms(now_ms)),
+            ];
+            sheet.push(start.into_iter().chain(figures).chain([json!(reason(group))]).collect());
+            continue;
+        }
+        for p in &group.partitions {
+            let start = [
+                json!(group.name),
+                json!(&*p.partition.topic),
+                json!(p.partition.partition),
+                json!(p.verdict.name()),
+            ];
+            let figures = [
+                json!(p.offset),
+                json!(p.lag),
+                json!(p.lag_ms),
+                rounded(p.rate(now_ms)),
+                json!(p.catch_up_ms(now_ms)),
+            ];
+            sheet.push(start.into_iter().chain(figures).collect());
+        }
+    }
+    sheet
+}

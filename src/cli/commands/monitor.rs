@@ -1,0 +1,156 @@
+//! `kt monitor`: watches the lag of clusters, for Prometheus and for Burrow's clients.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use kt_monitor::{Cluster, Monitor, Webhook, burrow_config};
+use kt_ops::lag;
+
+use super::broker::{LogArgs, StopCondition};
+use crate::args::time::parse_duration;
+use crate::connect::{Choice, ConnectionOptions, Source};
+use crate::{CliError, CliResult, Invocation, Ui};
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Context to watch. Repeatable, or comma-separated.
+    #[arg(long, value_name = "NAME", value_delimiter = ',', add = crate::dispatch::completions::of_contexts())]
+    context: Vec<String>,
+    /// Brokers to connect to, HOST:PORT, comma-separated. The cluster's name is then 'local'.
+    #[arg(long, value_name = "SERVERS", conflicts_with = "context")]
+    bootstrap_server: Option<String>,
+    /// Client properties file.
+    #[arg(long, value_name = "FILE", conflicts_with = "context", value_hint = clap::ValueHint::FilePath)]
+    command_config: Option<String>,
+    /// Take clusters, rules and the address from a burrow.toml.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["context", "bootstrap_server", "command_config"])]
+    config: Option<PathBuf>,
+    /// The port to listen on, or 0 for any free port. By default 9308.
+    #[arg(long)]
+    port: Option<u16>,
+    /// The address to listen on. By default 127.0.0.1.
+    #[arg(long)]
+    host: Option<String>,
+    /// The time between two rounds. By default 10s.
+    #[arg(long, value_name = "DURATION", value_parser = parse_interval)]
+    interval: Option<Duration>,
+    /// Post each change of a verdict to this URL, as JSON.
+    #[arg(long, value_name = "URL")]
+    alert_webhook: Option<String>,
+    #[command(flatten)]
+    log: LogArgs,
+}
+
+pub(super) fn parse_interval(text: &str) -> Result<Duration, String> {
+    let is_sensible =
+        |interval: &Duration| (Duration::from_millis(100)..=Duration::from_secs(86_400)).contains(interval);
+    Some(parse_duration(text)?)
+        .filter(is_sensible)
+        .ok_or_else(|| "it must be between 100ms and a day".to_owned())
+}
+
+/// # Errors
+/// The client's properties are invalid. That must not look like a cluster that is away.
+fn cluster(name: Option<&str>, choice: &Choice) -> CliResult<Cluster> {
+    choice.servers()?;
+    let name = match (name, choice.source()) {
+        (Some(name), _) => name,
+        (None, Source::Context(name)) => name,
+        (None, _) => "local",
+    };
+    Ok(Cluster {
+        name: name.to_owned(),
+        connect: choice.connect_config().clone(),
+        interval: kt_monitor::DEFAULT_INTERVAL,
+        lag: lag::Options::default(),
+    })
+}
+
+/// Runs until SIGINT or SIGTERM.
+///
+/// # Errors
+/// An option or the file is invalid, or the address is taken.
+pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
+    args.log.install()?;
+    let mut stop_condition = StopCondition::new(false)?;
+    let (mut clusters, mut address) = (Vec::new(), None);
+    let choose = |context, given| Choice::with_context(Invocation::Kt, context, given);
+    if let Some(path) = &args.config {
+        let config = burrow_config::read(path).map_err(CliError::failed)?;
+        if !config.ignored.is_empty() {
+            ui.print_err(&format!(
+                "{}: these keys have no effect: {}",
+                path.display(),
+                config.ignored.join(", ")
+            ))?;
+        }
+        for own in config.clusters {
+            let given = ConnectionOptions {
+                servers: Some(&own.servers),
+                overrides: own.props,
+                ..ConnectionOptions::default()
+            };
+            let choice = Choice::with_context(Invocation::Kt, None, given)?;
+            clusters.push(Cluster {
+                interval: own.interval,
+                lag: own.lag,
+                ..cluster(Some(&own.name), &choice)?
+            });
+        }
+        address = config.address;
+    } else if args.context.is_empty() {
+        let (servers, config_file) = (args.bootstrap_server.as_deref(), args.command_config.as_deref());
+        clusters.push(cluster(
+            None,
+            &choose(
+                None,
+                ConnectionOptions {
+                    servers,
+                    config_file,
+                    ..ConnectionOptions::default()
+                },
+            )?,
+        )?);
+    } else {
+        args.context.sort();
+        args.context.dedup();
+        for name in &args.context {
+            clusters.push(cluster(Some(name), &choose(Some(name), ConnectionOptions::default())?)?);
+        }
+    }
+    clusters
+        .iter_mut()
+        .for_each(|cluster| cluster.interval = args.interval.unwrap_or(cluster.interval));
+    let webhook = args.alert_webhook.as_deref().map(Webhook::new).transpose();
+    let webhook = webhook.map_err(|why| CliError::usage(format!("--alert-webhook: {why}")))?;
+    let (host, port) = address.unwrap_or_else(|| ("127.0.0.1".to_owned(), kt_monitor::DEFAULT_PORT));
+    let monitor = start(
+        args.host.as_deref().unwrap_or(&host),
+        args.port.unwrap_or(port),
+        clusters,
+        webhook,
+    )
+    .await?;
+    writeln!(ui.out(), "metrics={}", metrics_url(&monitor))?;
+    ui.flush()?;
+    stop_condition.wait().await;
+    Ok(())
+}
+
+pub(super) async fn start(
+    host: &str,
+    port: u16,
+    clusters: Vec<Cluster>,
+    webhook: Option<Webhook>,
+) -> CliResult<Monitor> {
+    let started = Monitor::start(host, port, clusters, webhook).await;
+    started.map_err(|e| {
+        CliError::failed(format!(
+            "cannot serve metrics on {host}:{port}: {e}; choose another port"
+        ))
+    })
+}
+
+pub(super) fn metrics_url(monitor: &Monitor) -> String {
+    format!("http://{}/metrics", monitor.address())
+}

@@ -1,0 +1,70 @@
+//! A lag monitor for several clusters: Burrow's API, and `/metrics` under the names of kafka_exporter, kminion and Burrow.
+//!
+//! A task for each cluster asks it in rounds, and publishes the result. Requests only read that, so they never wait for a
+//! cluster.
+#![warn(unused_crate_dependencies)]
+
+mod api;
+pub mod burrow_config;
+mod exposition;
+mod metrics;
+mod watched;
+mod webhook;
+
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kt_client::ConnectConfig;
+use kt_ops::lag;
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+use watched::Watched;
+pub use webhook::Webhook;
+
+/// That of kafka_exporter.
+pub const DEFAULT_PORT: u16 = 9308;
+pub const DEFAULT_INTERVAL: Duration = Duration::from_secs(10);
+
+/// A cluster to watch.
+#[derive(Debug)]
+pub struct Cluster {
+    /// In routes and labels.
+    pub name: String,
+    pub connect: ConnectConfig,
+    pub interval: Duration,
+    pub lag: lag::Options,
+}
+
+/// Runs until it is dropped.
+#[derive(Debug)]
+pub struct Monitor {
+    address: SocketAddr,
+    _tasks: JoinSet<()>,
+}
+
+impl Monitor {
+    /// Listens at once. The clusters need not be up.
+    ///
+    /// # Errors
+    /// The address cannot be listened on.
+    pub async fn start(host: &str, port: u16, clusters: Vec<Cluster>, webhook: Option<Webhook>) -> io::Result<Self> {
+        let listener = TcpListener::bind((host, port)).await?;
+        let (address, mut tasks) = (listener.local_addr()?, JoinSet::new());
+        let server = kt_http::Server::new(listener, host)?;
+        let mut all = Vec::new();
+        for cluster in clusters {
+            let watched = Arc::new(Watched::of(&cluster));
+            tasks.spawn(watched.clone().run(cluster, webhook.clone()));
+            all.push(watched);
+        }
+        tasks.spawn(server.serve(api::router(all.into()), std::future::pending()));
+        Ok(Self { address, _tasks: tasks })
+    }
+
+    pub fn address(&self) -> SocketAddr {
+        self.address
+    }
+}

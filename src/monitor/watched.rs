@@ -1,0 +1,249 @@
+//! The rounds of one cluster, and what they have found last.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
+use kt_client::{ApiError, Bootstrap, waits};
+use kt_ops::lag::{self, Report, Rules, Tracker, Verdict};
+use kt_ops::status::{self, Status};
+use parking_lot::Mutex;
+use serde_json::json;
+use tokio::time::{Instant, MissedTickBehavior};
+
+use crate::{Cluster, Webhook};
+
+/// Disks, the quorum and topics' configs change slowly, and take more work.
+pub const SLOW_INTERVAL: Duration = Duration::from_secs(60);
+
+#[derive(Debug)]
+pub struct Watched {
+    pub name: String,
+    pub servers: Vec<String>,
+    pub interval: Duration,
+    pub rules: Rules,
+    latest: Mutex<Latest>,
+    /// Groups, or their topics, for the tracker to forget.
+    to_forget: Mutex<Vec<(String, Option<String>)>>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Latest {
+    /// `None` before the first round, and while the cluster is away: an old lag of 0 must not pass for the present one.
+    pub report: Option<Arc<Report>>,
+    /// Why the cluster is away.
+    pub error: Option<String>,
+    /// When the last round that succeeded ended, and how long it took.
+    pub round: Option<(Instant, Duration)>,
+    pub slow: Option<Arc<Slow>>,
+}
+
+#[derive(Debug)]
+pub struct Slow {
+    pub status: Status,
+    pub cleanup_policies: HashMap<String, String>,
+}
+
+impl Watched {
+    pub fn of(cluster: &Cluster) -> Self {
+        let servers = match &cluster.connect.bootstrap {
+            Bootstrap::Servers(list) | Bootstrap::Controllers(list) => list.as_str(),
+            Bootstrap::FromProps => cluster.connect.props.get("bootstrap.servers").unwrap_or_default(),
+        };
+        Self {
+            name: cluster.name.clone(),
+            servers: servers.split(',').map(|server| server.trim().to_owned()).collect(),
+            interval: cluster.interval,
+            rules: cluster.lag.rules,
+            latest: Mutex::default(),
+            to_forget: Mutex::default(),
+        }
+    }
+
+    pub fn latest(&self) -> Latest {
+        self.latest.lock().clone()
+    }
+
+    /// Leaves a group, or its topic, out until it commits again.
+    pub fn forget(&self, name: &str, topic: Option<&str>) {
+        let mut latest = self.latest.lock();
+        let Some(report) = latest.report.as_mut().filter(|report| report.group(name).is_some()) else {
+            return;
+        };
+        Arc::make_mut(report).groups.retain_mut(|group| {
+            group
+                .partitions
+                .retain(|p| group.name != name || topic.is_some_and(|topic| *p.partition.topic != *topic));
+            group.name != name || !group.partitions.is_empty()
+        });
+        let (mut open, request) = (self.to_forget.lock(), (name.to_owned(), topic.map(str::to_owned)));
+        if !open.contains(&request) {
+            open.push(request);
+        }
+    }
+
+    pub async fn run(self: Arc<Self>, cluster: Cluster, webhook: Option<Webhook>) {
+        let admin = loop {
+            match Admin::connect(&cluster.connect).await {
+                Ok(admin) => break admin.read_only(),
+                Err(e) => self.away(&e),
+            }
+            tokio::time::sleep(self.interval).await;
+        };
+        let tracker = Tracker::new(
+            &admin,
+            &cluster.connect,
+            lag::Options {
+                is_monitor: true,
+                ..cluster.lag
+            },
+        );
+        tokio::join!(self.follow_lag(tracker, webhook), self.follow_status(&cluster.connect));
+    }
+
+    fn away(&self, e: &ApiError) {
+        let why = if e.is_retriable() {
+            waits::obstacle(e)
+        } else {
+            e.chain().last().unwrap_or(e).text().to_owned()
+        };
+        let mut latest = self.latest.lock();
+        if latest.error.is_none() {
+            tracing::warn!("cluster {} does not answer: {why}", self.name);
+        }
+        (latest.report, latest.slow, latest.error) = (None, None, Some(why));
+    }
+
+    async fn follow_lag(&self, mut tracker: Tracker, webhook: Option<Webhook>) {
+        let (mut ticks, mut verdicts) = (ticks(self.interval), HashMap::new());
+        let mut told = (false, Vec::new());
+        loop {
+            ticks.tick().await;
+            std::mem::take(&mut *self.to_forget.lock())
+                .iter()
+                .for_each(|(group, topic)| tracker.forget(group, topic.as_deref()));
+            let began = Instant::now();
+            let round = tracker.round().await;
+            webhook
+                .iter()
+                .for_each(|webhook| self.alert(webhook, &mut verdicts, round.as_ref().ok()));
+            let report = match round {
+                Ok(report) => report,
+                Err(e) => {
+                    self.away(&e);
+                    continue;
+                }
+            };
+            if report.is_sampled && !told.0 {
+                tracing::info!(
+                    "cluster {}: __consumer_offsets cannot be read, so commits are sampled",
+                    self.name
+                );
+            }
+            report
+                .gaps
+                .iter()
+                .filter(|gap| !told.1.contains(*gap))
+                .for_each(|gap| tracing::warn!("cluster {}: {gap}", self.name));
+            told = (report.is_sampled, report.gaps.clone());
+            let mut latest = self.latest.lock();
+            if latest.error.take().is_some() {
+                tracing::info!("cluster {} answers again", self.name);
+            }
+            (latest.report, latest.round) = (Some(Arc::new(report)), Some((Instant::now(), began.elapsed())));
+        }
+    }
+
+    /// Posts each verdict that differs from the last. A new group counts as having been OK. Without a report, the cluster
+    /// is away.
+    fn alert(&self, webhook: &Webhook, verdicts: &mut HashMap<String, Verdict>, report: Option<&Report>) {
+        let post = |name: &str, previous: Verdict, verdict: &str, group: Option<&lag::Group>| {
+            webhook.post(json!({
+                "cluster": self.name,
+                "group": name,
+                "status": verdict,
+                "previous": previous.name(),
+                "lag": group.and_then(lag::Group::lag),
+                "lag_ms": group.and_then(lag::Group::lag_ms),
+                "partition": group.and_then(lag::Group::worst).map(|p| p.partition.to_string()),
+                "partition_status": group.and_then(lag::Group::worst).map(|p| p.verdict.name()),
+                "time": chrono::Utc::now().to_rfc3339_opts(chrono::SecondsFormat::Secs, true),
+            }));
+        };
+        verdicts.retain(|name, previous| match report {
+            Some(report) if report.group(name).is_some() => true,
+            Some(_) => {
+                // An alert must end when its group is deleted.
+                (*previous != Verdict::Ok).then(|| post(name, *previous, "NOTFOUND", None));
+                false
+            }
+            None => {
+                (*previous != Verdict::Unknown).then(|| post(name, *previous, Verdict::Unknown.name(), None));
+                *previous = Verdict::Unknown;
+                true
+            }
+        });
+        for group in report.iter().flat_map(|report| &report.groups) {
+            let previous = verdicts
+                .insert(group.name.clone(), group.verdict())
+                .unwrap_or(Verdict::Ok);
+            if previous != group.verdict() {
+                post(&group.name, previous, group.verdict().name(), Some(group));
+            }
+        }
+    }
+
+    /// With a client of its own, because a broker answers the requests of a connection in order.
+    async fn follow_status(&self, connect: &kt_client::ConnectConfig) {
+        let (mut ticks, mut asked_at, mut client) = (ticks(self.interval), None::<Instant>, None);
+        loop {
+            ticks.tick().await;
+            let is_due = asked_at.is_none_or(|at| at.elapsed() >= SLOW_INTERVAL) || self.latest.lock().slow.is_none();
+            if client.is_none() {
+                client = Admin::connect(connect)
+                    .await
+                    .ok()
+                    .map(|admin| admin.read_only().with_timeout(SLOW_INTERVAL / 4));
+            }
+            if let Some(admin) = client.as_ref().filter(|_| is_due) {
+                asked_at = Some(Instant::now());
+                let slow = ask_slowly(admin).await.ok().map(Arc::new);
+                self.latest.lock().slow = slow;
+            }
+        }
+    }
+}
+
+fn ticks(interval: Duration) -> tokio::time::Interval {
+    let mut ticks = tokio::time::interval(interval);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    ticks
+}
+
+async fn ask_slowly(admin: &Admin) -> Result<Slow, ApiError> {
+    let status = status::without_groups(admin, None).await?;
+    let mut cleanup_policies = HashMap::new();
+    // In parts, because each topic has dozens of configs.
+    for topics in admin.list_topics(true).await?.chunks(200) {
+        let resources = Vec::from_iter(
+            topics
+                .iter()
+                .map(|topic| ConfigResource::new(ResourceType::Topic, &topic.name)),
+        );
+        for (resource, entries) in admin
+            .describe_configs(&resources, DescribeConfigsOptions::default())
+            .await
+        {
+            let policy = entries
+                .into_iter()
+                .flatten()
+                .find(|entry| entry.name == "cleanup.policy");
+            cleanup_policies.extend(policy.and_then(|entry| Some((resource.name, entry.value?))));
+        }
+    }
+    Ok(Slow {
+        status,
+        cleanup_policies,
+    })
+}

@@ -1,0 +1,118 @@
+//! What is remembered between rounds: the last commits, and the last end offsets.
+
+use std::sync::Arc;
+
+use super::{Commit, Rules};
+
+/// Of one partition of one group.
+#[derive(Debug, Default)]
+pub struct Window {
+    /// The oldest first. Reports share them.
+    pub commits: Arc<Vec<Commit>>,
+    /// An offset, and the time of the record there.
+    pub unread: Option<(i64, i64)>,
+    /// Hidden until the next commit.
+    pub is_forgotten: bool,
+}
+
+impl Window {
+    pub fn add(&mut self, offset: i64, mut time_ms: i64, rules: &Rules) {
+        let commits = Arc::make_mut(&mut self.commits);
+        if let Some(last) = commits.pop_if(|last| (0..rules.min_distance_ms).contains(&(time_ms - last.time_ms))) {
+            time_ms = last.time_ms;
+        }
+        if commits.len() >= rules.window {
+            commits.remove(0);
+        }
+        commits.reserve_exact(1);
+        commits.push(Commit {
+            offset,
+            time_ms,
+            lag: None,
+        });
+        self.is_forgotten = false;
+    }
+}
+
+/// Times in milliseconds and the end offsets of a partition then, the oldest first.
+#[derive(Debug, Default)]
+pub struct Ends(Vec<(i64, i64)>);
+
+impl Ends {
+    pub fn add(&mut self, time_ms: i64, end: i64, rules: &Rules) {
+        // The topic was created again, or has lost records.
+        self.0.retain(|(_, earlier)| *earlier <= end);
+        if self.0.len() >= rules.window.max(2) {
+            self.0.remove(0);
+        }
+        self.0.reserve_exact(1);
+        self.0.push((time_ms, end));
+    }
+
+    pub fn oldest(&self) -> Option<(i64, i64)> {
+        self.0.first().copied()
+    }
+
+    /// The end at a time, as if records had come evenly between two rounds. `None` before the first round.
+    pub fn at(&self, time_ms: i64) -> Option<i64> {
+        let n = self.0.iter().rposition(|(time, _)| *time <= time_ms)?;
+        Some(
+            self.0
+                .get(n + 1)
+                .map_or(self.0[n].1, |next| between(self.0[n], *next, time_ms)),
+        )
+    }
+
+    /// When the record at an offset came, in the same way. `None` if it was there in the first round.
+    pub fn arrival_ms(&self, offset: i64) -> Option<i64> {
+        let n = self.0.iter().rposition(|(_, end)| *end <= offset)?;
+        let turned = |(time_ms, end): (i64, i64)| (end, time_ms);
+        Some(between(turned(self.0[n]), turned(*self.0.get(n + 1)?), offset + 1))
+    }
+}
+
+fn between((x0, y0): (i64, i64), (x1, y1): (i64, i64), x: i64) -> i64 {
+    y0 + ((y1 - y0) as f64 * (x - x0) as f64 / (x1 - x0).max(1) as f64) as i64
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_window_keeps_the_last_commits_that_are_far_enough_apart() {
+        let (mut window, rules) = (
+            Window::default(),
+            Rules {
+                window: 2,
+                min_distance_ms: 10,
+                ..Rules::default()
+            },
+        );
+        for (offset, time_ms) in [(1, 0), (2, 10), (3, 20), (4, 29)] {
+            window.add(offset, time_ms, &rules);
+        }
+        assert_eq!(
+            Vec::from_iter(window.commits.iter().map(|c| (c.offset, c.time_ms))),
+            [(2, 10), (4, 20)]
+        );
+    }
+
+    #[test]
+    fn ends_and_times_are_estimated_only_between_rounds() {
+        let mut ends = Ends::default();
+        for (time_ms, end) in [(1000, 50), (2000, 50), (3000, 150)] {
+            ends.add(time_ms, end, &Rules::default());
+        }
+        assert_eq!(
+            [999, 1500, 2500, 9000].map(|time_ms| ends.at(time_ms)),
+            [None, Some(50), Some(100), Some(150)]
+        );
+        assert_eq!(
+            [49, 99, 150].map(|offset| ends.arrival_ms(offset)),
+            [None, Some(2500), None]
+        );
+        ends.add(4000, 7, &Rules::default());
+        assert_eq!(ends.oldest(), Some((4000, 7)));
+    }
+}

@@ -1,0 +1,196 @@
+//! The questions of a round. A broker that does not answer costs the time limit once, and leaves its part unknown.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+
+use kt_client::ApiError;
+use kt_client::admin::{Admin, GroupState, GroupType, IsolationLevel, ListGroupsOptions, NodeInfo, OffsetSpec};
+use kt_client::router::{Target, Verdict as Retry};
+use kt_client::waits::{brief, obstacle};
+use kt_formats::TopicPartition;
+use kt_formats::wire::messages::MetadataRequest;
+
+use super::{Group, Member, Partition, PartitionLag, Report, Topic, Verdict};
+
+/// The brokers and topics, without offsets.
+pub async fn metadata(admin: &Admin) -> Result<Report, ApiError> {
+    let make = |_| MetadataRequest::default().with_topics(None);
+    let answer = admin.request("metadata", Target::Any, make, |_| Retry::Done).await?;
+    let brokers = answer.brokers.iter().map(|broker| NodeInfo {
+        id: broker.node_id.0,
+        host: broker.host.to_string(),
+        port: u16::try_from(broker.port).unwrap_or(0),
+        rack: broker.rack.as_ref().map(ToString::to_string),
+        is_fenced: false,
+    });
+    let mut report = Report {
+        cluster_id: answer.cluster_id.as_ref().map(ToString::to_string),
+        controller: Some(answer.controller_id.0).filter(|id| *id >= 0),
+        brokers: brokers.collect(),
+        ..Report::default()
+    };
+    for topic in answer.topics {
+        let Some(name) = &topic.name else { continue };
+        let mut partitions = vec![Partition::default(); topic.partitions.len()];
+        for p in &topic.partitions {
+            if let Some(partition) = usize::try_from(p.partition_index)
+                .ok()
+                .and_then(|n| partitions.get_mut(n))
+            {
+                partition.leader = Some(p.leader_id.0).filter(|id| *id >= 0);
+                partition.is_led_by_preferred = p.replica_nodes.first() == Some(&p.leader_id);
+                (partition.replicas, partition.in_sync) = (p.replica_nodes.len(), p.isr_nodes.len());
+            }
+        }
+        report.topics.push(Topic {
+            name: Arc::from(name.as_str()),
+            partitions,
+        });
+    }
+    report.brokers.sort_by_key(|broker| broker.id);
+    report.topics.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(report)
+}
+
+/// The names of the groups that may have offsets, and whether that is all of them.
+pub async fn group_names(admin: &Admin, gaps: &mut Vec<String>) -> Result<(BTreeSet<String>, bool), ApiError> {
+    let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
+    gaps.extend(listed.errors.first().map(|e| {
+        format!(
+            "groups may be missing, because a broker did not list its own: {}",
+            why(e)
+        )
+    }));
+    let has_offsets = |group: &kt_client::admin::GroupListing| {
+        group.group_type != Some(GroupType::Share) && ["", "consumer", "streams"].contains(&group.protocol.as_str())
+    };
+    Ok((
+        listed
+            .groups
+            .into_iter()
+            .filter(has_offsets)
+            .map(|group| group.group_id)
+            .collect(),
+        listed.errors.is_empty(),
+    ))
+}
+
+fn why(e: &ApiError) -> String {
+    if e.is_retriable() {
+        obstacle(e)
+    } else {
+        e.text().to_owned()
+    }
+}
+
+/// Adds those of these groups that exist, with their members and committed offsets.
+pub async fn add_groups(admin: &Admin, names: Vec<String>, report: &mut Report) {
+    let requests = Vec::from_iter(names.iter().map(|name| (name.clone(), None)));
+    let (offsets, described) = tokio::join!(
+        admin.list_group_offsets(&requests, false),
+        admin.describe_consumer_groups(&names)
+    );
+    let (mut unknown, mut cause) = (Vec::new(), None);
+    for ((name, offsets), (_, described)) in offsets.into_iter().zip(described) {
+        let mut group = Group {
+            name,
+            ..Group::default()
+        };
+        let offsets = match (offsets, described) {
+            (Err(e), _) | (_, Err(e)) if e.is_retriable() || e.exception().contains("Authorization") => {
+                unknown.push(group.name.clone());
+                cause = Some(why(&e));
+                report.groups.push(group);
+                continue;
+            }
+            (Err(_), _) => continue,
+            (Ok(offsets), Ok(described)) if described.state != GroupState::Dead => {
+                (group.state, group.coordinator) = (Some(described.state.name()), Some(described.coordinator.id));
+                (group.protocol_type, group.assignor) = (described.protocol, described.partition_assignor);
+                let members = described.members.into_iter();
+                group.members = members
+                    .map(|m| Member {
+                        host: m.host,
+                        client_id: m.client_id,
+                        assignment: m.assignment,
+                    })
+                    .collect();
+                offsets
+            }
+            // Groups of Kafka Streams' own protocol have offsets, but are described differently.
+            (Ok(offsets), _) if !offsets.is_empty() => {
+                group.state = Some("Unknown");
+                offsets
+            }
+            (Ok(_), _) => continue,
+        };
+        for (tp, committed) in offsets {
+            // The offsets of a deleted topic outlast it for a while.
+            let Some((topic, committed)) = report.topic(&tp.topic).zip(committed).filter(|(_, c)| c.offset >= 0) else {
+                continue;
+            };
+            group.partitions.push(PartitionLag {
+                member: group
+                    .members
+                    .iter()
+                    .position(|member| member.assignment.binary_search(&tp).is_ok()),
+                partition: TopicPartition::new(topic.name.clone(), tp.partition),
+                offset: committed.offset,
+                lag: None,
+                lag_ms: None,
+                verdict: Verdict::Unknown,
+                commits: Arc::default(),
+            });
+        }
+        report.groups.push(group);
+    }
+    report.gaps.extend(cause.map(|cause| {
+        format!(
+            "nothing is known of {}: {cause}",
+            kt_client::waits::list("group", &unknown)
+        )
+    }));
+}
+
+/// Looks up the ends of the partitions that are `wanted`, or of all with their starts.
+pub async fn add_offsets(admin: &Admin, wanted: Option<&HashSet<TopicPartition>>, report: &mut Report) {
+    let (mut led, mut offline) = (Vec::new(), Vec::new());
+    for (t, topic) in report.topics.iter().enumerate() {
+        for (number, (p, partition)) in (0..).zip(topic.partitions.iter().enumerate()) {
+            let tp = TopicPartition::new(topic.name.clone(), number);
+            match partition.leader {
+                _ if wanted.is_some_and(|wanted| !wanted.contains(&tp)) => {}
+                Some(_) => led.push((tp, t, p)),
+                None => offline.push(tp),
+            }
+        }
+    }
+    let ask = async |spec, count| {
+        let lookups = Vec::from_iter(led.iter().take(count).map(|(tp, ..)| (tp.clone(), spec)));
+        admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await
+    };
+    let (ends, starts) = tokio::join!(
+        ask(OffsetSpec::Latest, led.len()),
+        ask(OffsetSpec::Earliest, wanted.map_or(led.len(), |_| 0))
+    );
+    let failed = Vec::from_iter(ends.iter().filter_map(|(tp, end)| Some((tp, end.as_ref().err()?))));
+    if let Some((_, e)) = failed.first() {
+        report.gaps.push(format!(
+            "the end of {} is not known: {}",
+            brief(&Vec::from_iter(failed.iter().map(|(tp, _)| tp))),
+            why(e)
+        ));
+    }
+    report
+        .gaps
+        .extend((!offline.is_empty()).then(|| format!("there is no leader for {}", brief(&offline))));
+    let mut starts = starts.into_iter();
+    for ((_, t, p), (_, end)) in led.iter().zip(ends) {
+        let partition = &mut report.topics[*t].partitions[*p];
+        partition.end = end.ok().map(|end| end.offset);
+        partition.start = starts
+            .next()
+            .and_then(|(_, start)| start.ok())
+            .map(|start| start.offset);
+    }
+}
