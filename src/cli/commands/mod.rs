@@ -7,6 +7,7 @@ pub mod broker_ctl;
 pub mod consume;
 pub mod container;
 pub mod context;
+pub mod copy;
 pub mod dev;
 pub mod export;
 pub mod install_links;

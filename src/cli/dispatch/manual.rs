@@ -30,6 +30,9 @@ const EXAMPLES: &[Example] = &[
     ("kt lag --allowed-lag 1000", "Fail if any group is in trouble, and more than a little behind"),
     ("kt monitor --context prod,staging --alert-webhook URL", "Watch two clusters, and post each change of a verdict"),
     ("kt monitor --config FILE", "Take the place of Burrow"),
+    ("kt copy --from prod --to CONTEXT --topic orders --last 10m", "Get some real records"),
+    ("kt copy --to ./DIR --topic orders --with configs,groups", "Back up a topic"),
+    ("kt copy --from ./DIR --rename 'restored.*'", "Restore it under another name"),
     ("kt export --topics 'orders.*'", "Print some topics as Strimzi's resources"),
     ("kt export DIR", "Write all topics and users to a directory"),
     ("kt apply DIR --dry-run", "Show what would change"),
@@ -89,6 +92,10 @@ fn exit_codes(name: &str) -> [&'static str; 2] {
         "lag" => [
             "No group is in error.",
             "A group is in error, does not exist, or cannot be judged.",
+        ],
+        "copy" => [
+            "All records have arrived, or would after a dry run.",
+            "A check failed, or records or the offsets of a group are missing.",
         ],
         "apply" => [
             "The cluster matches the files, or would after a dry run.",

@@ -7,8 +7,8 @@ use clap::{CommandFactory, Parser, Subcommand};
 use super::tool::Purpose;
 use super::{completions, generate, manual, multicall};
 use crate::commands::{
-    apply, batch, broker, broker_ctl, container, context, dev, export, install_links, lag, log, monitor, ready, status,
-    tour, undo,
+    apply, batch, broker, broker_ctl, container, context, copy, dev, export, install_links, lag, log, monitor, ready,
+    status, tour, undo,
 };
 #[cfg(feature = "schemas")]
 use crate::commands::{schema, schema_registry};
@@ -68,6 +68,11 @@ enum Native {
     Lag(lag::Args),
     /// Serve the lag of clusters to Prometheus, and with Burrow's API
     Monitor(monitor::Args),
+    /// Copy topics to another cluster, back them up, or restore them
+    ///
+    /// Keys, values, headers, timestamps and partitions arrive unchanged, and aborted records never do. The same command
+    /// goes on where it has stopped, and writes nothing twice.
+    Copy(Box<copy::Args>),
     /// Make a cluster match files of topics, users and schemas
     ///
     /// It reads Strimzi's KafkaTopic and KafkaUser, and the files of Jikkou and topicctl. It prints only what really
@@ -171,6 +176,7 @@ pub static SHAPES: &[(&str, &Shape)] = &[
     ("context remove", &context::CHANGED),
     ("context show", &context::CONTEXT),
     ("context use", &context::CHANGED),
+    ("copy", &copy::COPIED),
     ("install-links", &install_links::LINKS),
     ("lag", &lag::GROUPS),
     ("lag", &lag::PARTITIONS),
@@ -201,6 +207,7 @@ pub static SHAPES: &[(&str, &Shape)] = &[
 pub fn purpose(name: &str) -> Purpose {
     match name {
         "batch" | "context" | "log" | "ready" | "status" | "undo" => Purpose::Cluster,
+        "copy" => Purpose::Records,
         "lag" | "monitor" => Purpose::Groups,
         "apply" | "export" => Purpose::Topics,
         "schema" => Purpose::Schemas,
@@ -258,6 +265,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     match kt.command {
         Native::Apply(a) => runtime::block_on(interruptible(apply::run(ui, a)))?,
         Native::Export(a) => runtime::block_on(interruptible(export::run(ui, a)))?,
+        Native::Copy(a) => runtime::block_on(interruptible(copy::run(ui, *a)))?,
         Native::Lag(a) => runtime::block_on(interruptible(lag::run(ui, a)))?,
         Native::Monitor(a) => runtime::block_on_all(monitor::run(ui, a))?,
         Native::Batch(a) => batch::run(ui, &a),

@@ -8,6 +8,7 @@
 //! others. An outer `Err` means that the whole call failed.
 
 mod acls;
+mod batches;
 mod cluster;
 mod configs;
 mod driver;
@@ -52,6 +53,7 @@ use super::too_old;
 use kt_formats::wire::ErrorCode;
 
 pub use acls::*;
+pub use batches::*;
 pub use cluster::*;
 pub use configs::*;
 pub use group_offsets::*;

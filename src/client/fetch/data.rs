@@ -13,7 +13,8 @@ use kt_formats::record::batch::MAGIC_OFFSET;
 use kt_formats::record::control::EndTxnMarker;
 use kt_formats::record::legacy::LegacyBatch;
 use kt_formats::record::{
-    Batch, Compression, Headers, NO_SEQUENCE, Record, RecordError, RecordReader, TimestampType, batch,
+    Batch, BatchOptions, Compression, Headers, NO_SEQUENCE, Record, RecordBatchBuilder, RecordError, RecordReader,
+    TimestampType, batch,
 };
 
 /// An unknown leader epoch.
@@ -215,6 +216,53 @@ impl Fetched {
             offset = end_of_batch(bytes).map_or(offset, |end| end.offset.max(offset));
         }
         Ok(self.next_offset)
+    }
+
+    /// The batches that have records to visit, as they are. The first may begin before [`Fetched::from`]. Those of the
+    /// formats before Kafka 0.11 are converted.
+    ///
+    /// # Errors
+    /// A batch is corrupt.
+    pub fn batches(&self) -> Result<Vec<Bytes>, Damage> {
+        let (mut filter, mut rest) = (Filter::new(self.aborted.as_deref()), &self.records[..]);
+        let (mut offset, mut batches) = (self.from, Vec::new());
+        while let Some(bytes) = next_batch(&mut rest).map_err(|error| Damage { offset, error })? {
+            let visible = match is_legacy(bytes) {
+                true => self.converted(bytes),
+                false => parse(bytes).and_then(|batch| {
+                    batch.ensure_valid()?;
+                    let is_visible = filter.accepts(&batch)? && batch.header.record_count > 0;
+                    Ok(is_visible.then(|| self.records.slice_ref(bytes)))
+                }),
+            };
+            batches.extend(visible.map_err(|error| Damage { offset, error })?);
+            offset = end_of_batch(bytes).map_or(offset, |end| end.offset.max(offset));
+        }
+        Ok(batches)
+    }
+
+    fn converted(&self, bytes: &[u8]) -> Result<Option<Bytes>, RecordError> {
+        let compression = LegacyBatch::new(bytes).compression()?;
+        let (mut built, mut allowed): (Option<RecordBatchBuilder>, _) = (None, i64::MIN..i64::MAX);
+        let flow = self.legacy(bytes, &mut |record| {
+            if !allowed.contains(&record.offset) {
+                return ControlFlow::Break(());
+            }
+            allowed = record.offset + 1..allowed.end.min(record.offset.saturating_add(i32::MAX.into()));
+            let options = || BatchOptions {
+                base_offset: record.offset,
+                compression,
+                ..BatchOptions::default()
+            };
+            built
+                .get_or_insert_with(|| RecordBatchBuilder::new(options()))
+                .append_record_with_offset(record);
+            ControlFlow::Continue(())
+        })?;
+        match flow {
+            ControlFlow::Break(_) => Err(RecordError::Corrupt("the offsets in a batch do not rise".to_owned())),
+            ControlFlow::Continue(()) => Ok(built.map(RecordBatchBuilder::build)),
+        }
     }
 
     fn batch(

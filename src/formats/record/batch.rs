@@ -211,6 +211,26 @@ impl BatchHeader {
     }
 }
 
+/// Returns a batch as if another producer had sent it outside of a transaction. Its records are not touched.
+///
+/// # Panics
+/// `bytes` are shorter than a header.
+pub fn with_producer(bytes: &[u8], base_offset: i64, id: i64, epoch: i16, sequence: i32) -> Vec<u8> {
+    let (header, body) = bytes.split_first_chunk().expect("a whole batch");
+    let old = BatchHeader::parse(header);
+    let mut header = BatchHeader {
+        base_offset,
+        partition_leader_epoch: super::NO_PARTITION_LEADER_EPOCH,
+        attributes: old.attributes & !TRANSACTIONAL_FLAG,
+        producer_id: id,
+        producer_epoch: epoch,
+        base_sequence: sequence,
+        ..old
+    };
+    header.update_crc(body);
+    [&header.write()[..], body].concat()
+}
+
 /// Adds to a sequence number, wrapping from `i32::MAX` to 0 (Kafka: `DefaultRecordBatch.incrementSequence`).
 pub fn increment_sequence(sequence: i32, increment: i32) -> i32 {
     if sequence > i32::MAX.wrapping_sub(increment) {

@@ -23,7 +23,7 @@ impl Times {
     };
 
     /// A record without a timestamp has -1, so it counts as older than all others.
-    fn contains(self, ms: i64) -> bool {
+    pub fn contains(self, ms: i64) -> bool {
         self.from.is_none_or(|from| ms >= from) && self.until.is_none_or(|until| ms < until)
     }
 }
@@ -45,6 +45,24 @@ impl Chunk {
     /// Whether it only tells where reading goes on.
     pub fn is_empty(&self) -> bool {
         self.fetched.size_in_bytes() == 0
+    }
+
+    /// Nil before Kafka 2.8.
+    pub fn topic_id(&self) -> uuid::Uuid {
+        self.fetched.topic_id()
+    }
+
+    pub fn offsets(&self) -> std::ops::Range<i64> {
+        self.fetched.from..self.fetched.next_offset.min(self.end).max(self.fetched.from)
+    }
+
+    /// The batches that hold its records, as they are. They may hold more, also from other times.
+    ///
+    /// # Errors
+    /// A batch is corrupt.
+    pub fn batches(&self) -> Result<Vec<bytes::Bytes>, ApiError> {
+        let corrupt = |damage: fetch::Damage| fetch::corrupt(self.partition(), damage.offset, damage.error);
+        self.fetched.batches().map_err(corrupt)
     }
 
     /// Calls `each` for the records in range, until it breaks. Returns the next offset to read.

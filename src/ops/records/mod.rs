@@ -39,7 +39,7 @@ pub use chunk::{Chunk, Times};
 pub use filter::Filter;
 pub use gap::{Cause, Gap};
 pub use partitions::{Partitions, Patience};
-pub use reader::{Event, Range, Reader};
+pub use reader::{Event, Range, Reader, Span};
 pub use record::{Decoded, OwnedRecord, Received, Record, Timestamp};
 pub use selection::{Decoder, Selection, SelectionError};
 pub use subscription::{Sink, Subscription, Taken};

@@ -64,8 +64,27 @@ impl Partitions {
             Topics::Named(name) => vec![name.clone()],
             Topics::Matching(pattern) => pattern.find(&admin, props).await?,
         };
+        Self::describe(admin, props, &names, only, patience).await
+    }
+
+    /// Finds all partitions of these topics.
+    ///
+    /// # Errors
+    /// See [`Partitions::find`].
+    pub async fn of_topics(props: &Properties, names: &[String], patience: Patience) -> Result<Self, ApiError> {
+        let admin = Admin::connect(&ConnectConfig::of_client(props)).await?.read_only();
+        Self::describe(admin, props, names, None, patience).await
+    }
+
+    async fn describe(
+        admin: Admin,
+        props: &Properties,
+        names: &[String],
+        only: Option<i32>,
+        patience: Patience,
+    ) -> Result<Self, ApiError> {
         let (mut all, mut offline, mut topic_ids) = (Vec::new(), HashSet::new(), HashMap::new());
-        for (name, description) in admin.describe_topics(&names, false).await {
+        for (name, description) in admin.describe_topics(names, false).await {
             let (name, description): (Arc<str>, _) = (name.into(), description?);
             topic_ids.insert(name.clone(), description.topic_id);
             for p in description.partitions {

@@ -51,7 +51,7 @@ pub enum Event {
 
 /// Offsets to read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Span {
+pub struct Span {
     pub partition: TopicPartition,
     pub start: i64,
     /// Exclusive. `None` reads for ever.
@@ -148,7 +148,11 @@ impl Reader {
         Ok(reader)
     }
 
-    pub(super) fn of_spans(partitions: Partitions, mut spans: Vec<Span>, has_end: bool) -> Result<Self, ApiError> {
+    /// Reads exactly these offsets. With `has_end`, each span needs one.
+    ///
+    /// # Errors
+    /// No thread can be started.
+    pub fn of_spans(partitions: Partitions, mut spans: Vec<Span>, has_end: bool) -> Result<Self, ApiError> {
         spans.retain(|span| span.end.is_none_or(|end| span.start < end));
         // Whatever `auto.offset.reset` says: the records that still exist are wanted.
         let mut props = partitions.props.clone();

@@ -114,12 +114,14 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         tokio::time::sleep(interval).await;
         report = tracker.round().await?;
     }
-    while args.watch {
-        sheet(&report, args.partitions).print(ui)?;
-        report.gaps.iter().try_for_each(|gap| ui.print_err(gap))?;
-        ui.flush()?;
-        tokio::time::sleep(watch_interval).await;
-        report = tracker.round().await?;
+    if args.watch {
+        loop {
+            sheet(&report, args.partitions).print(ui)?;
+            report.gaps.iter().try_for_each(|gap| ui.print_err(gap))?;
+            ui.flush()?;
+            tokio::time::sleep(watch_interval).await;
+            report = tracker.round().await?;
+        }
     }
     // The exit code counts even if nobody reads the rows.
     ui.announce(|ui| sheet(&report, args.partitions).print(ui))?;

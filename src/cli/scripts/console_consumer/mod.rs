@@ -5,7 +5,7 @@
 //! without a consumer group.
 
 pub mod coordinator;
-mod decode;
+pub(crate) mod decode;
 pub mod filter;
 pub mod formatter;
 mod json_text;

@@ -5,18 +5,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_client::router::{Target, Verdict};
+use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_formats::wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use kt_formats::wire::messages::{ProduceRequest, TopicName};
-use kt_formats::wire::protocol::StrBytes;
 use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::TOPIC;
-
-/// The first Produce version that identifies topics by id instead of name.
-const FIRST_VERSION_WITH_TOPIC_IDS: i16 = 13;
 
 /// How long to wait before a leader is looked up again (`retry.backoff.ms`).
 const BACKOFF: Duration = Duration::from_millis(100);
@@ -54,26 +48,8 @@ impl Producer {
 
     async fn send(&mut self, batch: &Bytes) -> Result<i64, ApiError> {
         let (leader, topic_id) = self.leader().await?;
-        let timeout_ms = i32::try_from(self.admin.timeout().as_millis()).unwrap_or(i32::MAX);
-        let make = |version| {
-            let data = PartitionProduceData::default().with_records(Some(batch.clone()));
-            let data = TopicProduceData::default().with_partition_data(vec![data]);
-            let data = match version >= FIRST_VERSION_WITH_TOPIC_IDS {
-                true => data.with_topic_id(topic_id),
-                false => data.with_name(TopicName(StrBytes::from_static_str(TOPIC))),
-            };
-            ProduceRequest::default()
-                .with_acks(-1)
-                .with_timeout_ms(timeout_ms)
-                .with_topic_data(vec![data])
-        };
-        let target = Target::Node(leader);
-        let response = self.admin.request("produce", target, make, |_| Verdict::Done).await?;
-        let mut written = response.responses.iter().flat_map(|topic| &topic.partition_responses);
-        let silent = || ApiError::kafka("The broker's response has no result for the batch");
-        let written = written.next().ok_or_else(silent)?;
-        ApiError::check(written.error_code, written.error_message.as_deref())?;
-        Ok(written.base_offset)
+        let batches = [(TopicPartition::new(TOPIC, 0), topic_id, batch.clone())];
+        self.admin.produce(leader, &batches).await.remove(0)
     }
 
     async fn leader(&mut self) -> Result<(i32, Uuid), ApiError> {

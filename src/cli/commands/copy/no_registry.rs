@@ -1,0 +1,40 @@
+//! Stands in for `registry.rs` in a build without the feature `schemas`.
+
+use kt_copy::{SchemaIds, Topic};
+use kt_ops::plan::Edit;
+use kt_ops::records::Decoder;
+
+use super::{Args, Side};
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug)]
+pub struct Registries;
+
+impl Registries {
+    pub fn new(args: &Args, from: &Side, to: &Side) -> CliResult<Self> {
+        let has_registry = |side: &Side| {
+            side.props()
+                .is_some_and(|props| props.contains_key("schema.registry.url"))
+        };
+        let is_named =
+            args.from_registry.is_some() || args.to_registry.is_some() || has_registry(from) || has_registry(to);
+        match args.with().schemas || (is_named && !args.keep_schema_ids) {
+            true => Err(CliError::failed(
+                "this kt was built without the feature 'schemas'; copy with --keep-schema-ids",
+            )),
+            false => Ok(Self),
+        }
+    }
+
+    pub fn decoder(&self, _: &Ui) -> CliResult<Option<Box<dyn Decoder>>> {
+        Ok(None)
+    }
+
+    pub fn read(&self, _: &mut [Topic]) -> CliResult {
+        Ok(())
+    }
+
+    pub fn write(&self, _: &[Topic], _: &[String], _: bool) -> CliResult<(Vec<SchemaIds>, Vec<Edit>)> {
+        Ok((Vec::new(), Vec::new()))
+    }
+}

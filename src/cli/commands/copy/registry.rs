@@ -1,0 +1,133 @@
+//! The part of `kt copy` that needs schema registries.
+
+use kt_client::admin::Admin;
+use kt_client::props::Properties;
+use kt_copy::{SchemaIds, Topic};
+use kt_ops::plan::{Edit, Gate};
+use kt_ops::records::Decoder;
+use kt_schemas::client::Client;
+
+use super::{Args, Side};
+use crate::commands::schema::registry::{self, URL};
+use crate::records::record_format::Reader;
+use crate::scripts::console_consumer::decode::Schemas;
+use crate::scripts::console_consumer::options::{DEFAULT_FORMATTER, opt};
+use crate::ui::progress;
+use crate::{CliError, CliResult, Parsed, Ui};
+
+#[derive(Debug)]
+pub struct Registries {
+    /// The properties for the source's registry, if that is known.
+    source: Option<Properties>,
+    /// Where schemas are read. A backup has its own.
+    from: Option<Client>,
+    /// Where they are registered, and the client whose journal notes that.
+    to: Option<(Client, Admin)>,
+    is_asked_for: bool,
+    /// Whether a target that takes schemas has no known registry.
+    is_target_unknown: bool,
+    keeps_ids: bool,
+}
+
+/// `None` if nothing names a registry.
+fn properties(side: &Side, url: Option<&str>) -> Option<Properties> {
+    let mut props = side.props().cloned().unwrap_or_default();
+    let url = url.map(str::to_owned).or_else(|| registry::known_url(side.props()?))?;
+    props.set(URL, url);
+    Some(props)
+}
+
+impl Registries {
+    /// Schemas go along if that is asked for, or if the sides do not share a registry.
+    pub fn new(args: &Args, from: &Side, to: &Side) -> CliResult<Self> {
+        let (source, target) = (
+            properties(from, args.from_registry.as_deref()),
+            properties(to, args.to_registry.as_deref()),
+        );
+        let is_asked_for = args.with().schemas;
+        for (side, props, option) in [(from, &source, "from"), (to, &target, "to")] {
+            if is_asked_for && side.props().is_some() && props.is_none() {
+                return Err(CliError::usage(format!(
+                    "'--with schemas' needs --{option}-registry, or {URL} in the context"
+                )));
+            }
+        }
+        let [from_url, to_url] = [&source, &target].map(|props| props.as_ref().and_then(|props| props.get(URL)));
+        let is_shared = from.props().is_some() && from_url == to_url;
+        let is_target_unknown = to.props().is_some() && target.is_none();
+        let goes_along = is_asked_for || !(args.keep_schema_ids || is_shared || is_target_unknown);
+        let connect =
+            |props: &Option<Properties>| props.as_ref().filter(|_| goes_along).map(registry::connect).transpose();
+        let protected = to_url.filter(|_| goes_along && !args.dry_run && !args.server.has_yes());
+        protected.map_or(Ok(()), registry::check_protection)?;
+        Ok(Self {
+            from: if from.props().is_some() {
+                connect(&source)?
+            } else {
+                None
+            },
+            to: match to {
+                Side::Cluster(cluster) => connect(&target)?.map(|client| (client, cluster.admin.clone())),
+                Side::Directory(_) => None,
+            },
+            is_asked_for,
+            is_target_unknown,
+            keeps_ids: args.keep_schema_ids,
+            source,
+        })
+    }
+
+    /// Lets filters see the fields of records that have a schema.
+    pub fn decoder(&self, ui: &Ui) -> CliResult<Option<Box<dyn Decoder>>> {
+        let Some(props) = &self.source else { return Ok(None) };
+        let mut options = Parsed::default();
+        options.set(opt::KEY_FORMAT, Some("auto".to_owned()));
+        options.set(opt::VALUE_FORMAT, Some("auto".to_owned()));
+        let reader = Reader::new(ui, &options, props, &Properties::new(), DEFAULT_FORMATTER)?;
+        Ok(Some(Box::new(Schemas(reader.into()))))
+    }
+
+    pub fn read(&self, topics: &mut [Topic]) -> CliResult {
+        let has_schemas = |topic: &Topic| topic.schemas.as_ref().is_some_and(|all| !all.is_empty());
+        if let Some(from) = &self.from {
+            topics
+                .iter_mut()
+                .try_for_each(|topic| kt_copy::registry::read(from, topic))?;
+        }
+        if self.is_target_unknown && !self.keeps_ids && (self.source.is_some() || topics.iter().any(has_schemas)) {
+            progress::tell("schema ids stay as they are; --to-registry would translate them");
+        }
+        let bare = Vec::from_iter(
+            topics
+                .iter()
+                .filter(|topic| !has_schemas(topic))
+                .map(|topic| &topic.name),
+        );
+        if self.is_asked_for && !bare.is_empty() {
+            progress::tell(&format!(
+                "no subject is named after {}, so no schema ids are translated there",
+                kt_client::waits::brief(&bare)
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns the ids for each topic, and what was registered, or would be.
+    pub fn write(
+        &self,
+        topics: &[Topic],
+        names: &[String],
+        is_dry_run: bool,
+    ) -> CliResult<(Vec<SchemaIds>, Vec<Edit>)> {
+        let (mut ids, mut edits) = (Vec::new(), Vec::new());
+        let Some((to, admin)) = &self.to else {
+            return Ok((ids, edits));
+        };
+        for (topic, name) in topics.iter().zip(names) {
+            let (found, made) = kt_copy::registry::write(to, topic, name, admin.attachment::<Gate>(), is_dry_run)?;
+            ids.extend((!self.keeps_ids).then_some(found));
+            edits.extend(made);
+        }
+        Ok((ids, edits))
+    }
+}

@@ -1,0 +1,70 @@
+//! What `--from` and `--to` name.
+
+use std::path::{Path, PathBuf};
+
+use kt_client::props::Properties;
+use kt_copy::Cluster;
+
+use crate::connect::contexts_file::Contexts;
+use crate::connect::{Access, Choice, ConnectionOptions};
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug)]
+pub enum Side {
+    Cluster(Cluster),
+    Directory(PathBuf),
+}
+
+impl Side {
+    /// A mistyped context must not become a directory, so that needs a slash or a leading dot.
+    pub async fn open(
+        ui: &mut Ui,
+        name: Option<&str>,
+        config_file: Option<&str>,
+        current: &Choice,
+        access: Access,
+    ) -> CliResult<Self> {
+        let (context, servers) = match name {
+            Some(name) if !name.contains("://") && (name.contains(['/', '\\']) || name.starts_with('.')) => {
+                return Ok(Self::Directory(name.into()));
+            }
+            Some(name) if name.contains(':') => (None, Some(name)),
+            Some(name) => {
+                let hint = |e: CliError| match Path::new(name).is_dir() {
+                    true => CliError::failed(format!(
+                        "there is no context '{name}'; for the directory, write ./{name}"
+                    )),
+                    false => CliError::failed(format!(
+                        "{}\nservers need a port, and a directory a slash: ./{name}",
+                        e.plain_text()
+                    )),
+                };
+                Contexts::load()?.pick(Some(name)).map_err(hint)?;
+                (Some(name), None)
+            }
+            None => (None, None),
+        };
+        let given = ConnectionOptions {
+            servers,
+            config_file,
+            ..ConnectionOptions::default()
+        };
+        let choice = if name.is_some() {
+            Choice::in_context(ui, context, given)?
+        } else {
+            current.clone()
+        };
+        let target = choice.open(ui, access)?;
+        let admin = target.admin(ui).await?;
+        let mut props = target.connect.props.clone();
+        props.set("bootstrap.servers", target.bootstrap_servers());
+        Ok(Self::Cluster(Cluster { admin, props }))
+    }
+
+    pub fn props(&self) -> Option<&Properties> {
+        match self {
+            Self::Cluster(cluster) => Some(&cluster.props),
+            Self::Directory(_) => None,
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Which topics are copied, and under which names.
+
+use std::collections::BTreeSet;
+
+use kt_copy::Source;
+use kt_java::regex::JavaRegex;
+
+use crate::{CliError, CliResult};
+
+#[derive(Debug, clap::Args)]
+pub struct TopicArgs {
+    /// A topic to copy. May be repeated. Of a backup, the default is all.
+    #[arg(long, value_name = "TOPIC", value_delimiter = ',')]
+    topic: Vec<String>,
+    /// Also the topics whose whole name matches.
+    #[arg(long, value_name = "REGEX")]
+    include: Option<String>,
+    /// The name in the target, in which * stands for that in the source. OLD=NEW is for one topic. May be repeated.
+    #[arg(long, value_name = "[OLD=]NEW")]
+    rename: Vec<String>,
+}
+
+impl TopicArgs {
+    pub async fn choose(&self, source: &Source, is_backup: bool) -> CliResult<Vec<String>> {
+        let mut names = BTreeSet::from_iter(self.topic.iter().cloned());
+        let pattern = self
+            .include
+            .as_deref()
+            .or((is_backup && names.is_empty()).then_some(".*"));
+        if let Some(pattern) = pattern {
+            let invalid = |why| CliError::usage(format!("--include: {why}"));
+            let regex = JavaRegex::new(pattern).map_err(|why| invalid(why.to_string()))?;
+            for name in source.topics().await? {
+                if regex.try_matches(&name).map_err(|why| invalid(why.to_string()))? {
+                    names.insert(name);
+                }
+            }
+        }
+        match (names.is_empty(), pattern) {
+            (false, _) => Ok(names.into_iter().collect()),
+            (true, Some(pattern)) => Err(CliError::failed(format!("no topic of the source matches '{pattern}'"))),
+            (true, None) => Err(CliError::usage("name the topics with --topic or --include")),
+        }
+    }
+
+    pub fn rename(&self, names: &[String]) -> CliResult<Vec<String>> {
+        let rules = Vec::from_iter(
+            self.rename
+                .iter()
+                .map(|rule| rule.split_once('=').unwrap_or(("*", rule))),
+        );
+        for (n, (old, _)) in rules.iter().enumerate() {
+            if *old != "*" && !names.iter().any(|name| name == old) {
+                return Err(CliError::usage(format!("--rename: '{old}' is not among the topics")));
+            }
+            if rules[..n].iter().any(|(other, _)| other == old) {
+                return Err(CliError::usage(format!("--rename gives '{old}' two names")));
+            }
+        }
+        let new = |name: &String| {
+            let rule = |wanted: &str| rules.iter().find(|(old, _)| *old == wanted);
+            rule(name)
+                .or(rule("*"))
+                .map_or_else(|| name.clone(), |(_, new)| new.replace('*', name))
+        };
+        Ok(names.iter().map(new).collect())
+    }
+}

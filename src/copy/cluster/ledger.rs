@@ -1,0 +1,290 @@
+//! A local file that tells which record of the source became which of the target.
+//!
+//! It has a line of JSON for each [`Entry`]. A batch is noted before it is sent and again once it has arrived, so a copy
+//! that was killed knows which batches to look for. The offsets of all records stay on disk, not in memory.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{BufRead, BufReader, BufWriter, ErrorKind, Write};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+
+use kt_formats::record::batch::increment_sequence;
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use crate::shape::count;
+use crate::{Result, about, error};
+
+const VERSION: u32 = 1;
+/// The file is rewritten when it has doubled, and grown by this much.
+const GROWTH_BYTES: u64 = 4 << 20;
+
+/// The number of a [`Pair`], and a partition.
+pub(super) type Key = (u32, i32);
+
+/// A topic of the source and its copy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Pair {
+    pub source: String,
+    pub source_id: Uuid,
+    pub target: String,
+    pub target_id: Uuid,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Position {
+    /// In the source.
+    pub next: i64,
+    /// The end that the last run set out for.
+    pub goal: i64,
+    /// The offset after the last record that was written.
+    pub target_next: i64,
+    pub sequence: i32,
+    /// What was sent with that sequence number. At most one of them arrives.
+    pub unconfirmed: Vec<Sent>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Sent {
+    pub runs: Vec<Range<i64>>,
+    pub next: i64,
+}
+
+/// Records that are consecutive on both sides.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Run {
+    pub source: Range<i64>,
+    /// The offset of the first one.
+    pub target: i64,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Entry {
+    Start {
+        version: u32,
+        copy: String,
+    },
+    /// Replaces an earlier pair of the same names.
+    Pair(u32, Pair),
+    /// Its id and epoch. All sequence numbers start again.
+    Producer(i64, i16),
+    At(Key, Position),
+    Run(Key, Run),
+    Sent(Key, Sent),
+    /// The number of records, and the offset of the first.
+    Arrived(Key, i64, i64),
+    /// The source has nothing to copy before this offset.
+    Passed(Key, i64),
+    /// Everything before this is on disk, and no batch is unconfirmed.
+    Closed,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct State {
+    pub pairs: BTreeMap<u32, Pair>,
+    pub producer: Option<(i64, i16)>,
+    pub positions: BTreeMap<Key, Position>,
+    pub is_closed: bool,
+}
+
+impl State {
+    fn apply(&mut self, entry: Entry, each: &mut dyn FnMut(Key, Run)) {
+        self.is_closed = matches!(entry, Entry::Closed);
+        match entry {
+            Entry::Start { .. } | Entry::Closed => {}
+            Entry::Pair(number, pair) => {
+                let is_same = |old: &Pair| old.source == pair.source && old.target == pair.target;
+                if let Some(old) = self.pairs.iter().find(|(_, old)| is_same(old)).map(|(n, _)| *n) {
+                    self.pairs.remove(&old);
+                    self.positions.retain(|(number, _), _| *number != old);
+                }
+                self.pairs.insert(number, pair);
+            }
+            Entry::Producer(id, epoch) => {
+                self.producer = Some((id, epoch));
+                self.positions.values_mut().for_each(|position| position.sequence = 0);
+            }
+            Entry::At(key, position) => drop(self.positions.insert(key, position)),
+            Entry::Run(key, run) => each(key, run),
+            Entry::Sent(key, sent) => self.positions.entry(key).or_default().unconfirmed.push(sent),
+            Entry::Passed(key, next) => self.positions.entry(key).or_default().next = next,
+            Entry::Arrived(key, records, mut target) => {
+                let position = self.positions.entry(key).or_default();
+                let unconfirmed = std::mem::take(&mut position.unconfirmed);
+                let Some(sent) = unconfirmed.into_iter().rfind(|sent| count(&sent.runs) == records) else {
+                    return;
+                };
+                for source in sent.runs {
+                    let length = source.end - source.start;
+                    each(key, Run { source, target });
+                    target += length;
+                }
+                (position.next, position.target_next) = (sent.next, target);
+                position.sequence = increment_sequence(position.sequence, records as i32);
+            }
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Ledger {
+    pub state: State,
+    path: PathBuf,
+    copy: String,
+    /// `None` until [`Ledger::rewrite`]. Entries then only change the state.
+    file: Option<BufWriter<File>>,
+    /// Those entries.
+    unwritten: Vec<Entry>,
+    rewrite_at: u64,
+    _lock: Option<File>,
+}
+
+fn write_line(file: &mut BufWriter<File>, entry: &Entry) -> std::io::Result<()> {
+    serde_json::to_writer(&mut *file, entry)?;
+    file.write_all(b"\n")
+}
+
+impl Ledger {
+    /// Opens the ledger of what `copy` describes. Only with `will_write`, it changes the directory.
+    pub fn open(dir: &Path, copy: String, will_write: bool) -> Result<Self> {
+        let path = dir.join(format!("{:08x}.jsonl", crc32c::crc32c(copy.as_bytes())));
+        let lock = will_write
+            .then(|| crate::lock(&path.with_extension("lock")))
+            .transpose()?;
+        let state = State::default();
+        Ok(Self {
+            state,
+            path,
+            copy,
+            file: None,
+            unwritten: Vec::new(),
+            rewrite_at: 0,
+            _lock: lock,
+        })
+    }
+
+    pub fn load(&mut self) -> Result {
+        self.state = self.replay(&mut |_, _| {})?;
+        Ok(())
+    }
+
+    /// Calls `each` with the runs, which are in order for each key.
+    pub fn replay(&mut self, each: &mut dyn FnMut(Key, Run)) -> Result<State> {
+        self.flush()?;
+        let (path, mut state) = (&self.path, State::default());
+        let mut file = match File::open(path) {
+            Err(e) if e.kind() == ErrorKind::NotFound => None,
+            file => Some(BufReader::new(file.map_err(about(path))?)),
+        };
+        let mut line = Vec::new();
+        // A line without an end was being written when the copy was killed.
+        while let Some(file) = &mut file
+            && file.read_until(b'\n', &mut line).map_err(about(path))? > 0
+            && line.ends_with(b"\n")
+        {
+            let unusable = |why: &str| error(format!("{} {why}; delete it to copy everything again", path.display()));
+            match serde_json::from_slice(&line).map_err(|_| unusable("is damaged"))? {
+                Entry::Start { version, .. } if version != VERSION => return Err(unusable("needs a newer kt")),
+                Entry::Start { copy, .. } if copy != self.copy => return Err(unusable("is that of another copy")),
+                entry => state.apply(entry, each),
+            }
+            line.clear();
+        }
+        self.unwritten.iter().for_each(|entry| state.apply(entry.clone(), each));
+        Ok(state)
+    }
+
+    pub fn note(&mut self, entry: Entry) -> Result {
+        match &mut self.file {
+            Some(file) => write_line(file, &entry).map_err(about(&self.path))?,
+            None => self.unwritten.push(entry.clone()),
+        }
+        self.state.apply(entry, &mut |_, _| {});
+        Ok(())
+    }
+
+    /// From now on, a kill loses none of the entries.
+    pub fn flush(&mut self) -> Result {
+        self.file
+            .iter_mut()
+            .try_for_each(BufWriter::flush)
+            .map_err(about(&self.path))
+    }
+
+    /// From now on, neither does a loss of power.
+    pub fn sync(&mut self) -> Result {
+        self.flush()?;
+        let Some(file) = self.file.as_ref().map(BufWriter::get_ref) else {
+            return Ok(());
+        };
+        let size = file
+            .sync_data()
+            .and_then(|()| file.metadata())
+            .map_err(about(&self.path))?
+            .len();
+        if size >= self.rewrite_at {
+            self.rewrite()
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Writes the file anew, with adjacent runs joined.
+    pub fn rewrite(&mut self) -> Result {
+        let draft = self.path.with_extension("new");
+        let mut file = BufWriter::new(File::create(&draft).map_err(about(&draft))?);
+        let mut written = write_line(
+            &mut file,
+            &Entry::Start {
+                version: VERSION,
+                copy: self.copy.clone(),
+            },
+        );
+        let mut put = |entry: Entry| {
+            if written.is_ok() {
+                written = write_line(&mut file, &entry);
+            }
+        };
+        let (pairs, mut open) = (self.state.pairs.clone(), BTreeMap::<Key, Run>::new());
+        let state = self.replay(&mut |key, run| match open.get_mut(&key) {
+            _ if !pairs.contains_key(&key.0) => {}
+            Some(last)
+                if last.source.end == run.source.start
+                    && last.target - last.source.start == run.target - run.source.start =>
+            {
+                last.source.end = run.source.end;
+            }
+            _ => open
+                .insert(key, run)
+                .into_iter()
+                .for_each(|last| put(Entry::Run(key, last))),
+        })?;
+        open.into_iter().for_each(|(key, run)| put(Entry::Run(key, run)));
+        state
+            .pairs
+            .into_iter()
+            .for_each(|(number, pair)| put(Entry::Pair(number, pair)));
+        state
+            .producer
+            .into_iter()
+            .for_each(|(id, epoch)| put(Entry::Producer(id, epoch)));
+        state
+            .positions
+            .into_iter()
+            .for_each(|(key, position)| put(Entry::At(key, position)));
+        if state.is_closed {
+            put(Entry::Closed);
+        }
+        let replace = || {
+            written.and_then(|()| file.flush())?;
+            file.get_ref().sync_data()?;
+            fs::rename(&draft, &self.path)?;
+            file.get_ref().metadata()
+        };
+        self.rewrite_at = replace().map_err(about(&draft))?.len() * 2 + GROWTH_BYTES;
+        (self.file, self.unwritten) = (Some(file), Vec::new());
+        Ok(())
+    }
+}

@@ -1,0 +1,403 @@
+//! Checks a target cluster, and creates what it lacks.
+
+use std::collections::{BTreeMap, HashMap};
+use std::ops::Range;
+use std::path::Path;
+use std::time::Duration;
+
+use kt_client::admin::{
+    AclBinding, AclOperation, AclResourceType, Admin, ConfigEntry, ConfigResource, IsolationLevel, OffsetSpec,
+    PatternType, ResourcePattern, ResourceType, TopicDescription,
+};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+use kt_ops::plan::acls::AddAcls;
+use kt_ops::plan::configs::AlterConfigs;
+use kt_ops::plan::topics::Definition;
+use kt_ops::plan::{Edit, Gate, Outcome, Plans};
+
+use super::ledger::{Entry, Key, Ledger, Pair, Position};
+use super::survey::{self, setting};
+use super::{Writer, recover};
+use crate::inventory::{Inventory, Topic};
+use crate::job::Options;
+use crate::sink::{Earlier, Lane};
+use crate::source::Cluster;
+use crate::{Result, error};
+
+const MAX_BYTES: &str = "max.message.bytes";
+const TIMESTAMP_TYPE: &str = "message.timestamp.type";
+const DEFAULT_MAX_BYTES: usize = 1_048_588;
+
+/// Whether a config is about the brokers of the source, or would change or refuse the records' timestamps.
+fn stays_behind(key: &str) -> bool {
+    let starts = [
+        "message.timestamp.",
+        "message.format.",
+        "message.downconversion.",
+        "remote.",
+        "local.retention.",
+        "confluent.",
+    ];
+    ["min.insync.replicas", "unclean.leader.election.enable"].contains(&key)
+        || key.ends_with(".throttled.replicas")
+        || starts.iter().any(|start| key.starts_with(start))
+}
+
+/// A cluster that has been checked, but not changed.
+#[derive(Debug)]
+pub(crate) struct Prepared {
+    cluster: Cluster,
+    names: Vec<String>,
+    plans: Plans,
+    follows: bool,
+    ledger: Ledger,
+    /// For each topic, the pair of the ledger that goes on.
+    pairs: Vec<Option<u32>>,
+    /// For each topic, its `max.message.bytes`.
+    pub limits: Vec<usize>,
+    /// For each topic, its `retention.ms`, if that deletes records.
+    pub retentions: Vec<Option<i64>>,
+}
+
+fn check(topic: &Topic, target: &TopicDescription, tell: &dyn Fn(&str)) -> Result {
+    let (name, has, needs) = (&target.name, target.partitions.len(), topic.partitions.len());
+    if has < needs {
+        return Err(error(format!(
+            "topic {name} has {has} of {needs} partitions in the target; add them there: kt topics alter {name} --partitions {needs}"
+        )));
+    }
+    if has > needs {
+        tell(&format!(
+            "topic {name} has {has} partitions in the target, not {needs}, so producers there put keys elsewhere"
+        ));
+    }
+    let may_write = [AclOperation::Write, AclOperation::All]
+        .iter()
+        .any(|op| target.authorized_operations & (1 << *op as i8) != 0);
+    if !may_write && target.authorized_operations != i32::MIN {
+        return Err(error(format!(
+            "you may not write to topic {name} in the target; it takes an ACL for the operation Write"
+        )));
+    }
+    Ok(())
+}
+
+fn refusal(outcomes: &[Outcome]) -> Result {
+    let refused = outcomes
+        .iter()
+        .find_map(|outcome| Some((&outcome.edit.thing, outcome.error.as_ref()?)));
+    refused.map_or(Ok(()), |(thing, e)| {
+        Err(error(format!("the target refuses {thing}: {}", e.text())))
+    })
+}
+
+/// The configs that a new topic would have. Without the right to ask, Kafka's defaults are assumed.
+async fn defaults(admin: &Admin) -> Result<Vec<ConfigEntry>> {
+    let broker = Vec::from_iter(admin.cluster().await?.nodes.keys().next().map(i32::to_string));
+    let hasty = admin.with_timeout(Duration::from_secs(2));
+    let mut configs = survey::configs(&hasty, ResourceType::Broker, &broker)
+        .await
+        .pop()
+        .and_then(Result::ok)
+        .unwrap_or_default();
+    let hours = setting(&configs, "log.retention.hours").and_then(|hours| hours.parse::<i64>().ok());
+    for entry in &mut configs {
+        entry.name = entry
+            .name
+            .replace("message.max.bytes", MAX_BYTES)
+            .trim_start_matches("log.")
+            .to_owned();
+        if entry.name == "retention.ms" && entry.value.is_none() {
+            entry.value = hours.map(|hours| hours.saturating_mul(3_600_000).to_string());
+        }
+    }
+    Ok(configs)
+}
+
+impl Prepared {
+    pub async fn new(
+        cluster: Cluster,
+        inventory: &Inventory,
+        options: &Options,
+        state: &Path,
+        tell: &dyn Fn(&str),
+    ) -> Result<Self> {
+        let id = cluster.admin.cluster().await?.cluster_id.clone().unwrap_or_default();
+        let copy = format!("{} to {id} {}", inventory.origin, options.settings);
+        let mut ledger = Ledger::open(state, copy, !options.is_dry_run)?;
+        ledger.load()?;
+        let mut prepared = Self {
+            cluster,
+            names: options.names.clone(),
+            plans: Plans::default(),
+            follows: options.follows,
+            ledger,
+            pairs: Vec::new(),
+            limits: Vec::new(),
+            retentions: Vec::new(),
+        };
+        let mut found = Vec::new();
+        for (topic, (_, target)) in inventory
+            .topics
+            .iter()
+            .zip(prepared.cluster.admin.describe_topics(&prepared.names, true).await)
+        {
+            found.push(match target {
+                Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => None,
+                target => Some(target.and_then(|target| check(topic, &target, tell).map(|()| target))?),
+            });
+        }
+        prepared.plan(&inventory.topics, &found).await?;
+        prepared
+            .resume(&inventory.topics, &found, options.restarts, tell)
+            .await?;
+        Ok(prepared)
+    }
+
+    async fn plan(&mut self, topics: &[Topic], found: &[Option<TopicDescription>]) -> Result {
+        let admin = &self.cluster.admin;
+        let defaults = if found.iter().any(Option::is_none) {
+            defaults(admin).await?
+        } else {
+            Vec::new()
+        };
+        let existing = Vec::from_iter(found.iter().flatten().map(|topic| topic.name.clone()));
+        let mut configs = survey::configs(admin, ResourceType::Topic, &existing).await.into_iter();
+        let (mut created, mut altered, mut acls) = (Vec::new(), Vec::new(), Vec::new());
+        for ((topic, name), found) in topics.iter().zip(&self.names).zip(found) {
+            let own = found
+                .as_ref()
+                .map(|_| configs.next().and_then(Result::ok).unwrap_or_default());
+            let now = own.as_ref().unwrap_or(&defaults);
+            let wanted = topic.configs.iter().flatten().filter(|(key, _)| !stays_behind(key));
+            let mut wanted: BTreeMap<String, String> =
+                wanted.map(|(key, value)| (key.clone(), value.clone())).collect();
+            let stamps = setting(now, TIMESTAMP_TYPE) == Some("LogAppendTime");
+            let limit = setting(now, MAX_BYTES)
+                .and_then(|bytes| bytes.parse().ok())
+                .unwrap_or(DEFAULT_MAX_BYTES);
+            if own.is_none() {
+                wanted.extend(stamps.then(|| (TIMESTAMP_TYPE.to_owned(), "CreateTime".to_owned())));
+                wanted.extend(
+                    topic
+                        .max_message_bytes
+                        .filter(|bytes| *bytes > limit)
+                        .map(|bytes| (MAX_BYTES.to_owned(), bytes.to_string())),
+                );
+                let partitions = i32::try_from(topic.partitions.len()).ok();
+                created.push(
+                    Definition {
+                        partitions,
+                        configs: wanted.clone(),
+                        ..Definition::default()
+                    }
+                    .new_topic(name),
+                );
+            } else if stamps {
+                return Err(error(format!(
+                    "topic {name} of the target would replace the timestamps; set {TIMESTAMP_TYPE}=CreateTime for the time of the copy"
+                )));
+            } else {
+                let differing = Vec::from_iter(wanted.iter().filter(|(key, value)| setting(now, key) != Some(value)));
+                let change = AlterConfigs::new(ConfigResource::new(ResourceType::Topic, name));
+                altered.extend((!differing.is_empty()).then(|| {
+                    differing
+                        .iter()
+                        .fold(change, |change, (key, value)| change.set(key, *value))
+                }));
+            }
+            let then = |key: &str| wanted.get(key).map(String::as_str).or(setting(now, key));
+            self.limits
+                .push(then(MAX_BYTES).and_then(|bytes| bytes.parse().ok()).unwrap_or(limit));
+            let deletes = then("cleanup.policy").is_some_and(|policy| policy.contains("delete"));
+            self.retentions.push(
+                then("retention.ms")
+                    .and_then(|ms| ms.parse().ok())
+                    .filter(|ms| deletes && *ms >= 0),
+            );
+            let pattern = ResourcePattern {
+                resource_type: AclResourceType::Topic,
+                name: name.clone(),
+                pattern_type: PatternType::Literal,
+            };
+            acls.extend(topic.acls.iter().flatten().map(|entry| AclBinding {
+                pattern: pattern.clone(),
+                entry: entry.clone(),
+            }));
+        }
+        if !acls.is_empty() {
+            let there = survey::acls(admin).await?;
+            acls.retain(|acl| !there.contains(acl));
+        }
+        self.plans.push(created);
+        self.plans.push(altered);
+        self.plans.push(AddAcls::all(acls));
+        self.plans.read(admin).await;
+        refusal(&self.plans.rehearse(admin).await)
+    }
+
+    async fn ends(&self, topics: impl Iterator<Item = &TopicDescription>) -> Result<HashMap<TopicPartition, i64>> {
+        let partitions = topics.flat_map(|t| {
+            t.partitions
+                .iter()
+                .map(|p| TopicPartition::new(t.name.as_str(), p.partition))
+        });
+        survey::offsets(
+            &self.cluster.admin,
+            partitions,
+            OffsetSpec::Latest,
+            IsolationLevel::ReadUncommitted,
+        )
+        .await
+    }
+
+    /// Finds out how far earlier runs have come. What they wrote to a topic that is gone does not count.
+    async fn resume(
+        &mut self,
+        topics: &[Topic],
+        found: &[Option<TopicDescription>],
+        restarts: bool,
+        tell: &dyn Fn(&str),
+    ) -> Result {
+        let (ends, state) = (self.ends(found.iter().flatten()).await?, &self.ledger.state);
+        let known: HashMap<_, _> = state
+            .pairs
+            .iter()
+            .map(|(n, pair)| ((&pair.source, &pair.target), (*n, pair.target_id)))
+            .collect();
+        let mut resumed = HashMap::new();
+        for (topic, found) in topics.iter().zip(found) {
+            self.pairs.push(None);
+            let Some(found) = found else { continue };
+            let ends = Vec::from_iter(found.partitions.iter().map(|p| {
+                let partition = TopicPartition::new(found.name.as_str(), p.partition);
+                (ends[&partition], partition)
+            }));
+            let earlier = known
+                .get(&(&topic.name, &found.name))
+                .filter(|(_, id)| *id == found.topic_id && !restarts);
+            let is_empty = ends.iter().all(|(end, _)| *end == 0);
+            let Some((number, _)) = earlier else {
+                if !is_empty {
+                    tell(&format!(
+                        "topic {} of the target has had records before; the copies come after them",
+                        found.name
+                    ));
+                }
+                continue;
+            };
+            let key = |partition: &TopicPartition| (*number, partition.partition);
+            match ends
+                .iter()
+                .find(|(end, tp)| state.positions.get(&key(tp)).is_some_and(|at| at.target_next > *end))
+            {
+                // Before Kafka 2.8, nothing else tells that a topic was created again.
+                Some(_) if is_empty => continue,
+                Some((_, partition)) => {
+                    return Err(error(format!(
+                        "partition {partition} of the target has lost records of an earlier run; --restart copies everything again"
+                    )));
+                }
+                None => resumed.extend(ends.iter().map(|(end, tp)| (tp.clone(), (key(tp), *end)))),
+            }
+            self.pairs.pop();
+            self.pairs.push(Some(*number));
+        }
+        recover::recover(&self.cluster, &mut self.ledger, &resumed).await
+    }
+
+    pub fn edits(&self) -> Vec<Edit> {
+        self.plans.edits()
+    }
+
+    pub fn earlier(&self, (topic, n): Lane) -> Option<Earlier> {
+        let number = self.pairs[topic]?;
+        let at = self.ledger.state.positions.get(&(number, n))?;
+        Some(Earlier {
+            topic_id: self.ledger.state.pairs[&number].source_id,
+            next: at.next,
+            goal: at.goal,
+        })
+    }
+
+    /// Waits until the brokers know topics that were just created.
+    async fn describe(&self) -> Result<Vec<TopicDescription>> {
+        let admin = &self.cluster.admin;
+        let deadline = tokio::time::Instant::now() + admin.timeout();
+        loop {
+            let described = admin.describe_topics(&self.names, true).await;
+            match described.into_iter().map(|(_, topic)| topic).collect::<Result<_>>() {
+                Err(e) if e.is_retriable() && tokio::time::Instant::now() < deadline => {
+                    tokio::time::sleep(super::write::BACKOFF).await
+                }
+                described => return described,
+            }
+        }
+    }
+
+    pub async fn start(mut self, topics: &[Topic], lanes: &[(Lane, Range<i64>)]) -> Result<Writer> {
+        self.ledger.rewrite()?;
+        refusal(&self.plans.apply(&self.cluster.admin).await)?;
+        let described = self.describe().await?;
+        topics
+            .iter()
+            .zip(&described)
+            .try_for_each(|(topic, target)| check(topic, target, &|_| {}))?;
+        self.cluster.admin = self
+            .cluster
+            .admin
+            .clone()
+            .with_unknown_topic_limit(self.cluster.admin.timeout());
+        let (ends, mut numbers) = (self.ends(described.iter()).await?, Vec::new());
+        for ((topic, target), resumed) in topics.iter().zip(&described).zip(&self.pairs) {
+            let number =
+                resumed.unwrap_or_else(|| self.ledger.state.pairs.keys().next_back().map_or(0, |last| last + 1));
+            if resumed.is_none() {
+                let pair = Pair {
+                    source: topic.name.clone(),
+                    source_id: topic.id,
+                    target: target.name.clone(),
+                    target_id: target.topic_id,
+                };
+                self.ledger.note(Entry::Pair(number, pair))?;
+            }
+            numbers.push(number);
+        }
+        let mut places: Vec<(Lane, Key, TopicPartition)> = Vec::new();
+        for (lane, span) in lanes {
+            let (key, partition) = (
+                (numbers[lane.0], lane.1),
+                TopicPartition::new(self.names[lane.0].as_str(), lane.1),
+            );
+            let fresh = || Position {
+                target_next: ends[&partition],
+                ..Position::default()
+            };
+            let at = self.ledger.state.positions.get(&key).cloned().unwrap_or_else(fresh);
+            self.ledger.note(Entry::At(
+                key,
+                Position {
+                    next: span.start,
+                    goal: span.end,
+                    ..at
+                },
+            ))?;
+            places.push((*lane, key, partition));
+        }
+        // A batch of a killed run may still be on its way. The broker only knows it again under the same id.
+        let state = &self.ledger.state;
+        if state.producer.is_none() || state.positions.values().all(|at| at.unconfirmed.is_empty()) {
+            let (id, epoch) = self.cluster.admin.new_producer().await?;
+            self.ledger.note(Entry::Producer(id, epoch))?;
+        }
+        self.ledger.sync()?;
+        // The offsets of groups would fill the journal.
+        let admin = if self.follows {
+            Gate::bypass(&self.cluster.admin)
+        } else {
+            self.cluster.admin
+        };
+        Ok(Writer::new(admin, self.ledger, places, &described))
+    }
+}

@@ -1,0 +1,62 @@
+//! Finds out which batches of a copy that was cut short have arrived.
+
+use std::collections::HashMap;
+
+use kt_formats::TopicPartition;
+use kt_formats::record::Batch;
+use kt_ops::records::{Cause, Gap, Span};
+
+use super::ledger::{Entry, Key, Ledger};
+use crate::shape::count;
+use crate::source::{Cluster, Step};
+use crate::{Result, error};
+
+/// Looks for the ledger's producer in what the target has gained. `ends` are those of the target.
+pub(super) async fn recover(
+    target: &Cluster,
+    ledger: &mut Ledger,
+    ends: &HashMap<TopicPartition, (Key, i64)>,
+) -> Result {
+    let Some((producer_id, _)) = ledger.state.producer.filter(|_| !ledger.state.is_closed) else {
+        return Ok(());
+    };
+    let span = |(partition, (key, end)): (&TopicPartition, &(Key, i64))| {
+        let start = ledger.state.positions.get(key)?.target_next;
+        (start < *end).then(|| Span {
+            partition: partition.clone(),
+            start,
+            end: Some(*end),
+        })
+    };
+    let mut spans = Vec::from_iter(ends.iter().filter_map(span));
+    spans.sort_by(|a, b| a.partition.cmp(&b.partition));
+    let mut stream = target.read(spans, "read_uncommitted").await?;
+    loop {
+        let load = match stream.next().await? {
+            Step::Load(load) => load,
+            // A batch that is gone cannot be there twice.
+            Step::Missing(Gap::Offsets {
+                cause: Cause::Deleted, ..
+            }) => continue,
+            Step::Missing(gap) => return Err(error(format!("cannot tell what the last run has copied: {gap}"))),
+            Step::End => return Ok(()),
+        };
+        let (key, _) = ends[&load.partition];
+        let headers = load
+            .batches
+            .iter()
+            .filter_map(|bytes| Some(Batch::parse(bytes).ok()??.header));
+        for header in headers.filter(|header| header.producer_id == producer_id) {
+            let (position, records) = (&ledger.state.positions[&key], i64::from(header.last_offset_delta) + 1);
+            let is_known = position.unconfirmed.iter().any(|sent| count(&sent.runs) == records);
+            if !is_known || header.base_sequence != position.sequence {
+                let (partition, offset) = (&load.partition, header.base_offset);
+                return Err(error(format!(
+                    "from offset {offset} on, partition {partition} of the target has records of this copy whose note was lost; \
+                     delete the topic there, or copy everything again with --restart"
+                )));
+            }
+            ledger.note(Entry::Arrived(key, records, header.base_offset))?;
+        }
+    }
+}

@@ -1,0 +1,289 @@
+//! Turns the batches of a source into those that a target takes. A batch is only rebuilt if it must change, or if it is
+//! not compressed, so that small ones can be joined.
+
+use std::collections::HashMap;
+use std::ops::Range;
+
+use bytes::Bytes;
+use kt_formats::record::{Batch, BatchOptions, Compression, Record, RecordBatchBuilder, RecordError, TimestampType};
+use kt_ops::records::{self, Selection, SelectionError, Times};
+
+use crate::mask::Mask;
+use crate::source::Load;
+use crate::{Result, error};
+
+/// What a record may take besides its key, value and headers, when it is rebuilt.
+const SLACK: usize = 32;
+/// The size from which an uncompressed batch is not worth joining.
+const LARGE_BYTES: usize = 128 << 10;
+
+/// The ids in the target's registry by those in the source's. `None` for keys or values without a subject.
+#[derive(Clone, Debug, Default)]
+pub struct SchemaIds {
+    pub key: Option<HashMap<u32, u32>>,
+    pub value: Option<HashMap<u32, u32>>,
+}
+
+/// What to do to the records of a topic.
+#[derive(Debug)]
+pub(crate) struct Shaper<'a> {
+    pub selection: &'a Selection,
+    pub times: Times,
+    pub masks: &'a [Mask],
+    pub ids: SchemaIds,
+    /// The size of the largest batch that the target takes.
+    pub limit: usize,
+    /// The size up to which records are joined.
+    pub goal: usize,
+    /// A backup keeps the offsets of the source. A broker wants them without holes.
+    pub keeps_offsets: bool,
+}
+
+/// A batch for the target, or only the news that the source has nothing up to `next`.
+#[derive(Debug, Default)]
+pub(crate) struct Piece {
+    pub batch: Option<Bytes>,
+    /// The offsets that its records have in the source.
+    pub runs: Vec<Range<i64>>,
+    /// Where the source goes on after it.
+    pub next: i64,
+}
+
+impl Piece {
+    pub fn size(&self) -> usize {
+        self.batch.as_ref().map_or(0, Bytes::len)
+    }
+}
+
+pub(crate) fn count(runs: &[Range<i64>]) -> i64 {
+    runs.iter().map(|run| run.end - run.start).sum()
+}
+
+enum Fate {
+    Dropped,
+    Kept,
+    /// The new key and the new value, where they differ.
+    Changed([Option<Vec<u8>>; 2]),
+}
+
+struct Open {
+    builder: RecordBatchBuilder,
+    codec: Compression,
+    runs: Vec<Range<i64>>,
+}
+
+/// The pieces of one load.
+struct Work<'a> {
+    shaper: &'a Shaper<'a>,
+    load: &'a Load,
+    /// Whether each mask has found its field.
+    hits: &'a mut [bool],
+    open: Option<Open>,
+    pieces: Vec<Piece>,
+}
+
+impl Shaper<'_> {
+    /// Fails if a record cannot be read, filtered, masked or translated, or is too large.
+    pub fn shape(&self, load: &Load, hits: &mut [bool]) -> Result<Vec<Piece>> {
+        let mut work = Work {
+            shaper: self,
+            load,
+            hits,
+            open: None,
+            pieces: Vec::new(),
+        };
+        load.batches.iter().try_for_each(|bytes| work.take(bytes))?;
+        work.close()?;
+        match work.pieces.last_mut() {
+            Some(last) => last.next = load.offsets.end,
+            None => work.pieces.push(Piece {
+                next: load.offsets.end,
+                ..Piece::default()
+            }),
+        }
+        Ok(work.pieces)
+    }
+
+    fn looks_at_records(&self) -> bool {
+        let translates = self.ids.key.is_some() || self.ids.value.is_some();
+        translates || !self.masks.is_empty() || !self.selection.filters.is_empty() || self.times != Times::ALL
+    }
+}
+
+impl Work<'_> {
+    fn at(&self, offset: i64, why: impl std::fmt::Display) -> kt_client::ApiError {
+        error(format!("offset {offset} of partition {}: {why}", self.load.partition))
+    }
+
+    fn take(&mut self, bytes: &Bytes) -> Result {
+        let start = self.load.offsets.start;
+        let batch = Batch::parse(bytes).map_err(|e| self.at(start, e))?;
+        let batch = batch.ok_or_else(|| self.at(start, "a batch is cut off"))?;
+        let header = &batch.header;
+        let codec = header.compression().map_err(|e| self.at(header.base_offset, e))?;
+        let is_whole = header.base_offset >= start && header.next_offset() <= self.load.offsets.end;
+        let is_plain = header.record_count == header.last_offset_delta + 1
+            && header.timestamp_type() == TimestampType::CreateTime
+            && header.delete_horizon_ms().is_none();
+        let is_worth_it = codec != Compression::None || bytes.len() >= LARGE_BYTES;
+        if is_whole && is_plain && is_worth_it && bytes.len() <= self.shaper.limit && self.stays(&batch)? {
+            self.close()?;
+            self.pieces.push(Piece {
+                batch: Some(bytes.clone()),
+                runs: Vec::from_iter(std::iter::once(header.base_offset..header.next_offset())),
+                next: header.next_offset(),
+            });
+            return Ok(());
+        }
+        self.each(&batch, |work, record| {
+            let (key, value) = (record.key, record.value);
+            match work.fate(record)? {
+                Fate::Dropped => {}
+                Fate::Kept => work.append(record, codec)?,
+                Fate::Changed([new_key, new_value]) => {
+                    let (key, value) = (new_key.as_deref().or(key), new_value.as_deref().or(value));
+                    work.append(&Record { key, value, ..*record }, codec)?;
+                }
+            }
+            Ok(true)
+        })
+        .map(drop)
+    }
+
+    /// Whether `test` holds for all records. Stops at the first for which it does not.
+    fn each(&mut self, batch: &Batch<'_>, test: impl Fn(&mut Self, &Record<'_>) -> Result<bool>) -> Result<bool> {
+        let damaged = |work: &Self, e: RecordError| work.at(batch.header.base_offset, e);
+        let mut records = batch.records().map_err(|e| damaged(self, e))?;
+        while let Some(record) = records.next() {
+            let record = record.map_err(|e| damaged(self, e))?;
+            if !test(self, &record)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    fn stays(&mut self, batch: &Batch<'_>) -> Result<bool> {
+        let is_kept = |work: &mut Self, record: &Record<'_>| Ok(matches!(work.fate(record)?, Fate::Kept));
+        Ok(!self.shaper.looks_at_records() || self.each(batch, is_kept)?)
+    }
+
+    fn fate(&mut self, record: &Record<'_>) -> Result<Fate> {
+        let shaper = self.shaper;
+        if !self.load.offsets.contains(&record.offset)
+            || !shaper.times.contains(record.timestamp)
+            || !self.passes(record)?
+        {
+            return Ok(Fate::Dropped);
+        }
+        let mut changed = [None, None];
+        let sides = [
+            ("key", record.key, &shaper.ids.key),
+            ("value", record.value, &shaper.ids.value),
+        ];
+        for ((side, bytes, ids), changed) in sides.into_iter().zip(&mut changed) {
+            let Some(bytes) = bytes else { continue };
+            if let (Some(ids), [0, a, b, c, d, rest @ ..]) = (ids, bytes) {
+                let id = u32::from_be_bytes([*a, *b, *c, *d]);
+                let unknown = || {
+                    format!(
+                        "its {side} has schema id {id}, which the topic's subject lacks; --keep-schema-ids copies it as it is"
+                    )
+                };
+                let new = *ids.get(&id).ok_or_else(|| self.at(record.offset, unknown()))?;
+                *changed = (new != id).then(|| [&[0][..], &new.to_be_bytes(), rest].concat());
+            }
+            for (n, mask) in shaper
+                .masks
+                .iter()
+                .enumerate()
+                .filter(|(_, mask)| mask.is_key == (side == "key"))
+            {
+                let no_json = |e| {
+                    self.at(
+                        record.offset,
+                        format!("{mask} cannot be masked, because the {side} is not JSON: {e}"),
+                    )
+                };
+                if let Some(masked) = mask.apply(changed.as_deref().unwrap_or(bytes)).map_err(no_json)? {
+                    (*changed, self.hits[n]) = (Some(masked), true);
+                }
+            }
+        }
+        Ok(if changed == [None, None] {
+            Fate::Kept
+        } else {
+            Fate::Changed(changed)
+        })
+    }
+
+    fn passes(&self, record: &Record<'_>) -> Result<bool> {
+        let selection = self.shaper.selection;
+        let mut passes = selection.filters.is_empty();
+        if !passes {
+            let test = |record: records::Record<'_>| selection.apply(&record.received, &mut |_| passes = true);
+            records::Record::of(&self.load.partition, record, test).map_err(
+                |(SelectionError::Undecodable(why) | SelectionError::Undecided(why))| self.at(record.offset, why),
+            )?;
+        }
+        Ok(passes)
+    }
+
+    fn append(&mut self, record: &Record<'_>, codec: Compression) -> Result {
+        let size = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
+        // No codec adds an eighth to what it cannot compress.
+        let room = self.shaper.goal.min(self.shaper.limit / 8 * 7);
+        let fits = |open: &Open| {
+            let is_near = open
+                .runs
+                .first()
+                .is_some_and(|run| record.offset - run.start < i64::from(i32::MAX));
+            is_near
+                && open.codec == codec
+                && open.builder.estimated_size() + size.max(record.size_in_bytes) + SLACK <= room
+        };
+        if !self.open.as_ref().is_some_and(fits) {
+            self.close()?;
+        }
+        let open = self.open.get_or_insert_with(|| Open {
+            builder: RecordBatchBuilder::new(BatchOptions {
+                base_offset: record.offset,
+                compression: codec,
+                ..BatchOptions::default()
+            }),
+            codec,
+            runs: Vec::new(),
+        });
+        match open.runs.last_mut() {
+            Some(run) if run.end == record.offset => run.end += 1,
+            Some(run) if run.end > record.offset => return Err(self.at(record.offset, "the offsets do not rise")),
+            _ => open.runs.push(record.offset..record.offset + 1),
+        }
+        match self.shaper.keeps_offsets {
+            true => open.builder.append_record_with_offset(record),
+            false => open.builder.append_record(record),
+        }
+        Ok(())
+    }
+
+    fn close(&mut self) -> Result {
+        let Some(Open { builder, runs, .. }) = self.open.take() else {
+            return Ok(());
+        };
+        let (batch, limit) = (builder.build(), self.shaper.limit);
+        let next = runs.last().map_or(self.load.offsets.start, |run| run.end);
+        if batch.len() > limit {
+            let why = format!(
+                "it takes {} bytes, but the target allows {limit}; raise the topic's max.message.bytes there",
+                batch.len()
+            );
+            return Err(self.at(next - 1, why));
+        }
+        self.pieces.push(Piece {
+            batch: Some(batch),
+            runs,
+            next,
+        });
+        Ok(())
+    }
+}
