@@ -83,7 +83,8 @@ impl Pump<'_> {
         };
         // The next run finds out what has become of the rest.
         let _ = tokio::time::timeout(DRAIN_LIMIT, drained).await;
-        match self.checkpoint(is_done).await {
+        let closed = self.sink.close();
+        match closed.and(self.checkpoint(is_done).await) {
             Ok(left_out) => self.report.gaps.extend(left_out),
             Err(e) => drop(self.report.failure.get_or_insert(e)),
         }

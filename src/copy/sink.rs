@@ -68,6 +68,14 @@ impl Sink {
         }
     }
 
+    /// Nothing is pushed after this.
+    pub fn close(&mut self) -> Result {
+        match self {
+            Self::Cluster(writer) => writer.close(),
+            Self::Backup(_) => Ok(()),
+        }
+    }
+
     /// Stores how far the copy has come, and the groups of `topics`. Returns the groups that had to be left out.
     pub async fn checkpoint(&mut self, topics: &[Topic]) -> Result<Vec<String>> {
         match self {

@@ -40,6 +40,8 @@ pub(super) struct Position {
     pub goal: i64,
     /// The offset after the last record that was written.
     pub target_next: i64,
+    /// Its id and epoch.
+    pub producer: (i64, i16),
     pub sequence: i32,
     /// What was sent with that sequence number. At most one of them arrives.
     pub unconfirmed: Vec<Sent>,
@@ -68,8 +70,6 @@ pub(super) enum Entry {
     },
     /// Replaces an earlier pair of the same names.
     Pair(u32, Pair),
-    /// Its id and epoch. All sequence numbers start again.
-    Producer(i64, i16),
     At(Key, Position),
     Run(Key, Run),
     Sent(Key, Sent),
@@ -77,14 +77,13 @@ pub(super) enum Entry {
     Arrived(Key, i64, i64),
     /// The source has nothing to copy before this offset.
     Passed(Key, i64),
-    /// Everything before this is on disk, and no batch is unconfirmed.
+    /// The run has ended, and no batch is unconfirmed.
     Closed,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct State {
     pub pairs: BTreeMap<u32, Pair>,
-    pub producer: Option<(i64, i16)>,
     pub positions: BTreeMap<Key, Position>,
     pub is_closed: bool,
 }
@@ -101,10 +100,6 @@ impl State {
                     self.positions.retain(|(number, _), _| *number != old);
                 }
                 self.pairs.insert(number, pair);
-            }
-            Entry::Producer(id, epoch) => {
-                self.producer = Some((id, epoch));
-                self.positions.values_mut().for_each(|position| position.sequence = 0);
             }
             Entry::At(key, position) => drop(self.positions.insert(key, position)),
             Entry::Run(key, run) => each(key, run),
@@ -266,10 +261,6 @@ impl Ledger {
             .pairs
             .into_iter()
             .for_each(|(number, pair)| put(Entry::Pair(number, pair)));
-        state
-            .producer
-            .into_iter()
-            .for_each(|(id, epoch)| put(Entry::Producer(id, epoch)));
         state
             .positions
             .into_iter()

@@ -364,6 +364,7 @@ impl Prepared {
             }
             numbers.push(number);
         }
+        let producer = self.cluster.admin.new_producer().await?;
         let mut places: Vec<(Lane, Key, TopicPartition)> = Vec::new();
         for (lane, span) in lanes {
             let (key, partition) = (
@@ -374,7 +375,11 @@ impl Prepared {
                 target_next: ends[&partition],
                 ..Position::default()
             };
-            let at = self.ledger.state.positions.get(&key).cloned().unwrap_or_else(fresh);
+            let mut at = self.ledger.state.positions.get(&key).cloned().unwrap_or_else(fresh);
+            // A batch of a killed run may still be on its way. The broker only knows it again under the same id.
+            if at.unconfirmed.is_empty() {
+                (at.producer, at.sequence) = (producer, 0);
+            }
             self.ledger.note(Entry::At(
                 key,
                 Position {
@@ -384,12 +389,6 @@ impl Prepared {
                 },
             ))?;
             places.push((*lane, key, partition));
-        }
-        // A batch of a killed run may still be on its way. The broker only knows it again under the same id.
-        let state = &self.ledger.state;
-        if state.producer.is_none() || state.positions.values().all(|at| at.unconfirmed.is_empty()) {
-            let (id, epoch) = self.cluster.admin.new_producer().await?;
-            self.ledger.note(Entry::Producer(id, epoch))?;
         }
         self.ledger.sync()?;
         // The offsets of groups would fill the journal.

@@ -11,15 +11,15 @@ use crate::shape::count;
 use crate::source::{Cluster, Step};
 use crate::{Result, error};
 
-/// Looks for the ledger's producer in what the target has gained. `ends` are those of the target.
+/// Looks for the ledger's producers in what the target has gained. `ends` are those of the target.
 pub(super) async fn recover(
     target: &Cluster,
     ledger: &mut Ledger,
     ends: &HashMap<TopicPartition, (Key, i64)>,
 ) -> Result {
-    let Some((producer_id, _)) = ledger.state.producer.filter(|_| !ledger.state.is_closed) else {
+    if ledger.state.is_closed {
         return Ok(());
-    };
+    }
     let span = |(partition, (key, end)): (&TopicPartition, &(Key, i64))| {
         let start = ledger.state.positions.get(key)?.target_next;
         (start < *end).then(|| Span {
@@ -42,6 +42,7 @@ pub(super) async fn recover(
             Step::End => return Ok(()),
         };
         let (key, _) = ends[&load.partition];
+        let (producer_id, _) = ledger.state.positions[&key].producer;
         let headers = load
             .batches
             .iter()

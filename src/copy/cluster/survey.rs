@@ -78,6 +78,9 @@ fn applies(acl: &AclBinding, topic: &str) -> bool {
 }
 
 pub(crate) async fn inventory(admin: &Admin, names: &[String], with: With, tell: &dyn Fn(&str)) -> Result<Inventory> {
+    for name in names {
+        kt_formats::topic_name::validate(name).map_err(error)?;
+    }
     let mut topics = Vec::new();
     let described = admin.describe_topics(names, false).await;
     for ((name, topic), configs) in described

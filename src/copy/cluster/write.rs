@@ -150,7 +150,6 @@ impl Writer {
     fn send(&mut self) -> Result<Vec<Written>> {
         let (mut passed, mut lost) = (Vec::new(), Vec::new());
         let mut by_leader: HashMap<i32, Vec<Vec<(Lane, Delivery)>>> = HashMap::new();
-        let (id, epoch) = self.ledger.state.producer.unwrap_or_default();
         while let Some(lane) = self.ready.pop() {
             let Some(queue) = self.queues.get_mut(&lane).filter(|queue| !queue.is_under_way) else {
                 continue;
@@ -177,7 +176,8 @@ impl Writer {
                     },
                 ))?;
             }
-            let sequence = self.ledger.state.positions[&queue.key].sequence;
+            let at = &self.ledger.state.positions[&queue.key];
+            let ((id, epoch), sequence) = (at.producer, at.sequence);
             let numbered = queue
                 .numbered
                 .get_or_insert_with(|| batch::with_producer(bytes, 0, id, epoch, sequence).into());
@@ -285,11 +285,17 @@ impl Writer {
         }
     }
 
-    pub async fn checkpoint(&mut self, topics: &[Topic]) -> Result<Vec<String>> {
+    /// Tells the next run that it need not look for batches, if that is so.
+    pub fn close(&mut self) -> Result {
         let is_settled = self.ledger.state.positions.values().all(|at| at.unconfirmed.is_empty());
-        if is_settled && !self.ledger.state.is_closed {
-            self.ledger.note(Entry::Closed)?;
+        if is_settled {
+            self.ledger.note(Entry::Closed)
+        } else {
+            Ok(())
         }
+    }
+
+    pub async fn checkpoint(&mut self, topics: &[Topic]) -> Result<Vec<String>> {
         self.ledger.sync()?;
         let places = self
             .queues

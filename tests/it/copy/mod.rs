@@ -217,6 +217,26 @@ fn kills_lost_answers_and_dead_leaders_neither_lose_nor_double_a_record() {
 }
 
 #[test]
+fn a_copy_of_one_topic_leaves_the_open_batch_of_another_alone() {
+    let sides = Sides::new(&format!("{} --topic u", source()), KEEPING);
+    sides.from.fill(0..30, "");
+    sides.from.succeed("seq 5 | kt produce u");
+    sides.copy("--topic u");
+    sides.to.succeed("kt broker-ctl delay Produce 60s");
+    let mut copy = sides.from.start("kt copy --to there --topic t,u");
+    wait_until(LIMIT, "a batch arrives", || {
+        sides.to.run("kt consume t").out().contains("mail")
+    });
+    copy.signal(libc::SIGKILL);
+    copy.finish();
+    sides.to.succeed("kt broker-ctl heal");
+    sides.copy("--topic u --restart");
+    assert_eq!(sides.to.records("u").len(), 10);
+    sides.copy("--topic t");
+    sides.assert_equal("t");
+}
+
+#[test]
 fn ranges_filters_and_masks_choose_what_arrives() {
     let sides = Sides::new(&source(), KEEPING);
     sides.from.fill(0..300, "--compression-codec zstd");

@@ -134,3 +134,15 @@ fn fields_of_decoded_records_are_filtered() {
         );
     }
 }
+
+#[test]
+fn a_codec_among_the_properties_counts() {
+    let s = Setup::new();
+    s.ok("produce orders -X compression.type=zstd", &"x".repeat(100_000));
+    let done = s.run("log-dirs describe --topic-list orders --jq map(.size)|add", "");
+    assert!(
+        done.out().trim().parse::<u32>().is_ok_and(|size| size < 1000),
+        "{}",
+        done.out()
+    );
+}

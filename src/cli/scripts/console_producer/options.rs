@@ -145,6 +145,8 @@ pub fn producer_props(ui: &Ui, options: &Parsed) -> CliResult<(Properties, Targe
     ) {
         (true, None | Some("")) => "gzip",
         (true, Some(c)) => c,
+        // Kafka's script overrides the property without a word.
+        (false, _) if ui.invocation == Invocation::Kt => target.connect.props.get("compression.type").unwrap_or("none"),
         (false, _) => "none",
     };
     props.set("compression.type", codec);

@@ -1,2 +1,2 @@
 # shellcheck shell=bash
-# kt dev: --nodes 3 --acls --override broker.session.timeout.ms=9000
+# kt dev: --nodes 4 --acls --override broker.session.timeout.ms=9000
