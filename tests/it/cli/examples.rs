@@ -17,6 +17,8 @@ fn shell(line: &str, servers: &str, home: &Path) -> std::process::Output {
         .env("KT", kt())
         .env("KT_CONFIG", home.join("contexts.toml"))
         .env("KT_CLIENT_CONFIG", home.join("client.properties"))
+        .env("KT_JOURNAL", home.join("journal"))
+        .current_dir(home)
         .env("KT_BOOTSTRAP_SERVER", servers);
     command.output().expect("bash runs")
 }
