@@ -23,6 +23,11 @@ const NAMINGS: &[&str] = &[
     " does not answer: ",
     " is offline",
     "have no quorum",
+    // lag, whose rounds must not wait
+    "there is no leader for ",
+    " is not known: ",
+    "nothing is known of group",
+    "a broker did not list its own",
     // replica-verification
     " is not running",
     // Where Kafka's tools do not wait either: reset-offsets, broker-api-versions, describe-producers, log-dirs and
@@ -57,6 +62,7 @@ fn run_all(home: &Home, fault: impl FnOnce(), must_work: impl Fn(&Line) -> bool 
 fn can_do_without_a_broker(line: &Line) -> bool {
     let asks_all = [
         "status",
+        "lag",
         "configs describe --entity-type brokers",
         "log-dirs",
         "broker-api-versions",
