@@ -77,6 +77,15 @@ enum Prepared {
     Backup(backup::Prepared),
 }
 
+impl Prepared {
+    fn earlier(&self, lane: Lane) -> Option<Earlier> {
+        match self {
+            Self::Cluster(target) => target.earlier(lane),
+            Self::Backup(target) => target.earlier(lane),
+        }
+    }
+}
+
 /// A copy that is ready to run.
 #[derive(Debug)]
 pub struct Job {
@@ -215,11 +224,7 @@ impl Job {
                     )));
                 }
                 start = start.min(offsets.end);
-                let earlier = match &self.target {
-                    Prepared::Cluster(target) => target.earlier(lane),
-                    Prepared::Backup(target) => target.earlier(lane),
-                };
-                if let Some(earlier) = earlier {
+                if let Some(earlier) = self.target.earlier(lane) {
                     self.check_same(topic, &partition, &offsets, earlier)?;
                     // A range such as "the last 10 minutes" has moved on since.
                     let moves_on =
@@ -353,10 +358,7 @@ impl Job {
             }
         }
         // What an earlier run has checked holds for the few records that have come since.
-        let is_new = |(lane, _): &(Lane, Range<i64>)| match &self.target {
-            Prepared::Cluster(target) => target.earlier(*lane).is_none(),
-            Prepared::Backup(target) => target.earlier(*lane).is_none(),
-        };
+        let is_new = |(lane, _): &(Lane, Range<i64>)| self.target.earlier(*lane).is_none();
         match self.options.masks.iter().zip(hits).find(|(_, hit)| !hit) {
             Some((mask, _)) if has_records && self.lanes.iter().all(is_new) => {
                 Err(error(format!("--mask {mask}: no record has this field")))
