@@ -5,10 +5,30 @@ use std::io::{self, Write};
 use super::argparse::Command;
 use super::opts::{Arity, Opt, with_common};
 use crate::dispatch::tool::Grammar;
-use crate::{Invocation, Tool};
+use crate::{CliError, CliResult, Invocation, Tool, Ui};
 
 const WIDTH: usize = 80;
 const LEFT_MAX: usize = 39;
+
+/// Prints a tool's full help to stdout.
+pub(crate) fn print(ui: &mut Ui, tool: &Tool) -> CliResult {
+    let invocation = ui.invocation;
+    Ok(write(ui.out(), tool, invocation)?)
+}
+
+/// Answers `--help` for a tool that uses argparse4j, and returns how it ends: Kafka's script exits 1.
+pub(crate) fn answer(ui: &mut Ui, tool: &Tool) -> CliResult<CliError> {
+    print(ui, tool)?;
+    Ok(CliError::Exit(ui.worded(1, 0)))
+}
+
+/// Answers `--help` for a tool that has only a line of usage, which is an error to Kafka's script.
+pub(crate) fn answer_with_usage(ui: &mut Ui, usage: &str) -> CliResult {
+    match ui.invocation {
+        Invocation::Script => Err(CliError::usage(usage)),
+        Invocation::Kt => Ok(writeln!(ui.out(), "{usage}")?),
+    }
+}
 
 /// Writes a tool's full help.
 pub fn write(out: &mut dyn Write, tool: &Tool, invocation: Invocation) -> io::Result<()> {

@@ -7,7 +7,7 @@
 
 use std::fmt;
 
-use crate::{CliError, CliResult, Invocation};
+use crate::{CliError, CliResult, Invocation, Rules};
 
 /// Defines the options of a tool in a module `opt`: a constant for each, and `TABLE`, which lists them.
 ///
@@ -266,8 +266,9 @@ pub struct Parsed {
 /// # Errors
 /// An unknown option or a missing value. For scripts also a missing required option, without `--help` or `--version`.
 pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> Result<Parsed, OptError> {
+    let rules = invocation.rules();
     let mut parsed = Parsed {
-        finds_cluster: invocation == Invocation::Kt,
+        finds_cluster: rules.finds_cluster,
         ..Parsed::default()
     };
     let mut words = argv.iter().peekable();
@@ -284,7 +285,7 @@ pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> R
             Some((name, value)) => (name, Some(value)),
             None => (word.strip_prefix("--").or(word.strip_prefix('-')).unwrap_or(word), None),
         };
-        let opt = lookup(opts, invocation, word, name)?;
+        let opt = lookup(opts, rules, word, name)?;
         let value = match (opt.arity, inline) {
             (Arity::Flag, _) => None,
             (_, Some(v)) => Some(v.to_string()),
@@ -300,7 +301,7 @@ pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> R
             .filter(|o| o.required && !parsed.has(o))
             .map(|o| o.name)
             .collect();
-        if !missing.is_empty() && invocation == Invocation::Script {
+        if !missing.is_empty() && !rules.has_defaults {
             return Err(OptError::MissingRequired(missing));
         }
     }
@@ -311,12 +312,12 @@ fn looks_like_option(word: &str) -> bool {
     word.len() > 1 && word.starts_with('-')
 }
 
-fn lookup(opts: &'static [Opt], invocation: Invocation, word: &str, name: &str) -> Result<&'static Opt, OptError> {
+fn lookup(opts: &'static [Opt], rules: &Rules, word: &str, name: &str) -> Result<&'static Opt, OptError> {
     let visible = || {
-        let common = if invocation == Invocation::Kt { COMMON } else { &[] };
+        let common = if rules.has_extensions { COMMON } else { &[] };
         opts.iter()
             .chain(common)
-            .filter(move |o| !o.extension || invocation == Invocation::Kt)
+            .filter(move |o| !o.extension || rules.has_extensions)
     };
     if let Some(o) = visible().find(|o| o.name == name) {
         return Ok(o);
@@ -324,13 +325,13 @@ fn lookup(opts: &'static [Opt], invocation: Invocation, word: &str, name: &str) 
     let long = word.starts_with("--");
     let mut letters = name.chars();
     if !long
-        && invocation == Invocation::Kt
+        && rules.has_extensions
         && let (Some(c), None) = (letters.next(), letters.next())
         && let Some(o) = visible().find(|o| o.short == Some(c))
     {
         return Ok(o);
     }
-    if invocation == Invocation::Kt && name.len() > 1 {
+    if rules.has_extensions && name.len() > 1 {
         let candidates: Vec<_> = visible().filter(|o| o.name.starts_with(name)).collect();
         match candidates.as_slice() {
             [one] => return Ok(one),
@@ -344,7 +345,7 @@ fn lookup(opts: &'static [Opt], invocation: Invocation, word: &str, name: &str) 
         }
     }
     // After a single dash, jopt-simple parses a cluster of letters and reports the first unknown one.
-    let unknown = if long || invocation == Invocation::Kt {
+    let unknown = if long || rules.has_extensions {
         name.to_string()
     } else {
         name.chars().take(1).collect()

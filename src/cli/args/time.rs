@@ -5,7 +5,9 @@ mod grammar;
 
 use std::time::Duration;
 
-use chrono::{DateTime, FixedOffset, NaiveDate, SecondsFormat, TimeZone};
+use chrono::{DateTime, FixedOffset, NaiveDate, SecondsFormat, TimeZone, Utc};
+
+use crate::{CliError, CliResult, Invocation, Rules, Ui};
 
 pub use grammar::{parse_time, record_timestamp};
 pub use kt_java::duration::java_duration_ms;
@@ -29,6 +31,52 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     }
     humantime::parse_duration(&text.to_lowercase())
         .map_err(|_| format!("'{text}' is not a duration: use '30s', '5m', '1h 30m', or milliseconds"))
+}
+
+/// Reads the time in an option that Kafka's script has too. Returns `None` for a script, because each reads it in its
+/// own way.
+pub(crate) fn time_as_meant(rules: &Rules, text: &str, now: DateTime<Utc>) -> CliResult<Option<i64>> {
+    match rules.reads_like_java {
+        true => Ok(None),
+        false => parse_time(text, now).map(Some).map_err(CliError::usage),
+    }
+}
+
+/// Reads `--to-datetime` like [`time_as_meant`], and says which time that is.
+pub(crate) fn time_of_reset(ui: &mut Ui, text: &str) -> CliResult<Option<i64>> {
+    let now = Utc::now();
+    let time = time_as_meant(ui.rules(), text, now)?;
+    if let Some(ms) = time {
+        ui.print_err(&format!(
+            "--to-datetime is {}",
+            describe_time(ms, now.timestamp_millis())
+        ))?;
+    }
+    Ok(time)
+}
+
+/// Reads `--by-duration` as a time. `kt TOOL` says which that is.
+pub(crate) fn time_ago(ui: &mut Ui, text: &str) -> CliResult<i64> {
+    let now_ms = Utc::now().timestamp_millis();
+    let ms = now_ms.saturating_sub(age_ms(ui.invocation, text)?);
+    if ui.rules().reads_like_java {
+        return Ok(ms);
+    }
+    let ms = ms.max(0);
+    ui.print_err(&format!("--by-duration is back to {}", describe_time(ms, now_ms)))?;
+    Ok(ms)
+}
+
+/// The value of `--by-duration` in milliseconds.
+///
+/// # Errors
+/// It is not a duration.
+pub fn age_ms(invocation: Invocation, text: &str) -> CliResult<i64> {
+    if invocation.rules().reads_like_java {
+        return java_duration_ms(text).map_err(|e| CliError::exception("java.time.format.DateTimeParseException", e));
+    }
+    let age = parse_duration(text).map_err(CliError::usage)?;
+    Ok(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))
 }
 
 /// Formats a time for a message that says how it was understood: `2026-11-21T09:00:00Z (2h 5m ago)`.

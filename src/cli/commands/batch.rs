@@ -7,7 +7,7 @@ use crate::connect::opened::Pool;
 use crate::dispatch::lookup::{self, Command};
 use crate::dispatch::multicall;
 use crate::process::runtime;
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Ui};
 use kt_formats::text;
 
 #[derive(Debug, clap::Args)]
@@ -56,7 +56,7 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
             };
             // Stdout may be what has failed.
             ui.mute();
-            let code = e.exit_code(Invocation::Kt);
+            let code = ui.exit_code(&e);
             let what = if code == 0 {
                 "stdout was closed"
             } else {

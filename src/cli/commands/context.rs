@@ -220,7 +220,7 @@ fn identify(ui: &mut Ui, name: &str) -> CliResult {
     if !context.protected || context.cluster_id.is_some() {
         return Ok(());
     }
-    let servers = Choice::with_context(ui.invocation, Some(name), ConnectionOptions::default())?.servers()?;
+    let servers = Choice::with_context(ui.rules(), Some(name), ConnectionOptions::default())?.servers()?;
     let finding = runtime::block_on(async { servers.survey(tokio::time::Instant::now() + IDENTIFY_LIMIT).await })?;
     let why = match finding {
         Finding::Up(view) | Finding::BrokersUnreachable { view, .. } => match view.cluster_id {
@@ -241,7 +241,7 @@ fn list(ui: &mut Ui) -> CliResult {
         let file = Contexts::path().map_or("the contexts file".into(), |p| p.display().to_string());
         return ui.print_err(&format!("no contexts in {file}; add one with 'kt context add'"));
     }
-    let choose = |name| Choice::with_context(ui.invocation, name, ConnectionOptions::default()).ok();
+    let choose = |name| Choice::with_context(ui.rules(), name, ConnectionOptions::default()).ok();
     let by_variable = choose(None).filter(|choice| matches!(choice.source(), Source::Variable(_)));
     let mut sheet = Sheet::new(&CONTEXTS);
     for (name, c) in &all.contexts {

@@ -9,7 +9,7 @@ use kt_ops::lag;
 use super::broker::{LogArgs, StopCondition};
 use crate::args::time::parse_duration;
 use crate::connect::{Choice, ConnectionOptions, Source};
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Rules, Ui};
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -74,7 +74,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     args.log.install()?;
     let mut stop_condition = StopCondition::new(false)?;
     let (mut clusters, mut address) = (Vec::new(), None);
-    let choose = |context, given| Choice::with_context(Invocation::Kt, context, given);
+    let choose = |context, given| Choice::with_context(Rules::KT, context, given);
     if let Some(path) = &args.config {
         let config = burrow_config::read(path).map_err(CliError::failed)?;
         if !config.ignored.is_empty() {
@@ -90,7 +90,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
                 overrides: own.props,
                 ..ConnectionOptions::default()
             };
-            let choice = Choice::with_context(Invocation::Kt, None, given)?;
+            let choice = Choice::with_context(Rules::KT, None, given)?;
             clusters.push(Cluster {
                 interval: own.interval,
                 lag: own.lag,

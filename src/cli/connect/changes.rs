@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 
 use super::Access;
 use crate::ui::{edits, progress};
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Ui};
 
 /// The environment variable with the journal's directory, or `off`.
 pub const JOURNAL_VARIABLE: &str = "KT_JOURNAL";
@@ -95,7 +95,7 @@ impl Ui {
     /// The access of a tool whose changes are plans. With `--dry-run`, they are only rehearsed: what the tool prints is
     /// discarded, and the changes are printed after it.
     pub fn access(&mut self, is_change: bool, is_dry_run: bool) -> Access {
-        if is_change && is_dry_run && self.invocation == Invocation::Kt {
+        if is_change && is_dry_run && self.rules().guards_changes {
             self.changes.rehearsal = Some(Gate::dry_run());
             self.mute();
         }

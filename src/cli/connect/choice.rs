@@ -7,7 +7,7 @@ use crate::args::opts::{self, Parsed};
 use crate::connect::contexts_file::Contexts;
 use crate::connect::{patience, properties_file, protection};
 use crate::process::shutdown;
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Rules, Ui};
 use kt_client::probe::Servers;
 use kt_client::props::Properties;
 use kt_client::reach::Observer;
@@ -79,15 +79,15 @@ impl Choice {
         if let Some(pool) = &ui.clusters.pool {
             pool.options.fill_in(&mut name, &mut given);
         }
-        Self::with_context(ui.invocation, name, given)
+        Self::with_context(ui.rules(), name, given)
     }
 
     /// Like [`Choice::new`], with the value of `--context`.
     ///
     /// # Errors
     /// See [`Choice::new`].
-    pub fn with_context(invocation: Invocation, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        let load = |file: &str| properties_file::load(invocation, file);
+    pub fn with_context(rules: &Rules, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
+        let load = |file: &str| properties_file::load(rules, file);
         let mut own = given.config_file.map(load).transpose()?.unwrap_or_default();
         own.override_with(&given.overrides);
         let by_option = match (given.servers, given.controllers) {
@@ -99,11 +99,10 @@ impl Choice {
         let by_variable = variable(BOOTSTRAP_VARIABLE);
         let by_variable = by_variable.map(|list| (Bootstrap::Servers(list), Source::Variable(BOOTSTRAP_VARIABLE)));
 
-        let is_kt = invocation == Invocation::Kt;
         let has_file = given.config_file.is_some();
-        let default_file = variable(CONFIG_VARIABLE).filter(|_| is_kt && !has_file && name.is_none());
+        let default_file = variable(CONFIG_VARIABLE).filter(|_| rules.finds_cluster && !has_file && name.is_none());
         let is_chosen = found.is_some() || by_variable.is_some() || has_file || default_file.is_some();
-        let context = match is_kt && (name.is_some() || !is_chosen) {
+        let context = match rules.finds_cluster && (name.is_some() || !is_chosen) {
             true => Contexts::load()?.pick(name)?,
             false => None,
         };
@@ -169,27 +168,27 @@ impl Choice {
         java_class::left_out(self.props())
             .iter()
             .try_for_each(|line| ui.warn(line))?;
-        if ui.invocation == Invocation::Kt {
+        let rules = ui.rules();
+        if rules.limits_waits {
             let limit = patience::limit(&ui.common, self.props())?;
             let limit = (!self.waits_by_itself).then_some(limit);
             ui.clusters.add(&mut self.connect, limit);
             shutdown::report_progress(|| "nothing was changed".to_owned());
             shutdown::catch_if_interruptible()?;
-            if access == Access::Change && !ui.common.has(opts::YES) {
+        }
+        let gate = if rules.guards_changes && access == Access::Change {
+            if !ui.common.has(opts::YES) {
                 protection::check(&self.connect)?;
             }
-            if access == Access::Change {
-                shutdown::report_progress(|| "a part of the work may be done".to_owned());
-            }
-        }
-        let gate = match (ui.invocation, access) {
-            (Invocation::Kt, Access::Change) => ui.changes.gate(self.origin()),
-            _ => ui.changes.rehearsal(),
+            shutdown::report_progress(|| "a part of the work may be done".to_owned());
+            ui.changes.gate(self.origin())
+        } else {
+            ui.changes.rehearsal()
         };
         Ok(Target {
             gate,
             pool: ui.clusters.pool.clone(),
-            ..self.into_target(ui.invocation, access)
+            ..self.into_target(rules, access)
         })
     }
 
@@ -205,12 +204,12 @@ impl Choice {
         }
     }
 
-    pub(super) fn into_target(self, invocation: Invocation, access: Access) -> Target {
+    pub(super) fn into_target(self, rules: &'static Rules, access: Access) -> Target {
         Target {
             connect: self.connect,
             source: self.source,
             unidentified_context: self.unidentified_context,
-            invocation,
+            rules,
             access,
             gate: None,
             pool: None,

@@ -1,7 +1,7 @@
 //! What Java's clients log about their properties and errors.
 
 use super::Target;
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Ui};
 use kt_client::config::Address;
 use kt_client::props::Properties;
 use kt_client::{AdminError, ClientConfig, ConnectConfig, topic_name};
@@ -16,7 +16,7 @@ pub fn warn_unused(ui: &mut Ui, unused: &[String], class: &str) -> CliResult {
             .any(|p| key.starts_with(p))
     };
     let mut unused = unused.to_vec();
-    unused.retain(|key| ui.invocation == Invocation::Script || !is_for_registry(key));
+    unused.retain(|key| !(ui.rules().finds_cluster && is_for_registry(key)));
     if unused.is_empty() {
         return Ok(());
     }

@@ -3,14 +3,14 @@
 use super::{Access, Choice, ConnectionOptions, ServerArgs, Target};
 use crate::args::opts::{self, Parsed};
 use crate::connect::{patience, protection};
-use crate::{CliResult, Invocation, Ui};
+use crate::{CliResult, Ui};
 
 fn unprotected(ui: &Ui, choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {
-    if let (Invocation::Kt, Some(options)) = (ui.invocation, wait_in) {
+    if let Some(options) = wait_in.filter(|_| ui.rules().limits_waits) {
         let limit = patience::limit(options, choice.props())?;
         ui.clusters.add(&mut choice.connect_config().clone(), Some(limit));
     }
-    Ok(choice.into_target(ui.invocation, Access::Change))
+    Ok(choice.into_target(ui.rules(), Access::Change))
 }
 
 #[allow(deprecated, reason = "they call each other")]
@@ -44,19 +44,19 @@ impl Target {
 
     #[deprecated(note = "use `Choice::new` and `Choice::open`")]
     pub fn resolve(ui: &Ui, options: &Parsed, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        let choice = Choice::with_context(ui.invocation, options.value(opts::CONTEXT)?, given)?;
+        let choice = Choice::with_context(ui.rules(), options.value(opts::CONTEXT)?, given)?;
         unprotected(ui, choice, Some(options))
     }
 
     #[deprecated(note = "use `Choice::with_context` and `Choice::open`")]
     pub fn resolve_named(ui: &Ui, context_name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
         let name = context_name.or(ui.common.value(opts::CONTEXT)?);
-        unprotected(ui, Choice::with_context(ui.invocation, name, given)?, Some(&ui.common))
+        unprotected(ui, Choice::with_context(ui.rules(), name, given)?, Some(&ui.common))
     }
 
     #[deprecated(note = "use `Choice::with_context` and `Choice::waiting_by_itself`")]
     pub fn resolve_without_wait(ui: &Ui, context_name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        unprotected(ui, Choice::with_context(ui.invocation, context_name, given)?, None)
+        unprotected(ui, Choice::with_context(ui.rules(), context_name, given)?, None)
     }
 
     #[deprecated(note = "open the target with `Access::Change`")]
@@ -66,7 +66,7 @@ impl Target {
 
     #[deprecated(note = "open the target with `Access::Change`")]
     pub fn check_protection_unless(&self, yes: bool) -> CliResult {
-        match self.invocation == Invocation::Kt && !yes {
+        match self.rules.guards_changes && !yes {
             true => protection::check(&self.connect),
             false => Ok(()),
         }

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::ui::count;
-use super::{CliResult, Invocation, Ui};
+use super::{CliResult, Rules, Ui};
 use crate::args::opts::{self, Parsed};
 use crate::process::shutdown;
 use kt_client::admin::Admin;
@@ -65,7 +65,7 @@ pub struct Target {
     source: Source,
     /// The protected context that it comes from, if the id of its cluster is not known yet.
     unidentified_context: Option<String>,
-    invocation: Invocation,
+    rules: &'static Rules,
     access: Access,
     gate: Option<Arc<Gate>>,
     /// The clients that the commands of a batch share.
@@ -211,7 +211,7 @@ impl Target {
         let mut admin = self.admin_without_warnings().await?;
         let changes = admin.changes();
         shutdown::report_progress(move || describe(&changes));
-        if ui.invocation == Invocation::Kt {
+        if ui.rules().limits_waits {
             admin = admin.with_unknown_topic_limit(UNKNOWN_TOPIC_LIMIT);
         }
         for warning in admin.warnings() {
@@ -243,8 +243,8 @@ impl Target {
             // If the file cannot be written, the context's addresses are still protected.
             let _ = contexts_file::set_cluster_id(context, id);
         }
-        Ok(match (self.invocation, self.access) {
-            (Invocation::Kt, Access::Read) => admin.read_only(),
+        Ok(match (self.rules.guards_changes, self.access) {
+            (true, Access::Read) => admin.read_only(),
             _ => admin,
         })
     }

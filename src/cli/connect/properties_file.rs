@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use crate::Invocation;
+use crate::Rules;
 use kt_client::props::{Encoding, Properties};
 use kt_client::{ApiError, config_def};
 use kt_formats::text::CURLY_QUOTES;
@@ -12,14 +12,14 @@ use kt_formats::text::CURLY_QUOTES;
 ///
 /// # Errors
 /// See [`Properties::load_as`].
-pub fn load(invocation: Invocation, path: impl AsRef<Path>) -> Result<Properties, ApiError> {
-    let encoding = match invocation {
-        Invocation::Script => Encoding::Latin1,
-        Invocation::Kt => Encoding::Detected,
+pub fn load(rules: &Rules, path: impl AsRef<Path>) -> Result<Properties, ApiError> {
+    let encoding = match rules.reads_like_java {
+        true => Encoding::Latin1,
+        false => Encoding::Detected,
     };
     let props = Properties::load_as(&path, encoding)?;
     let mistake = props.iter().find_map(|(key, value)| Some((key, mistake(key, value)?)));
-    match mistake.filter(|_| invocation == Invocation::Kt) {
+    match mistake.filter(|_| !rules.reads_like_java) {
         Some((key, why)) => Err(ApiError::config(format!("{}: {key} {why}", path.as_ref().display()))),
         None => Ok(props),
     }
@@ -61,8 +61,8 @@ mod tests {
             ("sasl.jaas.config=M required password=\"=“x”\";\nprint.key=True ", None),
         ] {
             std::fs::write(&file, text).unwrap();
-            assert!(load(Invocation::Script, &file).is_ok());
-            match (load(Invocation::Kt, &file), why) {
+            assert!(load(Rules::SCRIPT, &file).is_ok());
+            match (load(Rules::KT, &file), why) {
                 (Err(e), Some(why)) => assert!(e.text().contains(why), "{e}"),
                 (loaded, _) => assert!(loaded.is_ok() && why.is_none(), "{text}"),
             }

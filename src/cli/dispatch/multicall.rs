@@ -211,7 +211,7 @@ fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
     };
     let options = match tool.grammar {
         Grammar::Own => {
-            if ui.invocation == Invocation::Kt {
+            if ui.rules().has_extensions {
                 ui.common = common::take(&mut words).map_err(|e| CliError::usage(plain_error(tool, &e)))?;
             }
             Parsed::default()
@@ -226,7 +226,7 @@ fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
                 plain: Some(plain_error(tool, &e)),
                 help: tool.help_after_error,
             })?;
-            if words.is_empty() && ui.invocation == Invocation::Script {
+            if words.is_empty() && !ui.rules().has_defaults {
                 let message = tool.about_without_args.unwrap_or(tool.about).to_owned();
                 return Err(CliError::usage_with_help(message));
             }
@@ -240,14 +240,17 @@ fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
                 writeln!(ui.out(), "{KAFKA_VERSION}")?;
                 return Ok(());
             }
-            if ui.invocation == Invocation::Kt {
+            if ui.rules().has_extensions {
                 apply_positional(tool, &mut p)?;
                 common::add(&mut ui.common, &p);
+            } else {
+                // Kafka's scripts ignore words without dashes.
+                p.positional.clear();
             }
             if let Some(format) = p
                 .value(opts::OUTPUT)
                 .map_err(CliError::from)?
-                .filter(|_| ui.invocation == Invocation::Kt)
+                .filter(|_| ui.rules().has_extensions)
             {
                 ui.set_format(format)?;
             }

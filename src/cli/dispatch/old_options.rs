@@ -5,7 +5,7 @@
 
 use super::tool::Tool;
 use crate::args::opts::{self, Arity, Opt};
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Ui};
 
 /// What has become of an option or a class.
 #[derive(Clone, Copy, Debug)]
@@ -84,7 +84,7 @@ const GROUP_FORMATTERS: &[&str] = &["OffsetsMessageFormatter", "GroupMetadataMes
 /// # Errors
 /// An option or class has no direct replacement.
 pub fn update(ui: &mut Ui, tool: &Tool, words: Vec<String>) -> CliResult<Vec<String>> {
-    if ui.invocation == Invocation::Script {
+    if !ui.rules().has_extensions {
         return Ok(words);
     }
     let mut notes = Vec::new();

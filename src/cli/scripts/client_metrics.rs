@@ -14,7 +14,7 @@ use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{
     Admin, AlterConfigOp, ConfigEntry, ConfigResource, DescribeConfigsOptions, Items, ResourceType,
@@ -222,7 +222,7 @@ async fn alter(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
 async fn delete(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
     let name = p.value(opt::NAME)?.unwrap_or_default();
     // Kafka's script reports success even for a name that does not exist.
-    if ui.invocation == Invocation::Kt && !names(admin).await?.iter().any(|n| n == name) {
+    if ui.rules().checks_first && !names(admin).await?.iter().any(|n| n == name) {
         return Err(CliError::failed(format!(
             "there is no client metrics subscription '{name}'"
         )));
@@ -303,6 +303,7 @@ fn random_name() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Invocation;
     use crate::args::opts::parse;
 
     #[test]

@@ -14,7 +14,7 @@ use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, CreateDelegationTokenOptions, DelegationToken, Principal};
 use kt_java::lang;
@@ -245,7 +245,7 @@ async fn describe(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
         )?,
     }
     // Without --owner-principal, Kafka's script asks for the tokens of no owner instead of any, and so shows none.
-    let any_owner = owners.is_empty() && ui.invocation == Invocation::Kt;
+    let any_owner = owners.is_empty() && !ui.rules().keeps_faults;
     let filter = (!any_owner).then_some(owners.as_slice());
     let tokens = admin.describe_delegation_tokens(filter).await?;
     if as_text {
@@ -345,6 +345,7 @@ fn iso_time(timestamp: i64) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Invocation;
     use crate::args::opts::parse;
 
     fn error(invocation: Invocation, line: &str) -> String {

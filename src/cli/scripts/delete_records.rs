@@ -14,7 +14,7 @@ use crate::shared::json_layouts::{Deletion, Partitions};
 use crate::shared::plan_file;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{Format, count};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Rules, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
@@ -86,7 +86,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let admin = target.admin(ui).await.map_err(CliError::without_causes)?;
     let offsets = match by_option {
         true => offsets_from_options(ui, &admin, p).await?,
-        false => offsets_from_file(ui.invocation, p.value(opt::OFFSET_JSON_FILE)?.unwrap_or_default())?,
+        false => offsets_from_file(ui.rules(), p.value(opt::OFFSET_JSON_FILE)?.unwrap_or_default())?,
     };
     let offsets = hash_map_order(offsets, |(tp, _)| tp).into_iter();
     let mut plan = Plan::of(offsets.map(|(partition, before)| DeleteRecords { partition, before }));
@@ -199,8 +199,8 @@ impl Outcome {
     }
 }
 
-fn offsets_from_file(invocation: Invocation, path: &str) -> CliResult<Vec<(TopicPartition, i64)>> {
-    let text = plan_file::read_json::<Partitions<Deletion>>(invocation, path, CliError::failed)?;
+fn offsets_from_file(rules: &Rules, path: &str) -> CliResult<Vec<(TopicPartition, i64)>> {
+    let text = plan_file::read_json::<Partitions<Deletion>>(rules, path, CliError::failed)?;
     parse_json(&text).map_err(CliError::failed)
 }
 

@@ -9,7 +9,7 @@ use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{GroupListing, GroupState, GroupType, ListGroupsOptions};
 use kt_java::hash::hash_map_order;
@@ -62,7 +62,7 @@ static GROUPS: Shape = Shape {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
-    let filter = check(ui, p)?;
+    let filter = check(p)?;
     let target = Target::open(ui, p, Access::Read)?;
     let end = async {
         let groups = list(ui, &target).await?;
@@ -114,8 +114,8 @@ impl Filter<'_> {
 }
 
 /// Kafka's `checkArgs`. Like Kafka, leaves `--protocol` for later.
-fn check(ui: &Ui, p: &Parsed) -> CliResult<Filter<'static>> {
-    if !p.has(opt::LIST) && ui.invocation == Invocation::Script {
+fn check(p: &Parsed) -> CliResult<Filter<'static>> {
+    if !p.has(opt::LIST) {
         return Err(CliError::usage_with_help(
             "Command must include exactly one action: --list.",
         ));

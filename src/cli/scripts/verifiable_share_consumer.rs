@@ -143,7 +143,7 @@ fn mode(ns: &Namespace) -> CliResult<Mode> {
 
 fn connect_config(ui: &Ui, ns: &Namespace) -> CliResult<ConnectConfig> {
     let config = match ns.value(opt::COMMAND_CONFIG) {
-        Some(file) => crate::connect::properties_file::load(ui.invocation, file).map_err(|e| SPEC.error(e.text()))?,
+        Some(file) => crate::connect::properties_file::load(ui.rules(), file).map_err(|e| SPEC.error(e.text()))?,
         None => Properties::new(),
     };
     let given = ConnectionOptions {

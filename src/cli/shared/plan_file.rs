@@ -5,7 +5,7 @@ use std::io;
 
 use serde::de::DeserializeOwned;
 
-use crate::{CliError, CliResult, Invocation};
+use crate::{CliError, CliResult, Rules};
 use kt_formats::text::{self, MAX_FILE_BYTES, json};
 
 /// Kafka's `Utils.readFileAsString`. `unreadable` makes the tool's error from Kafka's message.
@@ -26,11 +26,11 @@ pub fn read_as_in_java(path: &str, unreadable: impl FnOnce(String) -> CliError) 
 /// # Errors
 /// See [`read_as_in_java`]. As `kt TOOL` also: it is not text, not JSON, or has another layout.
 pub fn read_json<Layout: DeserializeOwned>(
-    invocation: Invocation,
+    rules: &Rules,
     path: &str,
     unreadable: impl FnOnce(String) -> CliError,
 ) -> CliResult<String> {
-    if invocation == Invocation::Script {
+    if rules.reads_like_java {
         return read_as_in_java(path, unreadable);
     }
     let text = text::read_file(path)?;

@@ -36,7 +36,7 @@ pub fn count(n: usize, what: &str) -> String {
     format!("{n} {what}{}", if n == 1 { "" } else { "s" })
 }
 
-/// How a tool was called, which determines its options, exit codes and help.
+/// How a tool was called, which determines its words, exit codes, help and [`Rules`](crate::Rules).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Invocation {
     /// As a script (`kafka-topics.sh`): behaves exactly like Kafka's, even where that exits 0 after a failure.
@@ -89,6 +89,7 @@ impl Ui {
     /// Uses the process's stdout (buffered until [`Ui::flush`]) and stderr.
     pub fn stdio(invocation: Invocation) -> Self {
         let screen = Screen::of_stdout();
+        let adapts = invocation.rules().adapts_to_terminal;
         let out = Output::new(Box::new(BufWriter::with_capacity(64 * 1024, io::stdout())));
         Self {
             invocation,
@@ -96,15 +97,12 @@ impl Ui {
             clusters: Opened::default(),
             changes: Changes::default(),
             muted: None,
-            out: Filtered::new(Escaping::new(out, screen.is_some() && invocation == Invocation::Kt)),
+            out: Filtered::new(Escaping::new(out, screen.is_some() && adapts)),
             err: Box::new(terminal::stderr()),
             out_is_stdout: true,
             screen,
             err_is_terminal: io::stderr().is_terminal(),
-            pager: match invocation {
-                Invocation::Script => None,
-                Invocation::Kt => Pager::from_env(),
-            },
+            pager: adapts.then(Pager::from_env).flatten(),
             format: None,
         }
     }
@@ -130,7 +128,7 @@ impl Ui {
     /// Treats stdout as a terminal of this size, for tests.
     pub fn set_screen(&mut self, screen: Screen) {
         self.screen = Some(screen);
-        self.out.inner.is_on = self.invocation == Invocation::Kt;
+        self.out.inner.is_on = self.out_is_for_people();
     }
 
     /// The stream for data.
@@ -238,6 +236,11 @@ impl Ui {
         self.screen.is_some()
     }
 
+    /// Whether stdout is a terminal, and the command may print what is easier to read there than Kafka's text.
+    pub fn out_is_for_people(&self) -> bool {
+        self.out_is_terminal() && self.rules().adapts_to_terminal
+    }
+
     /// How long lines may be. `None` if stdout is not a terminal.
     pub fn screen_width(&self) -> Option<usize> {
         self.screen.map(|s| s.width)
@@ -248,9 +251,10 @@ impl Ui {
         self.out_is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|v| v.is_empty())
     }
 
-    /// Waits until nobody can read stdout any more, as in `kt ... | head -1`. Never returns for terminals and files.
+    /// Waits until nobody can read stdout any more, as in `kt ... | head -1`. Never returns for terminals and files,
+    /// nor for a script, which notices it when it next writes.
     pub fn out_closed(&self) -> impl Future<Output = ()> + use<> {
-        let is_pipe = self.out_is_stdout && !self.out_is_terminal();
+        let is_pipe = self.out_is_stdout && !self.out_is_terminal() && self.rules().stops_cleanly;
         async move {
             match is_pipe {
                 true => system::stdout_closed().await,
@@ -325,7 +329,7 @@ impl Ui {
     pub fn format(&self) -> Format {
         match self.format {
             Some(f) => f,
-            None if self.invocation == Invocation::Kt && self.out_is_terminal() => Format::Table,
+            None if self.out_is_for_people() => Format::Table,
             None => Format::Kafka,
         }
     }

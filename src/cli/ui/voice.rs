@@ -24,6 +24,11 @@ impl Ui {
         }
     }
 
+    /// The exit code after an error.
+    pub fn exit_code(&self, e: &CliError) -> u8 {
+        e.exit_code(self.invocation)
+    }
+
     /// Whether [`Ui::note`] prints anything, for notes that take a request.
     pub fn takes_notes(&self) -> bool {
         self.worded(false, !self.is_rehearsing())

@@ -14,7 +14,7 @@ pub use program::{Invoked, Program};
 
 use super::help;
 use super::opts::CONNECTION;
-use crate::{CliError, CliResult, Invocation, Opt, Tool, Ui};
+use crate::{CliError, CliResult, Opt, Tool, Ui};
 
 /// The options of a program or a command.
 #[derive(Debug)]
@@ -177,21 +177,17 @@ impl Spec {
     /// # Errors
     /// Those of [`Spec::parse`], or the exit code after the help.
     pub fn read(&self, ui: &mut Ui, tool: &Tool, words: &[String]) -> CliResult<Namespace> {
-        let invocation = ui.invocation;
-        let exit = match (words, invocation) {
-            ([], Invocation::Script) => 0,
-            _ => match self.parse(words)? {
-                Some(options) => {
-                    return Ok(Namespace {
-                        finds_cluster: invocation == Invocation::Kt,
-                        ..options
-                    });
-                }
-                None => ui.worded(1, 0),
-            },
-        };
-        help::write(ui.out(), tool, invocation)?;
-        Err(CliError::Exit(exit))
+        if words.is_empty() && !ui.rules().has_defaults {
+            help::print(ui, tool)?;
+            return Err(CliError::Exit(0));
+        }
+        match self.parse(words)? {
+            Some(options) => Ok(Namespace {
+                finds_cluster: ui.rules().finds_cluster,
+                ..options
+            }),
+            None => Err(help::answer(ui, tool)?),
+        }
     }
 
     /// An error that the tool itself finds in its options, with the usage.

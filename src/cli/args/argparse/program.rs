@@ -5,7 +5,7 @@ use super::{Command, HELP, Namespace, Spec, UsageError, script_opts};
 use crate::args::opts::{self, CONNECTION, Parsed};
 use crate::args::{common, help};
 use crate::dispatch::tool::Line;
-use crate::{CliError, CliResult, Invocation, Opt, Tool, Ui};
+use crate::{CliError, CliResult, Invocation, Opt, Rules, Tool, Ui};
 
 #[derive(Debug)]
 pub struct Program {
@@ -78,23 +78,23 @@ impl Program {
     }
 
     pub(super) fn parse(&self, invocation: Invocation, words: &[String]) -> Result<Invoked, Stop> {
-        let is_kt = invocation == Invocation::Kt;
+        let rules = invocation.rules();
         let mut parser = Parser::new(words, self.expand_files);
-        if invocation == Invocation::Kt {
+        if !rules.reads_like_java {
             parser.read_files_as_saved();
         }
-        let Some(command) = parser.read(&self.scope(None, is_kt))? else {
+        let Some(command) = parser.read(&self.scope(None, rules))? else {
             let names: Vec<&str> = self.commands.iter().map(|c| c.name).collect();
-            let text = if is_kt {
+            let text = if invocation == Invocation::Kt {
                 opts::choose(&names)
             } else {
                 "too few arguments".to_owned()
             };
             return Err(Stop::Error(self.global.refuse(text)));
         };
-        parser.read(&self.scope(Some(command), is_kt))?;
+        parser.read(&self.scope(Some(command), rules))?;
         // `kt TOOL` finds a cluster without these options.
-        let is_optional = |o: &Opt| is_kt && CONNECTION.contains(&o);
+        let is_optional = |o: &Opt| rules.finds_cluster && CONNECTION.contains(&o);
         let missing = [&self.global, &command.spec]
             .into_iter()
             .find_map(|spec| parser.missing(spec, is_optional));
@@ -115,23 +115,23 @@ impl Program {
             global: Namespace {
                 given: global,
                 words: Vec::new(),
-                finds_cluster: is_kt,
+                finds_cluster: rules.finds_cluster,
             },
             command: command.name,
             options: Namespace {
                 given: own,
                 words: parser.positional,
-                finds_cluster: is_kt,
+                finds_cluster: rules.finds_cluster,
             },
             connection,
         })
     }
 
     /// What is valid after `command`, or before any command.
-    fn scope(&self, command: Option<&'static Command>, is_kt: bool) -> Scope<'_> {
+    fn scope(&self, command: Option<&'static Command>, rules: &Rules) -> Scope<'_> {
         let spec = command.map_or(&self.global, |c| &c.spec);
         let mut opts: Vec<&'static Opt> = script_opts(spec.opts).chain([HELP]).collect();
-        if is_kt {
+        if rules.has_extensions {
             let connects = self
                 .commands
                 .iter()

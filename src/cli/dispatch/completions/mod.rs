@@ -22,7 +22,7 @@ use crate::connect::{Access, Choice, ConnectionOptions, Target};
 use crate::process::files::write_atomically;
 use crate::process::runtime;
 use crate::scripts::configs::{self, EntityType};
-use crate::{CliError, CliResult, Invocation, Opt, Ui};
+use crate::{CliError, CliResult, Invocation, Opt, Rules, Ui};
 
 /// The variable with which the scripts ask for candidates.
 const VARIABLE: &str = "KT_COMPLETE";
@@ -335,7 +335,7 @@ fn target() -> Option<Target> {
         config_file: value("command-config"),
         ..ConnectionOptions::default()
     };
-    let choice = Choice::with_context(Invocation::Kt, value("context"), given).ok()?;
+    let choice = Choice::with_context(Rules::KT, value("context"), given).ok()?;
     // A warning would garble the line that is being typed.
     let silent = Ui::with_streams(Invocation::Kt, Box::new(std::io::sink()), Box::new(std::io::sink()));
     choice.waiting_by_itself().open(&silent, Access::Read).ok()

@@ -10,7 +10,7 @@ use super::options::{self, Choice, Format, Framing};
 use super::properties::{Sources, VALIDATES};
 use super::proto_files;
 use crate::scripts::console_consumer::formatter::{Decoded, FormatError, Received};
-use crate::{CliResult, Invocation, Parsed, Ui};
+use crate::{CliResult, Parsed, Ui};
 use kt_client::props::Properties;
 use kt_schemas::framing::{self, SchemaId};
 use kt_schemas::json::Validator;
@@ -111,7 +111,7 @@ impl Reader {
             is_confluent: confluent.is_some(),
         };
         let (choice, framing) = (Choice::parse(options)?, Framing::of(options)?);
-        let is_on_terminal = ui.invocation == Invocation::Kt && ui.out_is_terminal();
+        let is_on_terminal = ui.out_is_for_people();
         let dialect = sources.dialect(is_on_terminal && !ui.wants_data())?;
         let is_automatic = is_on_terminal && formatter == crate::scripts::console_consumer::options::DEFAULT_FORMATTER;
         let mut registry = if is_automatic { sources.known_registry()? } else { None };

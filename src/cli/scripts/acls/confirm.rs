@@ -3,7 +3,7 @@
 use std::io::{IsTerminal, stdin};
 
 use crate::ui::Format;
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Ui};
 
 /// Asks a question and returns whether the answer is yes.
 ///
@@ -17,7 +17,7 @@ pub fn ask(ui: &mut Ui, question: &str) -> CliResult<bool> {
         ui.err_is_terminal()
     };
     let interactive = shown && stdin().is_terminal();
-    if !interactive && ui.invocation == Invocation::Kt {
+    if !interactive && !ui.rules().keeps_faults {
         return Err(CliError::failed(
             "nothing was removed, because there is no terminal to ask for confirmation; add --force to remove without asking",
         ));
@@ -34,7 +34,7 @@ pub fn ask(ui: &mut Ui, question: &str) -> CliResult<bool> {
     }
     ui.flush()?;
     let mut answer = String::new();
-    if stdin().read_line(&mut answer)? == 0 && ui.invocation == Invocation::Script {
+    if stdin().read_line(&mut answer)? == 0 && ui.rules().keeps_faults {
         return Err(null_pointer_exception(
             "String.equalsIgnoreCase(String)",
             "java.io.Console.readLine()",

@@ -20,7 +20,7 @@ pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed, request: &Request) -> C
             "An entity name must be specified for every entity type",
         ));
     }
-    let changes = Changes::read(ui.invocation, p)?;
+    let changes = Changes::read(ui.rules(), p)?;
     let mut alter = Alter {
         admin,
         request,

@@ -2,7 +2,7 @@
 
 use super::options::opt;
 use crate::connect::properties_file;
-use crate::{CliError, CliResult, Invocation, Parsed};
+use crate::{CliError, CliResult, Parsed, Rules};
 use kt_client::admin::ScramMechanism;
 use kt_client::props::Properties;
 use kt_java::hash::hash_map_order;
@@ -24,10 +24,10 @@ impl Changes {
     ///
     /// # Errors
     /// A pair without exactly one `=`, a name with illegal characters, or an unreadable file.
-    pub fn read(invocation: Invocation, p: &Parsed) -> CliResult<Self> {
+    pub fn read(rules: &Rules, p: &Parsed) -> CliResult<Self> {
         let mut props = Properties::new();
         if let Some(file) = p.value(opt::ADD_CONFIG_FILE)? {
-            props = properties_file::load(invocation, file)?;
+            props = properties_file::load(rules, file)?;
         }
         if let Some(list) = p.value(opt::ADD_CONFIG)? {
             for (name, value) in split_pairs(list)? {

@@ -24,7 +24,7 @@ use self::read::{End, Session, unknown_error};
 use self::source::Wanted;
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::ui::count;
-use crate::{CliError, CliResult, Invocation, Parsed, Ui, runs};
+use crate::{CliError, CliResult, Parsed, Ui, runs};
 use options::opt;
 
 pub static TOOL: Tool = Tool {
@@ -86,14 +86,16 @@ pub(crate) async fn read(ui: &mut Ui, opts: &Parsed, manner: Manner) -> CliResul
     };
     let formatter = options::formatter_props(ui, opts)?;
     let printer = Printer::new(ui, opts, &props, &formatter)?;
-    if ui.invocation == Invocation::Kt {
+    if ui.rules().checks_first {
         props.set("allow.auto.create.topics", "false");
     }
     let mut wanted = Wanted::parse(opts, props, is_new_group, start)?;
     if manner == Manner::Short && !opts.has(opt::GROUP) {
         wanted.read_without_group();
     }
-    if let (Invocation::Kt, Some(topic)) = (ui.invocation, opts.value(opt::TOPIC)?) {
+    if let Some(topic) = opts.value(opt::TOPIC)?
+        && ui.rules().checks_first
+    {
         source::ensure_exists(&wanted.props, topic, wanted.partition).await?;
     }
     let protocol = wanted.props.get("group.protocol");
@@ -118,7 +120,7 @@ pub(crate) async fn read(ui: &mut Ui, opts: &Parsed, manner: Manner) -> CliResul
     } = session;
     let finished = printer.finish(ui);
     let closed_pipe = matches!(&end, End::Fatal(CliError::Io(e)) if e.kind() == std::io::ErrorKind::BrokenPipe);
-    if closed_pipe && ui.invocation == Invocation::Kt {
+    if closed_pipe && ui.rules().stops_cleanly {
         return Ok(());
     }
     if closed_pipe {

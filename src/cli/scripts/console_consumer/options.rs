@@ -203,7 +203,7 @@ fn choose(ui: &mut Ui, options: &Parsed, old_config: &Opt) -> CliResult<(Choice,
     };
     let choice = Choice::new(ui, given)?;
     let from_file = match config_file {
-        Some(f) => properties_file::load(ui.invocation, f)
+        Some(f) => properties_file::load(ui.rules(), f)
             .ok()
             .and_then(|p| p.get("group.id").map(str::to_string)),
         None if overrides.contains_key("group.id") => None,
@@ -261,7 +261,7 @@ pub fn formatter_props(ui: &mut Ui, options: &Parsed) -> CliResult<Properties> {
         ui.print_notice("Option --property is deprecated and will be removed in a future version. Use --formatter-property instead.")?;
     }
     let mut props = match options.value(opt::FORMATTER_CONFIG)? {
-        Some(file) => properties_file::load(ui.invocation, file).map_err(|e| CliError::usage_with_help(e.text()))?,
+        Some(file) => properties_file::load(ui.rules(), file).map_err(|e| CliError::usage_with_help(e.text()))?,
         None => Properties::new(),
     };
     for (option, key) in [

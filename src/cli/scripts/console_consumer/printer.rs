@@ -15,7 +15,7 @@ use crate::records::record_format::{self, Reader};
 use crate::records::windowed::{Configured, Unusable};
 use crate::ui::Format;
 use crate::ui::table::csv_cell;
-use crate::{CliError, CliResult, Invocation, Parsed, Ui};
+use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::java_class;
 use kt_client::props::Properties;
 use kt_ops::records::{Filter, Record, Selection, SelectionError};
@@ -70,8 +70,8 @@ impl Printer {
         let class = Class::by_name(name)?;
         let mut own = props.clone();
         // Kafka's formatter has its own ways with nulls and errors.
-        let deserializers = match (ui.invocation, class) {
-            (Invocation::Kt, Class::Default) => Deserializers::take_from(&mut own)?,
+        let deserializers = match class {
+            Class::Default if !ui.rules().keeps_faults => Deserializers::take_from(&mut own)?,
             _ => None,
         };
         let layout = Layout::choose(ui, opts, class, &own)?;

@@ -13,7 +13,7 @@ use super::source::{self, Source, Wanted};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::process::system;
 use crate::ui::progress::Work;
-use crate::{CliError, CliResult, Invocation, Parsed, Ui};
+use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::{ApiError, librdkafka};
 use kt_formats::TopicPartition;
 use kt_ops::records::{Event, Gap, Range, Reader, Record, Sink, Taken, Topics, last};
@@ -99,7 +99,7 @@ impl<'a> Session<'a> {
         let read = self.read;
         shutdown::report_progress(move || format!("{read} records were read, but their offsets may not be committed"));
         match (subscription.close(), end) {
-            (Err(e), End::Done | End::TimedOut) if self.ui.invocation == Invocation::Kt => {
+            (Err(e), End::Done | End::TimedOut) if self.ui.rules().accounts_for_records => {
                 End::Fatal(CliError::failed(format!(
                     "the offsets were not committed, so the group will get these records again: {}",
                     e.text()
@@ -115,7 +115,8 @@ impl<'a> Session<'a> {
         librdkafka::consumer(&wanted.props).map_err(|e| self.unknown(&e))?;
         let topics = source::topics(self.options).map_err(|e| self.unknown(&e))?;
         if !wanted.is_range() {
-            if let (Topics::Named(topic), Invocation::Script) = (&topics, self.ui.invocation)
+            if let Topics::Named(topic) = &topics
+                && !self.ui.rules().checks_first
                 && let Some(e) = source::refusal(&wanted.props, topic).await
             {
                 return Err(terminate(self.ui, &e));
@@ -162,8 +163,6 @@ impl<'a> Session<'a> {
         tokio::pin!(stopped);
         let closed = self.ui.out_closed();
         tokio::pin!(closed);
-        // Kafka's script notices a closed pipe at the next record.
-        let ends_with_pipe = self.ui.invocation == Invocation::Kt;
         // The reader of a pipe may print to the same terminal.
         let is_saved = self.ui.out_file().is_ok_and(|file| file.is_some());
         let progress = self.ui.progress_if(is_saved, Work::Items("records", self.max));
@@ -175,7 +174,7 @@ impl<'a> Session<'a> {
                 biased;
                 signal = &mut stopped => return End::Fatal(signal),
                 event = source.next() => Some(event),
-                () = &mut closed, if ends_with_pipe => return End::Fatal(io::Error::from(io::ErrorKind::BrokenPipe).into()),
+                () = &mut closed => return End::Fatal(io::Error::from(io::ErrorKind::BrokenPipe).into()),
                 idle = idle_until(self.ui, give_up) => match idle {
                     Ok(()) => None,
                     Err(e) => return End::Fatal(e),
@@ -252,10 +251,12 @@ impl Sink for Session<'_> {
                 self.read += 1;
                 self.end = self.refuse(&text);
                 // Kafka commits the record that ends it, so the next run goes on after it.
-                match (&self.end, self.ui.invocation) {
-                    (None, _) => {}
-                    (Some(_), Invocation::Script) => return Taken::Last,
-                    (Some(_), Invocation::Kt) => return Taken::No,
+                if self.end.is_some() {
+                    return if self.ui.rules().accounts_for_records {
+                        Taken::No
+                    } else {
+                        Taken::Last
+                    };
                 }
             }
         }

@@ -6,7 +6,7 @@ use std::io::Read;
 use tokio::sync::mpsc;
 
 use super::options::opt;
-use crate::{CliError, CliResult, Invocation, Parsed};
+use crate::{CliError, CliResult, Parsed, Rules};
 use anyhow::Context as _;
 use kt_client::props::Properties;
 use kt_formats::text::{Block, Lines, MAX_LINE_BYTES, Problem};
@@ -23,7 +23,7 @@ pub(super) struct Input {
 
 impl Input {
     /// Opens the input. A script reads it as Java does.
-    pub fn open(invocation: Invocation, opts: &Parsed, props: &Properties) -> CliResult<Self> {
+    pub fn open(rules: &Rules, opts: &Parsed, props: &Properties) -> CliResult<Self> {
         let (input, name, total_bytes): (Box<dyn Read + Send>, _, _) = match opts.value(opt::FILE)? {
             None => (Box::new(std::io::stdin()), "standard input", None),
             Some(path) => {
@@ -32,9 +32,9 @@ impl Input {
                 (Box::new(file), path, Some(size))
             }
         };
-        let lines = match invocation {
-            Invocation::Script => Lines::as_in_java(input),
-            Invocation::Kt => Lines::new(input),
+        let lines = match rules.reads_like_java {
+            true => Lines::as_in_java(input),
+            false => Lines::new(input),
         };
         Ok(Self {
             lines: lines.with_limit(line_limit(props)),

@@ -22,7 +22,7 @@ use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::records::record_format::{self, Writer};
 use crate::ui::progress::Work;
-use crate::{CliError, CliResult, Invocation, Parsed, Ui, runs};
+use crate::{CliError, CliResult, Parsed, Ui, runs};
 use kt_client::{java_class, waits};
 use options::opt;
 
@@ -64,7 +64,7 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
     }
     let topic = opts.value(opt::TOPIC)?.unwrap_or_default().to_string();
     let json = input_is_json(opts)?;
-    let reader_props = options::reader_props_as(ui.invocation, opts)?;
+    let reader_props = options::reader_props_as(ui.rules(), opts)?;
     let reader = LineReader::new(&reader_props)
         .map_err(|e| CliError::failed(format!("org.apache.kafka.common.KafkaException: {e}")))?;
     let (mut props, _) = options::producer_props(ui, opts)?;
@@ -86,15 +86,15 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
     )?;
     writer.warnings().iter().try_for_each(|line| ui.print_err(line))?;
     let mut sender = Sender::new(&props, topic, opts.has(opt::SYNC))?;
-    let is_kt = ui.invocation == Invocation::Kt;
-    sender.reports_line_numbers = json || (is_kt && record_format::options::has_format(opts));
+    let rules = ui.rules();
+    sender.reports_line_numbers = json || record_format::options::has_format(opts);
     sender.partition = fixed.partition;
     sender.report_progress(atomic);
     if atomic {
         sender.producer.begin_transaction()?;
         sender.in_transaction = true;
     }
-    let input = Input::open(ui.invocation, opts, &props)?;
+    let input = Input::open(rules, opts, &props)?;
     let prompt = std::io::stdin().is_terminal() && ui.out_is_terminal() && !opts.has(opt::FILE);
     let progress = ui.progress_if(
         opts.has(opt::FILE) || !std::io::stdin().is_terminal(),
@@ -106,7 +106,7 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         fixed,
         is_json: json,
         ignores_partitions: opts.has(opt::IGNORE_PARTITIONS),
-        skips_blank_lines: is_kt,
+        skips_blank_lines: !rules.reads_like_java,
     };
     kt_client::allocator::keep_freed_memory();
     let mut batches = input.spawn();
@@ -163,7 +163,7 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         }
     }
     let any_failed = sender.any_failed;
-    if stop.is_requested() && (is_kt || any_failed) {
+    if stop.is_requested() && (rules.stops_cleanly || any_failed) {
         ui.print_err(&shutdown::summary())?;
     } else if let failed @ [_, ..] = &sender.producer.failed_partitions()[..] {
         ui.note(&format!("records are missing in {}", waits::list("partition", failed)))?;
@@ -178,14 +178,16 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
     let sent = sender.sent.load(Ordering::Relaxed);
     sender.producer.abandon();
     end.map_err(|e| match e {
-        CliError::Failed { message, script_exit } if json || atomic || input_failed || is_kt => CliError::Failed {
-            message: match (atomic, sent) {
-                (true, _) | (false, 0) => format!("{message}; no record was sent"),
-                (false, 1) => format!("{message}; the record before it was sent"),
-                (false, _) => format!("{message}; the {sent} records before it were sent"),
-            },
-            script_exit,
-        },
+        CliError::Failed { message, script_exit } if json || atomic || input_failed || rules.accounts_for_records => {
+            CliError::Failed {
+                message: match (atomic, sent) {
+                    (true, _) | (false, 0) => format!("{message}; no record was sent"),
+                    (false, 1) => format!("{message}; the record before it was sent"),
+                    (false, _) => format!("{message}; the {sent} records before it were sent"),
+                },
+                script_exit,
+            }
+        }
         other => other,
     })?;
     if any_failed {

@@ -5,7 +5,7 @@ use std::io::IsTerminal;
 use crate::args::key_values::{self, merge};
 use crate::connect::{Access, Choice, ConnectionOptions, Target, properties_file};
 use crate::records::record_format::options as format;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Rules, Ui};
 use kt_client::props::Properties;
 
 crate::options! {
@@ -146,12 +146,12 @@ pub fn producer_props(ui: &Ui, options: &Parsed) -> CliResult<(Properties, Targe
         (true, None | Some("")) => "gzip",
         (true, Some(c)) => c,
         // Kafka's script overrides the property without a word.
-        (false, _) if ui.invocation == Invocation::Kt => target.connect.props.get("compression.type").unwrap_or("none"),
+        (false, _) if !ui.rules().keeps_faults => target.connect.props.get("compression.type").unwrap_or("none"),
         (false, _) => "none",
     };
     props.set("compression.type", codec);
     props.set_default("client.id", "console-producer");
-    if ui.invocation == Invocation::Kt && (options.has(opt::FILE) || !std::io::stdin().is_terminal()) {
+    if ui.rules().has_defaults && (options.has(opt::FILE) || !std::io::stdin().is_terminal()) {
         suit_bulk_input(&mut props, options);
     }
     merge::<i64>(&mut props, "linger.ms", options, opt::TIMEOUT)?;
@@ -188,14 +188,14 @@ fn suit_bulk_input(props: &mut Properties, options: &Parsed) {
 
 /// Returns the line reader's properties (Kafka: `ConsoleProducerOptions.readerProps`).
 pub fn reader_props(options: &Parsed) -> CliResult<Properties> {
-    reader_props_as(Invocation::Script, options)
+    reader_props_as(Rules::SCRIPT, options)
 }
 
-/// Like [`reader_props`], and reads the file as this invocation does.
-pub(super) fn reader_props_as(invocation: Invocation, options: &Parsed) -> CliResult<Properties> {
+/// Like [`reader_props`], and reads the file by these rules.
+pub(super) fn reader_props_as(rules: &Rules, options: &Parsed) -> CliResult<Properties> {
     let mut props = Properties::new();
     if let Some(file) = options.value(opt::READER_CONFIG)? {
-        props.override_with(&properties_file::load(invocation, file).map_err(|e| CliError::failed(e.text()))?);
+        props.override_with(&properties_file::load(rules, file).map_err(|e| CliError::failed(e.text()))?);
     }
     props.override_with(&key_values::parse(
         options

@@ -25,7 +25,7 @@ use crate::connect::{Choice, ConnectionOptions};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::records::record_format::{self, Reader};
 use crate::ui::Format;
-use crate::{CliError, CliResult, Invocation, Parsed, Tool, Ui};
+use crate::{CliError, CliResult, Parsed, Tool, Ui};
 use kt_client::props::Properties;
 use options::Options;
 use report::Report;
@@ -71,7 +71,7 @@ struct Dump<'a> {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let reader = schema_reader(ui, &line.options)?;
-    let options = Options::new(line.options, ui.invocation, reader)?;
+    let options = Options::new(line.options, reader)?;
     let selection = std::sync::Arc::clone(&options.selection);
     let dumped = ui.paged(|ui| dump(ui, options));
     if let Some(warning) = selection.reader().take_warning() {
@@ -95,13 +95,12 @@ fn dump(ui: &mut Ui, options: Options) -> CliResult {
         let error = CliError::usage_with_help("Missing required argument \"[files]\"");
         return Err(error.with_plain_message("say which files to dump"));
     }
-    if ui.invocation == Invocation::Kt
+    if ui.rules().checks_first
         && let Some(missing) = options.files.iter().find(|f| !Path::new(f).exists())
     {
         return Err(CliError::failed(format!("{missing}: no such file or directory")));
     }
-    let survey =
-        options.verify || ui.invocation == Invocation::Kt && options.files.iter().any(|f| Path::new(f).is_dir());
+    let survey = options.verify || ui.rules().has_extensions && options.files.iter().any(|f| Path::new(f).is_dir());
     if survey {
         let files = options.files.clone();
         return Dump {

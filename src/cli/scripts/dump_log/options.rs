@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::args::opts::OptError;
 use crate::records::record_format::{Reader, options as format};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed};
+use crate::{CliError, CliResult, Opt, Parsed};
 
 use super::decoder::Decoder;
 use super::selection::Selection;
@@ -106,7 +106,7 @@ pub(super) struct Options {
 }
 
 impl Options {
-    pub(super) fn new(parsed: Parsed, invocation: Invocation, reader: Reader) -> CliResult<Self> {
+    pub(super) fn new(parsed: Parsed, reader: Reader) -> CliResult<Self> {
         let print_data = parsed.has(opt::PRINT_DATA_LOG)
             || parsed.has(opt::VALUE_DECODER_CLASS)
             || parsed.has(opt::KEY_DECODER_CLASS)
@@ -116,9 +116,7 @@ impl Options {
             .value(opt::FILES)?
             .map(super::java::split_commas)
             .unwrap_or_default();
-        if invocation == Invocation::Kt {
-            files.extend(parsed.positional.iter().cloned());
-        }
+        files.extend(parsed.positional.iter().cloned());
         Ok(Options {
             has_files: !files.is_empty() || parsed.has(opt::FILES),
             files,

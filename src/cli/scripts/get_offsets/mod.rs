@@ -7,12 +7,12 @@ mod filter;
 use serde_json::json;
 
 use super::console_producer::options::validate_bootstrap;
-use crate::args::time::parse_time;
+use crate::args::time::time_as_meant;
 use crate::connect::{Access, Target, log_client_error};
 use crate::dispatch::tool::{Grammar, Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Rules, Tool, Ui};
 use filter::TopicPartitionFilter;
 use indexmap::IndexMap;
 use kt_client::ApiError;
@@ -97,7 +97,7 @@ async fn offsets(ui: &mut Ui, p: &Parsed) -> CliResult {
             "--topic-partitions cannot be used with --topic or --partitions",
         ));
     }
-    let spec = offset_spec(ui.invocation, p.value(opt::TIME)?.unwrap_or("latest"))?;
+    let spec = offset_spec(ui.rules(), p.value(opt::TIME)?.unwrap_or("latest"))?;
     let filter = match p.value(opt::TOPIC_PARTITIONS)? {
         Some(patterns) => TopicPartitionFilter::of_patterns(patterns),
         None => TopicPartitionFilter::of_topic_and_partitions(p.value(opt::TOPIC)?, p.value(opt::PARTITIONS)?),
@@ -190,7 +190,7 @@ async fn partitions(
 }
 
 /// Kafka's `parseOffsetSpec`. `kt get-offsets` also accepts times such as `2h ago`.
-fn offset_spec(invocation: Invocation, time: &str) -> CliResult<OffsetSpec> {
+fn offset_spec(rules: &Rules, time: &str) -> CliResult<OffsetSpec> {
     let named = match time {
         "latest" => Some(OffsetSpec::Latest),
         "earliest" => Some(OffsetSpec::Earliest),
@@ -204,8 +204,9 @@ fn offset_spec(invocation: Invocation, time: &str) -> CliResult<OffsetSpec> {
         return Ok(spec);
     }
     let number = time.strip_prefix('+').unwrap_or(time).parse::<i64>();
-    if invocation == Invocation::Kt && !matches!(number, Ok(..=0)) {
-        let ms = parse_time(time.trim_start_matches('+'), chrono::Utc::now()).map_err(CliError::usage)?;
+    if !matches!(number, Ok(..=0))
+        && let Some(ms) = time_as_meant(rules, time.trim_start_matches('+'), chrono::Utc::now())?
+    {
         return Ok(OffsetSpec::Timestamp(ms));
     }
     let number = number.map_err(|_| {
@@ -231,21 +232,18 @@ mod tests {
 
     #[test]
     fn offset_specs_are_parsed() {
-        assert_eq!(offset_spec(Invocation::Script, "-3").unwrap(), OffsetSpec::MaxTimestamp);
+        assert_eq!(offset_spec(Rules::SCRIPT, "-3").unwrap(), OffsetSpec::MaxTimestamp);
         assert_eq!(
-            offset_spec(Invocation::Script, "earliest-pending-upload").unwrap(),
+            offset_spec(Rules::SCRIPT, "earliest-pending-upload").unwrap(),
             OffsetSpec::EarliestPendingUpload
         );
         assert_eq!(
-            offset_spec(Invocation::Script, "1700000000000").unwrap(),
+            offset_spec(Rules::SCRIPT, "1700000000000").unwrap(),
             OffsetSpec::Timestamp(1_700_000_000_000)
         );
-        assert_eq!(
-            offset_spec(Invocation::Script, "-9").unwrap(),
-            OffsetSpec::Timestamp(-9)
-        );
+        assert_eq!(offset_spec(Rules::SCRIPT, "-9").unwrap(), OffsetSpec::Timestamp(-9));
         assert!(
-            offset_spec(Invocation::Script, "Latest")
+            offset_spec(Rules::SCRIPT, "Latest")
                 .unwrap_err()
                 .to_string()
                 .starts_with("Malformed time argument Latest. Please use")

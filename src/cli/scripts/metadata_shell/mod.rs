@@ -32,7 +32,7 @@ use crate::args::extensions::take_value;
 use crate::args::help;
 use crate::dispatch::tool::{Grammar, Line, Purpose};
 use crate::ui::progress::Work;
-use crate::{CliError, CliResult, Invocation, Opt, Tool, Ui};
+use crate::{CliError, CliResult, Opt, Tool, Ui};
 use command::Request;
 use load::{Finding, load};
 use session::Session;
@@ -79,26 +79,22 @@ const SPEC: Spec = Spec {
 };
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let invocation = ui.invocation;
+    let rules = ui.rules();
     let mut words = line.words;
     let mut format = None;
-    if invocation == Invocation::Kt {
+    if rules.has_extensions {
         format = take_value(&mut words, &["--output", "-o"])?.filter(|name| name != "kafka");
         if words.first().is_some_and(|word| !word.starts_with('-')) && !words.iter().any(|word| names_snapshot(word)) {
             words.insert(0, format!("--{}", opt::SNAPSHOT));
         }
     }
     let Some(options) = SPEC.parse(&words)? else {
-        help::write(ui.out(), line.tool, invocation)?;
-        return Err(CliError::Exit(ui.worded(1, 0)));
+        return Err(help::answer(ui, line.tool)?);
     };
     let path = Path::new(options.value(opt::SNAPSHOT).unwrap_or_default());
     // A file can be read while a broker appends to it, but Kafka's shell refuses.
-    let _lock = match invocation {
-        Invocation::Script => lock(path)?,
-        Invocation::Kt => None,
-    };
-    let log = LogFile::open(path).map_err(|e| cannot_open(e, invocation))?;
+    let _lock = if rules.keeps_faults { lock(path)? } else { None };
+    let log = LogFile::open(path).map_err(|e| cannot_open(ui, e))?;
     let mut rejected = 0;
     let spinner = ui.progress(Work::Waiting("reading the metadata"));
     let image = load(&log, &mut |finding| {
@@ -111,7 +107,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             "{rejected} records refer to metadata that is not in this file; it may be in earlier segments"
         ))?;
     }
-    let session = Session::new(&image, invocation);
+    let session = Session::new(&image, rules);
     if options.words.is_empty() {
         if format.is_some() {
             return Err(CliError::usage("--output needs a command, such as ls or tree"));
@@ -196,17 +192,14 @@ fn report(ui: &mut Ui, finding: Finding) -> CliResult {
 }
 
 /// Kafka's script reports Java's exception.
-fn cannot_open(e: InspectError, invocation: Invocation) -> CliError {
-    let class = match &e {
-        InspectError::Io { source, .. } if invocation == Invocation::Script => match source.kind() {
-            ErrorKind::NotFound => "java.nio.file.NoSuchFileException",
-            ErrorKind::PermissionDenied => "java.nio.file.AccessDeniedException",
-            _ => return e.into(),
-        },
+fn cannot_open(ui: &Ui, e: InspectError) -> CliError {
+    let InspectError::Io { path, source } = &e else {
+        return e.into();
+    };
+    let class = match source.kind() {
+        ErrorKind::NotFound => "java.nio.file.NoSuchFileException",
+        ErrorKind::PermissionDenied => "java.nio.file.AccessDeniedException",
         _ => return e.into(),
     };
-    match e {
-        InspectError::Io { path, .. } => CliError::failed(format!("Unexpected error: {class}: {path}")),
-        other => other.into(),
-    }
+    ui.worded(CliError::failed(format!("Unexpected error: {class}: {path}")), e.into())
 }

@@ -14,7 +14,7 @@ use rustyline::{CompletionType, Config, Context, Editor, Helper};
 use super::command::{self, Action, COMMANDS, Request};
 use super::lines::{self, History};
 use super::session::Session;
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Ui};
 
 const PROMPT: &str = ">> ";
 
@@ -34,7 +34,7 @@ pub fn run(ui: &mut Ui, session: &Session<'_>) -> CliResult {
         };
         history.add(&line);
         let words = lines::words(&line);
-        if ui.invocation == Invocation::Kt && words == ["quit"] {
+        if ui.rules().has_extensions && words == ["quit"] {
             return Ok(());
         }
         match command::parse(&words, true) {
@@ -109,7 +109,7 @@ impl<'s> Input<'s> {
                 let is_whole = line.pop_if(|last| *last == b'\n').is_some();
                 line.pop_if(|last| *last == b'\r');
                 // Kafka's shell ignores a last line without a newline.
-                if !is_whole && (line.is_empty() || ui.invocation == Invocation::Script) {
+                if !is_whole && (line.is_empty() || ui.rules().reads_like_java) {
                     return Ok(InputEvent::End);
                 }
                 Ok(InputEvent::Line(String::from_utf8_lossy(&line).into_owned()))

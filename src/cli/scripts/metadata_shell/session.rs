@@ -11,12 +11,12 @@ use super::image::Image;
 use super::paths::{self, Found};
 use super::tree::Entry;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Rules, Ui};
 
 pub struct Session<'a> {
     root: Entry<'a>,
     directory: RefCell<String>,
-    invocation: Invocation,
+    rules: &'a Rules,
 }
 
 pub static NODES: Shape = Shape {
@@ -35,11 +35,11 @@ fn targets(arguments: &[String]) -> Vec<&str> {
 }
 
 impl<'a> Session<'a> {
-    pub fn new(image: &'a Image, invocation: Invocation) -> Self {
+    pub fn new(image: &'a Image, rules: &'a Rules) -> Self {
         Self {
             root: Entry::Root(image),
             directory: RefCell::new("/".to_owned()),
-            invocation,
+            rules,
         }
     }
 
@@ -105,7 +105,7 @@ impl<'a> Session<'a> {
     /// Returns a child that its parent lists. Default quotas are listed but cannot be found, and Kafka's shell fails.
     fn listed_child(&self, parent: Entry<'a>, name: &str, parent_name: &str) -> CliResult<Option<Entry<'a>>> {
         let child = parent.child(name);
-        if child.is_none() && self.invocation == Invocation::Script {
+        if child.is_none() && self.rules.keeps_faults {
             return Err(CliError::failed(format!(
                 "Unexpected error: Expected {name} to be a valid child of {parent_name}, but it was not."
             )));

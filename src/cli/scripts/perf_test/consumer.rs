@@ -15,7 +15,7 @@ use super::{construction_error, recorder, summary};
 use crate::connect::Access;
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, runs};
+use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};
 use kt_client::admin::{Admin, OffsetSpec};
 use kt_client::fetch::FetchSettings;
 use kt_client::props::Properties;
@@ -148,12 +148,11 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 }
 
 fn check(ui: &mut Ui, opts: &Parsed) -> CliResult {
-    let is_script = ui.invocation == Invocation::Script;
     opts.require(&[opt::BOOTSTRAP_SERVER])?;
     require_one(opts, opt::TOPIC, opt::INCLUDE)
         .map_err(|e| e.with_plain_message("name either a topic, or several with --include".to_owned()))?;
     // Otherwise the test reads to the end of the topics.
-    if (is_script || opts.has(opt::FROM_LATEST)) && !opts.has(opt::DURATION) {
+    if (!ui.rules().has_defaults || opts.has(opt::FROM_LATEST)) && !opts.has(opt::DURATION) {
         require_one(opts, opt::MESSAGES, opt::NUM_RECORDS).map_err(|e| match opts.has(opt::MESSAGES) {
             true => e,
             false => e.with_plain_message("--from-latest needs --num-records or --duration".to_owned()),

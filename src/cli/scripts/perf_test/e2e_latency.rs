@@ -15,7 +15,7 @@ use super::{DEFAULT_RECORD_SIZE, add_defaults, construction_error, recorder, sum
 use crate::connect::{Access, Target};
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, runs};
+use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};
 use kt_client::acked::{AckedProducer, Reports};
 use kt_client::admin::{Admin, IsolationLevel, NewTopic, OffsetInfo, OffsetSpec};
 use kt_client::fetch::{FetchSettings, Fetcher, Start};
@@ -90,8 +90,7 @@ const NAMES: [&str; 5] = [
 fn convert_legacy_args(ui: &mut Ui, words: Vec<String>) -> CliResult<Vec<String>> {
     let named = words.iter().any(|word| NAMES.contains(&word.as_str()));
     // `kt TOOL` takes the topic as a word.
-    let is_kts =
-        ui.invocation == Invocation::Kt && (words.len() == 1 || words.iter().any(|word| word.starts_with('-')));
+    let is_kts = ui.rules().has_extensions && (words.len() == 1 || words.iter().any(|word| word.starts_with('-')));
     if words.is_empty() || named || is_kts {
         return Ok(words);
     }

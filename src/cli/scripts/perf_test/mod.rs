@@ -20,7 +20,7 @@ pub mod share_consumer;
 pub mod stats;
 pub mod summary;
 
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_client::ApiError;
 
 /// What a test says before it runs without optimization.
@@ -34,7 +34,7 @@ const DEFAULT_RECORD_SIZE: &str = "100";
 
 /// Gives options that Kafka's scripts require a value, as `kt TOOL`. A script needs its servers, too.
 fn add_defaults(ui: &mut Ui, opts: &mut Parsed, defaults: &[(&'static Opt, &str)]) -> CliResult {
-    if ui.invocation == Invocation::Script {
+    if !ui.rules().has_defaults {
         return opts.require(&[crate::args::opts::BOOTSTRAP_SERVER]);
     }
     let missing: Vec<_> = defaults

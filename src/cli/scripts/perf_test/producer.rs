@@ -17,7 +17,7 @@ use super::{construction_error, producer_extensions, summary};
 use crate::args::help;
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::{self, ShutdownSignal};
-use crate::{CliError, CliResult, Invocation, Ui, runs};
+use crate::{CliError, CliResult, Ui, runs};
 use kt_client::bulk::{self, BulkOptions, BulkProducer, Completions};
 use kt_client::librdkafka::statistics::Statistics;
 use kt_client::produce::Destination;
@@ -44,15 +44,13 @@ pub static TOOL: Tool = Tool {
 };
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    if line.words.is_empty() && ui.invocation == Invocation::Script {
-        return Ok(help::write(ui.out(), line.tool, Invocation::Script)?);
+    if line.words.is_empty() && !ui.rules().has_defaults {
+        return help::print(ui, line.tool);
     }
     let mut words = line.words;
     let extensions = producer_extensions::take(ui, &mut words)?;
     let Some(ns) = parse(ui, &words)? else {
-        let invocation = ui.invocation;
-        help::write(ui.out(), line.tool, invocation)?;
-        return Err(CliError::Exit(ui.worded(1, 0)));
+        return Err(help::answer(ui, line.tool)?);
     };
     let plan = plan(ui, &ns)?;
     if let Some(extensions) = extensions {
@@ -196,10 +194,7 @@ async fn send_all(ui: &mut Ui, plan: &Plan, producer: &BulkProducer, outcome: &O
     let mut transaction: Option<i64> = None;
     let mut sent = 0;
     let mut call_size = CallSize::new(plan);
-    // A signal ends Kafka's script without a result.
-    let mut stop = (ui.invocation == Invocation::Kt)
-        .then(ShutdownSignal::listen)
-        .transpose()?;
+    let mut stop = ShutdownSignal::listen_for_result(ui)?;
     while sent < plan.records && !stop.as_ref().is_some_and(ShutdownSignal::is_requested) {
         let count = call_size.count.min(plan.records - sent);
         let begun = Instant::now();

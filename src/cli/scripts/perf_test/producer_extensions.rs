@@ -23,7 +23,7 @@ use super::summary::Summary;
 use crate::args::extensions::take_value;
 use crate::args::time::parse_duration;
 use crate::process::shutdown::{self, ShutdownSignal};
-use crate::{CliError, CliResult, Invocation, Opt, Ui};
+use crate::{CliError, CliResult, Opt, Ui};
 use kt_client::acked::AckedProducer;
 use kt_client::bulk::{self, BulkProducer, Completions};
 use kt_client::produce::{Destination, OutgoingRecord};
@@ -63,7 +63,7 @@ pub struct ExtensionOptions {
 /// # Errors
 /// A value is missing or invalid.
 pub fn take(ui: &mut Ui, words: &mut Vec<String>) -> CliResult<Option<ExtensionOptions>> {
-    if ui.invocation == Invocation::Script {
+    if !ui.rules().has_extensions {
         return Ok(None);
     }
     let mut option = |names: &[&str]| take_value(words, names);

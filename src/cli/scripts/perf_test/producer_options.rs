@@ -5,7 +5,7 @@ use super::recorder::REPORT_OPT;
 use super::{DEFAULT_RECORD_SIZE, DEFAULT_RECORDS, tell_defaults};
 use crate::args::argparse::{Namespace, Number, Spec};
 use crate::connect::{Access, Choice, ConnectionOptions};
-use crate::{CliError, CliResult, Invocation, Opt, Ui};
+use crate::{CliError, CliResult, Opt, Ui};
 use kt_client::props::Properties;
 use kt_formats::text;
 
@@ -87,7 +87,7 @@ const KT_SPEC: Spec = Spec {
 
 /// Parses a command line without extensions. Returns `None` for `--help`.
 pub(super) fn parse(ui: &mut Ui, words: &[String]) -> CliResult<Option<Namespace>> {
-    if ui.invocation == Invocation::Script {
+    if !ui.rules().has_defaults {
         return SPEC.parse(words);
     }
     let Some(given) = KT_SPEC.parse(words)? else {
@@ -172,7 +172,7 @@ pub fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
         opt::PRODUCER_CONFIG,
         opt::COMMAND_CONFIG,
     ];
-    if ui.invocation == crate::Invocation::Script && !sources.iter().any(|s| ns.has(s)) {
+    if !ui.rules().finds_cluster && !sources.iter().any(|s| ns.has(s)) {
         return refuse(
             "At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config must be specified.",
         );
@@ -283,9 +283,10 @@ fn read_payloads(ui: &mut Ui, file: &str, delimiter: &str) -> CliResult<Vec<Vec<
             "java.lang.IllegalArgumentException: No payload file, record size or payload-monotonic option provided.";
         return Err(CliError::failed(text));
     }
+    let like_java = ui.rules().reads_like_java;
     let refused = |e: text::Problem| CliError::from(e.in_file(&path));
     let bytes = match text::read_bytes(&path, text::MAX_PAYLOAD_BYTES) {
-        Err(e) if ui.invocation == Invocation::Kt || e.kind() == std::io::ErrorKind::FileTooLarge => {
+        Err(e) if !like_java || e.kind() == std::io::ErrorKind::FileTooLarge => {
             return Err(refused(e.into()));
         }
         read => read.unwrap_or_default(),
@@ -296,11 +297,11 @@ fn read_payloads(ui: &mut Ui, file: &str, delimiter: &str) -> CliResult<Vec<Vec<
     }
     let delimiter = if delimiter == "\\n" { "\n" } else { delimiter };
     let split = kt_java::regex::JavaSplit::new(delimiter).map_err(CliError::failed)?;
-    let text = match ui.invocation {
-        Invocation::Script => String::from_utf8_lossy(&bytes),
+    let text = match like_java {
+        true => String::from_utf8_lossy(&bytes),
         // A delimiter of the user's own may have line ends in it.
-        Invocation::Kt if delimiter != "\n" => text::decode_keeping_line_ends(&bytes).map_err(refused)?.into(),
-        Invocation::Kt => text::decode(&bytes).map_err(refused)?.into(),
+        false if delimiter != "\n" => text::decode_keeping_line_ends(&bytes).map_err(refused)?.into(),
+        false => text::decode(&bytes).map_err(refused)?.into(),
     };
     let payloads = split.try_scan(&text).map_err(CliError::failed)?;
     let payloads: Vec<Vec<u8>> = payloads.into_iter().map(|p| p.as_bytes().to_vec()).collect();

@@ -14,7 +14,7 @@ use super::{DEFAULT_RECORDS, add_defaults, summary};
 use crate::connect::{Access, log_invalid_topic};
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Ui, runs};
+use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};
 use kt_client::props::Properties;
 use kt_client::share::{AcknowledgeType, ShareConsumer, ShareSettings};
 use kt_client::{ApiError, ConnectConfig, topic_name};
@@ -87,10 +87,7 @@ async fn run(ui: &mut Ui, mut line: Line) -> CliResult {
         test,
         props: &props,
         clients,
-        // A signal ends Kafka's script without a result.
-        signal: (ui.invocation == Invocation::Kt)
-            .then(ShutdownSignal::listen)
-            .transpose()?,
+        signal: ShutdownSignal::listen_for_result(ui)?,
     };
     let outcome = job
         .run(ui, |props| Reader::join(props, topics.clone(), is_wanted))

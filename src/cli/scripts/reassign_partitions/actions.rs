@@ -58,7 +58,7 @@ pub async fn run(ui: &mut Ui, opts: &Parsed, action: Action, admin: &Admin) -> C
 
 fn read_file<Layout: DeserializeOwned>(ui: &Ui, opts: &Parsed, option: &Opt) -> CliResult<String> {
     let path = opts.value(option)?.unwrap_or_default();
-    plan_file::read_json::<Layout>(ui.invocation, path, |e| CliError::exception("java.io.IOException", e))
+    plan_file::read_json::<Layout>(ui.rules(), path, |e| CliError::exception("java.io.IOException", e))
 }
 
 pub(super) fn read_plan(ui: &Ui, opts: &Parsed) -> CliResult<Plan> {

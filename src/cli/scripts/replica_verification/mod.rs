@@ -13,13 +13,13 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use super::console_producer::options::validate_bootstrap;
-use crate::args::time::parse_time;
+use crate::args::time::time_as_meant;
 use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::topic_filter::TopicFilter;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions, IsolationLevel, Items, OffsetSpec, TopicDescription};
 use kt_client::fetch::replica::{ReplicaBatches, ReplicaFetchLimits, ReplicaPosition, fetch_from_replica};
@@ -113,10 +113,12 @@ async fn verify(ui: &mut Ui, p: &Parsed) -> CliResult {
     let topics = topics(ui, &admin, p).await?;
     let stop_at_end = p.has(opt::STOP_AT_END);
     let time = match p.value(opt::TIME)? {
-        Some(text) if ui.invocation == Invocation::Kt && !text.starts_with('-') => {
-            parse_time(text, chrono::Utc::now()).map_err(CliError::usage)?
-        }
-        _ => p.parsed(opt::TIME)?.unwrap_or(-1),
+        Some(text) if !text.starts_with('-') => time_as_meant(ui.rules(), text, chrono::Utc::now())?,
+        _ => None,
+    };
+    let time = match time {
+        Some(ms) => ms,
+        None => p.parsed(opt::TIME)?.unwrap_or(-1),
     };
     let start = match time {
         -1 if stop_at_end && !p.has(opt::TIME) => OffsetSpec::Earliest,
@@ -124,7 +126,7 @@ async fn verify(ui: &mut Ui, p: &Parsed) -> CliResult {
         -2 => OffsetSpec::Earliest,
         ms => OffsetSpec::Timestamp(ms),
     };
-    let partitions = partitions(&admin, &topics, start, ui.invocation).await?;
+    let partitions = partitions(ui, &admin, &topics, start).await?;
     let mut verification = Verification {
         brokers: brokers(&admin, &partitions).await?,
         admin,
@@ -164,10 +166,10 @@ async fn topics(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<TopicDe
 
 /// All partitions with their start offsets, in the order of Kafka's `HashMap`.
 async fn partitions(
+    ui: &Ui,
     admin: &Admin,
     topics: &[TopicDescription],
     start: OffsetSpec,
-    invocation: Invocation,
 ) -> CliResult<Vec<Partition>> {
     let mut all = Vec::new();
     for topic in topics {
@@ -184,12 +186,10 @@ async fn partitions(
     if let (OffsetSpec::Timestamp(ms @ ..0), Some((partition, ..))) =
         (start, hash_map_order(all.clone(), |p| &p.0).first())
     {
-        return Err(CliError::illegal_argument(match invocation {
-            Invocation::Script => {
-                format!("The target time for partition {partition} is {ms}. The target time cannot be negative.")
-            }
-            Invocation::Kt => format!("--time cannot be {ms}; use -1 (latest), -2 (earliest) or ms since 1970"),
-        }));
+        return Err(CliError::illegal_argument(ui.worded(
+            format!("The target time for partition {partition} is {ms}. The target time cannot be negative."),
+            format!("--time cannot be {ms}; use -1 (latest), -2 (earliest) or ms since 1970"),
+        )));
     }
     let look_up = async |spec| -> CliResult<Vec<i64>> {
         let lookups: Vec<_> = all.iter().map(|(tp, _, _)| (tp.clone(), spec)).collect();
@@ -197,7 +197,7 @@ async fn partitions(
         found.into_iter().map(|(_, info)| Ok(info?.offset)).collect()
     };
     let (starts, ends) = (look_up(start).await?, look_up(OffsetSpec::Latest).await?);
-    if invocation == Invocation::Script && starts.iter().any(|offset| *offset < 0) {
+    if ui.rules().keeps_faults && starts.iter().any(|offset| *offset < 0) {
         // Kafka's tool does not expect a partition without a record at or after --time.
         let text = "Cannot invoke \"org.apache.kafka.clients.consumer.OffsetAndTimestamp.offset()\" because the return \
                     value of \"java.util.Map$Entry.getValue()\" is null";

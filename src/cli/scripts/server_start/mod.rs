@@ -9,10 +9,11 @@ use std::fs::File;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
+use crate::args::help;
 use crate::commands::broker;
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::system;
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Ui};
 use kt_broker::Cluster;
 pub use started::log as log_start;
 
@@ -43,10 +44,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         return Err(CliError::usage(USAGE));
     };
     if file == "--help" {
-        return match ui.invocation {
-            Invocation::Script => Err(CliError::usage(USAGE)),
-            Invocation::Kt => Ok(writeln!(ui.out(), "{USAGE}")?),
-        };
+        return help::answer_with_usage(ui, USAGE);
     }
     let mut overrides = Vec::new();
     let mut rest = rest.iter();

@@ -17,7 +17,7 @@ use crate::connect::{Access, Choice, ConnectionOptions, DEFAULT_BOOTSTRAP_SERVER
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Parsed, Tool, Ui};
+use crate::{CliError, CliResult, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupState, MemberDescription};
 use kt_client::props::Properties;
@@ -141,9 +141,9 @@ fn choose(ui: &mut Ui, p: &Parsed) -> CliResult<Choice> {
     let servers = p.value(opt::BOOTSTRAP_SERVER)?;
     let given = ConnectionOptions {
         // Kafka's tool ignores the servers in the properties file.
-        servers: match ui.invocation {
-            Invocation::Script => Some(servers.unwrap_or(DEFAULT_BOOTSTRAP_SERVER)),
-            Invocation::Kt => servers,
+        servers: match ui.rules().finds_cluster {
+            true => servers,
+            false => Some(servers.unwrap_or(DEFAULT_BOOTSTRAP_SERVER)),
         },
         controllers: None,
         config_file,
@@ -173,9 +173,9 @@ async fn remove_members(ui: &mut Ui, admin: &Admin, id: &str, p: &Parsed) -> Cli
     let quick = admin.with_timeout(Duration::from_secs(10));
     let ids = [id.to_string()];
     // Kafka's script does not notice a running application with the streams protocol, and deletes its topics.
-    let streams_group = match ui.invocation {
-        Invocation::Script => None,
-        Invocation::Kt => quick.describe_streams_groups(&ids).await.remove(0).1.ok(),
+    let streams_group = match ui.rules().keeps_faults {
+        true => None,
+        false => quick.describe_streams_groups(&ids).await.remove(0).1.ok(),
     };
     if streams_group.as_ref().is_some_and(|group| !group.members.is_empty()) {
         return Err(CliError::failed(format!(
@@ -202,7 +202,7 @@ async fn remove_members(ui: &mut Ui, admin: &Admin, id: &str, p: &Parsed) -> Cli
         }
         print_line(ui, &format!("Force deleting all active members in the group: {id}"))?;
         // Kafka's script removes them even in a dry run.
-        if p.has(opt::DRY_RUN) && ui.invocation == Invocation::Kt {
+        if p.has(opt::DRY_RUN) && !ui.rules().keeps_faults {
             return Ok(());
         }
         let (group, reason) = (id.to_owned(), "member was removed by an admin".to_owned());

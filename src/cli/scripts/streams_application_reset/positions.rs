@@ -4,11 +4,10 @@ use std::collections::{HashMap, HashSet};
 
 use super::options::opt;
 use super::warn;
-use crate::args::time::java_date_time;
+use crate::args::time::{java_date_time, time_ago, time_of_reset};
 use crate::shared::group_tools::plan;
-use crate::shared::group_tools::scenario::{time_ago, time_of_reset};
 use crate::shared::plan_file;
-use crate::{CliError, CliResult, Invocation, Parsed, Ui};
+use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
 use kt_java::hash::hash_map_order;
@@ -28,11 +27,11 @@ pub(super) struct Given {
 impl Given {
     pub(super) async fn read(ui: &mut Ui, admin: &Admin, p: &Parsed, group: &str) -> CliResult<Self> {
         let mut given = Self::default();
-        if ui.invocation == Invocation::Script {
+        if !ui.rules().checks_first {
             return Ok(given);
         }
         if let Some(text) = p.value(opt::TO_DATETIME)? {
-            given.time_ms = Some(time_of_reset(ui, text)?);
+            given.time_ms = time_of_reset(ui, text)?;
         } else if let Some(text) = p.value(opt::BY_DURATION)? {
             given.time_ms = Some(time_ago(ui, text)?);
         } else if let Some(path) = p.value(opt::FROM_FILE)? {

@@ -11,7 +11,7 @@ use crate::shared::moving;
 use crate::ui::Format;
 use crate::ui::edits;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Invocation, Parsed, Ui};
+use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, CreatedTopic, NewPartitions, NewTopic, format_topic_id};
 use kt_formats::wire::ErrorCode;
@@ -108,7 +108,7 @@ async fn topics_to_change(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult<V
     let matches = existing_topics(ui, admin, p).await?;
     let given = p.value(opt::TOPIC)?.unwrap_or_default();
     let named = plain_names(given);
-    if ui.invocation == Invocation::Script || named.is_empty() {
+    if ui.rules().keeps_faults || named.is_empty() {
         return Ok(matches);
     }
     let (names, others): (Vec<_>, Vec<_>) = matches.into_iter().partition(|name| named.contains(name.as_str()));

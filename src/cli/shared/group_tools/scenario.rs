@@ -8,13 +8,15 @@ use super::csv::{self, PlanLine};
 use super::options::{SCENARIOS, opt};
 use super::reset::old_offsets;
 use super::{Service, future_failed, longs, plan, runtime_exception};
-use crate::args::time::{describe_time, java_date_time, java_duration_ms, parse_duration, parse_time};
+use crate::args::time::{java_date_time, time_ago, time_of_reset};
 use crate::shared::plan_file;
 use crate::ui::Format;
-use crate::{CliError, CliResult, Invocation, Ui};
+use crate::{CliError, CliResult, Ui};
 use kt_formats::TopicPartition;
 use kt_java::hash::hash_map_order;
 use kt_ops::groups::reset::{self, Missed, NewOffset, ResetError, To};
+
+pub use crate::args::time::age_ms;
 
 type Offsets = Vec<(TopicPartition, i64)>;
 
@@ -94,52 +96,14 @@ fn time_ms(ui: &mut Ui, service: &Service<'_>) -> CliResult<i64> {
         return Ok(*ms);
     }
     let p = service.options;
-    let ms = match (p.values(opt::TO_DATETIME).next(), ui.invocation) {
-        (Some(text), Invocation::Kt) => time_of_reset(ui, text)?,
-        (Some(text), Invocation::Script) => {
-            java_date_time(text).map_err(|e| runtime_exception(&format!("java.text.ParseException: {e}")))?
-        }
-        (None, _) => time_ago(ui, p.value(opt::BY_DURATION)?.unwrap_or_default())?,
+    let ms = match p.values(opt::TO_DATETIME).next() {
+        Some(text) => match time_of_reset(ui, text)? {
+            Some(ms) => ms,
+            None => java_date_time(text).map_err(|e| runtime_exception(&format!("java.text.ParseException: {e}")))?,
+        },
+        None => time_ago(ui, p.value(opt::BY_DURATION)?.unwrap_or_default())?,
     };
     Ok(*service.time_ms.get_or_init(|| ms))
-}
-
-/// Reads `--to-datetime` as `kt TOOL`, and says which time that is.
-pub(crate) fn time_of_reset(ui: &mut Ui, text: &str) -> CliResult<i64> {
-    let now = chrono::Utc::now();
-    let ms = parse_time(text, now).map_err(CliError::usage)?;
-    ui.print_err(&format!(
-        "--to-datetime is {}",
-        describe_time(ms, now.timestamp_millis())
-    ))?;
-    Ok(ms)
-}
-
-/// Reads `--by-duration` as a time. `kt TOOL` says which that is.
-pub(crate) fn time_ago(ui: &mut Ui, text: &str) -> CliResult<i64> {
-    let now_ms = chrono::Utc::now().timestamp_millis();
-    let ms = now_ms.saturating_sub(age_ms(ui.invocation, text)?);
-    if ui.invocation == Invocation::Script {
-        return Ok(ms);
-    }
-    let ms = ms.max(0);
-    ui.print_err(&format!("--by-duration is back to {}", describe_time(ms, now_ms)))?;
-    Ok(ms)
-}
-
-/// The value of `--by-duration` in milliseconds.
-///
-/// # Errors
-/// It is not a duration.
-pub fn age_ms(invocation: Invocation, text: &str) -> CliResult<i64> {
-    let invalid = |e| CliError::exception("java.time.format.DateTimeParseException", e);
-    match invocation {
-        Invocation::Script => java_duration_ms(text).map_err(invalid),
-        Invocation::Kt => {
-            let age = parse_duration(text).map_err(CliError::usage)?;
-            Ok(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))
-        }
-    }
 }
 
 /// Rejects duplicate partitions, like Java's `Collectors.toMap`. Java's message includes both values, which are
@@ -204,9 +168,9 @@ async fn from_file(ui: &mut Ui, service: &Service<'_>, group: &str) -> CliResult
         return Ok(plan.offsets.get(group).cloned());
     }
     let path = service.options.values(opt::FROM_FILE).next().unwrap_or_default();
-    let plan = match ui.invocation {
-        Invocation::Script => read_as_in_kafka(ui, service, path)?,
-        Invocation::Kt => FilePlan {
+    let plan = match ui.rules().reads_like_java {
+        true => read_as_in_kafka(ui, service, path)?,
+        false => FilePlan {
             offsets: plan::load(ui, &service.admin, path, &service.groups().await?).await?,
             complaint: None,
         },

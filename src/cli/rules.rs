@@ -1,0 +1,127 @@
+//! The ways in which `kt TOOL` acts differently from Kafka's script. What it only says differently is in `ui::voice`.
+//!
+//! A command follows a rule from [`Ui::rules`], and never looks at how it was called. A new difference belongs under
+//! one of these rules if it can, and in that rule's list.
+
+use crate::{Invocation, Ui};
+
+/// How a tool acts.
+#[derive(Debug)]
+pub struct Rules {
+    /// Takes more than Kafka's tool does: more options, prefixes of their names, the options of earlier releases, and
+    /// words without dashes. Also directories in `dump-log`, and `quit` in `metadata-shell`.
+    pub has_extensions: bool,
+    /// Chooses values that Kafka's tool requires: the size of a perf test, and batches that suit a file in
+    /// `console-producer`. Without this, a command line without words prints the help.
+    pub has_defaults: bool,
+    /// Needs no option to find a cluster: it knows contexts and `KT_CLIENT_CONFIG`, which may hold the settings of a
+    /// schema registry as well.
+    pub finds_cluster: bool,
+    /// Waits for a cluster as long as `--wait` says, and only briefly for an unknown topic. Ctrl-C ends the wait.
+    pub limits_waits: bool,
+    /// Changes a protected cluster only with `--yes`, notes changes in the journal, rehearses them with `--dry-run`,
+    /// and cannot make any through a client that was opened to read.
+    pub guards_changes: bool,
+    /// Reads files, lines, times and durations as Java does, even where it misreads them. Otherwise files are read as
+    /// they were saved and mistakes in them are refused, times may be words such as `2h ago`, `console-producer`
+    /// skips blank lines, and `metadata-shell` runs a last line that has no newline.
+    pub reads_like_java: bool,
+    /// Fails before it starts if what the command line names is not there: a topic to read (which it never creates),
+    /// a file to dump, a client metrics subscription to delete, or a valid time or plan to reset an application to.
+    pub checks_first: bool,
+    /// Says how far it has come if it fails: `console-producer` counts the records that it has sent.
+    /// `console-consumer` does not commit a record that it could not print, and fails if it cannot commit.
+    pub accounts_for_records: bool,
+    /// After Ctrl-C, perf tests print their result and `console-producer` says what it has sent. A closed pipe ends
+    /// `console-consumer` at once and without a word, and not only at the next record.
+    pub stops_cleanly: bool,
+    /// On a terminal, prints tables, uses a pager, escapes control characters, and decodes records with schemas.
+    pub adapts_to_terminal: bool,
+    /// Does what Kafka's tool does although nobody wants it:
+    ///
+    /// - `acls` crashes without a terminal or an answer, `metadata-shell` at a default quota, and
+    ///   `replica-verification` at a partition without a record after `--time`.
+    /// - `console-consumer` leaves deserializers to Kafka's formatter, with its ways with nulls and errors.
+    /// - `console-producer` overrides the property `compression.type`.
+    /// - `delegation-tokens --describe` shows nothing unless an owner is named.
+    /// - `metadata-shell` refuses the files of a running broker.
+    /// - `streams-application-reset` misses a running application with the streams protocol, and removes members in
+    ///   a dry run.
+    /// - `topics` takes a name for a regular expression, so that a change to `a.b` also hits `a-b`.
+    pub keeps_faults: bool,
+}
+
+impl Rules {
+    /// Under a script's name.
+    pub const SCRIPT: &Self = &Self {
+        has_extensions: false,
+        has_defaults: false,
+        finds_cluster: false,
+        limits_waits: false,
+        guards_changes: false,
+        reads_like_java: true,
+        checks_first: false,
+        accounts_for_records: false,
+        stops_cleanly: false,
+        adapts_to_terminal: false,
+        keeps_faults: true,
+    };
+
+    /// As `kt TOOL`, and in `kt`'s own commands.
+    pub const KT: &Self = &Self {
+        has_extensions: true,
+        has_defaults: true,
+        finds_cluster: true,
+        limits_waits: true,
+        guards_changes: true,
+        reads_like_java: false,
+        checks_first: true,
+        accounts_for_records: true,
+        stops_cleanly: true,
+        adapts_to_terminal: true,
+        keeps_faults: false,
+    };
+}
+
+impl Invocation {
+    pub fn rules(self) -> &'static Rules {
+        match self {
+            Self::Script => Rules::SCRIPT,
+            Self::Kt => Rules::KT,
+        }
+    }
+}
+
+impl Ui {
+    /// How the command has to act.
+    pub fn rules(&self) -> &'static Rules {
+        self.invocation.rules()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::path::Path;
+
+    /// The compiler cannot check this, because `Ui::invocation` is public for programs that use `kt` as a library.
+    #[test]
+    fn no_command_asks_how_it_was_called() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+        let mut paths =
+            Vec::from(["commands", "connect", "process", "records", "scripts", "shared"].map(|d| root.join(d)));
+        let mut asking = Vec::new();
+        while let Some(path) = paths.pop() {
+            if path.is_dir() {
+                paths.extend(fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
+            } else if path.extension().is_some_and(|e| e == "rs") && !path.ends_with("tests.rs") {
+                let text = fs::read_to_string(&path).unwrap();
+                let code = text.lines().take_while(|line| *line != "mod tests {");
+                let questions = ["Invocation", ".invocation", "worded(true", "worded(false"];
+                let found = code.filter(|line| questions.iter().any(|q| line.contains(q)));
+                asking.extend(found.map(|line| format!("{}: {}", path.display(), line.trim())));
+            }
+        }
+        assert!(asking.is_empty(), "use ui::voice or a rule instead: {asking:#?}");
+    }
+}
