@@ -42,8 +42,9 @@ fn can_run(line: &str) -> bool {
         .any(|tool| line.starts_with(tool))
 }
 
-#[test]
-fn every_example_works() {
+/// Runs the examples of one command, and returns the failures. Each command has a broker of its own, since one such as
+/// `kt lag` fails for what others have left behind.
+fn try_out(examples: &[&str]) -> Vec<String> {
     let home = tempfile::tempdir().unwrap();
     let settings = home.path().join("client.properties").display().to_string();
     let registry = cfg!(feature = "schemas").then_some("--schema-registry=0");
@@ -65,20 +66,31 @@ fn every_example_works() {
             String::from_utf8_lossy(&done.stderr)
         );
     }
+    let failure = |line: &&str| {
+        let done = shell(line, servers, home.path());
+        let err = String::from_utf8_lossy(&done.stderr).into_owned();
+        (!done.status.success()).then(|| format!("$ {line}\n{err}"))
+    };
+    examples.iter().filter_map(failure).collect()
+}
+
+#[test]
+fn every_example_works() {
     let help = Command::new(kt()).args(["help", "--json"]).output().expect("kt runs");
     let help: Value = serde_json::from_slice(&help.stdout).expect("JSON");
-    let commands = help["commands"].as_array().expect("a list").iter();
-    let examples = commands.flat_map(|c| c["examples"].as_array().into_iter().flatten());
-    let lines: Vec<&str> = examples.filter_map(|e| e["command"].as_str()).collect();
-    assert!(lines.len() >= 20, "{lines:?}");
-    let failures: Vec<String> = lines
-        .into_iter()
-        .filter(|line| can_run(line))
-        .filter_map(|line| {
-            let done = shell(line, servers, home.path());
-            let err = String::from_utf8_lossy(&done.stderr).into_owned();
-            (!done.status.success()).then(|| format!("$ {line}\n{err}"))
-        })
-        .collect();
+    let (mut count, mut failures) = (0, Vec::new());
+    for command in help["commands"].as_array().expect("a list") {
+        let examples = command["examples"].as_array().into_iter().flatten();
+        let lines = Vec::from_iter(
+            examples
+                .filter_map(|e| e["command"].as_str())
+                .filter(|line| can_run(line)),
+        );
+        count += lines.len();
+        if !lines.is_empty() {
+            failures.extend(try_out(&lines));
+        }
+    }
+    assert!(count >= 20, "only {count} examples");
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
