@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use kt_formats::TopicPartition;
 use kt_formats::wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use kt_formats::wire::messages::{InitProducerIdRequest, ProduceRequest, TopicName};
+use kt_formats::wire::messages::{InitProducerIdRequest, ProduceRequest, TopicName, TransactionalId};
 use kt_formats::wire::protocol::StrBytes;
 use uuid::Uuid;
 
@@ -15,6 +15,8 @@ use crate::router::{Target, Verdict};
 
 /// The first Produce version that identifies topics by id instead of name.
 const FIRST_VERSION_WITH_TOPIC_IDS: i16 = 13;
+/// Later ones promise the transactions of that proposal, see [`super::Transactor`].
+const LAST_VERSION_BEFORE_KIP_890: i16 = 11;
 
 /// A batch for a partition, with the id of its topic.
 pub type Delivery = (TopicPartition, Uuid, Bytes);
@@ -40,6 +42,16 @@ impl Admin {
     /// Sends a batch to each of some partitions of a leader. Returns the offset of each once all in-sync replicas have
     /// it. After an error, the batch may have been written.
     pub async fn produce(&self, leader: i32, batches: &[Delivery]) -> Vec<Result<i64, ApiError>> {
+        self.produce_as(None, leader, batches).await
+    }
+
+    /// Like [`Admin::produce`]. With a transactional id, the partitions must have been added to its transaction.
+    pub async fn produce_as(
+        &self,
+        transactional_id: Option<&str>,
+        leader: i32,
+        batches: &[Delivery],
+    ) -> Vec<Result<i64, ApiError>> {
         let timeout_ms = i32::try_from(self.timeout().min(self.request_timeout()).as_millis()).unwrap_or(i32::MAX);
         let make = |version| {
             let mut topics = BTreeMap::<&str, TopicProduceData>::new();
@@ -56,11 +68,14 @@ impl Admin {
                 topic.partition_data.push(data.with_records(Some(batch.clone())));
             }
             let request = ProduceRequest::default().with_acks(-1).with_timeout_ms(timeout_ms);
+            let request = request.with_transactional_id(transactional_id.map(|id| TransactionalId(super::text(id))));
             request.with_topic_data(topics.into_values().collect())
         };
-        let response = self
-            .request("produce", Target::Node(leader), make, |_| Verdict::Done)
-            .await;
+        let mut spec = self.spec("produce", Target::Node(leader));
+        if transactional_id.is_some() {
+            spec.versions.max = LAST_VERSION_BEFORE_KIP_890;
+        }
+        let response = self.router.call(spec, make, |_| Verdict::Done).await;
         let offset = |(partition, id, _): &Delivery| {
             let topics = response.as_ref().map_err(Clone::clone)?.responses.iter();
             let written = topics

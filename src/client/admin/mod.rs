@@ -27,6 +27,7 @@ mod tokens;
 mod topic_changes;
 mod topics;
 mod transactions;
+mod transactor;
 mod versions;
 
 use std::any::Any;
@@ -70,6 +71,7 @@ pub use tokens::*;
 pub use topic_changes::*;
 pub use topics::*;
 pub use transactions::*;
+pub use transactor::*;
 
 /// The results of a batch call, one per key, in request order.
 pub type Items<K, V> = Vec<(K, Result<V, ApiError>)>;

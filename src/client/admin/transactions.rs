@@ -321,7 +321,7 @@ impl Admin {
     }
 }
 
-fn transaction_coordinators<'a>(
+pub(super) fn transaction_coordinators<'a>(
     admin: Admin,
     spec: CallSpec,
     keys: Vec<String>,

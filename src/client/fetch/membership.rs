@@ -312,6 +312,11 @@ impl Member {
         Some(change)
     }
 
+    /// Whether [`Member::changed`] would return at once.
+    pub fn has_news(&self) -> bool {
+        !self.changes.is_empty()
+    }
+
     /// Begins the reader's turn. Returns `None` if the assignment that [`Member::changed`] returned last is outdated, so
     /// that its records may belong to another member by now.
     pub fn turn(&self) -> Option<Turn<'_>> {

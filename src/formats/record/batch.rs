@@ -216,12 +216,24 @@ impl BatchHeader {
 /// # Panics
 /// `bytes` are shorter than a header.
 pub fn with_producer(bytes: &[u8], base_offset: i64, id: i64, epoch: i16, sequence: i32) -> Vec<u8> {
+    stamped(bytes, base_offset, (id, epoch), sequence, 0)
+}
+
+/// Like [`with_producer`], for a batch of a transaction.
+///
+/// # Panics
+/// `bytes` are shorter than a header.
+pub fn in_transaction(bytes: &[u8], base_offset: i64, id: i64, epoch: i16, sequence: i32) -> Vec<u8> {
+    stamped(bytes, base_offset, (id, epoch), sequence, TRANSACTIONAL_FLAG)
+}
+
+fn stamped(bytes: &[u8], base_offset: i64, (id, epoch): (i64, i16), sequence: i32, flags: i16) -> Vec<u8> {
     let (header, body) = bytes.split_first_chunk().expect("a whole batch");
     let old = BatchHeader::parse(header);
     let mut header = BatchHeader {
         base_offset,
         partition_leader_epoch: super::NO_PARTITION_LEADER_EPOCH,
-        attributes: old.attributes & !TRANSACTIONAL_FLAG,
+        attributes: old.attributes & !TRANSACTIONAL_FLAG | flags,
         producer_id: id,
         producer_epoch: epoch,
         base_sequence: sequence,
