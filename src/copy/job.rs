@@ -19,7 +19,7 @@ use crate::source::{Cluster, Kind, Source, Step, offsets_of};
 use crate::{Result, backup, cluster, error};
 
 /// The size up to which records are joined into a batch.
-const BATCH_BYTES: usize = 512 << 10;
+pub(crate) const BATCH_BYTES: usize = 512 << 10;
 
 #[derive(Clone, Copy, Debug)]
 pub enum Start {
@@ -292,6 +292,8 @@ impl Job {
             limit: limits.map_or(usize::MAX, |limits| limits[index]),
             goal: tenth.unwrap_or(BATCH_BYTES).min(BATCH_BYTES),
             keeps_offsets: limits.is_none(),
+            codec: None,
+            joins_compressed: false,
         };
         (0..options.names.len()).map(shaper).collect()
     }

@@ -2,7 +2,7 @@
 //!
 //! A [`Source`] tells what it has in an [`Inventory`], and is read in batches. A shaper turns those into pieces that the
 //! target takes, and leaves alone what need not change. [`Job::plan`] checks all that can be checked without writing,
-//! and [`Job::run`] does the work.
+//! and [`Job::run`] does the work. [`mirror`] is the same as a service, in the manner of MirrorMaker 2.
 #![warn(unused_crate_dependencies)]
 
 mod backup;
@@ -10,6 +10,7 @@ mod cluster;
 mod inventory;
 mod job;
 mod mask;
+pub mod mirror;
 mod pump;
 #[cfg(feature = "schemas")]
 pub mod registry;

@@ -14,7 +14,7 @@ use crate::{Result, error};
 
 /// What a record may take besides its key, value and headers, when it is rebuilt.
 const SLACK: usize = 32;
-/// The size from which an uncompressed batch is not worth joining.
+/// The size from which a batch is not worth joining.
 const LARGE_BYTES: usize = 128 << 10;
 
 /// The ids in the target's registry by those in the source's. `None` for keys or values without a subject.
@@ -37,6 +37,10 @@ pub(crate) struct Shaper<'a> {
     pub goal: usize,
     /// A backup keeps the offsets of the source. A broker wants them without holes.
     pub keeps_offsets: bool,
+    /// The codec of all batches. Without one, each keeps its own.
+    pub codec: Option<Compression>,
+    /// Whether small batches are joined even if that takes compressing them again.
+    pub joins_compressed: bool,
 }
 
 /// A batch for the target, or only the news that the source has nothing up to `next`.
@@ -120,12 +124,14 @@ impl Work<'_> {
         let batch = Batch::parse(bytes).map_err(|e| self.at(start, e))?;
         let batch = batch.ok_or_else(|| self.at(start, "a batch is cut off"))?;
         let header = &batch.header;
-        let codec = header.compression().map_err(|e| self.at(header.base_offset, e))?;
+        let own = header.compression().map_err(|e| self.at(header.base_offset, e))?;
+        let codec = self.shaper.codec.unwrap_or(own);
         let is_whole = header.base_offset >= start && header.next_offset() <= self.load.offsets.end;
         let is_plain = header.record_count == header.last_offset_delta + 1
             && header.timestamp_type() == TimestampType::CreateTime
             && header.delete_horizon_ms().is_none();
-        let is_worth_it = codec != Compression::None || bytes.len() >= LARGE_BYTES;
+        let is_joined = bytes.len() < LARGE_BYTES && (own == Compression::None || self.shaper.joins_compressed);
+        let is_worth_it = codec == own && !is_joined;
         if is_whole && is_plain && is_worth_it && bytes.len() <= self.shaper.limit && self.stays(&batch)? {
             self.close()?;
             self.pieces.push(Piece {

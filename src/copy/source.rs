@@ -8,7 +8,7 @@ use bytes::Bytes;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
-use kt_ops::records::{self, Event, Gap, Partitions, Patience, Reader, Selection, Span};
+use kt_ops::records::{self, Chunk, Event, Gap, Partitions, Patience, Reader, Selection, Span};
 use uuid::Uuid;
 
 use crate::backup::{self, Backup};
@@ -40,6 +40,17 @@ pub(crate) struct Load {
     pub offsets: Range<i64>,
     /// Of magic 2, without markers and aborted transactions.
     pub batches: Vec<Bytes>,
+}
+
+impl Load {
+    pub fn of(chunk: &Chunk) -> Result<Self> {
+        Ok(Self {
+            partition: chunk.partition().clone(),
+            topic_id: chunk.topic_id(),
+            offsets: chunk.offsets(),
+            batches: chunk.batches()?,
+        })
+    }
 }
 
 #[derive(Debug)]
@@ -170,12 +181,7 @@ impl Stream {
                 Ok(reader.next()?.map_or(Step::End, Step::Load))
             }
             Self::Cluster(reader) => Ok(match reader.next().await? {
-                Event::Records(chunk) => Step::Load(Load {
-                    partition: chunk.partition().clone(),
-                    topic_id: chunk.topic_id(),
-                    offsets: chunk.offsets(),
-                    batches: chunk.batches()?,
-                }),
+                Event::Records(chunk) => Step::Load(Load::of(&chunk)?),
                 Event::Missing(gap) => Step::Missing(gap),
                 Event::End => Step::End,
             }),

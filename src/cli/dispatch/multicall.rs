@@ -18,6 +18,7 @@ use crate::{CliError, CliResult, Invocation, Ui, commands};
 /// All scripts that `kt` can run, sorted by name.
 #[rustfmt::skip] // one per line
 pub static TOOLS: &[&Tool] = &[
+    &scripts::mirror_maker::TOOL,
     &scripts::acls::TOOL,
     &scripts::schema_console::AVRO_CONSUMER,
     &scripts::schema_console::AVRO_PRODUCER,

@@ -9,7 +9,6 @@ use crate::{CliError, CliResult, Ui};
 #[rustfmt::skip] // one per line
 pub static SCRIPTS: &[&Tool] = &[
     &script("connect-distributed", &["connect-distributed"], CONNECT),
-    &script("connect-mirror-maker", &["connect-mirror-maker"], CONNECT),
     &script("connect-plugin-path", &["connect-plugin-path"], CONNECT),
     &script("connect-standalone", &["connect-standalone"], CONNECT),
     &script("kafka-jmx", &["jmx"], JMX),

@@ -20,6 +20,7 @@ pub mod leader_election;
 pub mod log_dirs;
 pub mod metadata_quorum;
 pub mod metadata_shell;
+pub mod mirror_maker;
 pub mod perf_test;
 pub mod reassign_partitions;
 pub mod replica_verification;

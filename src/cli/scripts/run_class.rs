@@ -28,6 +28,7 @@ const MAIN_CLASSES: &[(&str, &str)] = &[
     ("LogDirsCommand", "kafka-log-dirs"),
     ("MetadataQuorumCommand", "kafka-metadata-quorum"),
     ("MetadataShell", "kafka-metadata-shell"),
+    ("MirrorMaker", "connect-mirror-maker"),
     ("ProducerPerformance", "kafka-producer-perf-test"),
     ("ReassignPartitionsCommand", "kafka-reassign-partitions"),
     ("ReplicaVerificationTool", "kafka-replica-verification"),

@@ -12,7 +12,7 @@ use super::ledger::{Key, Ledger};
 use crate::Result;
 use crate::inventory::Topic;
 
-type Offsets = BTreeMap<String, Vec<(TopicPartition, i64)>>;
+pub(crate) type Offsets = BTreeMap<String, Vec<(TopicPartition, i64)>>;
 
 /// For each committed offset, that of the first copied record at or after it, or else the end of the copies.
 fn exact(ledger: &mut Ledger, places: &[(&Topic, Key, &TopicPartition)]) -> Result<Offsets> {
@@ -50,13 +50,17 @@ fn exact(ledger: &mut Ledger, places: &[(&Topic, Key, &TopicPartition)]) -> Resu
     Ok(found)
 }
 
-/// Moves groups forward. Returns a sentence for each that should have moved and has not.
+/// See [`advance`].
 pub(super) async fn translate(
     admin: &Admin,
     ledger: &mut Ledger,
     places: Vec<(&Topic, Key, &TopicPartition)>,
 ) -> Result<Vec<String>> {
-    let mut wanted = exact(ledger, &places)?;
+    advance(admin, exact(ledger, &places)?).await
+}
+
+/// Moves groups forward. Returns a sentence for each that should have moved and has not.
+pub(crate) async fn advance(admin: &Admin, mut wanted: Offsets) -> Result<Vec<String>> {
     if wanted.is_empty() {
         return Ok(Vec::new());
     }

@@ -1,11 +1,11 @@
 //! A cluster as the source and as the target.
 
-mod groups;
+pub(crate) mod groups;
 mod ledger;
-mod prepare;
+pub(crate) mod prepare;
 mod recover;
 pub(crate) mod survey;
-mod write;
+pub(crate) mod write;
 
 pub(crate) use prepare::Prepared;
 pub(crate) use write::Writer;

@@ -25,9 +25,9 @@ use crate::sink::{Earlier, Lane};
 use crate::source::Cluster;
 use crate::{Result, error};
 
-const MAX_BYTES: &str = "max.message.bytes";
+pub(crate) const MAX_BYTES: &str = "max.message.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
-const DEFAULT_MAX_BYTES: usize = 1_048_588;
+pub(crate) const DEFAULT_MAX_BYTES: usize = 1_048_588;
 
 /// Whether a config is about the brokers of the source, or would change or refuse the records' timestamps.
 fn stays_behind(key: &str) -> bool {
@@ -321,25 +321,10 @@ impl Prepared {
         })
     }
 
-    /// Waits until the brokers know topics that were just created.
-    async fn describe(&self) -> Result<Vec<TopicDescription>> {
-        let admin = &self.cluster.admin;
-        let deadline = tokio::time::Instant::now() + admin.timeout();
-        loop {
-            let described = admin.describe_topics(&self.names, true).await;
-            match described.into_iter().map(|(_, topic)| topic).collect::<Result<_>>() {
-                Err(e) if e.is_retriable() && tokio::time::Instant::now() < deadline => {
-                    tokio::time::sleep(super::write::BACKOFF).await
-                }
-                described => return described,
-            }
-        }
-    }
-
     pub async fn start(mut self, topics: &[Topic], lanes: &[(Lane, Range<i64>)]) -> Result<Writer> {
         self.ledger.rewrite()?;
         refusal(&self.plans.apply(&self.cluster.admin).await)?;
-        let described = self.describe().await?;
+        let described = survey::describe_new(&self.cluster.admin, &self.names).await?;
         topics
             .iter()
             .zip(&described)

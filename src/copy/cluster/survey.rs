@@ -4,18 +4,19 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use kt_client::admin::{
     AclBinding, AclResourceType, Admin, ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions,
-    IsolationLevel, OffsetSpec, PatternType, ResourceType,
+    IsolationLevel, OffsetSpec, PatternType, ResourceType, TopicDescription,
 };
 use kt_client::{ApiError, waits};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::groups::{self, Kind};
+use tokio::time::Instant;
 
 use crate::inventory::{Groups, Inventory, Topic, With};
 use crate::source::offsets_of;
 use crate::{Result, error};
 
-pub(super) async fn offsets(
+pub(crate) async fn offsets(
     admin: &Admin,
     partitions: impl IntoIterator<Item = TopicPartition>,
     spec: OffsetSpec,
@@ -37,6 +38,18 @@ pub(super) async fn offsets(
         .collect()
 }
 
+/// Waits until the brokers know topics that were just created.
+pub(crate) async fn describe_new(admin: &Admin, names: &[String]) -> Result<Vec<TopicDescription>> {
+    let deadline = Instant::now() + admin.timeout();
+    loop {
+        let described = admin.describe_topics(names, true).await;
+        match described.into_iter().map(|(_, topic)| topic).collect::<Result<_>>() {
+            Err(e) if e.is_retriable() && Instant::now() < deadline => tokio::time::sleep(super::write::BACKOFF).await,
+            described => return described,
+        }
+    }
+}
+
 fn partitions_of(topics: &[Topic]) -> impl Iterator<Item = TopicPartition> + use<'_> {
     topics.iter().flat_map(offsets_of).map(|(partition, _)| partition)
 }
@@ -52,7 +65,7 @@ pub(crate) async fn offsets_at(admin: &Admin, topics: &[Topic], ms: i64) -> Resu
     Ok(topics.iter().flat_map(offsets_of).map(start).collect())
 }
 
-pub(super) async fn configs(admin: &Admin, kind: ResourceType, names: &[String]) -> Vec<Result<Vec<ConfigEntry>>> {
+pub(crate) async fn configs(admin: &Admin, kind: ResourceType, names: &[String]) -> Vec<Result<Vec<ConfigEntry>>> {
     let resources = Vec::from_iter(names.iter().map(|name| ConfigResource::new(kind, name)));
     let all = admin
         .describe_configs(&resources, DescribeConfigsOptions::default())
@@ -60,11 +73,11 @@ pub(super) async fn configs(admin: &Admin, kind: ResourceType, names: &[String])
     all.into_iter().map(|(_, configs)| configs).collect()
 }
 
-pub(super) fn setting<'a>(configs: &'a [ConfigEntry], name: &str) -> Option<&'a str> {
+pub(crate) fn setting<'a>(configs: &'a [ConfigEntry], name: &str) -> Option<&'a str> {
     configs.iter().find(|entry| entry.name == name)?.value.as_deref()
 }
 
-pub(super) async fn acls(admin: &Admin) -> Result<BTreeSet<AclBinding>> {
+pub(crate) async fn acls(admin: &Admin) -> Result<BTreeSet<AclBinding>> {
     kt_ops::plan::acls::all_acls(admin).await
 }
 

@@ -23,9 +23,10 @@ use crate::shape::{Piece, count};
 use crate::sink::{Lane, Written};
 use crate::{Result, error};
 
-pub(super) const BACKOFF: Duration = Duration::from_millis(100);
+pub(crate) const BACKOFF: Duration = Duration::from_millis(100);
 const QUEUE_BYTES: usize = 12 << 20;
 const REQUEST_BYTES: usize = 2 << 20;
+const REQUEST_BATCHES: usize = 500;
 
 struct Queue {
     key: Key,
@@ -149,7 +150,7 @@ impl Writer {
     /// Returns the pieces without a batch, which are done at once.
     fn send(&mut self) -> Result<Vec<Written>> {
         let (mut passed, mut lost) = (Vec::new(), Vec::new());
-        let mut by_leader: HashMap<i32, Vec<Vec<(Lane, Delivery)>>> = HashMap::new();
+        let mut routed = Vec::new();
         while let Some(lane) = self.ready.pop() {
             let Some(queue) = self.queues.get_mut(&lane).filter(|queue| !queue.is_under_way) else {
                 continue;
@@ -181,30 +182,19 @@ impl Writer {
             let numbered = queue
                 .numbered
                 .get_or_insert_with(|| batch::with_producer(bytes, 0, id, epoch, sequence).into());
-            let (requests, item) = (
-                by_leader.entry(leader).or_default(),
-                (lane, (queue.partition.clone(), queue.topic_id, numbered.clone())),
-            );
-            match requests.last_mut() {
-                Some(last)
-                    if last.len() < 500
-                        && last.iter().map(|(_, (.., bytes))| bytes.len()).sum::<usize>() < REQUEST_BYTES =>
-                {
-                    last.push(item)
-                }
-                _ => requests.push(vec![item]),
-            }
+            routed.push((
+                leader,
+                lane,
+                (queue.partition.clone(), queue.topic_id, numbered.clone()),
+            ));
             queue.is_under_way = true;
         }
         self.ledger.flush()?;
-        for (leader, requests) in by_leader {
-            for request in requests {
-                let (admin, (lanes, batches)): (_, (Vec<_>, Vec<_>)) = (self.admin.once(), request.into_iter().unzip());
-                let call = async move {
-                    Answer::Produced(lanes.into_iter().zip(admin.produce(leader, &batches).await).collect())
-                };
-                self.calls.push(call.boxed());
-            }
+        for (leader, lanes, batches) in requests(routed) {
+            let admin = self.admin.once();
+            let call =
+                async move { Answer::Produced(lanes.into_iter().zip(admin.produce(leader, &batches).await).collect()) };
+            self.calls.push(call.boxed());
         }
         self.look_up(&lost);
         self.ready = lost;
@@ -305,7 +295,7 @@ impl Writer {
     }
 }
 
-fn leader(topic: &TopicDescription, partition: i32) -> Option<i32> {
+pub(crate) fn leader(topic: &TopicDescription, partition: i32) -> Option<i32> {
     Some(
         topic
             .partitions
@@ -314,4 +304,22 @@ fn leader(topic: &TopicDescription, partition: i32) -> Option<i32> {
             .as_ref()?
             .id,
     )
+}
+
+/// Puts batches, each with its leader and a label, into requests of a bounded size.
+pub(crate) fn requests<T>(routed: impl IntoIterator<Item = (i32, T, Delivery)>) -> Vec<(i32, Vec<T>, Vec<Delivery>)> {
+    let mut all: Vec<(i32, Vec<T>, Vec<Delivery>)> = Vec::new();
+    // The last request of each leader, and its size.
+    let mut open: HashMap<i32, (usize, usize)> = HashMap::new();
+    for (leader, label, batch) in routed {
+        let has_room = |(n, bytes): &(usize, usize)| *bytes < REQUEST_BYTES && all[*n].2.len() < REQUEST_BATCHES;
+        let (n, bytes) = open.get(&leader).copied().filter(has_room).unwrap_or((all.len(), 0));
+        if n == all.len() {
+            all.push((leader, Vec::new(), Vec::new()));
+        }
+        open.insert(leader, (n, bytes + batch.2.len()));
+        all[n].1.push(label);
+        all[n].2.push(batch);
+    }
+    all
 }

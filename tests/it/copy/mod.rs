@@ -1,6 +1,7 @@
 //! `kt copy` between clusters.
 
 mod backup;
+mod mirror;
 #[cfg(feature = "schemas")]
 mod schemas;
 
@@ -12,7 +13,7 @@ use crate::support::wait_until;
 struct Sides {
     from: User,
     to: User,
-    _brokers: [Broker; 2],
+    _brokers: Vec<Broker>,
 }
 
 impl Sides {
@@ -22,7 +23,7 @@ impl Sides {
         Self {
             from,
             to,
-            _brokers: [a, b],
+            _brokers: vec![a, b],
         }
     }
 

@@ -211,7 +211,15 @@ impl Cluster {
 
 #[test]
 fn every_tool_that_connects_has_a_line() {
-    let without_cluster = ["dump-log", "metadata-shell", "server-start", "server-stop", "storage"];
+    // The mirror takes its clusters from its file.
+    let without_cluster = [
+        "dump-log",
+        "metadata-shell",
+        "mirror",
+        "server-start",
+        "server-stop",
+        "storage",
+    ];
     let names = TOOLS.iter().map(|tool| tool.names[0]);
     for name in names.filter(|name| !without_cluster.contains(name)) {
         let has_line = include_str!("tools.txt").contains(&format!("| {name} "));

@@ -242,7 +242,7 @@ fn java(cwd: &Path) -> Command {
 }
 
 /// A `java` command that runs a program of tests/kafka with Kafka's jars.
-fn java_file(cwd: &Path, file: &str) -> Command {
+pub fn java_file(cwd: &Path, file: &str) -> Command {
     let mut command = java(cwd);
     let archive = kafka::jars().join("classes.jsa");
     if archive.exists() {

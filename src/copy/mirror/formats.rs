@@ -1,0 +1,181 @@
+//! The records of MirrorMaker 2's topics. Numbers are big-endian, and a string follows its length of 16 bits.
+
+use bytes::{Buf, BufMut};
+use kt_formats::TopicPartition;
+use serde::{Deserialize, Serialize};
+
+use super::trail::Trail;
+
+/// The header of an offset sync that holds its [`Trail`]. MirrorMaker 2 does not read headers.
+pub(super) const TRAIL_HEADER: &str = "kt.trail";
+/// The connector that MirrorMaker 2 stores positions for.
+pub(super) const CONNECTOR: &str = "MirrorSourceConnector";
+/// Of heartbeats and checkpoints.
+const VERSION: i16 = 0;
+
+/// A record to write.
+#[derive(Clone, Debug)]
+pub(super) struct Entry {
+    pub key: Vec<u8>,
+    pub value: Vec<u8>,
+    pub trail: Option<String>,
+}
+
+impl Entry {
+    fn new(key: Vec<u8>, value: Vec<u8>) -> Self {
+        let trail = None;
+        Self { key, value, trail }
+    }
+}
+
+fn put_text(out: &mut Vec<u8>, text: &str) {
+    // Kafka's protocol has the same limit, and all these texts have been through it.
+    let text = &text.as_bytes()[..text.len().min(i16::MAX as usize)];
+    out.put_i16(text.len() as i16);
+    out.put_slice(text);
+}
+
+fn get_text<'a>(bytes: &mut &'a [u8]) -> Option<&'a str> {
+    let length = usize::try_from(bytes.try_get_i16().ok()?).ok()?;
+    std::str::from_utf8(bytes.split_off(..length)?).ok()
+}
+
+fn put_partition(out: &mut Vec<u8>, partition: &TopicPartition) {
+    put_text(out, &partition.topic);
+    out.put_i32(partition.partition);
+}
+
+fn get_partition(bytes: &mut &[u8]) -> Option<TopicPartition> {
+    Some(TopicPartition::new(get_text(bytes)?, bytes.try_get_i32().ok()?))
+}
+
+pub(super) fn heartbeat(source: &str, target: &str, time_ms: i64) -> Entry {
+    let (mut key, mut value) = (Vec::new(), Vec::new());
+    put_text(&mut key, source);
+    put_text(&mut key, target);
+    value.put_i16(VERSION);
+    value.put_i64(time_ms);
+    Entry::new(key, value)
+}
+
+/// A record of the source, and its copy.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Sync {
+    pub partition: TopicPartition,
+    pub upstream: i64,
+    pub downstream: i64,
+}
+
+impl Sync {
+    /// The sync of a trail's last record. `None` if it has no records.
+    pub fn of(partition: &TopicPartition, trail: &Trail) -> Option<Entry> {
+        let last = trail.runs.last()?;
+        let mut entry = Entry::new(Vec::new(), Vec::new());
+        put_partition(&mut entry.key, partition);
+        entry.value.put_i64(last.source_end() - 1);
+        entry.value.put_i64(last.target_end() - 1);
+        entry.trail = Some(trail.to_string());
+        Some(entry)
+    }
+
+    pub fn read(mut key: &[u8], mut value: &[u8]) -> Option<Self> {
+        Some(Self {
+            partition: get_partition(&mut key)?,
+            upstream: value.try_get_i64().ok()?,
+            downstream: value.try_get_i64().ok()?,
+        })
+    }
+}
+
+/// Where a group stands in the source, and where it would go on in the target.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Checkpoint {
+    pub group: String,
+    /// That of the target.
+    pub partition: TopicPartition,
+    pub upstream: i64,
+    pub downstream: i64,
+    pub metadata: String,
+}
+
+impl Checkpoint {
+    pub fn entry(&self) -> Entry {
+        let (mut key, mut value) = (Vec::new(), Vec::new());
+        put_text(&mut key, &self.group);
+        put_partition(&mut key, &self.partition);
+        value.put_i16(VERSION);
+        value.put_i64(self.upstream);
+        value.put_i64(self.downstream);
+        put_text(&mut value, &self.metadata);
+        Entry::new(key, value)
+    }
+
+    pub fn read(mut key: &[u8], mut value: &[u8]) -> Option<Self> {
+        value.try_get_i16().ok().filter(|version| *version == VERSION)?;
+        Some(Self {
+            group: get_text(&mut key)?.to_owned(),
+            partition: get_partition(&mut key)?,
+            upstream: value.try_get_i64().ok()?,
+            downstream: value.try_get_i64().ok()?,
+            metadata: get_text(&mut value)?.to_owned(),
+        })
+    }
+}
+
+/// How far a partition has been copied.
+#[derive(Debug, Deserialize, Serialize)]
+pub(super) struct Position {
+    /// The last offset that is done.
+    pub offset: i64,
+    /// A [`Trail`]. MirrorMaker 2 ignores the field, and drops it when it goes on.
+    #[serde(rename = "kt.trail", skip_serializing_if = "Option::is_none")]
+    pub trail: Option<String>,
+}
+
+impl Position {
+    /// Connect looks a key up by its bytes, so the fields must have this order.
+    pub fn key(cluster: &str, partition: &TopicPartition) -> Vec<u8> {
+        let (topic, partition) = (&*partition.topic, partition.partition);
+        let fields = serde_json::json!({"cluster": cluster, "partition": partition, "topic": topic});
+        serde_json::json!([CONNECTOR, fields]).to_string().into_bytes()
+    }
+
+    /// The partition that Java's producer chooses for a key.
+    pub fn slot(key: &[u8], slots: usize) -> i32 {
+        let hash = murmur2::murmur2(key, murmur2::KAFKA_SEED) & 0x7fff_ffff;
+        (hash as usize % slots) as i32
+    }
+
+    pub fn entry(&self, key: &[u8]) -> Entry {
+        Entry::new(key.to_vec(), serde_json::json!(self).to_string().into_bytes())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_position_has_the_key_and_the_partition_that_connect_gives_it() {
+        let key = Position::key("a", &TopicPartition::new("orders", 0));
+        let expected = r#"["MirrorSourceConnector",{"cluster":"a","partition":0,"topic":"orders"}]"#;
+        assert_eq!(String::from_utf8(key).unwrap(), expected);
+        // Java's hash of it is -790332482.
+        assert_eq!(Position::slot(b"foobar", 1 << 31), -790_332_482 & 0x7fff_ffff);
+    }
+
+    #[test]
+    fn a_checkpoint_is_read_back_unless_it_is_cut_off() {
+        let checkpoint = Checkpoint {
+            group: "g".to_owned(),
+            partition: TopicPartition::new("a.t", 2),
+            upstream: 7,
+            downstream: 5,
+            metadata: "é".to_owned(),
+        };
+        let Entry { key, value, .. } = checkpoint.entry();
+        assert_eq!(key, b"\0\x01g\0\x03a.t\0\0\0\x02");
+        assert_eq!(Checkpoint::read(&key, &value), Some(checkpoint));
+        assert!((0..value.len()).all(|n| Checkpoint::read(&key, &value[..n]).is_none()));
+    }
+}

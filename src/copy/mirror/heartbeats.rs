@@ -1,0 +1,25 @@
+//! Writes a flow's heartbeats to its target.
+
+use tokio::sync::oneshot;
+
+use super::internal::{Appender, now_ms};
+use super::trouble::{Warnings, describe};
+use super::{Flow, formats};
+
+/// Returns the work, which goes on through all errors, and what ends after its first attempt.
+pub(super) fn beat(flow: &Flow) -> (impl Future<Output = ()>, oneshot::Receiver<()>) {
+    let (tried, first_beat) = oneshot::channel();
+    let beats = async move {
+        let Some(interval) = flow.emit_heartbeats else { return };
+        let (mut tried, mut warnings) = (Some(tried), Warnings::default());
+        let mut topic = Appender::new(&flow.target, &flow.heartbeats);
+        loop {
+            let heartbeat = formats::heartbeat(&flow.names.source, &flow.names.target, now_ms());
+            let failure = topic.append(&[heartbeat]).await.err();
+            warnings.set(flow, failure.map(|e| format!("no heartbeats: {}", describe(&e))));
+            drop(tried.take());
+            tokio::time::sleep(interval).await;
+        }
+    };
+    (beats, first_beat)
+}

@@ -1,0 +1,168 @@
+//! Creates, reads and writes the compacted topics of a flow.
+
+use std::ops::{ControlFlow, Range};
+
+use bytes::Bytes;
+use kt_client::admin::{Admin, IsolationLevel, NewTopic, OffsetSpec};
+use kt_formats::TopicPartition;
+use kt_formats::record::{BatchOptions, RecordBatchBuilder};
+use kt_formats::wire::ErrorCode;
+use kt_ops::records::{Cause, Event, Gap, Partitions, Patience, Reader, Received, Span};
+use tokio::time::Instant;
+
+use super::config::{Internal, Side};
+use super::formats::{Entry, TRAIL_HEADER};
+use super::producer::Producer;
+use super::trouble::{self, about};
+use crate::cluster::survey;
+use crate::cluster::write::BACKOFF;
+use crate::{Result, error};
+
+const BATCH_BYTES: usize = 256 << 10;
+/// Only closed segments are compacted, and each start reads the positions and the checkpoints.
+const SMALL_SEGMENTS: (&str, &str) = ("segment.bytes", "16777216");
+
+pub(super) fn now_ms() -> i64 {
+    chrono::Utc::now().timestamp_millis()
+}
+
+impl Internal {
+    /// Creates the topic if it is missing. Returns the number of its partitions.
+    pub async fn ensure(&self, admin: &Admin) -> Result<usize> {
+        let names = std::slice::from_ref(&self.name);
+        match admin.describe_topics(names, false).await.remove(0).1 {
+            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
+            found => {
+                return Ok(found
+                    .map_err(|e| about(format_args!("topic {}", self.name), &e))?
+                    .partitions
+                    .len());
+            }
+        }
+        let configs =
+            std::iter::once(("cleanup.policy", "compact")).chain((!self.keeps_history).then_some(SMALL_SEGMENTS));
+        let topic = NewTopic {
+            name: self.name.clone(),
+            partitions: Some(self.partitions),
+            replication_factor: Some(self.replication_factor),
+            configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
+            ..NewTopic::default()
+        };
+        match admin.create_topics(&[topic], false).await.remove(0).1 {
+            Err(e) if e.code == ErrorCode::INVALID_REPLICATION_FACTOR => {
+                let (name, key) = (&self.name, &self.factor_key);
+                Err(error(format!(
+                    "cannot create topic {name}: {}; lower {key}",
+                    trouble::describe(&e)
+                )))
+            }
+            Err(e) if e.code != ErrorCode::TOPIC_ALREADY_EXISTS => {
+                Err(about(format_args!("cannot create topic {}", self.name), &e))
+            }
+            _ => Ok(survey::describe_new(admin, names).await?.remove(0).partitions.len()),
+        }
+    }
+
+    pub fn partition(&self, number: i32) -> TopicPartition {
+        TopicPartition::new(self.name.as_str(), number)
+    }
+}
+
+/// The offsets that partitions have now. Waits for the transactions that are open in them.
+pub(super) async fn settled(admin: &Admin, partitions: &[TopicPartition]) -> Result<Vec<(TopicPartition, Range<i64>)>> {
+    let ask = async |spec, isolation| survey::offsets(admin, partitions.iter().cloned(), spec, isolation).await;
+    let ends = ask(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
+    let deadline = Instant::now() + admin.timeout();
+    loop {
+        let stable = ask(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
+        match partitions.iter().find(|tp| stable[*tp] < ends[*tp]) {
+            Some(tp) if Instant::now() > deadline => {
+                return Err(trouble::passing(format!("partition {tp} has an open transaction")));
+            }
+            Some(_) => tokio::time::sleep(BACKOFF).await,
+            None => break,
+        }
+    }
+    let firsts = ask(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
+    Ok(partitions.iter().map(|tp| (tp.clone(), firsts[tp]..ends[tp])).collect())
+}
+
+/// Visits the committed records in partitions of one topic, until `each` breaks.
+pub(super) async fn read(
+    side: &Side,
+    ranges: Vec<(TopicPartition, Range<i64>)>,
+    mut each: impl FnMut(&Received<'_>) -> ControlFlow<()>,
+) -> Result {
+    let span = |(partition, offsets): (TopicPartition, Range<i64>)| Span {
+        partition,
+        start: offsets.start,
+        end: Some(offsets.end),
+    };
+    let spans = Vec::from_iter(ranges.into_iter().filter(|(_, offsets)| !offsets.is_empty()).map(span));
+    let Some(topic) = spans.first().map(|span| span.partition.topic.to_string()) else {
+        return Ok(());
+    };
+    let mut props = side.consumer.clone();
+    props.set("isolation.level", "read_committed");
+    let partitions = Partitions::of_topics(&props, &[topic], Patience::default()).await?;
+    let mut reader = Reader::of_spans(partitions, spans, true)?;
+    let mut flow = ControlFlow::Continue(());
+    while flow.is_continue() {
+        match reader.next().await? {
+            Event::Records(chunk) => drop(chunk.visit(&mut |record| {
+                flow = each(&record.received);
+                flow
+            })?),
+            Event::Missing(Gap::Offsets {
+                cause: Cause::Deleted, ..
+            }) => {}
+            Event::Missing(gap) => return Err(trouble::passing(gap.to_string())),
+            Event::End => break,
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn batches(entries: &[Entry]) -> Vec<Bytes> {
+    let new = || RecordBatchBuilder::new(BatchOptions::default());
+    let (mut full, mut open, time) = (Vec::new(), new(), now_ms());
+    for entry in entries {
+        if open.estimated_size() > BATCH_BYTES {
+            full.push(std::mem::replace(&mut open, new()).build());
+        }
+        let header = entry.trail.as_ref().map(|trail| (TRAIL_HEADER, Some(trail.as_bytes())));
+        open.append_with_headers(time, Some(&entry.key), Some(&entry.value), header.as_slice());
+    }
+    full.extend((open.record_count() > 0).then(|| open.build()));
+    full
+}
+
+/// Writes to the first partition of a topic, which it creates if need be.
+pub(super) struct Appender<'a> {
+    side: &'a Side,
+    topic: &'a Internal,
+    producer: Option<Producer>,
+}
+
+impl<'a> Appender<'a> {
+    pub fn new(side: &'a Side, topic: &'a Internal) -> Self {
+        let producer = None;
+        Self { side, topic, producer }
+    }
+
+    /// May be called again after an error.
+    pub async fn append(&mut self, entries: &[Entry]) -> Result {
+        let mut producer = match self.producer.take() {
+            Some(producer) => producer,
+            None => {
+                self.topic.ensure(&self.side.admin().await?).await?;
+                Producer::new(self.side.producer().await?, None).await?
+            }
+        };
+        for batch in batches(entries) {
+            producer.send(&[(self.topic.partition(0), batch)]).await.remove(0)?;
+        }
+        self.producer = Some(producer);
+        Ok(())
+    }
+}

@@ -1,0 +1,178 @@
+//! An idempotent producer of whole batches, with or without transactions.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures_util::future::join_all;
+use kt_client::ApiError;
+use kt_client::admin::{Admin, Delivery, TopicDescription, Transactor};
+use kt_formats::TopicPartition;
+use kt_formats::record::batch::{self, BatchHeader};
+use kt_formats::wire::ErrorCode;
+use tokio::time::Instant;
+
+use super::trail::is_other;
+use super::trouble::{self, about};
+use crate::Result;
+use crate::cluster::write::{BACKOFF, leader, requests};
+
+/// After an error, a batch may or may not have been written, so the producer must not be used for that partition again.
+#[derive(Debug)]
+pub(super) struct Producer {
+    admin: Admin,
+    id: (i64, i16),
+    transactional_id: Option<String>,
+    /// The partitions of the open transaction.
+    joined: HashSet<TopicPartition>,
+    sequences: HashMap<TopicPartition, i32>,
+    topics: HashMap<Arc<str>, TopicDescription>,
+}
+
+impl Producer {
+    /// With a transactional id, this fences its earlier producers and aborts what they have left open.
+    pub async fn new(admin: Admin, transactional_id: Option<String>) -> Result<Self> {
+        let id = match &transactional_id {
+            Some(id) => admin.fence_producers(std::slice::from_ref(id)).await.remove(0).1?,
+            None => admin.new_producer().await?,
+        };
+        Ok(Self {
+            admin,
+            id,
+            transactional_id,
+            joined: HashSet::new(),
+            sequences: HashMap::new(),
+            topics: HashMap::new(),
+        })
+    }
+
+    pub fn is_transactional(&self) -> bool {
+        self.transactional_id.is_some()
+    }
+
+    fn transactor(&self) -> Option<Transactor<'_>> {
+        Some(Transactor {
+            transactional_id: self.transactional_id.as_deref()?,
+            producer_id: self.id.0,
+            epoch: self.id.1,
+        })
+    }
+
+    /// Writes one batch to each of some partitions, and returns their offsets. Retries for as long as a call may take.
+    pub async fn send(&mut self, batches: &[(TopicPartition, Bytes)]) -> Vec<Result<i64>> {
+        if let Err(e) = self.join(batches).await {
+            return vec![Err(e); batches.len()];
+        }
+        let numbered = Vec::from_iter(batches.iter().map(|(tp, bytes)| (tp.clone(), self.number(tp, bytes))));
+        let mut results = vec![Err(ErrorCode::LEADER_NOT_AVAILABLE.into()); batches.len()];
+        let deadline = Instant::now() + self.admin.timeout();
+        let mut open = Vec::from_iter(0..batches.len());
+        let mut stale = BTreeSet::from_iter(
+            batches
+                .iter()
+                .map(|(tp, _)| &tp.topic)
+                .filter(|t| !self.topics.contains_key(*t)),
+        );
+        loop {
+            if let Err(e) = self.look_up(stale).await {
+                open.iter().for_each(|n| results[*n] = Err(e.clone()));
+                break;
+            }
+            for (n, result) in self.attempt(open.iter().map(|n| (*n, &numbered[*n]))).await {
+                results[n] = result;
+            }
+            let is_worth_it = |e: &ApiError| e.is_retriable() && e.code != ErrorCode::CORRUPT_MESSAGE;
+            open.retain(|n| results[*n].as_ref().is_err_and(is_worth_it));
+            if open.is_empty() || Instant::now() > deadline {
+                break;
+            }
+            tokio::time::sleep(BACKOFF).await;
+            stale = open.iter().map(|n| &batches[*n].0.topic).collect();
+        }
+        let explain = |(result, (partition, _)): (Result<i64>, &(TopicPartition, Bytes))| {
+            result.map_err(|e| about(format_args!("cannot write to partition {partition}"), &e))
+        };
+        results.into_iter().zip(batches).map(explain).collect()
+    }
+
+    /// Commits the open transaction, if there is one.
+    pub async fn commit(&mut self) -> Result {
+        if let Some(transactor) = self.transactor().filter(|_| !self.joined.is_empty()) {
+            let ended = self.admin.commit_transaction(transactor).await;
+            ended.map_err(|e| about("cannot commit a transaction", &e))?;
+        }
+        self.joined.clear();
+        Ok(())
+    }
+
+    async fn join(&mut self, batches: &[(TopicPartition, Bytes)]) -> Result {
+        let Some(transactor) = self.transactor() else {
+            return Ok(());
+        };
+        let new = Vec::from_iter(
+            batches
+                .iter()
+                .map(|(tp, _)| tp)
+                .filter(|tp| !self.joined.contains(*tp))
+                .cloned(),
+        );
+        if !new.is_empty() {
+            let added = self.admin.add_to_transaction(transactor, &new).await;
+            added.map_err(|e| about(format_args!("cannot write as {}", transactor.transactional_id), &e))?;
+            self.joined.extend(new);
+        }
+        Ok(())
+    }
+
+    fn number(&mut self, partition: &TopicPartition, bytes: &[u8]) -> Bytes {
+        let stamp = match self.is_transactional() {
+            true => batch::in_transaction,
+            false => batch::with_producer,
+        };
+        let sequence = self.sequences.entry(partition.clone()).or_default();
+        let numbered = stamp(bytes, 0, self.id.0, self.id.1, *sequence);
+        let count = bytes
+            .first_chunk()
+            .map_or(0, |header| BatchHeader::parse(header).record_count);
+        *sequence = batch::increment_sequence(*sequence, count);
+        numbered.into()
+    }
+
+    async fn look_up(&mut self, topics: BTreeSet<&Arc<str>>) -> Result {
+        if topics.is_empty() {
+            return Ok(());
+        }
+        let names = Vec::from_iter(topics.into_iter().map(|name| name.to_string()));
+        for (name, found) in self.admin.describe_topics(&names, false).await {
+            let known = self.topics.get(name.as_str()).map(|topic| topic.topic_id);
+            match (found, known) {
+                (Ok(topic), Some(id)) if is_other(id, topic.topic_id) => {
+                    return Err(trouble::passing(format!("topic {name} was deleted and created again")));
+                }
+                (Ok(topic), _) => drop(self.topics.insert(name.into(), topic)),
+                (Err(e), Some(_)) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Err(e),
+                // A new topic takes a moment to reach all brokers.
+                (Err(e), _) if e.is_retriable() => {}
+                (Err(e), _) => return Err(e),
+            }
+        }
+        Ok(())
+    }
+
+    /// Leaves out the batches without a leader.
+    async fn attempt(
+        &self,
+        batches: impl Iterator<Item = (usize, &(TopicPartition, Bytes))>,
+    ) -> Vec<(usize, Result<i64>)> {
+        let routed = batches.filter_map(|(n, (partition, bytes))| {
+            let topic = self.topics.get(&partition.topic)?;
+            let delivery: Delivery = (partition.clone(), topic.topic_id, bytes.clone());
+            Some((leader(topic, partition.partition)?, n, delivery))
+        });
+        let (admin, id) = (self.admin.once(), self.transactional_id.as_deref());
+        let calls = requests(routed).into_iter().map(async |(leader, numbers, deliveries)| {
+            numbers.into_iter().zip(admin.produce_as(id, leader, &deliveries).await)
+        });
+        join_all(calls).await.into_iter().flatten().collect()
+    }
+}

@@ -1,0 +1,273 @@
+//! Copies the partitions of some slots, from their stored positions on, until the assignment or the topics change.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use futures_util::future::{join_all, try_join_all};
+use kt_client::admin::Admin;
+use kt_client::fetch::Start;
+use kt_formats::TopicPartition;
+use kt_ops::records::{Event, Gap, Reader, Selection, Times};
+use tokio::sync::{Semaphore, mpsc};
+
+use super::Flow;
+use super::checkpoints::Checkpoints;
+use super::formats::{CONNECTOR, Entry, Position};
+use super::internal::{self, Appender};
+use super::producer::Producer;
+use super::survey::Mirrored;
+use super::trail::{Trail, is_other};
+use super::trouble::{self, Warnings, describe};
+use super::writer::{Lane, Parcel, Writer};
+use crate::job::BATCH_BYTES;
+use crate::shape::{SchemaIds, Shaper};
+use crate::source::Load;
+use crate::{Result, error};
+
+/// How much may be read and not yet written.
+const QUEUE_KIB: u32 = 6 << 10;
+/// How long a shift that ends may take to write what it has read. The next one copies the rest.
+const DRAIN_LIMIT: Duration = Duration::from_secs(5);
+/// How many commits may wait for their offset syncs.
+const SYNC_BACKLOG: usize = 256;
+/// A partition has one batch under way. With more than these in a response, joining them is faster than waiting.
+const FEW_BATCHES: usize = 4;
+
+/// A partition of the source.
+pub(super) struct Assigned<'a> {
+    pub topic: &'a Mirrored,
+    pub partition: TopicPartition,
+    pub remote: TopicPartition,
+    /// That of its position.
+    pub key: Vec<u8>,
+    pub slot: i32,
+}
+
+pub(super) struct Shift<'a> {
+    flow: &'a Flow,
+    source: &'a Admin,
+    target: &'a Admin,
+    slots: &'a BTreeSet<i32>,
+    assigned: Vec<Assigned<'a>>,
+}
+
+/// Where the records of a partition go: to which writer, and to which of its lanes.
+type Routes<'a> = HashMap<&'a TopicPartition, (&'a Mirrored, mpsc::UnboundedSender<Parcel<'a>>, usize)>;
+
+impl<'a> Shift<'a> {
+    pub fn new(
+        flow: &'a Flow,
+        (source, target): (&'a Admin, &'a Admin),
+        topics: &'a [Mirrored],
+        slots: &'a BTreeSet<i32>,
+        slot_count: usize,
+    ) -> Self {
+        let all = topics
+            .iter()
+            .flat_map(|topic| (0..topic.partitions).map(move |n| (topic, n)));
+        let assigned = all.filter_map(|(topic, n)| {
+            let partition = TopicPartition::new(topic.name.clone(), n);
+            let key = Position::key(&flow.names.source, &partition);
+            let slot = Position::slot(&key, slot_count);
+            slots.contains(&slot).then(|| Assigned {
+                topic,
+                partition,
+                remote: TopicPartition::new(topic.remote.clone(), n),
+                key,
+                slot,
+            })
+        });
+        let assigned = assigned.collect();
+        Self {
+            flow,
+            source,
+            target,
+            slots,
+            assigned,
+        }
+    }
+
+    pub async fn run(&self, end: impl Future<Output = ()>) -> Result {
+        let (flow, room) = (self.flow, Semaphore::new(QUEUE_KIB as usize));
+        tokio::pin!(end);
+        let (mut producers, mut lanes) = tokio::select! {
+            biased;
+            () = &mut end => return Ok(()),
+            // The positions only stand still once the earlier owners are fenced.
+            ready = async { Result::Ok((self.producers().await?, self.lanes().await?)) } => ready?,
+        };
+        let start = |lane: &Lane<'_>| (lane.of.partition.clone(), lane.start(flow.starts_at_end));
+        let starts = Vec::from_iter(lanes.iter().map(start));
+        tracing::info!("{flow}: mirroring {} of the source's partitions", starts.len());
+
+        let (syncs, unsent) = mpsc::channel(SYNC_BACKLOG);
+        let (mut routes, mut writers) = (Routes::new(), Vec::new());
+        while let Some((slot, producer)) = producers.pop_first() {
+            let own = Vec::from_iter(lanes.extract_if(.., |lane| slot.is_none_or(|slot| slot == lane.of.slot)));
+            let (sender, parcels) = mpsc::unbounded_channel();
+            routes.extend(
+                (own.iter().enumerate()).map(|(n, lane)| (&lane.of.partition, (lane.of.topic, sender.clone(), n))),
+            );
+            writers.push(Writer::new(flow, producer, own, syncs.clone()).run(parcels));
+        }
+        drop(syncs);
+        let writing = async { tokio::join!(try_join_all(writers), self.write_syncs(unsent)).0 };
+        tokio::pin!(writing);
+        let checkpoints = Checkpoints::new(flow, (self.source, self.target), &self.assigned);
+        // The writers end once reading has dropped the routes.
+        let read = tokio::select! {
+            biased;
+            () = end => Ok(()),
+            Err(e) = &mut writing, if !starts.is_empty() => return Err(e),
+            read = self.read(starts.clone(), routes, &room) => read,
+            never = checkpoints.run() => match never {},
+        };
+        let written = tokio::time::timeout(DRAIN_LIMIT, writing).await;
+        read.and(written.map_or(Ok(()), |written| written.map(drop)))
+    }
+
+    /// One for each slot with exactly-once, or else one for all.
+    async fn producers(&self) -> Result<BTreeMap<Option<i32>, Producer>> {
+        let admin = self.flow.target.producer().await?;
+        if !self.flow.is_exactly_once {
+            return Ok([(None, Producer::new(admin, None).await?)].into());
+        }
+        // The tasks of MirrorMaker 2 have such ids, so its ACLs fit, and what it left open is aborted.
+        let producers = self.slots.iter().map(async |slot| {
+            let id = format!("{}-{CONNECTOR}-{slot}", self.flow.group_id);
+            Ok((Some(*slot), Producer::new(admin.clone(), Some(id)).await?))
+        });
+        join_all(producers).await.into_iter().collect()
+    }
+
+    /// Reads the positions.
+    async fn lanes(&self) -> Result<Vec<Lane<'_>>> {
+        let slots = BTreeSet::from_iter(self.assigned.iter().map(|of| of.slot));
+        let slots = Vec::from_iter(slots.into_iter().map(|slot| self.flow.offsets.partition(slot)));
+        let mut values: HashMap<&[u8], Option<Vec<u8>>> = self.assigned.iter().map(|of| (&of.key[..], None)).collect();
+        let ranges = internal::settled(self.target, &slots).await?;
+        internal::read(&self.flow.target, ranges, |record| {
+            if let Some(value) = record.key.and_then(|key| values.get_mut(key)) {
+                *value = record.value.map(<[u8]>::to_vec);
+            }
+            ControlFlow::Continue(())
+        })
+        .await?;
+        self.assigned
+            .iter()
+            .map(|of| self.lane(of, values[&of.key[..]].as_deref()))
+            .collect()
+    }
+
+    fn lane<'b>(&self, of: &'b Assigned<'b>, position: Option<&[u8]>) -> Result<Lane<'b>> {
+        let (flow, partition, ids) = (self.flow, &of.partition, of.topic.ids);
+        let Some(position) = position else {
+            return Ok(Lane::new(of, None, (!flow.starts_at_end).then(|| Trail::new(ids, 0))));
+        };
+        let position: Position = serde_json::from_slice(position).map_err(|e| {
+            let topic = &flow.offsets.name;
+            error(format!(
+                "the position of partition {partition} in topic {topic} is not Connect's JSON: {e}"
+            ))
+        })?;
+        let (next, trail) = (
+            position.offset.saturating_add(1).max(0),
+            position.trail.as_deref().and_then(Trail::parse),
+        );
+        Ok(match trail {
+            Some(trail) if is_other(trail.ids.source, ids.source) => {
+                tracing::warn!(
+                    "{flow}: copying partition {partition} from its start: the topic was deleted and created again"
+                );
+                Lane::new(of, None, Some(Trail::new(ids, 0)))
+            }
+            Some(trail) if is_other(trail.ids.target, ids.target) => {
+                let remote = &of.remote;
+                tracing::warn!(
+                    "{flow}: partition {remote} was deleted and created again, and only gets the records from offset {next} on"
+                );
+                Lane::new(of, Some(next), Some(Trail::new(ids, 0)))
+            }
+            trail => Lane::new(of, Some(next), trail.or(Some(Trail::new(ids, next)))),
+        })
+    }
+
+    /// Only ends with an error.
+    async fn read<'b>(&self, starts: Vec<(TopicPartition, Start)>, routes: Routes<'b>, room: &'b Semaphore) -> Result {
+        if starts.is_empty() {
+            return std::future::pending().await;
+        }
+        let mut props = self.flow.source.consumer.clone();
+        // If retention overtakes the mirror, it takes what is left.
+        props.set("auto.offset.reset", "earliest");
+        let (mut reader, selection) = (Reader::follow(&props, starts)?, Selection::default());
+        loop {
+            let chunk = match reader.next().await? {
+                Event::Records(chunk) => chunk,
+                Event::Missing(Gap::Recreated { .. }) | Event::End => continue,
+                Event::Missing(gap) => {
+                    tracing::warn!("{}: {gap}", self.flow);
+                    continue;
+                }
+            };
+            let load = Load::of(&chunk)?;
+            let (topic, writer, lane) = &routes[&load.partition];
+            if is_other(topic.ids.source, load.topic_id) {
+                return Err(trouble::passing(format!(
+                    "topic {} was deleted and created again",
+                    topic.name
+                )));
+            }
+            let shaper = Shaper {
+                selection: &selection,
+                times: Times::ALL,
+                masks: &[],
+                ids: SchemaIds::default(),
+                limit: topic.limit,
+                goal: BATCH_BYTES,
+                keeps_offsets: false,
+                codec: self.flow.codec,
+                joins_compressed: load.batches.len() > FEW_BATCHES,
+            };
+            let pieces = shaper.shape(&load, &mut [])?;
+            let (lane, from) = (*lane, load.offsets.start);
+            drop((load, chunk));
+            let kib = pieces.iter().map(|piece| piece.size() / 1024 + 1).sum::<usize>();
+            let room = room
+                .acquire_many(u32::try_from(kib).unwrap_or(u32::MAX).min(QUEUE_KIB))
+                .await
+                .ok();
+            // A writer that has ended has an error to tell.
+            let _ = writer.send(Parcel {
+                lane,
+                from,
+                pieces,
+                room,
+            });
+        }
+    }
+
+    /// Syncs that cannot be written only make the translation of offsets less exact, so they do not hold up the records.
+    async fn write_syncs(&self, mut unsent: mpsc::Receiver<Vec<Entry>>) {
+        let Some(topic) = &self.flow.syncs else { return };
+        let (mut topic, mut warnings) = (Appender::new(self.flow.side_of_syncs(), topic), Warnings::default());
+        let (mut commits, mut backoff) = (Vec::new(), trouble::backoff());
+        while unsent.recv_many(&mut commits, SYNC_BACKLOG).await > 0 {
+            let entries = Vec::from_iter(commits.drain(..).flatten());
+            while let Err(e) = topic.append(&entries).await {
+                warnings.set(
+                    self.flow,
+                    [format!(
+                        "no offset syncs, so groups are not translated: {}",
+                        describe(&e)
+                    )],
+                );
+                if unsent.is_closed() {
+                    return;
+                }
+                backoff.pause().await;
+            }
+        }
+    }
+}
