@@ -2,7 +2,11 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
+
 use super::api::ApiKey;
+use super::frame::decode_response;
+use super::messages::ProduceRequest;
 
 /// The position of the throttle time in a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,7 +66,12 @@ pub fn time(key: ApiKey, version: i16, response: &[u8]) -> Option<Duration> {
         return None;
     }
     let at = position(key, version, header_version, LENGTH_BYTES + response.len())? - LENGTH_BYTES;
-    let ms = i32::from_be_bytes(*response[at..].first_chunk()?);
+    let mut ms = i32::from_be_bytes(*response[at..].first_chunk()?);
+    if ms != 0 && key == ApiKey::Produce {
+        // If a leader has moved, the addresses of the new ones follow in a tagged field (KIP-951).
+        let decoded = decode_response::<ProduceRequest>(Bytes::copy_from_slice(response), version);
+        ms = decoded.ok()?.throttle_time_ms;
+    }
     u64::try_from(ms).ok().filter(|&ms| ms > 0).map(Duration::from_millis)
 }
 
@@ -83,6 +92,17 @@ mod tests {
         let at = position(key, version, header_version, bytes.len()).unwrap();
         let read = time(key, version, &bytes[4..]);
         bytes[at..at + 4] == MARK.to_be_bytes() && read == Some(Duration::from_millis(MARK as u64))
+    }
+
+    #[test]
+    fn the_address_of_a_new_leader_is_no_throttle_time() {
+        let leader = crate::wire::messages::produce_response::NodeEndpoint::default().with_port(9092);
+        for ms in [0, 250] {
+            let response = ProduceResponse::default().with_throttle_time_ms(ms);
+            let bytes = encode_response(&response.with_node_endpoints(vec![leader.clone()]), 11, 1, 7).unwrap();
+            let read = time(ApiKey::Produce, 11, &bytes[4..]);
+            assert_eq!(read.unwrap_or_default().as_millis(), ms as u128);
+        }
     }
 
     #[test]
