@@ -95,6 +95,8 @@ pub struct Job {
     target: Prepared,
     /// What to read.
     lanes: Vec<(Lane, Range<i64>)>,
+    /// What cannot be read any more.
+    lost: Vec<(Lane, Range<i64>)>,
     gaps: Vec<String>,
     /// Holds the ledger of a copy that cannot be resumed.
     _scratch: Option<tempfile::TempDir>,
@@ -185,6 +187,7 @@ impl Job {
             options,
             target,
             lanes: Vec::new(),
+            lost: Vec::new(),
             gaps,
             _scratch: scratch,
         };
@@ -239,6 +242,7 @@ impl Job {
                     );
                 }
                 if start < offsets.start {
+                    self.lost.push((lane, start..offsets.start));
                     self.gaps.push(format!(
                         "offsets {start} to {} of partition {partition} were deleted before they were copied",
                         offsets.start - 1
@@ -414,7 +418,10 @@ impl Job {
                     Some(limits),
                 )
             }
-            Prepared::Backup(target) => (Sink::Backup(Box::new(target.start(&self.topics, &self.lanes)?)), None),
+            Prepared::Backup(target) => (
+                Sink::Backup(Box::new(target.start(&self.topics, &self.lanes, &self.lost)?)),
+                None,
+            ),
         };
         let stream = self.source.read(spans).await?;
         let pump = Pump {

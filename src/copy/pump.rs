@@ -4,6 +4,8 @@ use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::ops::Range;
 use std::time::Duration;
 
+use kt_client::ApiError;
+use kt_formats::TopicPartition;
 use kt_ops::records::{Cause, Gap};
 use tokio::time::Instant;
 
@@ -51,6 +53,19 @@ struct Place {
 }
 
 type Places = HashMap<Lane, Place>;
+
+fn recreated(partition: &TopicPartition) -> ApiError {
+    error(format!(
+        "topic {} of the source was deleted and created again",
+        partition.topic
+    ))
+}
+
+fn truncated(partition: &TopicPartition, offset: i64) -> ApiError {
+    error(format!(
+        "partition {partition} of the source was truncated: it no longer reaches offset {offset}"
+    ))
+}
 
 impl Pump<'_> {
     pub async fn run(mut self, stream: Stream, lanes: &[(Lane, Range<i64>)], stop: impl Future<Output = ()>) -> Report {
@@ -120,7 +135,7 @@ impl Pump<'_> {
                         let lane = (indexes[&*load.partition.topic], load.partition.partition);
                         shaped.extend(self.shape(lane, &load, places)?.into_iter().map(|piece| (lane, piece)));
                     }
-                    Step::Missing(gap) => self.note(&gap)?,
+                    Step::Missing(gap) => self.note(&gap, &indexes)?,
                     Step::End => has_ended = true,
                 },
                 _ = checkpoints.tick() => {
@@ -136,46 +151,34 @@ impl Pump<'_> {
             return Ok(Vec::new());
         };
         if self.topics[lane.0].differs_from(load.topic_id) {
-            return Err(error(format!(
-                "topic {} of the source was deleted and created again",
-                load.partition.topic
-            )));
+            return Err(recreated(&load.partition));
         }
         if load.offsets.start < place.read {
-            let (partition, read) = (&load.partition, place.read);
-            return Err(error(format!(
-                "partition {partition} of the source was truncated: it no longer reaches offset {read}"
-            )));
+            return Err(truncated(&load.partition, place.read));
         }
         place.read = load.offsets.end;
         self.shapers[lane.0].shape(load, &mut vec![false; self.options.masks.len()])
     }
 
-    fn note(&mut self, gap: &Gap) -> Result {
+    fn note(&mut self, gap: &Gap, indexes: &HashMap<String, usize>) -> Result {
         match gap {
-            Gap::Rewound { partition, from, .. } => Err(error(format!(
-                "partition {partition} of the source was truncated: it no longer reaches offset {from}"
-            ))),
-            Gap::Recreated { partition, .. } => Err(error(format!(
-                "topic {} of the source was deleted and created again",
-                partition.topic
-            ))),
-            gap => {
-                if self.options.follows
-                    && matches!(
-                        gap,
-                        Gap::Offsets {
-                            cause: Cause::Deleted,
-                            ..
-                        }
-                    )
-                {
+            Gap::Rewound { partition, from, .. } => return Err(truncated(partition, *from)),
+            Gap::Recreated { partition, .. } => return Err(recreated(partition)),
+            Gap::Offsets {
+                partition,
+                offsets,
+                cause: Cause::Deleted,
+            } => {
+                self.sink
+                    .lose((indexes[&*partition.topic], partition.partition), offsets.clone());
+                if self.options.follows {
                     self.watcher.tell(&gap.to_string());
                 }
-                self.report.gaps.push(gap.to_string());
-                Ok(())
             }
+            Gap::Offsets { .. } | Gap::Partitions { .. } => {}
         }
+        self.report.gaps.push(gap.to_string());
+        Ok(())
     }
 
     fn count(&mut self, all: impl IntoIterator<Item = Written>, places: &mut Places) {

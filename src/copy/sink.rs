@@ -1,5 +1,7 @@
 //! Writes to a cluster or a backup in the same way.
 
+use std::ops::Range;
+
 use crate::inventory::Topic;
 use crate::shape::Piece;
 use crate::{Result, backup, cluster};
@@ -50,6 +52,13 @@ impl Sink {
                 Ok(None)
             }
             Self::Backup(writer) => writer.append(lane, &piece).map(Some),
+        }
+    }
+
+    /// Notes offsets that the source has deleted. Only a backup has a place for that.
+    pub fn lose(&mut self, lane: Lane, offsets: Range<i64>) {
+        if let Self::Backup(writer) = self {
+            writer.lose(lane, offsets);
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{ErrorKind, Write};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,9 @@ pub(super) struct Partition {
     /// The end that the last run set out for.
     pub goal: i64,
     pub segments: Vec<Segment>,
+    /// The offsets that the source had deleted when their turn came.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost: Vec<Range<i64>>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

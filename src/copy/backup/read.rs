@@ -100,6 +100,10 @@ impl Backup {
                 for segment in &partition.segments {
                     verify(&segment.path(&self.dir, name, n), segment).await?;
                 }
+                gaps.extend(partition.lost.iter().map(|lost| {
+                    let (first, last) = (lost.start, lost.end - 1);
+                    format!("the backup lacks offsets {first} to {last} of partition {name}-{n}, which were deleted before they were copied")
+                }));
                 if offsets.end < partition.goal {
                     let (first, last) = (offsets.end, partition.goal - 1);
                     gaps.push(format!(

@@ -100,7 +100,12 @@ impl Prepared {
         })
     }
 
-    pub fn start(mut self, topics: &[Topic], lanes: &[(Lane, Range<i64>)]) -> Result<Writer> {
+    pub fn start(
+        mut self,
+        topics: &[Topic],
+        lanes: &[(Lane, Range<i64>)],
+        lost: &[(Lane, Range<i64>)],
+    ) -> Result<Writer> {
         if self.lock.is_none() {
             fs::create_dir_all(&self.dir).map_err(about(&self.dir))?;
             self.lock = Some(crate::lock(&self.dir.join(LOCK))?);
@@ -137,6 +142,8 @@ impl Prepared {
             }..span.start;
             partition.goal = span.end;
         }
+        lost.iter()
+            .for_each(|(lane, offsets)| writer.lose(*lane, offsets.clone()));
         writer.backup.manifest.write(&writer.backup.dir)?;
         Ok(writer)
     }
@@ -161,6 +168,15 @@ impl Writer {
             &mut stored.source.partitions[n as usize],
             &mut stored.partitions[n as usize],
         )
+    }
+
+    /// Notes offsets that will never come, so that a restore can tell.
+    pub fn lose(&mut self, lane: Lane, mut offsets: Range<i64>) {
+        let lost = &mut self.partition(lane).1.lost;
+        if let Some(last) = lost.pop_if(|last| last.end >= offsets.start) {
+            offsets.start = offsets.start.min(last.start);
+        }
+        lost.push(offsets);
     }
 
     pub fn append(&mut self, lane: Lane, piece: &Piece) -> Result<Written> {

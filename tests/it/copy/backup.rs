@@ -31,6 +31,23 @@ fn a_backup_grows_survives_a_kill_and_comes_back_whole() {
 }
 
 #[test]
+fn a_restore_tells_what_the_backup_has_missed() {
+    let sides = Sides::new(&source(), KEEPING);
+    let user = &sides.from;
+    user.fill(0..30, "");
+    user.succeed("kt copy --to ./b --topic t");
+    user.fill(30..60, "");
+    user.succeed("kt delete-records t --before-offset 15");
+    user.fail("kt copy --to ./b --topic t", "deleted before they were copied");
+    user.succeed("kt copy --to ./b --topic t");
+    user.fail(
+        "kt copy --from ./b --to there",
+        "the backup lacks offsets 10 to 14 of partition t-0",
+    );
+    assert_eq!(sides.to.records("t").len(), 45);
+}
+
+#[test]
 fn a_damaged_backup_restores_nothing() {
     let sides = Sides::new(&source(), KEEPING);
     let user = &sides.from;
