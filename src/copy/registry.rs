@@ -10,10 +10,7 @@ use crate::shape::SchemaIds;
 use crate::{Result, error};
 
 fn if_found<T>(answer: std::result::Result<T, ClientError>) -> Result<Option<T>> {
-    match answer {
-        Err(e) if e.is_not_found() => Ok(None),
-        answer => answer.map(Some).map_err(|e| error(e.to_string())),
-    }
+    ClientError::if_found(answer).map_err(|e| error(e.to_string()))
 }
 
 /// Adds a version after those that it refers to.

@@ -58,7 +58,7 @@ pub fn registration(
     schema: &SchemaText,
     normalize: bool,
 ) -> Result<Option<Edit>, ClientError> {
-    let Some(latest) = if_found(registry.version(subject, "latest"))? else {
+    let Some(latest) = ClientError::if_found(registry.version(subject, "latest"))? else {
         return Ok(Some(Edit::new(
             Thing::other("schema", subject),
             Some(State::Absent),
@@ -77,13 +77,6 @@ pub fn registration(
     }
 }
 
-fn if_found<T>(answer: Result<T, ClientError>) -> Result<Option<T>, ClientError> {
-    match answer {
-        Err(e) if e.is_not_found() => Ok(None),
-        answer => answer.map(Some),
-    }
-}
-
 /// The steps in their order, and the schemas that the registry would refuse. Only reads.
 ///
 /// # Errors
@@ -97,7 +90,7 @@ pub fn find(registry: &Client, wanted: &Wanted, prune: Option<&Names>) -> Result
             action,
         };
         if let Some(level) = &subject.compatibility {
-            let before = Some(State::of(if_found(
+            let before = Some(State::of(ClientError::if_found(
                 registry.setting(Setting::Compatibility, Some(name)),
             )?));
             let edit = Edit::new(

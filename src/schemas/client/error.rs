@@ -25,4 +25,15 @@ impl ClientError {
     pub fn is_not_found(&self) -> bool {
         matches!(self, Self::Refused { code, .. } if *code == 404 || (40400..40500).contains(code))
     }
+
+    /// Turns the answer that the registry does not have something into `None`.
+    ///
+    /// # Errors
+    /// Any other error.
+    pub fn if_found<T>(answer: Result<T, Self>) -> Result<Option<T>, Self> {
+        match answer {
+            Err(e) if e.is_not_found() => Ok(None),
+            answer => answer.map(Some),
+        }
+    }
 }
