@@ -10,6 +10,7 @@ use kt_ops::lag::{self, Report, Rules, Tracker, Verdict};
 use kt_ops::status::{self, Status};
 use parking_lot::Mutex;
 use serde_json::json;
+use tokio::sync::Notify;
 use tokio::time::{Instant, MissedTickBehavior};
 
 use crate::{Cluster, Webhook};
@@ -24,6 +25,7 @@ pub struct Watched {
     pub interval: Duration,
     pub rules: Rules,
     latest: Mutex<Latest>,
+    round_ended: Notify,
     /// Groups, or their topics, for the tracker to forget.
     to_forget: Mutex<Vec<(String, Option<String>)>>,
 }
@@ -57,6 +59,7 @@ impl Watched {
             interval: cluster.interval,
             rules: cluster.lag.rules,
             latest: Mutex::default(),
+            round_ended: Notify::new(),
             to_forget: Mutex::default(),
         }
     }
@@ -125,6 +128,7 @@ impl Watched {
                 .for_each(|(group, topic)| tracker.forget(group, topic.as_deref()));
             let began = Instant::now();
             let round = tracker.round().await;
+            self.round_ended.notify_waiters();
             webhook
                 .iter()
                 .for_each(|webhook| self.alert(webhook, &mut verdicts, round.as_ref().ok()));
@@ -196,9 +200,10 @@ impl Watched {
 
     /// With a client of its own, because a broker answers the requests of a connection in order.
     async fn follow_status(&self, connect: &kt_client::ConnectConfig) {
-        let (mut ticks, mut asked_at, mut client) = (ticks(self.interval), None::<Instant>, None);
+        let (mut asked_at, mut client) = (None::<Instant>, None);
         loop {
-            ticks.tick().await;
+            // Between two rounds, so that they do not need their memory at the same time.
+            self.round_ended.notified().await;
             let is_due = asked_at.is_none_or(|at| at.elapsed() >= SLOW_INTERVAL) || self.latest.lock().slow.is_none();
             if client.is_none() {
                 client = Admin::connect(connect)

@@ -91,6 +91,13 @@ impl Report {
             .get(usize::try_from(tp.partition).ok()?)
     }
 
+    pub(super) fn partition_mut(&mut self, tp: &TopicPartition) -> Option<&mut Partition> {
+        let topic = self.topics.binary_search_by(|topic| topic.name.cmp(&tp.topic)).ok()?;
+        self.topics[topic]
+            .partitions
+            .get_mut(usize::try_from(tp.partition).ok()?)
+    }
+
     pub fn group(&self, name: &str) -> Option<&Group> {
         self.groups
             .binary_search_by(|group| group.name.as_str().cmp(name))

@@ -1,6 +1,6 @@
 //! The questions of a round. A broker that does not answer costs the time limit once, and leaves its part unknown.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 use kt_client::ApiError;
@@ -8,9 +8,13 @@ use kt_client::admin::{Admin, GroupState, GroupType, IsolationLevel, ListGroupsO
 use kt_client::router::{Target, Verdict as Retry};
 use kt_client::waits::{brief, obstacle};
 use kt_formats::TopicPartition;
+use kt_formats::join_all;
 use kt_formats::wire::messages::MetadataRequest;
 
 use super::{Group, Member, Partition, PartitionLag, Report, Topic, Verdict};
+
+/// While it is asked about, a partition takes more than a kilobyte.
+const PARTITIONS_PER_REQUEST: usize = 2000;
 
 /// The brokers and topics, without offsets.
 pub async fn metadata(admin: &Admin) -> Result<Report, ApiError> {
@@ -152,45 +156,63 @@ pub async fn add_groups(admin: &Admin, names: Vec<String>, report: &mut Report) 
     }));
 }
 
+/// The start and the end of a partition.
+type Bounds = (Option<i64>, Result<i64, ApiError>);
+
+/// Asks one leader, in parts. Once it has not answered, it is not asked again.
+async fn bounds(admin: &Admin, partitions: &[TopicPartition], with_starts: bool) -> Vec<Bounds> {
+    let mut all = Vec::with_capacity(partitions.len());
+    for part in partitions.chunks(PARTITIONS_PER_REQUEST) {
+        let ask = async |spec, count| {
+            let lookups = Vec::from_iter(part.iter().take(count).map(|tp| (tp.clone(), spec)));
+            let answers = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+            answers.into_iter().map(|(_, found)| found.map(|found| found.offset))
+        };
+        let (ends, mut starts) = tokio::join!(
+            ask(OffsetSpec::Latest, part.len()),
+            ask(OffsetSpec::Earliest, if with_starts { part.len() } else { 0 })
+        );
+        let first = all.len();
+        all.extend(ends.map(|end| (starts.next().and_then(Result::ok), end)));
+        let is_silent = |(_, end): &Bounds| end.as_ref().is_err_and(ApiError::is_retriable);
+        if all[first..].iter().all(is_silent) {
+            all.resize(partitions.len(), (None, all[first].1.clone()));
+            break;
+        }
+    }
+    all
+}
+
 /// Looks up the ends of the partitions that are `wanted`, or of all with their starts.
 pub async fn add_offsets(admin: &Admin, wanted: Option<&HashSet<TopicPartition>>, report: &mut Report) {
-    let (mut led, mut offline) = (Vec::new(), Vec::new());
-    for (t, topic) in report.topics.iter().enumerate() {
-        for (number, (p, partition)) in (0..).zip(topic.partitions.iter().enumerate()) {
+    let (mut led, mut offline) = (BTreeMap::<i32, Vec<TopicPartition>>::new(), Vec::new());
+    for topic in &report.topics {
+        for (number, partition) in (0..).zip(&topic.partitions) {
             let tp = TopicPartition::new(topic.name.clone(), number);
             match partition.leader {
                 _ if wanted.is_some_and(|wanted| !wanted.contains(&tp)) => {}
-                Some(_) => led.push((tp, t, p)),
+                Some(leader) => led.entry(leader).or_default().push(tp),
                 None => offline.push(tp),
             }
         }
     }
-    let ask = async |spec, count| {
-        let lookups = Vec::from_iter(led.iter().take(count).map(|(tp, ..)| (tp.clone(), spec)));
-        admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await
-    };
-    let (ends, starts) = tokio::join!(
-        ask(OffsetSpec::Latest, led.len()),
-        ask(OffsetSpec::Earliest, wanted.map_or(led.len(), |_| 0))
-    );
-    let failed = Vec::from_iter(ends.iter().filter_map(|(tp, end)| Some((tp, end.as_ref().err()?))));
-    if let Some((_, e)) = failed.first() {
-        report.gaps.push(format!(
-            "the end of {} is not known: {}",
-            brief(&Vec::from_iter(failed.iter().map(|(tp, _)| tp))),
-            why(e)
-        ));
+    let answers = join_all(
+        led.values()
+            .map(|partitions| bounds(admin, partitions, wanted.is_none())),
+    )
+    .await;
+    let (mut failed, mut cause) = (Vec::new(), None);
+    for (tp, (start, end)) in led.values().flatten().zip(answers.into_iter().flatten()) {
+        if let Err(e) = &end {
+            failed.push(tp);
+            cause.get_or_insert_with(|| why(e));
+        }
+        if let Some(partition) = report.partition_mut(tp) {
+            (partition.start, partition.end) = (start, end.ok());
+        }
     }
-    report
-        .gaps
-        .extend((!offline.is_empty()).then(|| format!("there is no leader for {}", brief(&offline))));
-    let mut starts = starts.into_iter();
-    for ((_, t, p), (_, end)) in led.iter().zip(ends) {
-        let partition = &mut report.topics[*t].partitions[*p];
-        partition.end = end.ok().map(|end| end.offset);
-        partition.start = starts
-            .next()
-            .and_then(|(_, start)| start.ok())
-            .map(|start| start.offset);
-    }
+    failed.sort();
+    let unknown = cause.map(|cause| format!("the end of {} is not known: {cause}", brief(&failed)));
+    let leaderless = (!offline.is_empty()).then(|| format!("there is no leader for {}", brief(&offline)));
+    report.gaps.extend(unknown.into_iter().chain(leaderless));
 }
