@@ -184,9 +184,11 @@ impl<'a> Shift<'a> {
             }
             Some(trail) if is_other(trail.ids.target, ids.target) => {
                 let remote = &of.remote;
-                tracing::warn!(
-                    "{flow}: partition {remote} was deleted and created again, and only gets the records from offset {next} on"
-                );
+                if next > 0 {
+                    tracing::warn!(
+                        "{flow}: partition {remote} was created again, and lacks the records before offset {next}"
+                    );
+                }
                 Lane::new(of, Some(next), Some(Trail::new(ids, 0)))
             }
             trail => Lane::new(of, Some(next), trail.or(Some(Trail::new(ids, next)))),
@@ -253,7 +255,8 @@ impl<'a> Shift<'a> {
         let Some(topic) = &self.flow.syncs else { return };
         let (mut topic, mut warnings) = (Appender::new(self.flow.side_of_syncs(), topic), Warnings::default());
         let (mut commits, mut backoff) = (Vec::new(), trouble::backoff());
-        while unsent.recv_many(&mut commits, SYNC_BACKLOG).await > 0 {
+        // The first round has none. It creates the topic, which may not be possible later, when a broker is down.
+        loop {
             let entries = Vec::from_iter(commits.drain(..).flatten());
             while let Err(e) = topic.append(&entries).await {
                 warnings.set(
@@ -267,6 +270,9 @@ impl<'a> Shift<'a> {
                     return;
                 }
                 backoff.pause().await;
+            }
+            if unsent.recv_many(&mut commits, SYNC_BACKLOG).await == 0 {
+                return;
             }
         }
     }

@@ -12,6 +12,8 @@ use super::Flow;
 
 /// How often a cluster is asked whether it is there, and how long it has to answer.
 const PULSE: Duration = Duration::from_secs(5);
+/// Longer than it takes Kafka to replace a dead leader.
+const SLOW_WRITE: Duration = Duration::from_secs(15);
 
 /// An error after which the work starts again from the stored positions.
 pub(super) fn passing(text: impl Into<String>) -> ApiError {
@@ -64,6 +66,16 @@ impl Warnings {
         }
         self.0 = problems;
     }
+}
+
+/// Waits for a write, and logs if that takes long. Its error would only come after a minute.
+pub(super) async fn patiently<T>(flow: &Flow, partitions: impl Fn() -> String, write: impl Future<Output = T>) -> T {
+    tokio::pin!(write);
+    if let Ok(done) = tokio::time::timeout(SLOW_WRITE, &mut write).await {
+        return done;
+    }
+    tracing::warn!("{flow}: waiting for the target to take records of {}", partitions());
+    write.await
 }
 
 /// Asks a cluster whether it is there.

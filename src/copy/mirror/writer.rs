@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use kt_client::fetch::Start;
+use kt_client::waits;
 use tokio::sync::{SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
@@ -14,7 +15,7 @@ use super::formats::{Entry, Position, Sync};
 use super::producer::Producer;
 use super::shift::Assigned;
 use super::trail::Trail;
-use super::{Flow, internal};
+use super::{Flow, internal, trouble};
 use crate::Result;
 use crate::shape::Piece;
 
@@ -179,7 +180,9 @@ impl<'a> Writer<'a> {
             Some((self.lanes[*lane].of.remote.clone(), piece.batch.clone()?))
         };
         let batches = Vec::from_iter(round.iter().filter_map(batch));
-        let (mut offsets, mut end) = (self.producer.send(&batches).await.into_iter(), Ok(()));
+        let partitions = || waits::list("partition", &Vec::from_iter(batches.iter().map(|(tp, _)| tp)));
+        let offsets = trouble::patiently(self.flow, partitions, self.producer.send(&batches)).await;
+        let (mut offsets, mut end) = (offsets.into_iter(), Ok(()));
         for (lane, (from, piece)) in round {
             match piece.batch.as_ref().and_then(|_| offsets.next()).transpose() {
                 Ok(offset) => {

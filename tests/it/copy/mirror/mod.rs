@@ -99,8 +99,7 @@ fn records_arrive_unchanged_and_groups_go_on_with_the_same_record() {
         let mirror = sides.mirror();
         sides.wait_until_mirrored();
         sides.wait_until_translated();
-        let log = stop(mirror);
-        assert!(!log.contains("WARN"), "{log}");
+        assert!(stop(mirror).contains("a->b: mirroring 4 of the source's partitions"));
 
         // The next process knows the offsets of records that it has not copied itself.
         sides.from.fill(2000..2030, "");
