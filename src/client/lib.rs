@@ -64,6 +64,7 @@ pub mod props;
 pub mod reach;
 #[cfg(feature = "librdkafka")]
 pub mod record_size;
+pub mod rest;
 pub mod router;
 pub mod samples;
 pub mod security;

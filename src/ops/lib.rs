@@ -2,6 +2,7 @@
 #![warn(unused_crate_dependencies)]
 
 pub mod apply;
+pub mod connect;
 pub mod groups;
 pub mod health;
 pub mod journal;

@@ -10,6 +10,7 @@ mod api;
 mod changes;
 mod cli;
 mod cluster;
+mod connectors;
 mod copy;
 mod every_tool;
 mod golden;

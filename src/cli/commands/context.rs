@@ -17,9 +17,8 @@ use crate::{CliError, CliResult, Ui};
 use anyhow::Context as _;
 use kt_client::config_def;
 use kt_client::probe::Finding;
+use kt_ops::connect::secrets::{HIDDEN, hide_embedded};
 
-/// Shown in place of a password (Kafka: `Password.HIDDEN`).
-const HIDDEN: &str = "[hidden]";
 /// How long to look for the id of a protected cluster.
 const IDENTIFY_LIMIT: Duration = Duration::from_secs(2);
 
@@ -168,7 +167,10 @@ fn act(ui: &mut Ui, command: Command) -> CliResult {
 
 impl Settings {
     fn require_servers(&self) -> CliResult {
-        let in_property = self.properties.iter().any(|p| p.starts_with("bootstrap.servers="));
+        let in_property = self
+            .properties
+            .iter()
+            .any(|p| p.starts_with("bootstrap.servers=") || p.starts_with("connect.url="));
         if self.bootstrap_server.is_some() || self.command_config.is_some() || in_property {
             return Ok(());
         }
@@ -220,7 +222,12 @@ fn identify(ui: &mut Ui, name: &str) -> CliResult {
     if !context.protected || context.cluster_id.is_some() {
         return Ok(());
     }
-    let servers = Choice::with_context(ui.rules(), Some(name), ConnectionOptions::default())?.servers()?;
+    let choice = Choice::with_context(ui.rules(), Some(name), ConnectionOptions::default())?;
+    // It may name only Connect workers.
+    if !matches!(choice.source(), Source::Context(_)) {
+        return Ok(());
+    }
+    let servers = choice.servers()?;
     let finding = runtime::block_on(async { servers.survey(tokio::time::Instant::now() + IDENTIFY_LIMIT).await })?;
     let why = match finding {
         Finding::Up(view) | Finding::BrokersUnreachable { view, .. } => match view.cluster_id {
@@ -271,11 +278,15 @@ fn show(ui: &mut Ui, name: Option<&str>) -> CliResult {
     let Some((name, mut context)) = Contexts::load()?.pick(name)? else {
         return Err(CliError::failed("no current context; choose one with 'kt context use'"));
     };
-    let secrets = context
-        .properties
-        .iter_mut()
-        .filter(|(key, _)| config_def::is_password(key));
-    secrets.for_each(|(_, value)| HIDDEN.clone_into(value));
+    for (key, value) in &mut context.properties {
+        let is_secret =
+            config_def::is_password(key) || kt_client::rest::LOGINS.iter().any(|login| key.ends_with(login));
+        *value = if is_secret {
+            HIDDEN.to_owned()
+        } else {
+            hide_embedded(value)
+        };
+    }
     if ui.wants_data() {
         let mut sheet = Sheet::new(&CONTEXT);
         sheet.push(vec![

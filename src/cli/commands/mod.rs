@@ -4,6 +4,7 @@ pub mod apply;
 pub mod batch;
 pub mod broker;
 pub mod broker_ctl;
+pub mod connect;
 pub mod consume;
 pub mod container;
 pub mod context;

@@ -1,14 +1,17 @@
 //! `kt undo`: takes a change in the journal back.
 
 use kt_client::admin::Admin;
+use kt_client::rest;
 use kt_client::waits::brief;
+use kt_ops::connect;
 use kt_ops::journal::{Entry, Journal, Status};
 use kt_ops::plan::undo::Undo;
-use kt_ops::plan::{Edit, Outcome};
+use kt_ops::plan::{Edit, Outcome, Thing};
 use kt_ops::reassign::mover::Pace;
 use kt_ops::reassign::survey;
 
 use super::log;
+use crate::connect::workers::{self, Connect, Phase};
 use crate::connect::{Access, ServerArgs, Source};
 use crate::shared::moving;
 use crate::ui::{OutputArgs, edits};
@@ -27,6 +30,9 @@ pub struct Args {
     /// The bytes per second for each broker if partitions move back, such as 50MB.
     #[arg(long, value_name = "RATE", value_parser = moving::parse_rate)]
     throttle: Option<i64>,
+    /// The Connect workers, if they are no longer at the URL of the change, or if that had the login.
+    #[arg(long, value_name = "URL")]
+    connect_url: Option<String>,
     #[command(flatten)]
     server: ServerArgs,
     #[command(flatten)]
@@ -45,30 +51,96 @@ fn latest(journal: &Journal, fits: impl Fn(&Entry) -> bool) -> CliResult<Entry> 
     Err(CliError::failed("there is nothing to undo; see 'kt log'"))
 }
 
-/// Finds the entry and its cluster. Where nothing names a cluster, the entry does.
-async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<(Entry, Admin)> {
+/// Finds the entry and its cluster. Where nothing names a cluster, the entry does. Connectors alone need no
+/// brokers then.
+async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<(Entry, Option<Admin>)> {
     let mut named = args.id.map(|id| log::entry(journal, id)).transpose()?;
-    if named.is_none() && *args.server.choose(ui)?.source() == Source::Default {
-        named = Some(latest(journal, |_| true)?);
+    let choice = args.server.choose(ui)?;
+    let own_workers = choice.props().get(connect::URL);
+    // Workers may run on another cluster than that of their context.
+    let is_of_own_workers = |entry: &Entry| {
+        has_only_connectors(entry) && own_workers.is_some_and(|own| rest::share_a_server(own, &entry.origin.servers))
+    };
+    if named.is_none() && *choice.source() == Source::Default {
+        named = Some(latest(journal, |entry| {
+            own_workers.is_none() || is_of_own_workers(entry) || entry.origin.servers == choice.bootstrap_servers()
+        })?);
     }
     if let Some(entry) = &named {
         check_open(journal, entry, args)?;
+        if is_of_own_workers(entry) || (has_only_connectors(entry) && !args.server.is_given()) {
+            args.server.default_to(&entry.origin);
+            return Ok((entry.clone(), None));
+        }
         args.server.default_to(&entry.origin);
     }
     let reader = args.server.choose(ui)?.open(ui, Access::Read)?.admin(ui).await?;
     let cluster_id = reader.cluster().await?.cluster_id.clone();
     // A change of a schema must not be passed over in silence.
-    let fits = |entry: &Entry| entry.origin.cluster_id.is_none() || entry.origin.cluster_id == cluster_id;
+    let fits = |entry: &Entry| {
+        entry.origin.cluster_id.is_none() || entry.origin.cluster_id == cluster_id || is_of_own_workers(entry)
+    };
     let entry = named.map_or_else(|| latest(journal, fits), Ok)?;
     check_open(journal, &entry, args)?;
-    if entry.origin.cluster_id != cluster_id {
+    if entry.origin.cluster_id != cluster_id && !is_of_own_workers(&entry) {
         let [theirs, ours] = [&entry.origin.cluster_id, &cluster_id].map(|id| id.as_deref().unwrap_or("unknown"));
         let (id, servers) = (entry.id, &entry.origin.servers);
         return Err(CliError::failed(format!(
             "change {id} was made to cluster {theirs} at {servers}, but this is cluster {ours}"
         )));
     }
-    Ok((entry, reader))
+    if has_only_connectors(&entry) {
+        args.server.default_to(&entry.origin);
+        return Ok((entry, None));
+    }
+    Ok((entry, Some(reader)))
+}
+
+fn has_only_connectors(entry: &Entry) -> bool {
+    entry
+        .edits
+        .iter()
+        .all(|edit| matches!(edit.thing, Thing::Connector { .. }))
+}
+
+/// The way back for each Connect cluster in the entry. `is_given` says whether the user has named a cluster.
+fn plan_connectors(
+    ui: &mut Ui,
+    entry: &Entry,
+    args: &Args,
+    is_given: bool,
+) -> CliResult<Vec<(Connect, connect::undo::Undo)>> {
+    let (places, mut all) = (connect::undo::places(&entry.edits), Vec::new());
+    if places.len() > 1 && args.connect_url.is_some() {
+        return Err(CliError::usage(
+            "the change was made to several Connect clusters, so --connect-url cannot be used",
+        ));
+    }
+    for place in places {
+        let choice = args.server.choose(ui)?;
+        // It may have the login, which the journal lacks.
+        let known = workers::known_url(&choice).filter(|known| rest::share_a_server(known, place));
+        let url = args.connect_url.as_deref().or(known.as_deref()).unwrap_or(place);
+        // The entry of a cluster does not tell whether the workers got its login.
+        let had_login = entry.origin.servers == place && args.server.is_given();
+        let connect = Connect::choose(ui, &choice, Some(url), is_given || had_login)?;
+        if let Some(theirs) = entry
+            .origin
+            .cluster_id
+            .as_ref()
+            .filter(|_| entry.origin.servers == place)
+            && let Some(ours) = connect.workers.cluster_id()?.filter(|ours| ours != theirs)
+        {
+            return Err(CliError::failed(format!(
+                "change {} was made to workers of cluster {theirs}, but those at {} run on cluster {ours}",
+                entry.id,
+                connect.workers.urls()
+            )));
+        }
+        let undo = connect::undo::Undo::plan(&connect.workers, place, &entry.edits)?;
+        all.push((connect, undo));
+    }
+    Ok(all)
 }
 
 /// Refuses an entry in which there is nothing to take back.
@@ -97,11 +169,24 @@ fn check_open(journal: &Journal, entry: &Entry, args: &Args) -> CliResult {
 pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     args.output.apply(ui)?;
     let journal = log::journal()?;
+    let is_given = args.server.is_given();
     let (entry, reader) = find(ui, &journal, &mut args).await?;
-    let undo = ui
-        .waiting("reading what is there now", Undo::plan(&reader, entry.edits.clone()))
-        .await;
-    let mut planned = undo.plans.rehearse(&reader).await;
+    let mut connectors = plan_connectors(ui, &entry, &args, is_given)?;
+    let (mut undo, mut planned, mut objections) = (Undo::default(), Vec::new(), Vec::new());
+    for (_, back) in &mut connectors {
+        planned.extend(edits::planned(back.steps.iter().flat_map(|step| step.edits.clone())));
+        objections.append(&mut back.objections);
+    }
+    if let Some(reader) = &reader {
+        undo = ui
+            .waiting("reading what is there now", Undo::plan(reader, entry.edits.clone()))
+            .await;
+        planned.extend(undo.plans.rehearse(reader).await);
+    } else {
+        undo.lost = entry.edits.iter().filter_map(Edit::loss).collect();
+    }
+    undo.conflicts
+        .extend(connectors.iter_mut().flat_map(|(_, back)| back.conflicts.drain(..)));
     planned.extend(edits::planned(undo.move_edits.iter().cloned()));
     ui.print_err(&format!(
         "undoing change {} ({}) of {}",
@@ -118,27 +203,44 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     if !args.force {
         edits::fail_with(undo.conflicts, "nothing was undone; --force overwrites that")?;
     }
-    edits::fail_with(edits::failures(&planned), "nothing was undone")?;
+    edits::fail_with([objections, edits::failures(&planned)].concat(), "nothing was undone")?;
     if args.dry_run {
         return ui.print_err("dry run: nothing was changed");
     }
     ui.changes.undoes = Some(entry.id);
-    let admin = args.server.choose(ui)?.open(ui, Access::Change)?.admin(ui).await?;
+    connectors
+        .iter()
+        .try_for_each(|(connect, _)| connect.check_protection(ui))?;
+    let admin = match reader {
+        Some(_) => Some(args.server.choose(ui)?.open(ui, Access::Change)?.admin(ui).await?),
+        None => None,
+    };
     if planned.is_empty() {
         ui.print_err("everything that can come back is as before already")?;
     } else if !args.server.has_yes() && !ui.confirm("Undo it?")? {
         return Err(CliError::failed("nothing was undone"));
     }
-    let mut done: Vec<Outcome> = undo.plans.apply(&admin).await;
+    let mut done: Vec<Outcome> = Vec::new();
+    for (connect, back) in &connectors {
+        done.extend(connect.apply(ui, admin.as_ref(), &back.steps, Phase::Before).await?);
+    }
+    if let Some(admin) = admin.as_ref().filter(|_| edits::failures(&done).is_empty()) {
+        done.extend(undo.plans.apply(admin).await);
+    }
+    for (connect, back) in &connectors {
+        if edits::failures(&done).is_empty() {
+            done.extend(connect.apply(ui, admin.as_ref(), &back.steps, Phase::After).await?);
+        }
+    }
     let end = edits::fail_with(
         edits::failures(&done),
         "the rest was not undone; run the same command again to go on",
     );
-    if end.is_ok() && !undo.moves.is_empty() {
-        let moves = survey::moves_to(&admin, &undo.moves).await?;
+    if let Some(admin) = admin.as_ref().filter(|_| end.is_ok() && !undo.moves.is_empty()) {
+        let moves = survey::moves_to(admin, &undo.moves).await?;
         moving::run(
             ui,
-            &admin,
+            admin,
             moves,
             Pace {
                 throttle: args.throttle,

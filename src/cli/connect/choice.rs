@@ -192,7 +192,7 @@ impl Choice {
         })
     }
 
-    fn origin(&self) -> Origin {
+    pub(super) fn origin(&self) -> Origin {
         Origin {
             servers: self.bootstrap_servers().to_owned(),
             context: self.context.clone(),

@@ -10,13 +10,18 @@ use kt_formats::wire::ErrorCode;
 /// Warns about properties that the client does not use, like Kafka's clients (`AbstractConfig.logUnused`).
 pub fn warn_unused(ui: &mut Ui, unused: &[String], class: &str) -> CliResult {
     // Contexts and `KT_CLIENT_CONFIG` keep these in the same file, for other commands.
-    let is_for_registry = |key: &str| {
-        ["schema.registry.", "basic.auth.", "bearer.auth."]
-            .iter()
-            .any(|p| key.starts_with(p))
+    let is_for_service = |key: &str| {
+        [
+            "schema.registry.",
+            "basic.auth.",
+            "bearer.auth.",
+            kt_ops::connect::PREFIX,
+        ]
+        .iter()
+        .any(|p| key.starts_with(p))
     };
     let mut unused = unused.to_vec();
-    unused.retain(|key| !(ui.rules().finds_cluster && is_for_registry(key)));
+    unused.retain(|key| !(ui.rules().finds_cluster && is_for_service(key)));
     if unused.is_empty() {
         return Ok(());
     }

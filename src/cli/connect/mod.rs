@@ -13,6 +13,7 @@ pub(crate) mod opened;
 pub mod patience;
 pub mod properties_file;
 pub mod protection;
+pub mod workers;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -147,7 +148,9 @@ impl ServerArgs {
     pub(crate) fn default_to(&mut self, origin: &kt_ops::journal::Origin) {
         if !self.is_given() {
             self.context.clone_from(&origin.context);
-            self.bootstrap_server = Some(origin.servers.clone());
+            // Workers and registries are no brokers.
+            self.bootstrap_server = Some(origin.servers.clone())
+                .filter(|servers| !servers.starts_with("http:") && !servers.starts_with("https:"));
             self.command_config = origin.command_config.as_ref().map(|path| path.display().to_string());
         }
     }

@@ -7,8 +7,8 @@ use clap::{CommandFactory, Parser, Subcommand};
 use super::tool::Purpose;
 use super::{completions, generate, manual, multicall};
 use crate::commands::{
-    apply, batch, broker, broker_ctl, container, context, copy, dev, export, install_links, lag, log, monitor, ready,
-    status, tour, undo,
+    apply, batch, broker, broker_ctl, connect, container, context, copy, dev, export, install_links, lag, log, monitor,
+    ready, status, tour, undo,
 };
 #[cfg(feature = "schemas")]
 use crate::commands::{schema, schema_registry};
@@ -73,10 +73,16 @@ enum Native {
     /// Keys, values, headers, timestamps and partitions arrive unchanged, and aborted records never do. The same command
     /// goes on where it has stopped, and writes nothing twice.
     Copy(Box<copy::Args>),
-    /// Make a cluster match files of topics, users and schemas
+    /// Look at the connectors of any Kafka Connect cluster, and change them
     ///
-    /// It reads Strimzi's KafkaTopic and KafkaUser, and the files of Jikkou and topicctl. It prints only what really
-    /// changes, and asks the cluster whether it would accept all of that before it changes anything.
+    /// The workers and the login can be in a context: connect.url, connect.basic.auth.user.info=NAME:PASSWORD, and
+    /// connect.ssl.truststore.location with its siblings. Secrets in configs and stack traces are hidden.
+    Connect(connect::Args),
+    /// Make a cluster match files of topics, users, schemas and connectors
+    ///
+    /// It reads Strimzi's KafkaTopic, KafkaUser and KafkaConnector, the files of Jikkou and topicctl, and the JSON of
+    /// Connect's REST API. It prints only what really changes, and asks the cluster whether it would accept all of that
+    /// before it changes anything.
     Apply(apply::Args),
     /// Write topics, users and schemas as files for kt apply
     Export(export::Args),
@@ -91,8 +97,8 @@ enum Native {
     Log(log::Args),
     /// Take a change back
     ///
-    /// It restores configs, offsets, quotas, ACLs and assignments. It shows its plan first, says what cannot come back, and
-    /// refuses if somebody has changed the same thing since.
+    /// It restores configs, offsets, quotas, ACLs, assignments and connectors. It shows its plan first, says what cannot
+    /// come back, and refuses if somebody has changed the same thing since.
     Undo(undo::Args),
     /// Name clusters and choose between them
     ///
@@ -170,6 +176,18 @@ pub static SHAPES: &[(&str, &Shape)] = &[
     ("broker-ctl", &broker_ctl::PARTITIONS),
     ("broker-ctl", &broker_ctl::GROUPS),
     ("broker-ctl", &broker_ctl::FAULTS),
+    ("connect create", &edits::EDITS),
+    ("connect delete", &edits::EDITS),
+    ("connect describe", &connect::CONNECTOR),
+    ("connect list", &connect::CONNECTORS),
+    ("connect offsets", &connect::OFFSETS),
+    ("connect pause", &edits::EDITS),
+    ("connect plugins", &connect::PLUGINS),
+    ("connect plugins", &connect::SETTINGS),
+    ("connect restart", &edits::EDITS),
+    ("connect resume", &edits::EDITS),
+    ("connect stop", &edits::EDITS),
+    ("connect validate", &connect::MISTAKES),
     ("context add", &context::CHANGED),
     ("context edit", &context::CHANGED),
     ("context list", &context::CONTEXTS),
@@ -207,7 +225,7 @@ pub static SHAPES: &[(&str, &Shape)] = &[
 pub fn purpose(name: &str) -> Purpose {
     match name {
         "batch" | "context" | "log" | "ready" | "status" | "undo" => Purpose::Cluster,
-        "copy" => Purpose::Records,
+        "connect" | "copy" => Purpose::Records,
         "lag" | "monitor" => Purpose::Groups,
         "apply" | "export" => Purpose::Topics,
         "schema" => Purpose::Schemas,
@@ -266,6 +284,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
         Native::Apply(a) => runtime::block_on(interruptible(apply::run(ui, a)))?,
         Native::Export(a) => runtime::block_on(interruptible(export::run(ui, a)))?,
         Native::Copy(a) => runtime::block_on(interruptible(copy::run(ui, *a)))?,
+        Native::Connect(a) => runtime::block_on(interruptible(connect::run(ui, a)))?,
         Native::Lag(a) => runtime::block_on(interruptible(lag::run(ui, a)))?,
         Native::Monitor(a) => runtime::block_on_all(monitor::run(ui, a))?,
         Native::Batch(a) => batch::run(ui, &a),

@@ -1,4 +1,4 @@
-//! Topics, users and schemas as files: `files` reads what is wanted, `drift` finds how a cluster differs from that, and
+//! Topics, users, schemas and connectors as files: `files` reads what is wanted, `drift` finds how a cluster differs from that, and
 //! `export` writes the files for a cluster.
 
 pub mod drift;

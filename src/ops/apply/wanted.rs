@@ -7,6 +7,7 @@ use std::fmt;
 use kt_client::admin::{AccessControlEntry, AclBinding, QuotaEntity, ScramMechanism};
 
 use super::{Fault, Place};
+use crate::connect::Spec;
 use crate::plan::Thing;
 use crate::plan::topics::Definition;
 
@@ -22,9 +23,11 @@ pub struct Wanted {
     /// By user and mechanism.
     pub credentials: BTreeMap<(String, &'static str), (Place, Credential)>,
     pub subjects: BTreeMap<String, (Place, Subject)>,
+    pub connectors: BTreeMap<String, (Place, Spec)>,
     /// What the files ask to leave alone. Nothing of it is changed or pruned.
     pub unmanaged_topics: BTreeSet<String>,
     pub unmanaged_users: BTreeSet<String>,
+    pub unmanaged_connectors: BTreeSet<String>,
     /// The cluster that the files are for.
     pub cluster_id: Option<(Place, String)>,
     /// What was left out, in a sentence each.
@@ -86,6 +89,11 @@ pub(super) fn define<K: Ord, V>(
 
 impl Wanted {
     pub fn is_empty(&self) -> bool {
+        self.connectors.is_empty() && self.has_only_connectors()
+    }
+
+    /// Whether nothing in it needs the brokers or a registry.
+    pub fn has_only_connectors(&self) -> bool {
         let counts = [
             self.topics.len(),
             self.acls.len(),

@@ -8,6 +8,7 @@ use kt_formats::wire::ErrorCode;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::connect::secrets::HIDDEN;
 use crate::groups::Kind;
 
 /// The smallest part of a cluster that can change by itself.
@@ -52,11 +53,31 @@ pub enum Thing {
         topic: String,
         partition: i32,
     },
+    Connector {
+        /// The URLs of the Connect cluster.
+        workers: String,
+        connector: String,
+        part: ConnectorPart,
+    },
     /// What `kt` only notes, such as `feature` and `group.version`.
     Other {
         what: String,
         name: String,
     },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ConnectorPart {
+    /// Its state is the config, with secrets hidden.
+    Whole,
+    Config(String),
+    /// Whether it is running, paused or stopped.
+    Target,
+    /// That of a partition, which is JSON.
+    Offset(String),
+    /// The run of a task or of the connector itself, which a restart ends.
+    Run(Option<u32>),
 }
 
 impl Thing {
@@ -79,6 +100,13 @@ impl Thing {
             Self::Acl { .. } => "acl",
             Self::Credential { .. } => "password",
             Self::Offset { .. } => "offset",
+            Self::Connector { part, .. } => match part {
+                ConnectorPart::Whole | ConnectorPart::Run(None) => "connector",
+                ConnectorPart::Config(_) => "config",
+                ConnectorPart::Target => "state",
+                ConnectorPart::Offset(_) => "offset",
+                ConnectorPart::Run(Some(_)) => "task",
+            },
             Self::Other { what, .. } => what,
         }
     }
@@ -116,6 +144,8 @@ impl Thing {
             }
             Self::Credential { user, .. } => format!("user {user}"),
             Self::Offset { group, .. } => format!("group {group}"),
+            Self::Connector { connector, .. } if self.kind() == "connector" => connector.clone(),
+            Self::Connector { connector, .. } => format!("connector {connector}"),
             Self::Other { name, .. } => name.clone(),
         }
     }
@@ -140,6 +170,11 @@ impl Thing {
                 ))
             }
             Self::Offset { topic, partition, .. } => Some(format!("{topic}-{partition}")),
+            Self::Connector { part, .. } => match part {
+                ConnectorPart::Config(key) | ConnectorPart::Offset(key) => Some(key.clone()),
+                ConnectorPart::Run(task) => task.map(|task| task.to_string()),
+                ConnectorPart::Whole | ConnectorPart::Target => None,
+            },
             _ => None,
         }
     }
@@ -164,6 +199,7 @@ impl fmt::Display for Thing {
         match (self, self.key()) {
             (_, Some(key)) => write!(f, "{kind} {key} of {owner}"),
             (Self::Topic { .. } | Self::Other { .. }, None) => write!(f, "{kind} {owner}"),
+            (Self::Connector { .. }, None) if kind == "connector" => write!(f, "{kind} {owner}"),
             (_, None) => write!(f, "{kind} of {owner}"),
         }
     }
@@ -236,7 +272,11 @@ impl Edit {
 
     /// Whether anything may be different afterwards.
     pub fn is_change(&self) -> bool {
-        !self.before.equals(&self.after)
+        match (&self.thing, &self.before, &self.after) {
+            // Only its plugin knows whether 1.0 means 1.
+            (Thing::Connector { .. }, State::Is(before), State::Is(after)) => before != after,
+            _ => !self.before.equals(&self.after),
+        }
     }
 
     /// What the edit destroys for good, if anything: `the deleted records of orders-0`.
@@ -256,6 +296,12 @@ impl Edit {
             // Kafka refuses a smaller number.
             Thing::Partitions { .. } if number(&self.before) > number(&self.after) => None,
             Thing::Partitions { .. } => Some(format!("the smaller number of partitions of {owner}")),
+            thing @ Thing::Connector { part, .. } if format!("{thing} {}", self.before).contains(HIDDEN) => {
+                Some(match part {
+                    ConnectorPart::Whole => format!("{thing}, whose config has secrets"),
+                    _ => format!("the old {thing}"),
+                })
+            }
             thing if self.before == State::Secret => Some(format!("the old {thing}")),
             _ => None,
         }
@@ -266,6 +312,13 @@ impl Edit {
         let thing = &self.thing;
         self.destroys().or_else(|| match (thing, &self.before, &self.after) {
             (Thing::Other { .. }, ..) => Some(thing.to_string()),
+            (
+                Thing::Connector {
+                    part: ConnectorPart::Run(_),
+                    ..
+                },
+                ..,
+            ) => Some(format!("{thing} as it was before the restart")),
             (_, State::Unknown, _) | (.., State::Unknown) => Some(format!("{thing}, which could not be read")),
             (Thing::Topic { .. }, State::Is(_), State::Is(_)) => Some(format!("the earlier {thing}")),
             (

@@ -88,6 +88,19 @@ impl Gate {
     /// # Errors
     /// Those of `make`. The change then counts as not made.
     pub fn around<T, E>(&self, edits: Vec<Edit>, make: impl FnOnce() -> Result<T, E>) -> Result<Option<T>, E> {
+        self.around_unsure(edits, make, |_| false)
+    }
+
+    /// Like [`Gate::around`], for a change that may have been made in spite of some errors.
+    ///
+    /// # Errors
+    /// Those of `make`.
+    pub fn around_unsure<T, E>(
+        &self,
+        edits: Vec<Edit>,
+        make: impl FnOnce() -> Result<T, E>,
+        may_be_made: impl Fn(&E) -> bool,
+    ) -> Result<Option<T>, E> {
         let edits: Vec<Edit> = edits.into_iter().filter(Edit::is_change).collect();
         if let Mode::DryRun(seen) = &self.0 {
             seen.lock()
@@ -96,7 +109,9 @@ impl Gate {
         }
         self.announce(&edits);
         let made = make();
-        self.conclude(&vec![made.is_err(); edits.len()]);
+        if !made.as_ref().is_err_and(may_be_made) {
+            self.conclude(&vec![made.is_err(); edits.len()]);
+        }
         made.map(Some)
     }
 

@@ -37,7 +37,7 @@ use std::fmt::Debug;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, Items};
 
-pub use edit::{Edit, Outcome, State, Thing};
+pub use edit::{ConnectorPart, Edit, Outcome, State, Thing};
 pub use gate::Gate;
 pub use mixed::Plans;
 

@@ -20,7 +20,7 @@ use super::topics::{Definition, DeleteTopic};
 use super::{Edit, Plan, Plans, State, Thing};
 use crate::groups::Kind;
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Undo {
     /// With their present.
     pub plans: Plans,
@@ -35,7 +35,8 @@ pub struct Undo {
 }
 
 impl Undo {
-    /// Plans the way back from `edits`, which are in the order in which they were made. Only reads.
+    /// Plans the way back from `edits`, which are in the order in which they were made. Only reads. Connectors have
+    /// [their own](crate::connect::undo).
     pub async fn plan(admin: &Admin, edits: Vec<Edit>) -> Self {
         let (mut edits, lost): (Vec<_>, Vec<_>) = net(edits).into_iter().partition(|edit| edit.loss().is_none());
         let lost = lost.iter().filter_map(Edit::loss).collect();
@@ -226,7 +227,7 @@ impl Ways {
                 self.moves
                     .extend(value(before).map(|replicas| (TopicPartition::new(topic, partition), replicas)));
             }
-            Thing::Partitions { .. } | Thing::Records { .. } | Thing::Other { .. } => {}
+            Thing::Partitions { .. } | Thing::Records { .. } | Thing::Connector { .. } | Thing::Other { .. } => {}
         }
     }
 

@@ -59,6 +59,8 @@ pub struct Status {
     pub disks: Disks,
     /// Transactional ids of transactions that run for too long.
     pub hanging: Vec<String>,
+    /// For the caller to add, if it knows workers.
+    pub connect: Option<crate::connect::status::Health>,
     /// Parts that could not be determined, and why.
     pub unknown: Vec<(&'static str, ApiError)>,
 }

@@ -1,5 +1,6 @@
 //! `kt apply`: makes a cluster match files.
 
+mod connectors;
 #[cfg_attr(not(feature = "schemas"), path = "no_registry.rs")]
 pub(super) mod registry;
 pub(super) mod scope;
@@ -15,16 +16,19 @@ use kt_ops::reassign::mover::Pace;
 use kt_ops::reassign::planner::Move;
 
 use crate::args::opts;
-use crate::connect::{Access, ServerArgs};
+use crate::connect::workers::Phase;
+use crate::connect::{Access, ServerArgs, Source};
+use crate::process::shutdown;
 use crate::shared::moving;
 use crate::ui::{OutputArgs, count, edits};
 use crate::{CliError, CliResult, Ui};
+use connectors::{ConnectorArgs, Connectors};
 use registry::Schemas;
 use scope::ScopeArgs;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Files, or directories with .yaml and .yml files in and below them.
+    /// Files, or directories with .yaml, .yml and .json files in and below them.
     #[arg(required = true, value_name = "PATH", value_hint = clap::ValueHint::AnyPath)]
     paths: Vec<PathBuf>,
     /// Show what would change, and change nothing.
@@ -33,7 +37,7 @@ pub struct Args {
     /// Like --dry-run, but exit with 1 if anything would change.
     #[arg(long)]
     check: bool,
-    /// Delete what the files lack, within --topics, --users and --subjects.
+    /// Delete what the files lack, within --topics, --users, --subjects and --connectors.
     #[arg(long)]
     prune: bool,
     #[command(flatten)]
@@ -54,6 +58,8 @@ pub struct Args {
     #[arg(long, value_name = "URL")]
     schema_registry: Option<String>,
     #[command(flatten)]
+    connect: ConnectorArgs,
+    #[command(flatten)]
     server: ServerArgs,
     #[command(flatten)]
     output: OutputArgs,
@@ -62,13 +68,14 @@ pub struct Args {
 const NOTHING_APPLIED: &str = "nothing was applied";
 
 fn read(ui: &mut Ui, args: &Args) -> CliResult<Wanted> {
-    if args.prune != args.scope.is_given() {
+    if args.prune != (args.scope.is_given() || args.connect.connectors.is_some()) {
         return Err(CliError::usage(
             "--prune and a scope go together, as in --prune --topics 'shop-.*' --users 'shop-.*'",
         ));
     }
     let reading = Reading {
         cluster: args.cluster.clone(),
+        connect_cluster: args.connect.connect_cluster.clone(),
         secrets: args.secrets.clone(),
     };
     let wanted = files::read(&args.paths, &reading).or_else(|faults| {
@@ -93,24 +100,44 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     };
     let wanted = read(ui, &args)?;
     let only_looks = args.dry_run || args.check;
-    let target = args.server.choose(ui)?.open(ui, Access::change_if(!only_looks))?;
-    let admin = target.admin(ui).await?;
-    let mut drift = ui
-        .waiting(
-            "comparing the cluster with the files",
-            drift::find(&admin, &wanted, &options),
-        )
-        .await?;
+    let choice = args.server.choose(ui)?;
+    let mut connectors = Connectors::choose(ui, &args.connect, &choice, args.server.is_given(), &wanted)?;
+    // Those who look after connectors often cannot reach the brokers.
+    let is_clear = |found: &Connectors| found.connect.is_named || *choice.source() == Source::Default;
+    let needs_brokers = !wanted.has_only_connectors()
+        || args.scope.is_given()
+        || wanted.cluster_id.is_some()
+        || !connectors.as_ref().is_some_and(is_clear);
+    let (mut admin, mut drift) = (None, Drift::default());
+    if needs_brokers {
+        let target = choice.clone().open(ui, Access::change_if(!only_looks))?;
+        let admin = admin.insert(target.admin(ui).await?);
+        let found = drift::find(admin, &wanted, &options);
+        drift = ui.waiting("comparing the cluster with the files", found).await?;
+    } else {
+        shutdown::report_progress(|| "nothing was changed".to_owned());
+        shutdown::catch_if_interruptible()?;
+    }
+    let admin = admin.as_ref();
     let schemas = Schemas::find(
-        &target.connect.props,
+        choice.props(),
         args.schema_registry.as_deref(),
         &wanted,
         options.prune.subjects.as_ref(),
     )?;
     let (schemas, schema_faults) = schemas.unzip();
     drift.faults.extend(schema_faults.into_iter().flatten());
+    if let Some(connectors) = &mut connectors {
+        drift
+            .faults
+            .extend(connectors.find(&args.connect, admin, &wanted).await?);
+    }
     edits::fail_with(drift.faults.drain(..).map(|fault| fault.0).collect(), NOTHING_APPLIED)?;
-    let planned = rehearse(&admin, &drift, schemas.as_ref()).await?;
+    let mut planned = match admin {
+        Some(admin) => rehearse(admin, &drift, schemas.as_ref()).await?,
+        None => Vec::new(),
+    };
+    planned.extend(edits::planned(connectors.iter().flat_map(Connectors::edits)));
     let refused = planned.iter().filter_map(|Outcome { edit, error }| {
         let place = wanted
             .place_of(&edit.thing)
@@ -124,8 +151,14 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         ui.announce(|ui| edits::print(ui, &planned))?;
     }
     let changes = count(planned.len(), "change");
+    let wait = |ui: &mut Ui| {
+        connectors
+            .iter()
+            .try_for_each(|connectors| connectors.wait(ui, &args.connect, &wanted))
+    };
     if planned.is_empty() {
-        return ui.print_err("the cluster matches the files");
+        ui.print_err("the cluster matches the files")?;
+        return wait(ui);
     } else if args.check {
         return Err(CliError::failed(format!(
             "the cluster differs from the files by {changes}"
@@ -135,6 +168,9 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     }
     if !ui.common.has(opts::YES) {
         schemas.iter().try_for_each(Schemas::check_protection)?;
+        connectors
+            .iter()
+            .try_for_each(|connectors| connectors.check_protection(ui))?;
         let deletes_topics = planned
             .iter()
             .any(|outcome| matches!(outcome.edit.thing, kt_ops::plan::Thing::Records { .. }));
@@ -142,17 +178,20 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
             return Err(CliError::failed(NOTHING_APPLIED));
         }
     }
-    let done = change(
-        ui,
-        &admin,
-        &drift,
-        schemas.as_ref(),
-        Pace {
-            throttle: args.throttle,
-            ..Pace::default()
-        },
-    )
-    .await?;
+    let pace = Pace {
+        throttle: args.throttle,
+        ..Pace::default()
+    };
+    let mut done = Vec::new();
+    if let Some(Connectors { connect, steps }) = &connectors {
+        done.extend(connect.apply(ui, admin, steps, Phase::Before).await?);
+    }
+    if let Some(admin) = admin.filter(|_| !has_failed(&done)) {
+        done.extend(change(ui, admin, &drift, schemas.as_ref(), pace).await?);
+    }
+    if let Some(Connectors { connect, steps }) = connectors.as_ref().filter(|_| !has_failed(&done)) {
+        done.extend(connect.apply(ui, admin, steps, Phase::After).await?);
+    }
     if ui.wants_data() {
         ui.announce(|ui| edits::print(ui, &done))?;
     }
@@ -161,7 +200,12 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         edits::failures(&done),
         &format!("made {made} of {changes}; run the same command again to go on"),
     )?;
-    ui.print_err(&format!("made {}", count(made, "change")))
+    ui.print_err(&format!("made {}", count(made, "change")))?;
+    wait(ui)
+}
+
+fn has_failed(done: &[Outcome]) -> bool {
+    done.iter().any(|outcome| outcome.error.is_some())
 }
 
 /// Everything that would change, with what the cluster would refuse.
@@ -183,7 +227,6 @@ async fn change(
     schemas: Option<&Schemas>,
     pace: Pace,
 ) -> CliResult<Vec<Outcome>> {
-    let has_failed = |done: &[Outcome]| done.iter().any(|outcome| outcome.error.is_some());
     let mut done = set_factors(ui, admin, &drift.rising, pace).await?;
     done.extend(ui.waiting("changing the cluster", drift.plans.apply(admin)).await);
     if !has_failed(&done) {

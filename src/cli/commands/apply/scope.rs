@@ -28,18 +28,20 @@ impl ScopeArgs {
     /// # Errors
     /// An expression is invalid.
     pub fn scope(&self) -> CliResult<Scope> {
-        let names = |option: &str, pattern: &Option<String>| -> CliResult<Option<Names>> {
-            let Some(pattern) = pattern else { return Ok(None) };
-            let regex = JavaRegex::new(pattern).map_err(|why| CliError::usage(format!("--{option}: {why}")))?;
-            let gave_up = |why| crate::ui::progress::tell(&format!("warning: a name is left out of the scope: {why}"));
-            Ok(Some(Box::new(move |name| {
-                regex.try_matches(name).map_err(gave_up).unwrap_or(false)
-            })))
-        };
         Ok(Scope {
-            topics: names("topics", &self.topics)?,
-            users: names("users", &self.users)?,
-            subjects: names("subjects", &self.subjects)?,
+            topics: names("topics", self.topics.as_deref())?,
+            users: names("users", self.users.as_deref())?,
+            subjects: names("subjects", self.subjects.as_deref())?,
         })
     }
+}
+
+/// The names that the value of an option matches.
+pub(super) fn names(option: &str, pattern: Option<&str>) -> CliResult<Option<Names>> {
+    let Some(pattern) = pattern else { return Ok(None) };
+    let regex = JavaRegex::new(pattern).map_err(|why| CliError::usage(format!("--{option}: {why}")))?;
+    let gave_up = |why| crate::ui::progress::tell(&format!("warning: a name is left out of the scope: {why}"));
+    Ok(Some(Box::new(move |name| {
+        regex.try_matches(name).map_err(gave_up).unwrap_or(false)
+    })))
 }

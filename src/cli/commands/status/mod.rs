@@ -3,12 +3,15 @@
 mod report;
 mod screen;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::args::time::parse_duration;
+use crate::connect::workers::{self, Connect};
 use crate::connect::{Access, ServerArgs, patience};
 use crate::ui::{Format, OutputArgs, live};
 use crate::{CliError, CliResult, Ui};
+use kt_ops::health;
 use kt_ops::status::{self, Status};
 pub use report::STATUS;
 
@@ -16,6 +19,10 @@ pub use report::STATUS;
 pub struct Args {
     #[command(flatten)]
     server: ServerArgs,
+    /// Also report the failed tasks of these Connect workers. The default is connect.url in the properties file or the
+    /// context, then `KAFKA_CONNECT_URL`.
+    #[arg(long, value_name = "URL")]
+    connect_url: Option<String>,
     /// Ask again at this interval. On a terminal, this is a live screen; q ends it.
     #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "2s", value_parser = parse_duration)]
     watch: Option<Duration>,
@@ -32,14 +39,32 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     if ui.format() == Format::Csv {
         return Err(CliError::usage("kt status does not support csv; use -o json"));
     }
-    let target = args.server.choose(ui)?.open(ui, Access::Read)?;
-    let admin = target.admin(ui).await?;
+    let choice = args.server.choose(ui)?;
     let limit = patience::given(&ui.common)?;
+    let mut workers = None;
+    if args.connect_url.is_some() || workers::known_url(&choice).is_some() {
+        let connect = Connect::choose(ui, &choice, args.connect_url.as_deref(), args.server.is_given())?;
+        workers = Some(Arc::new(
+            connect.workers.limited_to(health::ANSWER_LIMIT).telling(|_| {}),
+        ));
+    }
+    let target = choice.open(ui, Access::Read)?;
+    let admin = target.admin(ui).await?;
     let ask = async || {
+        // Not a blocking task, which the runtime would wait for at its end.
+        let (found, connect) = tokio::sync::oneshot::channel();
+        let asking = workers
+            .clone()
+            .map(|workers| std::thread::spawn(move || found.send(workers.health())));
+        let brokers = status::status(&admin, limit).await?;
         Ok(Status {
+            connect: match asking {
+                Some(_) => connect.await.ok(),
+                None => None,
+            },
             servers: target.bootstrap_servers().to_owned(),
             chosen_by: target.source().to_string(),
-            ..status::status(&admin, limit).await?
+            ..brokers
         })
     };
     if let Some(interval) = args

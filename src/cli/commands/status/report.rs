@@ -6,9 +6,12 @@ use serde_json::json;
 
 use crate::args::time::short_duration;
 use crate::ui::table::{self, Shape};
+use crate::ui::terminal::shell_word;
 use crate::ui::{Format, count};
 use crate::{CliError, CliResult, Ui};
 use kt_client::waits::{self, brief};
+use kt_formats::printable;
+use kt_ops::connect::status::Connector;
 use kt_ops::health::Quorum;
 use kt_ops::status::Status;
 use kt_ops::status::disks::Disk;
@@ -112,6 +115,20 @@ pub fn problems(status: &Status) -> Vec<Problem> {
         format!("replication is throttled, but nothing is moving: {}", brief(&throttles)),
         "kt configs --alter --broker ID --delete-config NAME",
     );
+    for connector in connectors(s) {
+        if let Some(failure) = connector.status.failure() {
+            let (name, word) = (printable::line(&connector.name), shell_word(&connector.name));
+            let next = format!("remove the cause, then: kt connect restart {word} --failed");
+            add(true, format!("connector {name} has failed: {failure}"), &next);
+        }
+    }
+    if let Some(Err(e)) = s.connect.as_ref().map(|connect| &connect.connectors) {
+        add(
+            true,
+            format!("connectors: not known: {e}"),
+            "check the workers, or wait longer with --wait",
+        );
+    }
     for (part, e) in &s.unknown {
         let (why, next) = match e.exception().contains("Authorization") {
             true => (e.text().to_owned(), "check the permissions of this user"),
@@ -123,6 +140,10 @@ pub fn problems(status: &Status) -> Vec<Problem> {
         add(true, format!("{part}: {why}"), next);
     }
     all
+}
+
+fn connectors(status: &Status) -> impl Iterator<Item = &Connector> {
+    status.connect.iter().flat_map(|connect| &connect.connectors).flatten()
 }
 
 /// `broker 1, /var/lib/kafka: 43% full, 80.00 GiB free`
@@ -158,6 +179,14 @@ pub fn write_text(out: &mut dyn Write, s: &Status, problems: &[Problem]) -> io::
         count(s.groups.len(), "consumer group"),
     )?;
     writeln!(out, "Servers {}, from {}", s.servers, s.chosen_by)?;
+    if let Some(connect) = s.connect.as_ref().filter(|connect| connect.connectors.is_ok()) {
+        writeln!(
+            out,
+            "Connect {}: {}",
+            connect.urls,
+            count(connectors(s).count(), "connector")
+        )?;
+    }
     if !s.moving.is_empty() {
         writeln!(
             out,
@@ -183,7 +212,7 @@ pub fn write_text(out: &mut dyn Write, s: &Status, problems: &[Problem]) -> io::
         writeln!(
             out,
             "  {} ({}): {} unread{age}",
-            kt_formats::printable::line(&g.group),
+            printable::line(&g.group),
             g.state,
             count_records(g.lag)
         )?;
@@ -252,6 +281,11 @@ pub static STATUS: Shape = Shape {
             "disks",
             "broker, log_dir, offline, total_bytes and usable_bytes of each log directory",
         ),
+        table::text("connect_url", "the Connect workers that were asked, if any"),
+        table::list(
+            "failed_tasks",
+            "connector, task (null for the connector itself), worker and cause of each failure; null if not known",
+        ),
     ],
 };
 
@@ -274,6 +308,13 @@ fn as_json(s: &Status, problems: &[Problem]) -> serde_json::Value {
             "usable_bytes": d.usable_bytes,
         })
     };
+    let failed = connectors(s).flat_map(|connector| {
+        let failed = connector.status.failed();
+        failed.map(
+            |one| json!({"connector": connector.name, "task": one.task, "worker": one.worker, "cause": one.cause()}),
+        )
+    });
+    let is_known = s.connect.as_ref().is_some_and(|connect| connect.connectors.is_ok());
     json!({
         "ok": problems.is_empty(),
         "problems": problems.iter().map(|p| json!({"what": p.what, "next": p.next})).collect::<Vec<_>>(),
@@ -294,6 +335,8 @@ fn as_json(s: &Status, problems: &[Problem]) -> serde_json::Value {
         "chosen_by": s.chosen_by,
         "silent_brokers": s.silent_brokers.iter().map(|(node, _)| node.id).collect::<Vec<_>>(),
         "disks": s.disks.all.iter().map(disk).collect::<Vec<_>>(),
+        "connect_url": s.connect.as_ref().map(|connect| &connect.urls),
+        "failed_tasks": is_known.then(|| failed.collect::<Vec<_>>()),
     })
 }
 

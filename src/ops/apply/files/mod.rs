@@ -1,6 +1,7 @@
 //! Finds the files, and gives each document to the reader of its format.
 
 mod common;
+mod connectors;
 mod jikkou;
 mod strimzi;
 #[cfg(test)]
@@ -16,6 +17,7 @@ use serde_saphyr::Spanned;
 
 use super::wanted::Wanted;
 use super::{Fault, Place};
+pub use connectors::one_connector;
 use yaml::{Node, Yaml};
 
 /// How the files are read.
@@ -23,6 +25,8 @@ use yaml::{Node, Yaml};
 pub struct Reading {
     /// If the files name several clusters, the one whose documents count.
     pub cluster: Option<String>,
+    /// The same for the Connect clusters of Strimzi's connectors.
+    pub connect_cluster: Option<String>,
     /// A directory with a file `SECRET/KEY` for each password, as Kubernetes mounts them.
     pub secrets: Option<PathBuf>,
 }
@@ -48,17 +52,24 @@ impl<'a> Document<'a> {
         self.node.get("metadata").get("annotations").get(key)
     }
 
+    fn strimzi_cluster(self) -> Option<&'a str> {
+        self.node
+            .get("metadata")
+            .get("labels")
+            .get("strimzi.io/cluster")
+            .text()
+            .ok()
+    }
+
+    fn connect_cluster(self) -> Option<&'a str> {
+        self.strimzi_cluster().filter(|_| self.kind == connectors::STRIMZI)
+    }
+
     fn cluster(self) -> Option<&'a str> {
         match self.kind {
             "" if topicctl::is_cluster(self.node) => self.node.get("meta").get("name").text().ok(),
             "" => self.node.get("meta").get("cluster").text().ok(),
-            "KafkaTopic" | "KafkaUser" => self
-                .node
-                .get("metadata")
-                .get("labels")
-                .get("strimzi.io/cluster")
-                .text()
-                .ok(),
+            "KafkaTopic" | "KafkaUser" => self.strimzi_cluster(),
             _ => None,
         }
     }
@@ -67,7 +78,7 @@ impl<'a> Document<'a> {
 /// The documents that others refer to, by kind and name.
 type Named<'a> = BTreeMap<(&'a str, &'a str), Node<'a>>;
 
-/// Reads files, and the `.yaml` and `.yml` files in and below directories.
+/// Reads files, and in and below directories the `.yaml` and `.yml` files, and the `.json` files with connectors.
 ///
 /// # Errors
 /// The first fault of each document.
@@ -89,6 +100,7 @@ pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<Wanted, Vec<Fault>> 
         let roots = all.iter().filter_map(|document| Node::root(file, document).given());
         faults.extend(roots.filter_map(|root| flatten(root, None, &mut documents).err()));
     }
+    faults.extend(connectors::choose_cluster(&mut documents, reading).err());
     faults.extend(choose_cluster(&mut documents, reading.cluster.as_deref()).err());
     let mut named = Named::new();
     for document in documents
@@ -112,6 +124,9 @@ pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<Wanted, Vec<Fault>> 
         let read = match (document.group, document.kind) {
             (_, "") => topicctl::read(document.node, &mut clusters, &mut wanted),
             (_, "Secret" | "ConfigMap" | "KafkaPrincipalRole") => Ok(()),
+            ("kafka.strimzi.io", connectors::STRIMZI) | ("", connectors::REST) => {
+                connectors::read(document, &mut wanted)
+            }
             ("kafka.strimzi.io", kind) if !strimzi::OTHER_KINDS.contains(&kind) => {
                 strimzi::read(document, &named, reading, &mut wanted)
             }
@@ -149,8 +164,12 @@ fn find(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Fault> {
                 Fault(format!("{}: {why}", e.path().unwrap_or(path).display()))
             })?;
             let extension = entry.path().extension().map(std::ffi::OsStr::to_ascii_lowercase);
-            let is_yaml = extension.is_some_and(|extension| extension == "yaml" || extension == "yml");
-            if !entry.file_type().is_dir() && (entry.depth() == 0 || is_yaml) {
+            let is_meant = |extension: std::ffi::OsString| {
+                extension == "yaml"
+                    || extension == "yml"
+                    || (extension == "json" && connectors::is_in_file(entry.path()))
+            };
+            if !entry.file_type().is_dir() && (entry.depth() == 0 || extension.is_some_and(is_meant)) {
                 count += 1;
                 let real = entry.path().canonicalize().unwrap_or_else(|_| entry.path().to_owned());
                 found.extend(seen.insert(real).then(|| entry.into_path()));
@@ -158,7 +177,7 @@ fn find(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Fault> {
         }
         if count == 0 {
             return Err(Fault(format!(
-                "{}: there is no .yaml or .yml file in it",
+                "{}: there is no .yaml or .yml file in it, and no .json file with a connector",
                 path.display()
             )));
         }
@@ -167,11 +186,24 @@ fn find(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Fault> {
 }
 
 fn load(path: &Path) -> Result<File, Fault> {
+    parse(
+        path,
+        &kt_formats::text::read_file(path).map_err(|e| Fault(e.to_string()))?,
+    )
+}
+
+fn parse(path: &Path, text: &str) -> Result<File, Fault> {
     let file: Arc<Path> = path.into();
+    // YAML would accept more, and explain less. Braces in its strings are no template.
+    if path
+        .extension()
+        .is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
+    {
+        kt_formats::text::json::check(text).map_err(|e| Fault(format!("{}: {e}", path.display())))?;
+        return Ok((file.clone(), yaml::parse(&file, text)?));
+    }
     // Jikkou's files name their own directory like this, which is where kt looks first.
-    let text = kt_formats::text::read_file(path)
-        .map_err(|e| Fault(e.to_string()))?
-        .replace("{{ resource.directoryPath }}", ".");
+    let text = text.replace("{{ resource.directoryPath }}", ".");
     let marks: &[&str] = if text.contains("jikkou.io") {
         &["{{", "{%"]
     } else {
@@ -211,6 +243,14 @@ fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, all: &mut Vec<Documen
         all.push(Document {
             group: "",
             kind: "",
+            node,
+        });
+        return Ok(());
+    }
+    if list.is_none() && connectors::is_rest(node) {
+        all.push(Document {
+            group: "",
+            kind: connectors::REST,
             node,
         });
         return Ok(());

@@ -11,11 +11,10 @@ use super::{Document, Named, Reading};
 use crate::plan::topics::Definition;
 
 /// They describe what runs in Kubernetes.
-pub const OTHER_KINDS: [&str; 8] = [
+pub const OTHER_KINDS: [&str; 7] = [
     "Kafka",
     "KafkaNodePool",
     "KafkaConnect",
-    "KafkaConnector",
     "KafkaMirrorMaker",
     "KafkaMirrorMaker2",
     "KafkaBridge",

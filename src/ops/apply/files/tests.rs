@@ -165,7 +165,7 @@ fn topicctls_files_must_belong_to_their_cluster() {
             .zip(topics.iter().map(String::as_bytes));
         let reading = Reading {
             cluster: chosen.map(str::to_owned),
-            secrets: None,
+            ..Reading::default()
         };
         lines_of(&Vec::from_iter(files.chain([("cluster.yaml", &cluster[..])])), &reading)
     };

@@ -189,6 +189,14 @@ impl<'a> Node<'a> {
         }
     }
 
+    /// Like [`Node::setting`], for a value that is passed on as text: 1.0 stays 1.0.
+    pub fn java_setting(self) -> Result<String, Fault> {
+        match self.value {
+            Yaml::Float(number) => Ok(format!("{number:?}")),
+            _ => self.setting(),
+        }
+    }
+
     /// A number from `least` on, if there is any value.
     pub fn number<T: std::str::FromStr + PartialOrd + fmt::Display>(self, least: T) -> Result<Option<T>, Fault> {
         let parse = |node: Self| match node.setting().ok().and_then(|text| text.trim().parse().ok()) {

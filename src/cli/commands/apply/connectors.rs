@@ -1,0 +1,102 @@
+//! The part of `kt apply` that needs Connect workers.
+
+use kt_client::admin::Admin;
+use kt_ops::apply::Fault;
+use kt_ops::apply::wanted::Wanted;
+use kt_ops::connect::{Step, Target, drift};
+use kt_ops::plan::Edit;
+
+use crate::commands::connect::Running;
+use crate::connect::Choice;
+use crate::connect::workers::Connect;
+use crate::{CliResult, Ui};
+
+#[derive(Debug, clap::Args)]
+pub struct ConnectorArgs {
+    /// With --prune, the connectors whose whole name matches.
+    #[arg(long, value_name = "REGEX")]
+    pub connectors: Option<String>,
+    /// The Connect workers, if not those of the context or of `KAFKA_CONNECT_URL`.
+    #[arg(long, value_name = "URL")]
+    connect_url: Option<String>,
+    /// If the connectors name several Connect clusters, apply those of this one.
+    #[arg(long, value_name = "NAME")]
+    pub connect_cluster: Option<String>,
+    #[command(flatten)]
+    running: Running,
+}
+
+#[derive(Debug)]
+pub struct Connectors {
+    pub connect: Connect,
+    pub steps: Vec<Step>,
+}
+
+impl Connectors {
+    /// `None` if the files are not about connectors.
+    pub fn choose(
+        ui: &Ui,
+        args: &ConnectorArgs,
+        choice: &Choice,
+        is_given: bool,
+        wanted: &Wanted,
+    ) -> CliResult<Option<Self>> {
+        if wanted.connectors.is_empty() && args.connectors.is_none() {
+            return Ok(None);
+        }
+        let connect = Connect::choose(ui, choice, args.connect_url.as_deref(), is_given)?;
+        Ok(Some(Self {
+            connect,
+            steps: Vec::new(),
+        }))
+    }
+
+    /// Finds the changes, and returns the configs that the workers would refuse.
+    pub async fn find(
+        &mut self,
+        args: &ConnectorArgs,
+        admin: Option<&Admin>,
+        wanted: &Wanted,
+    ) -> CliResult<Vec<Fault>> {
+        let workers = &self.connect.workers;
+        // The variable and the default know nothing of the cluster that the command means.
+        if let Some(admin) = admin.filter(|_| !self.connect.is_named)
+            && let (Some(theirs), Some(ours)) = (workers.cluster_id()?, &admin.cluster().await?.cluster_id)
+            && theirs != *ours
+        {
+            return Ok(vec![Fault(format!(
+                "the Connect workers at {} run on cluster {theirs}, but this is {ours}; name the workers with --connect-url",
+                workers.urls()
+            ))]);
+        }
+        let prune = super::scope::names("connectors", args.connectors.as_deref())?;
+        let (steps, faults) = drift::find(workers, wanted, prune.as_ref())?;
+        self.steps = steps;
+        Ok(faults)
+    }
+
+    pub fn edits(&self) -> Vec<Edit> {
+        self.steps.iter().flat_map(|step| step.edits.clone()).collect()
+    }
+
+    pub fn check_protection(&self, ui: &Ui) -> CliResult {
+        if self.steps.is_empty() {
+            Ok(())
+        } else {
+            self.connect.check_protection(ui)
+        }
+    }
+
+    /// With `--wait-running`, waits for all connectors of the files that are meant to run, changed or not.
+    pub fn wait(&self, ui: &mut Ui, args: &ConnectorArgs, wanted: &Wanted) -> CliResult {
+        let running = wanted
+            .connectors
+            .iter()
+            .filter(|(_, (_, spec))| spec.definition.target == Target::Running);
+        args.running.wait(
+            ui,
+            &self.connect.workers,
+            &Vec::from_iter(running.map(|(name, _)| name.clone())),
+        )
+    }
+}

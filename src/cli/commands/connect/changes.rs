@@ -1,0 +1,154 @@
+//! The commands that change connectors. Each plans all its steps before it makes the first, and prints their edits.
+
+use std::time::Duration;
+
+use kt_ops::connect::offsets::Offset;
+use kt_ops::connect::{Error, Restart, Spec, Step, Target, Workers};
+
+use crate::args::time::parse_duration;
+use crate::connect::workers::Connect;
+use crate::process::shutdown;
+use crate::ui::edits;
+use crate::ui::progress::Work;
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug, clap::Args)]
+pub struct Chosen {
+    /// Names of the connectors.
+    #[arg(required_unless_present = "all", value_name = "NAME")]
+    names: Vec<String>,
+    /// All connectors.
+    #[arg(long, conflicts_with = "names")]
+    all: bool,
+}
+
+impl Chosen {
+    fn names(self, workers: &Workers) -> CliResult<Vec<String>> {
+        Ok(if self.all { workers.names()? } else { self.names })
+    }
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Running {
+    /// Wait until the connector and all its tasks are RUNNING, by default up to 60s. Exit with 1 if one fails.
+    #[arg(long, value_name = "DURATION", num_args = 0..=1, require_equals = true, default_missing_value = "60s", value_parser = parse_duration)]
+    wait_running: Option<Duration>,
+}
+
+impl Running {
+    /// # Errors
+    /// It was asked for, and a connector does not get to run.
+    pub fn wait(&self, ui: &mut Ui, workers: &Workers, names: &[String]) -> CliResult {
+        let Some(limit) = self.wait_running.filter(|_| !ui.is_rehearsing() && !names.is_empty()) else {
+            return Ok(());
+        };
+        shutdown::report_progress(|| "only the wait for RUNNING was left".to_owned());
+        let spinner = ui.progress(Work::Waiting("waiting for the tasks to run"));
+        let failures = workers.await_running(names, limit)?;
+        drop(spinner);
+        edits::fail_with(failures, "'kt connect describe NAME --trace' shows more")?;
+        ui.print_err(&format!("RUNNING: {}", kt_client::waits::brief(names)))
+    }
+}
+
+fn plan(names: Vec<String>, step: impl Fn(&str) -> Result<Step, Error>) -> CliResult<Vec<Step>> {
+    let distinct = indexmap::IndexSet::<_>::from_iter(names);
+    Ok(distinct.iter().map(|name| step(name)).collect::<Result<_, _>>()?)
+}
+
+/// Returns the names of the connectors. `idle` is said if nothing changes.
+fn make(ui: &mut Ui, connect: &Connect, steps: &[Step], idle: &str) -> CliResult<Vec<String>> {
+    let (workers, mut objections) = (&connect.workers, Vec::new());
+    for step in steps {
+        objections.extend(
+            step.objections(workers)?
+                .iter()
+                .map(|why| format!("connector {}: {why}", step.name)),
+        );
+    }
+    edits::fail_with(objections, "nothing was changed")?;
+    let gate = connect.gate(ui)?;
+    shutdown::report_progress(|| "a part of the work may be done".to_owned());
+    let (mut done, mut failures) = (Vec::new(), Vec::new());
+    let spinner = ui.progress(Work::Waiting("changing the connectors"));
+    for (n, step) in steps.iter().enumerate() {
+        let end = step.apply(workers, gate.as_deref());
+        done.extend(step.outcomes(&end));
+        let Err(e) = end else { continue };
+        failures.push(format!("connector {}: {e}", step.name));
+        if e.is_general() {
+            failures.extend(
+                steps[n + 1..]
+                    .iter()
+                    .map(|step| format!("connector {}: not tried", step.name)),
+            );
+            break;
+        }
+    }
+    drop(spinner);
+    ui.announce(|ui| edits::print(ui, &done))?;
+    if !failures.is_empty() {
+        return Err(CliError::failed(failures.join("\n")));
+    }
+    if done.is_empty() && !ui.is_rehearsing() {
+        ui.print_err(idle)?;
+    }
+    Ok(steps.iter().map(|step| step.name.clone()).collect())
+}
+
+pub fn create(ui: &mut Ui, connect: &Connect, name: &str, spec: &Spec, replace: bool) -> CliResult {
+    let before = connect.workers.definition(name)?;
+    if before.is_some() && !replace {
+        return Err(CliError::failed(format!(
+            "connector '{name}' already exists; --replace gives it this config"
+        )));
+    }
+    let after = spec.over(before.as_ref());
+    let step = Step::define(&connect.workers, name, before, Some(after))?;
+    make(ui, connect, &[step], "it has this config already").map(drop)
+}
+
+pub fn delete(ui: &mut Ui, connect: &Connect, names: Vec<String>) -> CliResult {
+    let steps = plan(names, |name| Step::delete(&connect.workers, name))?;
+    make(ui, connect, &steps, "nothing to delete").map(drop)
+}
+
+pub fn aim(ui: &mut Ui, connect: &Connect, chosen: Chosen, target: Target) -> CliResult<Vec<String>> {
+    let steps = plan(chosen.names(&connect.workers)?, |name| {
+        Step::aim(&connect.workers, name, target)
+    })?;
+    let idle = match (steps.is_empty(), target) {
+        (true, _) => "there are no connectors".to_owned(),
+        (_, Target::Running) => "nothing is paused or stopped".to_owned(),
+        _ => format!("{} already", target.name()),
+    };
+    make(ui, connect, &steps, &idle)
+}
+
+pub fn restart(
+    ui: &mut Ui,
+    connect: &Connect,
+    chosen: Chosen,
+    failed: bool,
+    task: Option<u32>,
+) -> CliResult<Vec<String>> {
+    let (which, idle) = match failed {
+        true => (Restart::Failed, "nothing has failed"),
+        false => (task.map_or(Restart::All, Restart::Task), "there are no connectors"),
+    };
+    let names = if chosen.all && failed {
+        let all = connect.workers.connectors()?.into_iter();
+        all.filter(|one| one.status.failure().is_some())
+            .map(|one| one.name)
+            .collect()
+    } else {
+        chosen.names(&connect.workers)?
+    };
+    let steps = plan(names, |name| Step::restart(&connect.workers, name, which))?;
+    make(ui, connect, &steps, idle)
+}
+
+pub fn offsets(ui: &mut Ui, connect: &Connect, name: &str, wanted: Option<Vec<Offset>>) -> CliResult {
+    let step = Step::offsets(&connect.workers, name, wanted)?;
+    make(ui, connect, &[step], "the offsets are like that already").map(drop)
+}

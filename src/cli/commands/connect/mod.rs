@@ -1,0 +1,228 @@
+//! `kt connect`: looks at and changes the connectors of any Kafka Connect cluster.
+
+mod changes;
+mod file;
+mod show;
+
+use std::path::PathBuf;
+
+use kt_ops::connect::Target;
+
+use self::changes::Chosen;
+pub(crate) use self::changes::Running;
+use self::file::ConnectorArgs;
+pub use self::show::{CONNECTOR, CONNECTORS, MISTAKES, OFFSETS, PLUGINS, SETTINGS};
+use crate::args::opts;
+use crate::connect::workers::Connect;
+use crate::connect::{Choice, ConnectionOptions};
+use crate::process::shutdown;
+use crate::ui::OutputArgs;
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    #[command(subcommand)]
+    command: Command,
+    /// The workers' URLs, comma-separated. The default is connect.url in the properties file or the context, then
+    /// `KAFKA_CONNECT_URL`, then port 8083 of this machine.
+    #[arg(long, value_name = "URL", global = true)]
+    connect_url: Option<String>,
+    /// Client properties file, for connect.basic.auth.user.info and connect.ssl.*.
+    #[arg(long, value_name = "FILE", global = true, value_hint = clap::ValueHint::FilePath)]
+    command_config: Option<String>,
+    /// Context to use.
+    #[arg(long, value_name = "NAME", global = true, add = crate::dispatch::completions::of_contexts())]
+    context: Option<String>,
+    /// Allow changes to the connectors of a protected context.
+    #[arg(long, global = true)]
+    yes: bool,
+    /// How long to wait for workers that rebalance or do not answer, e.g. 60s or 5m.
+    #[arg(long, value_name = "DURATION", global = true)]
+    wait: Option<String>,
+    /// Show what would change, and change nothing.
+    #[arg(long, global = true)]
+    dry_run: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// List the connectors, and why they have failed
+    List {
+        /// Only those that have failed, or have a task that has.
+        #[arg(long)]
+        failed: bool,
+    },
+    /// Show a connector's tasks, topics and config
+    Describe {
+        /// Name of the connector.
+        name: String,
+        /// Also print the stack traces of failures.
+        #[arg(long)]
+        trace: bool,
+        /// Show the secrets in the config.
+        #[arg(long)]
+        show_secrets: bool,
+        #[command(flatten)]
+        running: Running,
+    },
+    /// Create a connector, or replace its config
+    Create {
+        #[command(flatten)]
+        connector: ConnectorArgs,
+        /// If the connector exists, give it this config.
+        #[arg(long)]
+        replace: bool,
+        /// The state that it is to be in.
+        #[arg(long, value_parser = ["running", "paused", "stopped"], ignore_case = true)]
+        state: Option<String>,
+        #[command(flatten)]
+        running: Running,
+    },
+    /// Delete connectors, but not their offsets
+    Delete {
+        /// Names of the connectors.
+        #[arg(required = true, value_name = "NAME")]
+        names: Vec<String>,
+    },
+    /// Pause connectors, which keep their tasks
+    Pause(Chosen),
+    /// Resume connectors that are paused or stopped
+    Resume {
+        #[command(flatten)]
+        chosen: Chosen,
+        #[command(flatten)]
+        running: Running,
+    },
+    /// Stop connectors and end their tasks, so that their offsets can be changed
+    Stop(Chosen),
+    /// Restart connectors with their tasks, or only what has failed
+    Restart {
+        #[command(flatten)]
+        chosen: Chosen,
+        /// Only the connectors and tasks that have failed.
+        #[arg(long)]
+        failed: bool,
+        /// Only this task.
+        #[arg(long, value_name = "NUMBER", conflicts_with_all = ["failed", "all"])]
+        task: Option<u32>,
+        #[command(flatten)]
+        running: Running,
+    },
+    /// Show the offsets of a connector, or change those of a stopped one
+    Offsets {
+        /// Name of the connector.
+        name: String,
+        /// Set the offsets in this file, which is like the output of -o json. '-' is standard input.
+        #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+        set: Option<PathBuf>,
+        /// Remove all offsets, so that the connector begins anew.
+        #[arg(long, conflicts_with = "set")]
+        reset: bool,
+    },
+    /// List the workers' plugins, or the settings of one
+    Plugins {
+        /// Show the settings of this plugin.
+        class: Option<String>,
+        /// Also converters, transformations and predicates.
+        #[arg(long, conflicts_with = "class")]
+        all: bool,
+    },
+    /// Ask the workers what is wrong with a config (exit code 0 or 1)
+    Validate(ConnectorArgs),
+}
+
+impl Args {
+    fn connect(&self, ui: &mut Ui) -> CliResult<Connect> {
+        if self.wait.is_some() {
+            ui.common.remove(opts::WAIT);
+            ui.common.set(opts::WAIT, self.wait.clone());
+        }
+        if self.yes {
+            ui.common.set(opts::YES, None);
+        }
+        let given = ConnectionOptions {
+            config_file: self.command_config.as_deref(),
+            ..ConnectionOptions::default()
+        };
+        let choice = Choice::in_context(ui, self.context.as_deref(), given)?;
+        let is_given = self.context.is_some() || self.command_config.is_some();
+        Connect::choose(ui, &choice, self.connect_url.as_deref(), is_given)
+    }
+}
+
+/// # Errors
+/// The workers do not answer or refuse, a config is invalid, or a connector does not get to run.
+pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+    args.output.apply(ui)?;
+    let connect = &args.connect(ui)?;
+    let workers = &connect.workers;
+    let is_change = match &args.command {
+        Command::List { .. } | Command::Describe { .. } | Command::Plugins { .. } | Command::Validate(_) => false,
+        Command::Offsets { set, reset, .. } => set.is_some() || *reset,
+        _ => true,
+    };
+    ui.access(is_change, args.dry_run);
+    shutdown::report_progress(|| "nothing was changed".to_owned());
+    shutdown::catch_if_interruptible()?;
+    if is_change {
+        connect.check_protection(ui)?;
+    }
+    match args.command {
+        Command::List { failed } => show::list(ui, workers, failed),
+        Command::Describe {
+            name,
+            trace,
+            show_secrets,
+            running,
+        } => {
+            let end = running.wait(ui, workers, std::slice::from_ref(&name));
+            show::describe(ui, workers, &name, trace, show_secrets).and(end)
+        }
+        Command::Create {
+            connector,
+            replace,
+            state,
+            running,
+        } => {
+            let (name, mut spec) = connector.read()?;
+            let name = name.ok_or_else(|| CliError::usage("the connector has no name; add --name"))?;
+            if let Some(target) = state.as_deref().and_then(Target::named) {
+                (spec.definition.target, spec.sets_target) = (target, true);
+            }
+            changes::create(ui, connect, &name, &spec, replace)?;
+            running.wait(ui, workers, &[name])
+        }
+        Command::Delete { names } => changes::delete(ui, connect, names),
+        Command::Pause(chosen) => changes::aim(ui, connect, chosen, Target::Paused).map(drop),
+        Command::Stop(chosen) => changes::aim(ui, connect, chosen, Target::Stopped).map(drop),
+        Command::Resume { chosen, running } => {
+            let names = changes::aim(ui, connect, chosen, Target::Running)?;
+            running.wait(ui, workers, &names)
+        }
+        Command::Restart {
+            chosen,
+            failed,
+            task,
+            running,
+        } => {
+            let names = changes::restart(ui, connect, chosen, failed, task)?;
+            running.wait(ui, workers, &names)
+        }
+        Command::Offsets { name, .. } if !is_change => show::offsets(ui, workers, &name),
+        Command::Offsets { name, set, .. } => {
+            changes::offsets(ui, connect, &name, set.as_deref().map(file::offsets).transpose()?)
+        }
+        Command::Plugins { class: Some(class), .. } => show::settings(ui, workers, &class),
+        Command::Plugins { class: None, all } => show::plugins(ui, workers, all),
+        Command::Validate(connector) => {
+            let (name, spec) = connector.read()?;
+            // Workers judge no config without a name.
+            show::mistakes(
+                ui,
+                &workers.validate(name.as_deref().unwrap_or("unnamed"), &spec.definition.config)?,
+            )
+        }
+    }
+}

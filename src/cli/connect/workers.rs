@@ -1,0 +1,160 @@
+//! Which Connect cluster a command talks to, and whether it may change it.
+
+use std::sync::Arc;
+
+use kt_client::admin::Admin;
+use kt_client::rest;
+use kt_ops::connect::{self, PREFIX, Step, URL, Workers};
+use kt_ops::journal::Origin;
+use kt_ops::plan::{Gate, Outcome};
+
+use super::contexts_file::{Context, Contexts};
+use super::{Choice, patience, properties_file};
+use crate::args::opts;
+use crate::process::shutdown;
+use crate::ui::progress;
+use crate::ui::terminal::shell_word;
+use crate::{CliError, CliResult, Ui};
+
+/// The environment variable with the workers' URLs.
+pub const URL_VARIABLE: &str = "KAFKA_CONNECT_URL";
+const DEFAULT_URL: &str = "http://localhost:8083";
+
+impl From<connect::Error> for CliError {
+    fn from(e: connect::Error) -> Self {
+        Self::failed(e.to_string())
+    }
+}
+
+/// The URLs in the properties or the environment.
+pub fn known_url(choice: &Choice) -> Option<String> {
+    let url = choice.props().get(URL).map(str::to_owned);
+    url.or_else(|| std::env::var(URL_VARIABLE).ok())
+        .filter(|url| !url.trim().is_empty())
+}
+
+/// When connectors change, if their cluster does, too. They need their topics and users as long as they exist.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Phase {
+    /// Deletions.
+    Before,
+    After,
+}
+
+/// The workers that a command means. Nothing has been connected yet.
+#[derive(Debug)]
+pub struct Connect {
+    pub workers: Workers,
+    /// Whether an option or a property has named them, and not the variable or the default.
+    pub is_named: bool,
+    origin: Origin,
+}
+
+impl Connect {
+    /// `url` is the value of `--connect-url`, and `is_given` says whether the command line has named the properties.
+    ///
+    /// # Errors
+    /// A setting is invalid, or the context names no workers.
+    pub fn choose(ui: &Ui, choice: &Choice, url: Option<&str>, is_given: bool) -> CliResult<Self> {
+        let (mut props, mut origin) = (choice.props().clone(), choice.origin());
+        let is_named = url.is_some() || props.contains_key(URL);
+        // A login must not go to another cluster.
+        if !is_given
+            && url
+                .zip(props.get(URL))
+                .is_some_and(|(url, own)| !rest::share_a_server(url, own))
+        {
+            rest::LOGINS
+                .iter()
+                .for_each(|login| drop(props.remove(&format!("{PREFIX}{login}"))));
+            origin = Origin::default();
+        }
+        let url = match (url.map(str::to_owned).or_else(|| known_url(choice)), &origin.context) {
+            (Some(url), _) => url,
+            (None, None) => DEFAULT_URL.to_owned(),
+            (None, Some(name)) => {
+                return Err(CliError::failed(format!(
+                    "context '{name}' names no Connect workers; use --connect-url, or 'kt context edit {} --property {URL}=URL'",
+                    shell_word(name)
+                )));
+            }
+        };
+        props.set(URL, url);
+        let workers = Workers::from_properties(&props)?
+            .waiting(patience::given(&ui.common)?)
+            .telling(progress::tell);
+        origin.servers = workers.urls();
+        Ok(Self {
+            workers,
+            is_named,
+            origin,
+        })
+    }
+
+    /// Refuses, without `--yes`, the workers that a protected context names, and those that run on its cluster.
+    ///
+    /// # Errors
+    /// They are protected, or do not answer.
+    pub fn check_protection(&self, ui: &Ui) -> CliResult {
+        if ui.common.has(opts::YES) || ui.is_rehearsing() {
+            return Ok(());
+        }
+        let mut protected = Contexts::load()?.contexts;
+        protected.retain(|_, context| context.protected);
+        let refuse_if = |is_same: &dyn Fn(&Context) -> bool| match protected.iter().find(|(_, c)| is_same(c)) {
+            Some((name, _)) => Err(CliError::failed(format!(
+                "context '{name}' is protected, and these are its Connect workers, so nothing was changed; add --yes to \
+                 allow changes"
+            ))),
+            None => Ok(()),
+        };
+        refuse_if(&|context| {
+            let props = properties_file::effective(context.client_properties().unwrap_or_default());
+            rest::share_a_server(props.get(URL).unwrap_or_default(), &self.origin.servers)
+        })?;
+        match protected.values().any(|context| context.cluster_id.is_some()) {
+            true => {
+                let id = self.workers.cluster_id()?;
+                refuse_if(&|context| id.is_some() && context.cluster_id == id)
+            }
+            false => Ok(()),
+        }
+    }
+
+    /// Makes the changes of a phase until one fails. With a cluster, they are in its entry of the journal.
+    ///
+    /// # Errors
+    /// The workers do not answer before the first.
+    pub async fn apply(&self, ui: &Ui, admin: Option<&Admin>, steps: &[Step], phase: Phase) -> CliResult<Vec<Outcome>> {
+        let steps = Vec::from_iter(
+            steps
+                .iter()
+                .filter(|step| step.is_deletion() == (phase == Phase::Before)),
+        );
+        if steps.is_empty() {
+            return Ok(Vec::new());
+        }
+        shutdown::report_progress(|| "a part of the work may be done".to_owned());
+        let apply = |gate: Option<&Gate>| Step::apply_all(steps.iter().copied(), &self.workers, gate);
+        let Some(admin) = admin else {
+            return Ok(apply(self.gate(ui)?.as_deref()));
+        };
+        let gate = admin.attachment::<Gate>();
+        if let Some(gate) = gate {
+            gate.identify(admin).await;
+        }
+        Ok(apply(gate))
+    }
+
+    /// The journal or the dry run, for a command that changes nothing but connectors.
+    ///
+    /// # Errors
+    /// The workers do not answer.
+    pub fn gate(&self, ui: &Ui) -> CliResult<Option<Arc<Gate>>> {
+        let cluster_id = self.workers.cluster_id()?;
+        Ok(ui.changes.gate(Origin {
+            cluster_id,
+            ..self.origin.clone()
+        }))
+    }
+}

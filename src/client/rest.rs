@@ -1,0 +1,248 @@
+//! One server with a REST API in JSON, such as a Connect worker: its URL, login, TLS and proxy. The calls block.
+
+use std::fmt;
+use std::io::ErrorKind;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use kt_formats::wire::http;
+use percent_encoding::percent_decode_str;
+use ureq::http::{Request, Uri};
+use ureq::{Error, Timeout};
+
+use crate::props::Properties;
+
+const MAX_RESPONSE_BYTES: u64 = 64 << 20;
+/// A server that is away must leave time for the next one.
+const CONNECT_LIMIT: Duration = Duration::from_secs(5);
+
+/// The settings with a login, after their prefix.
+pub const LOGINS: [&str; 2] = ["basic.auth.user.info", "bearer.auth.token"];
+
+pub struct Server {
+    url: String,
+    authorization: Option<String>,
+    agent: ureq::Agent,
+}
+
+/// Omits secrets.
+impl fmt::Debug for Server {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Server").field("url", &self.url).finish_non_exhaustive()
+    }
+}
+
+/// Why a request got no response.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NoAnswer {
+    /// It was not sent.
+    Away(String),
+    /// It may have arrived.
+    Lost(String),
+    /// Another attempt would end the same way, as when TLS is refused.
+    Final(String),
+}
+
+impl Server {
+    /// Reads [`LOGINS`] and `ssl.*` after `prefix`. A login in the URL goes first.
+    ///
+    /// # Errors
+    /// The URL or a setting is invalid, or a store cannot be read.
+    pub fn new(url: &str, props: &Properties, prefix: &str) -> Result<Self, String> {
+        let setting = |name: &str| props.get(&format!("{prefix}{name}"));
+        let (url, login) = split_login(url);
+        // The text may be a part of a password.
+        if parts(&url).is_none() {
+            return Err("a URL is invalid; write http[s]://[USER:PASSWORD@]HOST:PORT, with %2C for a comma".to_owned());
+        }
+        let [user, token] = LOGINS.map(|name| setting(name).filter(|value| !value.is_empty()));
+        if user.is_some_and(|user| !user.contains(':')) {
+            return Err(format!("{prefix}{} must be USER:PASSWORD", LOGINS[0]));
+        }
+        let basic = login.as_deref().or(user).map(|login| STANDARD.encode(login));
+        let mut tls = http::tls_for(&url, &setting).map_err(|e| format!("{prefix}ssl.*: {}", e.with_cause()))?;
+        let identification = setting("ssl.endpoint.identification.algorithm");
+        tls.verify_hostname = identification.is_none_or(|name| !matches!(name.trim(), "" | "none"));
+        let config = http::config_for(&url).http_status_as_error(false).max_redirects(0);
+        Ok(Self {
+            authorization: basic
+                .map(|login| format!("Basic {login}"))
+                .or_else(|| Some(format!("Bearer {}", token?))),
+            agent: http::agent_as_configured(config.timeout_connect(Some(CONNECT_LIMIT)).build(), tls),
+            url,
+        })
+    }
+
+    /// Without its login.
+    pub fn url(&self) -> &str {
+        &self.url
+    }
+
+    /// Returns the status and the body of the response.
+    ///
+    /// # Errors
+    /// There is none within `limit`.
+    pub fn send(
+        &self,
+        method: &str,
+        path: &str,
+        body: Option<&str>,
+        limit: Duration,
+    ) -> Result<(u16, String), NoAnswer> {
+        let exchange = || -> Result<_, Error> {
+            let mut request = Request::builder()
+                .method(method)
+                .uri(format!("{}{path}", self.url))
+                .header("Accept", "application/json")
+                .header("Content-Type", "application/json");
+            if let Some(authorization) = &self.authorization {
+                request = request.header("Authorization", authorization);
+            }
+            let mut response = match (method, body) {
+                ("GET" | "DELETE", None) => self.run(request.body(())?, limit),
+                _ => self.run(request.body(body.unwrap_or_default())?, limit),
+            }?;
+            let bytes = response
+                .body_mut()
+                .with_config()
+                .limit(MAX_RESPONSE_BYTES)
+                .read_to_vec()?;
+            Ok((response.status().as_u16(), String::from_utf8_lossy(&bytes).into_owned()))
+        };
+        exchange().map_err(|e| explain(e, limit))
+    }
+
+    fn run(
+        &self,
+        request: Request<impl ureq::AsSendBody>,
+        limit: Duration,
+    ) -> Result<ureq::http::Response<ureq::Body>, Error> {
+        self.agent.run(
+            self.agent
+                .configure_request(request)
+                .timeout_global(Some(limit))
+                .build(),
+        )
+    }
+}
+
+fn explain(e: Error, limit: Duration) -> NoAnswer {
+    match e {
+        Error::Io(e) => match e.kind() {
+            ErrorKind::ConnectionRefused if !e.to_string().contains("proxy") => {
+                NoAnswer::Away("connection refused".to_owned())
+            }
+            ErrorKind::InvalidData => NoAnswer::Final(format!("TLS failed: {e}")),
+            ErrorKind::ConnectionAborted
+            | ErrorKind::ConnectionReset
+            | ErrorKind::BrokenPipe
+            | ErrorKind::UnexpectedEof => NoAnswer::Lost("the connection was closed".to_owned()),
+            ErrorKind::TimedOut => NoAnswer::Lost(e.to_string()),
+            _ => NoAnswer::Away(e.to_string()),
+        },
+        Error::HostNotFound => NoAnswer::Away("unknown host".to_owned()),
+        Error::ConnectionFailed | Error::Timeout(Timeout::Resolve | Timeout::Connect) => {
+            NoAnswer::Away("no connection".to_owned())
+        }
+        Error::Timeout(_) => NoAnswer::Lost(format!("no response within {:.0} s", limit.as_secs_f64())),
+        Error::Protocol(_) => NoAnswer::Final("the response is not HTTP; check the port, or try https://".to_owned()),
+        other => NoAnswer::Final(other.to_string()),
+    }
+}
+
+/// The URLs in a comma-separated list.
+pub fn urls(list: &str) -> impl Iterator<Item = &str> {
+    list.split(',').map(str::trim).filter(|url| !url.is_empty())
+}
+
+/// Whether two lists of URLs have a server in common, however they spell it.
+pub fn share_a_server(ours: &str, theirs: &str) -> bool {
+    let servers = |list| Vec::from_iter(urls(list).filter_map(|url| parts(&split_login(url).0)));
+    let theirs = servers(theirs);
+    servers(ours).iter().any(|server| theirs.contains(server))
+}
+
+/// Host, port and path.
+fn parts(url: &str) -> Option<(String, u16, String)> {
+    let uri: Uri = url.parse().ok().filter(|uri: &Uri| uri.query().is_none())?;
+    let default = match uri.scheme_str()? {
+        "http" => 80,
+        "https" => 443,
+        _ => return None,
+    };
+    let host = uri.host().filter(|host| !host.is_empty())?;
+    let port = match uri.authority()?.as_str().strip_prefix(host)? {
+        "" => default,
+        _ => uri.port_u16()?,
+    };
+    let host = match host {
+        "127.0.0.1" | "[::1]" => "localhost".to_owned(),
+        host => host.to_ascii_lowercase(),
+    };
+    Some((host, port, uri.path().to_owned()))
+}
+
+/// Takes `USER:PASSWORD@` out of a URL, and adds `http://` if there is no scheme.
+fn split_login(url: &str) -> (String, Option<String>) {
+    let (scheme, rest) = url.split_once("://").unwrap_or(("http", url));
+    let (login, rest) = rest
+        .rsplit_once('@')
+        .map_or((None, rest), |(login, rest)| (Some(login), rest));
+    let login = login.map(|login| percent_decode_str(login).decode_utf8_lossy().into_owned());
+    (
+        format!("{}://{}", scheme.to_ascii_lowercase(), rest.trim_end_matches('/')),
+        login,
+    )
+}
+
+/// A name as a segment of a path.
+pub fn segment(name: &str) -> String {
+    String::from_iter(form_urlencoded::byte_serialize(name.as_bytes())).replace('+', "%20")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing_http::HttpServer;
+
+    #[test]
+    fn the_login_comes_from_the_url_or_from_a_setting() {
+        let http = HttpServer::start(&[(404, "nothing")]);
+        let login = |url: &str, settings: &str| {
+            let server = Server::new(url, &Properties::parse(settings.as_bytes()).unwrap(), "x.").unwrap();
+            assert_eq!(server.url(), http.url());
+            let answer = server.send("PUT", "/a", None, Duration::from_secs(60));
+            assert_eq!(answer, Ok((404, "nothing".to_owned())));
+            http.requests().remove(0).headers.remove("authorization")
+        };
+        let basic = |login: &str| Some(format!("Basic {}", STANDARD.encode(login)));
+        let with_login = http.url().replace("http://", "u:p+/&=%40@");
+        assert_eq!(login(&with_login, "x.basic.auth.user.info=a:b"), basic("u:p+/&=@"));
+        assert_eq!(login(&http.url(), "x.basic.auth.user.info=a:b"), basic("a:b"));
+        assert_eq!(login(&http.url(), "x.bearer.auth.token=t").as_deref(), Some("Bearer t"));
+        assert_eq!(login(&http.url(), "basic.auth.user.info=a:b"), None);
+    }
+
+    #[test]
+    fn invalid_urls_are_not_repeated() {
+        for url in [
+            "http://u:hunter2",
+            "ftp://hunter2",
+            "http://",
+            "hunter2 x",
+            "hunter2:99999",
+        ] {
+            let why = Server::new(url, &Properties::new(), "").unwrap_err();
+            assert!(why.starts_with("a URL is invalid") && !why.contains("hunter2"), "{url}");
+        }
+    }
+
+    #[test]
+    fn servers_are_compared_by_host_port_and_path() {
+        assert!(share_a_server("a:1, http://u:p@127.0.0.1:8083/", "LOCALHOST:8083"));
+        assert!(share_a_server("https://a/x", "https://a:443/x/"));
+        assert!(!share_a_server("a:1", "a:2") && !share_a_server("a/x", "a/y") && !share_a_server("", ""));
+        assert_eq!(segment("a b/é+"), "a%20b%2F%C3%A9%2B");
+    }
+}

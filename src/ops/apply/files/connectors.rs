@@ -1,0 +1,224 @@
+//! Connectors: Strimzi's `KafkaConnector`, the JSON of the REST API, and the properties of a standalone worker.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use super::super::wanted::{Wanted, define};
+use super::super::{Fault, Place};
+use super::common::{self, RESOURCE};
+use super::yaml::Node;
+use super::{Document, Reading, flatten, parse};
+use crate::connect::{Config, Definition, Spec, Target};
+
+pub const STRIMZI: &str = "KafkaConnector";
+/// Stands in for the kind of the REST API's JSON, which has none.
+pub const REST: &str = "connector";
+const CLASS: &str = "connector.class";
+
+/// Whether a document is a request to create a connector, or only its config.
+pub fn is_rest(node: Node<'_>) -> bool {
+    let has = |key| node.get(key).given().is_some();
+    !has("apiVersion") && (has(CLASS) || node.get("config").is_map())
+}
+
+/// Whether a `.json` file in a directory is meant. Others may be schemas.
+pub fn is_in_file(path: &Path) -> bool {
+    // One that cannot be read must not be passed over in silence.
+    kt_formats::text::read_file(path).map_or(true, |text| {
+        text.contains(&format!("\"{CLASS}\"")) || text.contains(&format!("\"{STRIMZI}\""))
+    })
+}
+
+fn config(node: Node<'_>) -> Result<Config, Fault> {
+    let entry = |entry: Node<'_>| Ok((entry.name().to_owned(), entry.java_setting()?));
+    node.entries()?.into_iter().map(entry).collect()
+}
+
+/// The name, if the document has one, and the rest.
+fn spec(document: Document<'_>) -> Result<(Option<String>, Spec), Fault> {
+    let node = document.node;
+    let target = |node: Node<'_>| node.given().map(|node| node.choice(&Target::NAMES)).transpose();
+    let (name, mut config, target) = if document.kind == STRIMZI {
+        let keys = [
+            "class",
+            "tasksMax",
+            "version",
+            "config",
+            "state",
+            "pause",
+            "autoRestart",
+            "listOffsets",
+            "alterOffsets",
+        ];
+        let spec = node.only(RESOURCE)?.get("spec").only(&keys)?;
+        let mut config = config(spec.get("config"))?;
+        config.insert(CLASS.to_owned(), common::name(spec.get("class"))?.to_owned());
+        config.extend(
+            spec.get("tasksMax")
+                .number(1)?
+                .map(|n: i32| ("tasks.max".to_owned(), n.to_string())),
+        );
+        let version = spec.get("version").optional_text()?;
+        config.extend(version.map(|version| ("connector.plugin.version".to_owned(), version.to_owned())));
+        let paused = spec.get("pause").is_true().then_some(Target::Paused);
+        (document.name(), config, target(spec.get("state"))?.or(paused))
+    } else if node.get("config").is_map() {
+        // The last two are in what a worker returns.
+        node.only(&["name", "config", "initial_state", "tasks", "type"])?;
+        let name = node.get("name").given().unwrap_or(node.get("config").get("name"));
+        (name, config(node.get("config"))?, target(node.get("initial_state"))?)
+    } else {
+        (node.get("name"), config(node)?, None)
+    };
+    let name = name.given().map(common::name).transpose()?.map(str::trim);
+    if let Some((name, other)) = name
+        .zip(config.remove("name"))
+        .filter(|(name, other)| *name != other.trim())
+    {
+        return Err(node.fault(format!(
+            "the connector is called both '{name}' and '{other}'; keep one name"
+        )));
+    }
+    let spec = Spec {
+        definition: Definition {
+            config,
+            target: target.unwrap_or_default(),
+        },
+        sets_target: document.kind == STRIMZI,
+    };
+    Ok((name.map(str::to_owned), spec))
+}
+
+pub fn read(document: Document<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
+    let (name, spec) = spec(document)?;
+    let name = name.ok_or_else(|| document.node.fault("the connector has no name"))?;
+    if document.annotation("strimzi.io/pause-reconciliation").is_true() {
+        wanted.unmanaged_connectors.insert(name);
+        return Ok(());
+    }
+    for key in ["autoRestart", "listOffsets", "alterOffsets"] {
+        let note = format!("left out, because it takes Strimzi's operator: {key}");
+        if document.node.get("spec").get(key).given().is_some() && !wanted.notes.contains(&note) {
+            wanted.notes.push(note);
+        }
+    }
+    define(
+        &mut wanted.connectors,
+        &format!("connector {name}"),
+        name,
+        document.node.place(),
+        spec,
+    )
+}
+
+/// Connectors for several Connect clusters must not end up in one. Their label does not name a Kafka cluster, so
+/// among the files of several Kafka clusters it cannot be told whose they are.
+pub fn choose_cluster(documents: &mut Vec<Document<'_>>, reading: &Reading) -> Result<(), Fault> {
+    let named = BTreeSet::from_iter(documents.iter().filter_map(|document| document.connect_cluster()));
+    let kafkas = BTreeSet::from_iter(documents.iter().filter_map(|document| document.cluster()));
+    let names = Vec::from_iter(named.iter().copied()).join(", ");
+    match reading.connect_cluster.as_deref() {
+        Some(name) if !named.contains(name) => Err(Fault(format!(
+            "no file is for Connect cluster '{name}'; they name: {names}"
+        ))),
+        Some(name) => {
+            documents.retain(|document| document.connect_cluster().is_none_or(|own| own == name));
+            Ok(())
+        }
+        None if named.len() > 1 || (named.len() == 1 && kafkas.len() > 1) => Err(Fault(format!(
+            "the files are for several clusters; choose the connectors ({names}) with --connect-cluster"
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// Reads the text of a file with one connector, in any format. Returns its name, if it has one, and the rest.
+///
+/// # Errors
+/// The text is malformed, or has no connector or several.
+pub fn one_connector(path: &Path, text: &str) -> Result<(Option<String>, Spec), Fault> {
+    let whole = Place {
+        file: path.into(),
+        line: 0,
+    };
+    let has_extension = |known: &str| path.extension().is_some_and(|own| own.eq_ignore_ascii_case(known));
+    let sets_class = |line: &str| {
+        line.trim_start()
+            .strip_prefix(CLASS)
+            .is_some_and(|rest| rest.trim_start().starts_with('='))
+    };
+    if has_extension("properties") || text.lines().any(sets_class) {
+        let mut config = Config::from_iter(kt_java::properties::parse(text).map_err(|e| whole.fault(e))?);
+        let name = config.remove("name").map(|name| name.trim().to_owned());
+        let definition = Definition {
+            config,
+            ..Definition::default()
+        };
+        return Ok((
+            name,
+            Spec {
+                definition,
+                sets_target: false,
+            },
+        ));
+    }
+    let (file, roots) = parse(path, text)?;
+    let mut documents = Vec::new();
+    for root in roots.iter().filter_map(|root| Node::root(&file, root).given()) {
+        if root.is_map() && (is_rest(root) || root.get("apiVersion").given().is_some()) {
+            flatten(root, None, &mut documents)?;
+        }
+    }
+    documents.retain(|document| [STRIMZI, REST].contains(&document.kind));
+    match documents[..] {
+        [one] => spec(one),
+        [] => Err(whole.fault(format!("it has no connector: a config with {CLASS}, or a {STRIMZI}"))),
+        _ => Err(whole.fault("it has several connectors; use 'kt apply'")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(name: &str, text: &str) -> String {
+        match one_connector(Path::new(name), text) {
+            Ok((name, Spec { definition, .. })) => format!("{name:?} {:?} {:?}", definition.config, definition.target),
+            Err(fault) => fault.0,
+        }
+    }
+
+    #[test]
+    fn all_formats_mean_the_same() {
+        let expected = r#"Some("c") {"a": "1.0", "connector.class": "Db", "tasks.max": "2"} Running"#;
+        for text in [
+            "name=c\nconnector.class = Db\ntasks.max=2\na=1.0",
+            "{\n\t\"name\":\"c\",\n\t\"config\":{\"connector.class\":\"Db\",\"tasks.max\":2,\"a\":1.0}\n}",
+            r#"{"name": "c", "connector.class": "Db", "tasks.max": "2", "a": "1.0"}"#,
+            "apiVersion: kafka.strimzi.io/v1\nkind: KafkaConnector\nmetadata: {name: c}\n\
+             spec: {class: Db, tasksMax: 2, config: {a: 1.0}}",
+        ] {
+            assert_eq!(read("f", text), expected, "{text}");
+        }
+        let escaped = read("f.json", r#"{"connector.class": "a\/\ud83d\ude00 {{ x }}"}"#);
+        assert_eq!(escaped, r#"None {"connector.class": "a/😀 {{ x }}"} Running"#);
+    }
+
+    #[test]
+    fn mistakes_are_named_with_their_place() {
+        for (text, expected) in [
+            (
+                r#"{"name": "c", "config": {"name": "d"}}"#,
+                "line 1: the connector is called both 'c' and 'd'",
+            ),
+            (
+                "{\"config\": {},\n\"initialState\": 1}",
+                "line 2: the document has no key 'initialState'; did you mean",
+            ),
+            (r#"{"config": {"a": 1,}}"#, "f.json: line 1, column"),
+            ("{}", "it has no connector"),
+        ] {
+            assert!(read("f.json", text).contains(expected), "{}", read("f.json", text));
+        }
+    }
+}

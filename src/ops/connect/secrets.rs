@@ -1,0 +1,205 @@
+//! Which settings are secrets, and texts without them. Workers return them as they were given.
+
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+use fancy_regex::Regex;
+
+use super::Config;
+
+/// Shown in place of a secret (Kafka: `Password.HIDDEN`).
+pub const HIDDEN: &str = "[hidden]";
+
+/// A key that has one of these in a word is secret, unless it ends in one of [`PLAIN_ENDS`].
+const WORDS: [&str; 7] = [
+    "password",
+    "passwd",
+    "passphrase",
+    "secret",
+    "token",
+    "credential",
+    "apikey",
+];
+#[rustfmt::skip] // a table
+const PLAIN_ENDS: [&str; 21] = [
+    "class", "dir", "enable", "enabled", "endpoint", "field", "file", "location", "method", "mode", "ms", "name", "path",
+    "provider", "region", "seconds", "size", "source", "type", "uri", "url",
+];
+/// How other secret keys end, without their separators.
+#[rustfmt::skip] // a table
+const ENDS: [&str; 16] = [
+    "accesskey", "accountkey", "authorization", "encryptionkey", "jaasconfig", "keyfile", "keystorekey", "licensekey",
+    "license", "privatekey", "pwd", "saskey", "sharedkey", "sslkey", "subscriptionkey", "userinfo",
+];
+/// A shorter secret is hidden in texts only where it is a word of its own.
+const UNMISTAKABLE_BYTES: usize = 12;
+
+/// Secrets within URLs, connection strings, JAAS entries, headers and JSON. Each is a group.
+static EMBEDDED: LazyLock<Regex> = LazyLock::new(|| {
+    let name = "(?:password|passwd|pwd|secret|token|api[_-]?key|account[_-]?key|access[_-]?key|[?&]sig)";
+    let patterns = [
+        r#"://[^/@:\s]*:([^\s,"]+)@"#.to_owned(),
+        r"jdbc:oracle:\w+:\w+/([^@\s]+)@".to_owned(),
+        format!(r#"{name}(?:\s*=|"\s*:)\s*(?:"([^"]+)"|'([^']+)')"#),
+        format!(r#"{name}=([^&;,"'\s]+)"#),
+        r#"(?:authorization|api-?key)"?\s*[:=]\s*"?(?:(?:basic|bearer) )?([^\s,;|"]+)"#.to_owned(),
+    ];
+    Regex::new(&format!("(?i){}", patterns.join("|"))).expect("a valid expression")
+});
+
+/// Whether the name of a setting says that it is a secret.
+pub fn is_secret_key(key: &str) -> bool {
+    let key = key.to_ascii_lowercase();
+    let words = Vec::from_iter(key.split(['.', '_', '-']));
+    let (joined, last) = (words.concat(), words.last().copied().unwrap_or_default());
+    let has_word = WORDS.iter().any(|word| key.contains(word)) && !PLAIN_ENDS.contains(&last);
+    has_word || last == "pass" || joined.ends_with("apikey") || ENDS.iter().any(|end| joined.ends_with(end))
+}
+
+/// Whether a value only tells a config provider where to look: `${file:/run/secrets:password}`.
+fn is_reference(value: &str) -> bool {
+    let inner = value.strip_prefix("${").and_then(|rest| rest.strip_suffix('}'));
+    inner.is_some_and(|inner| inner.contains(':') && !inner.contains('}'))
+}
+
+/// The places of the secrets that a text shows by its form.
+fn embedded(text: &str) -> impl Iterator<Item = std::ops::Range<usize>> {
+    let found = EMBEDDED.captures_iter(text).map_while(Result::ok);
+    let secrets = found.filter_map(|groups| groups.iter().skip(1).flatten().next());
+    secrets
+        .filter(|secret| !is_reference(secret.as_str()))
+        .map(|secret| secret.range())
+}
+
+/// Hides the secrets that a text shows by its form, such as the password in a URL.
+pub fn hide_embedded(text: &str) -> String {
+    hide_places(text, embedded(text).collect())
+}
+
+fn hide_places(text: &str, mut places: Vec<std::ops::Range<usize>>) -> String {
+    places.sort_by_key(|place| place.start);
+    let (mut shown, mut done) = (String::new(), 0);
+    for place in places {
+        if place.start >= done {
+            shown.push_str(&text[done..place.start]);
+            shown.push_str(HIDDEN);
+        }
+        done = done.max(place.end);
+    }
+    shown + &text[done..]
+}
+
+/// The secrets of a connector.
+#[derive(Clone, Default)]
+pub struct Secrets {
+    /// The keys that plugins declare as passwords.
+    declared: BTreeSet<String>,
+    values: BTreeSet<String>,
+}
+
+impl std::fmt::Debug for Secrets {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Secrets").finish_non_exhaustive()
+    }
+}
+
+impl Secrets {
+    pub(super) fn add(&mut self, config: &Config, declared: impl IntoIterator<Item = String>) {
+        self.declared.extend(declared);
+        for (key, value) in config {
+            if self.is_whole(key, value) {
+                self.values.insert(value.trim().to_owned());
+            }
+            self.values.extend(embedded(value).map(|place| value[place].to_owned()));
+        }
+    }
+
+    fn is_whole(&self, key: &str, value: &str) -> bool {
+        let is_plain = matches!(value.trim(), "" | "true" | "false") || is_reference(value);
+        !is_plain && (self.declared.contains(key) || is_secret_key(key))
+    }
+
+    /// The value of a setting as it may be shown.
+    pub fn shown(&self, key: &str, value: &str) -> String {
+        match self.is_whole(key, value) {
+            true => HIDDEN.to_owned(),
+            false => hide_embedded(value),
+        }
+    }
+
+    pub fn shown_config(&self, config: &Config) -> Config {
+        config
+            .iter()
+            .map(|(key, value)| (key.clone(), self.shown(key, value)))
+            .collect()
+    }
+
+    /// A message or a stack trace as it may be shown.
+    pub fn hide_in(&self, text: &str) -> String {
+        let mut places = Vec::from_iter(embedded(text));
+        for value in &self.values {
+            let found = text.match_indices(value.as_str()).map(|(at, _)| at..at + value.len());
+            places.extend(found.filter(|place| {
+                value.len() >= UNMISTAKABLE_BYTES
+                    || !(text[..place.start].ends_with(char::is_alphanumeric)
+                        || text[place.end..].starts_with(char::is_alphanumeric))
+            }));
+        }
+        hide_places(text, places)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_are_judged_by_their_words() {
+        let secret = "database.password aws.secret.access.key aws.access.key producer.override.sasl.jaas.config \
+                      value.converter.basic.auth.user.info snowflake.private.key splunk.hec.token clientSecret \
+                      gcs.credentials.json datadog.api.key DB_PASS azblob.account.key ssl.keystore.key";
+        let plain = "key.converter topics basic.auth.credentials.source sasl.oauthbearer.token.endpoint.url \
+                     message.key.columns transforms.key.type partition.key s3.credentials.provider.class bypass";
+        secret.split(' ').for_each(|key| assert!(is_secret_key(key), "{key}"));
+        plain.split(' ').for_each(|key| assert!(!is_secret_key(key), "{key}"));
+    }
+
+    #[test]
+    fn secrets_within_values_are_hidden() {
+        for value in [
+            "mongodb://app:X@db:27017,db2:27017/shop",
+            "https://a:X@one,https://b:X@two",
+            "jdbc:postgresql://db:5432/shop?user=app&password=X&ssl=true",
+            "jdbc:sqlserver://db;Password=X;user=app",
+            "jdbc:oracle:thin:app/X@db",
+            "Module required username=\"app\" password=\"X\";",
+            "Accept:text/plain,Authorization: Bearer X",
+            r#"{"user":"app","client_secret": "X"}"#,
+        ] {
+            assert_eq!(
+                hide_embedded(&value.replace('X', "hunter2")),
+                value.replace('X', HIDDEN)
+            );
+        }
+        let plain = "http://db:8080/a jdbc:x://db?password=${env:PASSWORD}&a=b Unexpected token: x";
+        assert_eq!(hide_embedded(plain), plain);
+    }
+
+    #[test]
+    fn values_are_hidden_in_texts_and_references_stay() {
+        let config = [
+            ("db.password", "org"),
+            ("pin", "correct-horse"),
+            ("a.secret", "${file:/s:a}"),
+        ];
+        let config = Config::from(config.map(|(key, value)| (key.to_owned(), value.to_owned())));
+        let mut secrets = Secrets::default();
+        secrets.add(&config, ["pin".to_owned()]);
+        let shown = Vec::from_iter(secrets.shown_config(&config).into_values());
+        assert_eq!(shown, ["${file:/s:a}", HIDDEN, HIDDEN]);
+        assert_eq!(
+            secrets.hide_in("forgot 'org', xcorrect-horsey"),
+            "forgot '[hidden]', x[hidden]y"
+        );
+    }
+}

@@ -1,0 +1,242 @@
+use std::sync::Arc;
+use std::time::Duration;
+
+use kt_client::rest::NoAnswer;
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+
+use super::undo::Undo;
+use super::workers::Transport;
+use super::*;
+use crate::journal::{Draft, Journal, Origin};
+use crate::plan::{Edit, Gate};
+
+type Answer = Result<(u16, String), NoAnswer>;
+type Sent = Arc<Mutex<Vec<String>>>;
+
+fn ok(body: &Value) -> Answer {
+    Ok((200, body.to_string()))
+}
+
+fn error(status: u16, message: &str) -> Answer {
+    Ok((status, json!({"error_code": status, "message": message}).to_string()))
+}
+
+/// A worker that answers the requests that begin like a line, each line once except for the last of its kind. Also
+/// returns the changes that it gets.
+fn worker(script: Vec<(&'static str, Answer)>) -> (Transport, Sent) {
+    let (script, sent) = (Mutex::new(script), Sent::default());
+    let noted = sent.clone();
+    let answer = move |method: &str, path: &str, body: Option<&str>, _| {
+        let request = format!("{method} {path} {}", body.unwrap_or_default());
+        if method != "GET" && !path.ends_with("validate") {
+            noted.lock().push(request.trim().to_owned());
+        }
+        let mut script = script.lock();
+        match Vec::from_iter((0..script.len()).filter(|n| request.starts_with(script[*n].0)))[..] {
+            [] if path.ends_with("validate") => ok(&json!({"configs": []})),
+            [] => error(404, "not found"),
+            [only] => script[only].1.clone(),
+            [first, ..] => script.remove(first).1,
+        }
+    };
+    (Box::new(answer), sent)
+}
+
+fn workers(script: Vec<(&'static str, Answer)>) -> (Workers, Sent) {
+    let (transport, sent) = worker(script);
+    (Workers::over(vec![("http://w".to_owned(), transport)]), sent)
+}
+
+fn definition(pairs: &[(&str, &str)]) -> Option<Definition> {
+    let pairs = pairs.iter().chain(&[("connector.class", "Db")]);
+    let config = pairs
+        .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()))
+        .collect();
+    Some(Definition {
+        config,
+        target: Target::Running,
+    })
+}
+
+fn present(pairs: &[(&str, &str)]) -> (&'static str, Answer) {
+    (
+        "GET /connectors/c/config ",
+        ok(&json!(definition(pairs).unwrap().config)),
+    )
+}
+
+fn declares_pin() -> (&'static str, Answer) {
+    (
+        "GET /connector-plugins/Db/config",
+        ok(&json!([{"name": "pin", "type": "PASSWORD"}])),
+    )
+}
+
+/// Makes a step, and returns what the journal has of it, as edits and as text.
+fn journal_of(step: &Step, workers: &Workers) -> (Result<(), Error>, Vec<Edit>, String) {
+    let dir = tempfile::tempdir().unwrap();
+    let journal = Journal::at(dir.path());
+    let gate = Gate::journal(Draft::new(journal.clone(), Origin::default()), |_| {});
+    let end = step.apply(workers, Some(&gate));
+    let entry = gate.close().and_then(|id| journal.entry(id).unwrap());
+    let text = std::fs::read_to_string(dir.path().join("1.jsonl")).unwrap_or_default();
+    (end, entry.map(|entry| entry.edits).unwrap_or_default(), text)
+}
+
+#[test]
+fn a_rebalance_is_waited_for_and_a_refusal_is_not() {
+    let (busy, sent) = workers(vec![
+        (
+            "POST",
+            error(409, "Cannot complete request momentarily due to stale configuration"),
+        ),
+        (
+            "POST",
+            error(500, "Request cannot be completed because a rebalance is expected"),
+        ),
+        (
+            "POST",
+            error(400, "no: hunter2\nYou can also find the above list of errors at"),
+        ),
+    ]);
+    let step = Step::define(&busy, "c", None, definition(&[("db.password", "hunter2")])).unwrap();
+    let (end, edits, _) = journal_of(&step, &busy);
+    assert_eq!(
+        (end, edits, sent.lock().len()),
+        (Err(Error::refused("no: [hidden]")), Vec::new(), 3)
+    );
+}
+
+#[test]
+fn another_worker_takes_over_and_a_lost_answer_is_no_failure() {
+    let (first, _) = worker(vec![("POST", Err(NoAnswer::Lost("closed".to_owned())))]);
+    let (second, _) = worker(vec![("POST", error(409, "Connector c already exists")), present(&[])]);
+    let both = Workers::over(vec![("http://a".to_owned(), first), ("http://b".to_owned(), second)]);
+    let create = |pairs| {
+        Step::define(&both, "c", None, definition(pairs))
+            .unwrap()
+            .apply(&both, None)
+    };
+    assert_eq!(create(&[]), Ok(()));
+    assert_eq!(create(&[("a", "b")]), Err(Error::refused("Connector c already exists")));
+}
+
+#[test]
+fn a_change_without_an_answer_stays_in_the_journal() {
+    let (silent, _) = workers(vec![("DELETE", error(500, "Request timed out")), present(&[])]);
+    let silent = silent.waiting(Some(Duration::ZERO));
+    let (end, edits, _) = journal_of(&Step::delete(&silent, "c").unwrap(), &silent);
+    assert_eq!((end.unwrap_err().kind, edits.len()), (ErrorKind::Unconfirmed, 1));
+}
+
+#[test]
+fn what_is_no_worker_is_named() {
+    for (answer, text) in [
+        (Ok((200, "<html>".to_owned())), "it does not answer in JSON"),
+        (ok(&json!({"a": 1})), "its JSON has other fields"),
+        (Ok((302, String::new())), "HTTP 302"),
+        (Ok((401, "no".to_owned())), "connect.basic.auth.user.info"),
+        (
+            Err(NoAnswer::Away("refused".to_owned())),
+            "no Connect worker answers at http://w: refused",
+        ),
+    ] {
+        let e = workers(vec![("GET", answer)]).0.names().unwrap_err();
+        assert!(e.is_general() && e.to_string().contains(text), "{e}");
+    }
+}
+
+#[test]
+fn lists_have_connectors_without_a_status_and_traces_have_no_secrets() {
+    let info =
+        json!({"config": {"connector.class": "Db", "pin": "4711", "x": null}, "tasks": [{}, {}], "type": "sink"});
+    let task = json!({"id": 1, "state": "FAILED", "trace": "a.Denied: 4711 is wrong"});
+    let status = json!({"connector": {"state": "DEGRADED"}, "tasks": [task]});
+    let (workers, _) = workers(vec![
+        (
+            "GET /connectors?expand",
+            ok(&json!({"c": {"info": info, "status": status}})),
+        ),
+        ("GET /connectors ", ok(&json!(["new", "c", "gone"]))),
+        ("GET /connectors/new ", ok(&info)),
+        declares_pin(),
+    ]);
+    let line = |c: status::Connector| format!("{} {} {:?}", c.name, c.status.connector.state, c.status.failure());
+    let lines = Vec::from_iter(workers.connectors().unwrap().into_iter().map(line));
+    assert_eq!(
+        lines,
+        [
+            "c DEGRADED Some(\"task 1: Denied: [hidden] is wrong\")",
+            "new UNASSIGNED None"
+        ]
+    );
+}
+
+#[test]
+fn an_old_worker_restarts_the_failed_tasks_one_by_one() {
+    let tasks = json!([{"id": 0, "state": "RUNNING"}, {"id": 1, "state": "FAILED"}]);
+    let status = (
+        "GET /connectors/c/status",
+        ok(&json!({"connector": {"state": "RUNNING"}, "tasks": tasks})),
+    );
+    let (old, sent) = workers(vec![status, present(&[]), ("POST", Ok((204, String::new())))]);
+    Step::restart(&old, "c", Restart::Failed)
+        .unwrap()
+        .apply(&old, None)
+        .unwrap();
+    assert_eq!(sent.lock()[1..], ["POST /connectors/c/tasks/1/restart"]);
+}
+
+#[test]
+fn an_undo_restores_what_is_no_secret() {
+    let (old, new) = (
+        [("pin", "old-pin"), ("a", "1.0")],
+        [("pin", "new-pin"), ("a", "1"), ("b", "2")],
+    );
+    let (workers, sent) = workers(vec![
+        present(&new),
+        declares_pin(),
+        ("PUT /connectors/", ok(&json!({}))),
+    ]);
+    let step = Step::define(&workers, "c", definition(&old), definition(&new)).unwrap();
+    let (_, edits, text) = journal_of(&step, &workers);
+    assert!(text.contains("1.0") && !text.contains("-pin"), "{text}");
+    assert_eq!(
+        Vec::from_iter(edits.iter().filter_map(Edit::loss)),
+        ["the old config pin of connector c"]
+    );
+    let undo = Undo::plan(&workers, "http://w", &edits).unwrap();
+    assert!(undo.conflicts.is_empty() && undo.objections.is_empty(), "{undo:?}");
+    Step::apply_all(&undo.steps, &workers, None);
+    let expected = r#"PUT /connectors/c/config {"a":"1.0","connector.class":"Db","pin":"new-pin","name":"c"}"#;
+    assert_eq!(sent.lock()[1..], [expected]);
+}
+
+#[test]
+fn an_undo_notices_later_changes_and_does_not_invent_secrets() {
+    let (changed, _) = workers(vec![present(&[("a", "3")])]);
+    let conflicts = |before, after| {
+        let edits = Step::define(&changed, "c", before, after).unwrap().edits;
+        Undo::plan(&changed, "http://w", &edits).unwrap().conflicts
+    };
+    let with = |value| definition(&[("a", value)]);
+    assert_eq!(
+        conflicts(with("1"), with("2")),
+        ["config a of connector c was 2 after the change, but is 3 now"]
+    );
+    assert_eq!(
+        conflicts(None, with("2")),
+        ["config a of connector c has changed since"]
+    );
+    assert_eq!(conflicts(with("1"), None), ["connector c was created again"]);
+    assert!(conflicts(with("3"), with("2")).is_empty());
+
+    let (empty, _) = workers(Vec::new());
+    let deleted = Step::define(&empty, "c", definition(&[("url", "db://u:hunter2@h")]), None).unwrap();
+    assert_eq!(
+        deleted.edits[0].destroys().unwrap(),
+        "connector c, whose config has secrets"
+    );
+    assert!(Undo::plan(&empty, "http://w", &deleted.edits).unwrap().steps.is_empty());
+}
