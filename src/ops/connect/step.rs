@@ -302,8 +302,12 @@ impl Step {
     fn send(&self, workers: &Workers) -> Result<(), Error> {
         match &self.action {
             Action::Define { after: Some(new), .. } => self.create(workers, new),
-            // An attempt without an answer may have done it.
-            Action::Define { after: None, .. } => if_found(self.call(workers, "DELETE", "", None)).map(drop),
+            Action::Define { after: None, .. } => {
+                // An attempt without an answer may have done it.
+                if_found(self.call(workers, "DELETE", "", None))?;
+                workers.await_end(&self.name);
+                Ok(())
+            }
             Action::Aim(target) => self.send_target(workers, *target),
             Action::Restart(_) | Action::Offsets(Some(_)) if self.edits.is_empty() => Ok(()),
             Action::Restart(Restart::Task(task)) => self.call(workers, "POST", &format!("/tasks/{task}/restart"), None),

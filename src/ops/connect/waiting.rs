@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::status::{Connector, State};
+use super::status::{Connector, State, Status};
 use super::{Error, Target, Workers};
 
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -71,6 +71,14 @@ impl Workers {
         Ok(failures)
     }
 
+    /// Waits until a deleted connector has no status. Until then, its tasks would create a deleted topic again.
+    pub(super) fn await_end(&self, name: &str) {
+        let started = Instant::now();
+        while self.status(name).is_ok_and(|status| status != Status::default()) && started.elapsed() < SETTLE_LIMIT {
+            std::thread::sleep(INTERVAL);
+        }
+    }
+
     /// Lets the next command find the connector in its target. If that does not show in time, it is set all the same.
     pub(super) fn settle(&self, name: &str, target: Target) {
         let started = Instant::now();
@@ -91,7 +99,7 @@ impl Workers {
 
 #[cfg(test)]
 mod tests {
-    use super::super::status::{Instance, Status};
+    use super::super::status::Instance;
     use super::*;
 
     /// Each letter is the state of the only task for a second. Returns the second of the verdict, and the verdict.
