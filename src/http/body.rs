@@ -30,15 +30,18 @@ pub(crate) struct LimitedBody {
     time: Duration,
     /// Set when the handler first has to wait.
     deadline: Option<Pin<Box<Sleep>>>,
+    /// Whether the time starts again with each piece.
+    is_stream: bool,
 }
 
 impl LimitedBody {
-    pub fn new(body: Incoming, limits: &Limits) -> Self {
+    pub fn new(body: Incoming, limits: &Limits, is_stream: bool) -> Self {
         Self {
             body,
             bytes_left: limits.body_bytes,
             time: limits.read_time,
             deadline: None,
+            is_stream,
         }
     }
 
@@ -57,6 +60,7 @@ impl hyper::body::Body for LimitedBody {
     fn poll_frame(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Refusal>>> {
         let this = self.get_mut();
         if let Poll::Ready(frame) = Pin::new(&mut this.body).poll_frame(cx) {
+            this.deadline.take_if(|_| this.is_stream);
             return Poll::Ready(frame.map(|frame| this.count(frame)));
         }
         let deadline = this

@@ -35,6 +35,7 @@ pub(crate) struct Rules {
     pub challenge: Option<HeaderValue>,
     pub limits: Limits,
     pub is_one_shot: bool,
+    pub takes_streams: bool,
     pub refuse: Box<Refuse>,
 }
 
@@ -107,7 +108,7 @@ impl Rules {
         let response = match self.check(request.headers()) {
             Ok(()) => {
                 router
-                    .call(request.map(|body| LimitedBody::new(body, &self.limits)))
+                    .call(request.map(|body| LimitedBody::new(body, &self.limits, self.takes_streams)))
                     .await?
             }
             Err(refusal) => {

@@ -49,6 +49,7 @@ impl Server {
             challenge: None,
             limits: Limits::default(),
             is_one_shot: false,
+            takes_streams: false,
             refuse: Box::new(|_, refusal| refusal.into_response()),
         };
         Ok(Self { listener, rules })
@@ -76,6 +77,12 @@ impl Server {
     /// closes its side. Answers have no `Date`, and their headers are spelled like `Content-Type`.
     pub fn one_shot(mut self) -> Self {
         self.rules.is_one_shot = true;
+        self
+    }
+
+    /// Lets a body take any time, as long as its pieces are at most [`Limits::read_time`] apart.
+    pub fn streams(mut self) -> Self {
+        self.rules.takes_streams = true;
         self
     }
 
