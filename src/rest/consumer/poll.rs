@@ -1,0 +1,166 @@
+//! A request for records. It first waits and moves no position, so a client that hangs up meanwhile loses nothing.
+
+use std::fmt::Write as _;
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use kt_client::fetch::{Fetched, Start, corrupt};
+use kt_formats::TopicPartition;
+use kt_formats::record::Record;
+use tokio::time::{Instant, sleep_until};
+
+use super::{Held, Instance};
+use crate::Proxy;
+use crate::failure::{Failure, Result, WRONG_STATE, blocking};
+use crate::format::{Format, Part};
+use crate::schemas::Schemas;
+
+/// With this much at hand, waiting for more gains nothing.
+const PLENTY_BYTES: usize = 1 << 20;
+/// Records without keys and values count for nothing, so their number is limited, too.
+const MAX_RECORDS: usize = 100_000;
+
+/// Returns a JSON array of the next records, once `time` has passed or there are enough of them.
+pub async fn poll(proxy: &Proxy, mut held: Held, time: Duration, max_bytes: usize) -> Result<String> {
+    let deadline = Instant::now() + time;
+    if !held.has_source() {
+        let why = "The instance has neither a subscription nor an assignment.";
+        return Err(Failure::new(WRONG_STATE, why));
+    }
+    let enough = held
+        .settings
+        .min_bytes
+        .unwrap_or(usize::MAX)
+        .min(max_bytes)
+        .clamp(1, PLENTY_BYTES);
+    let closing = held.closing();
+    let wait = async {
+        held.catch_up().await?;
+        held.commit_if_due().await;
+        while held.buffer.iter().map(Fetched::size_in_bytes).sum::<usize>() < enough {
+            tokio::select! {
+                biased;
+                received = held.receive() => received?,
+                () = sleep_until(deadline) => break,
+            }
+        }
+        Ok::<_, Failure>(())
+    };
+    tokio::select! {
+        waited = wait => waited?,
+        () = closing => return Ok("[]".to_owned()),
+        () = proxy.stopping() => return Ok("[]".to_owned()),
+    }
+    let mut answer = Answer {
+        format: held.settings.format,
+        schemas: proxy.schemas.clone(),
+        json: "[".to_owned(),
+        records: 0,
+        bytes_left: max_bytes,
+    };
+    // The registry's client blocks.
+    blocking(move || match answer.fill(&mut held) {
+        // After other records, a failure has to wait for the next request.
+        Err(failure) if answer.records == 0 => Err(failure),
+        _ => Ok(answer.json + "]"),
+    })
+    .await
+}
+
+struct Answer {
+    format: Format,
+    schemas: Schemas,
+    json: String,
+    records: usize,
+    bytes_left: usize,
+}
+
+impl Answer {
+    /// Takes records from the buffer, and moves the positions past them. Stops before a record that cannot be read.
+    fn fill(&mut self, instance: &mut Instance) -> Result<()> {
+        let turn = instance.member.as_ref().map(|member| member.turn());
+        if turn.as_ref().is_some_and(Option::is_none) {
+            // The records may belong to another member by now.
+            return Ok(());
+        }
+        while let Some(fetched) = instance.buffer.front_mut() {
+            let (mut next, mut stop) = (fetched.from, None);
+            let read = fetched.read(&mut |record| {
+                match self.add(&fetched.partition, record) {
+                    Ok(true) => next = record.offset.saturating_add(1),
+                    other => stop = Some(other.map(drop)),
+                }
+                match stop {
+                    Some(_) => ControlFlow::Break(()),
+                    None => ControlFlow::Continue(()),
+                }
+            });
+            match read {
+                Ok(end) if stop.is_none() => next = end,
+                Ok(_) => {}
+                Err(damage) => stop = Some(Err(corrupt(&fetched.partition, damage.offset, damage.error).into())),
+            }
+            fetched.from = next;
+            instance
+                .positions
+                .insert(fetched.partition.clone(), Some(Start::Offset(next)));
+            if let Some(member) = &instance.member {
+                member.set_position_in_epoch(&fetched.partition, next, fetched.leader_epoch_at(next - 1));
+            }
+            match stop {
+                Some(result) => return result,
+                None => drop(instance.buffer.pop_front()),
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether there was room for the record. There is always room for one.
+    fn add(&mut self, partition: &TopicPartition, record: &Record<'_>) -> Result<bool> {
+        let bytes = [record.key, record.value].iter().flatten().map(|data| data.len()).sum();
+        if self.records > 0 && (bytes > self.bytes_left || self.records == MAX_RECORDS) {
+            return Ok(false);
+        }
+        let start = self.json.len();
+        self.print(partition, record)
+            .inspect_err(|_| self.json.truncate(start))?;
+        self.records += 1;
+        self.bytes_left = self.bytes_left.saturating_sub(bytes);
+        Ok(true)
+    }
+
+    fn print(&mut self, partition: &TopicPartition, record: &Record<'_>) -> Result<()> {
+        let (topic, number, offset) = (&partition.topic, partition.partition, record.offset);
+        // Names of topics need no escapes, and writing to a string cannot fail.
+        let comma = if self.records == 0 { "" } else { "," };
+        let _ = write!(self.json, r#"{comma}{{"topic":"{topic}""#);
+        for (part, data) in [(Part::Key, record.key), (Part::Value, record.value)] {
+            let _ = write!(self.json, r#","{part}":"#);
+            let printed = match data {
+                None => {
+                    self.json.push_str("null");
+                    Ok(())
+                }
+                Some(_) if self.format.has_schema() => {
+                    let json = self.schemas.json(self.format, topic, part, record);
+                    json.map(|json| self.json.push_str(&json))
+                }
+                Some(data) => self.format.print(data, &mut self.json),
+            };
+            printed.map_err(|failure| {
+                let format = self.format.name();
+                failure.at(format!(
+                    "{part} deserialization error for format {format} in {partition} at offset {offset} (seek to \
+                     {} to skip the record)",
+                    offset.saturating_add(1)
+                ))
+            })?;
+        }
+        let timestamp = record.timestamp;
+        let _ = write!(
+            self.json,
+            r#","partition":{number},"offset":{offset},"timestamp":{timestamp}}}"#
+        );
+        Ok(())
+    }
+}
