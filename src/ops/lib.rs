@@ -12,6 +12,7 @@ pub mod plan;
 pub mod reassign;
 pub mod records;
 pub mod status;
+pub mod storage;
 
 /// Says whether a name is meant.
 pub type Names = Box<dyn Fn(&str) -> bool + Send + Sync>;

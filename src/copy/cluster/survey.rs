@@ -4,51 +4,17 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use kt_client::admin::{
     AclBinding, AclResourceType, Admin, ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions,
-    IsolationLevel, OffsetSpec, PatternType, ResourceType, TopicDescription,
+    IsolationLevel, OffsetSpec, PatternType, ResourceType,
 };
-use kt_client::{ApiError, waits};
+use kt_client::waits;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::groups::{self, Kind};
-use tokio::time::Instant;
+pub(crate) use kt_ops::storage::{describe_new, offsets};
 
 use crate::inventory::{Groups, Inventory, Topic, With};
 use crate::source::offsets_of;
 use crate::{Result, error};
-
-pub(crate) async fn offsets(
-    admin: &Admin,
-    partitions: impl IntoIterator<Item = TopicPartition>,
-    spec: OffsetSpec,
-    isolation: IsolationLevel,
-) -> Result<HashMap<TopicPartition, i64>> {
-    let specs = Vec::from_iter(partitions.into_iter().map(|partition| (partition, spec)));
-    let answers = admin.list_offsets(&specs, isolation).await.into_iter();
-    let silent = |partition: &TopicPartition, e: ApiError| {
-        ApiError::with_text(
-            e.code,
-            format!(
-                "partition {partition} does not tell its offsets: {}",
-                waits::obstacle(&e)
-            ),
-        )
-    };
-    answers
-        .map(|(tp, found)| Ok((tp.clone(), found.map_err(|e| silent(&tp, e))?.offset)))
-        .collect()
-}
-
-/// Waits until the brokers know topics that were just created.
-pub(crate) async fn describe_new(admin: &Admin, names: &[String]) -> Result<Vec<TopicDescription>> {
-    let deadline = Instant::now() + admin.timeout();
-    loop {
-        let described = admin.describe_topics(names, true).await;
-        match described.into_iter().map(|(_, topic)| topic).collect::<Result<_>>() {
-            Err(e) if e.is_retriable() && Instant::now() < deadline => tokio::time::sleep(super::write::BACKOFF).await,
-            described => return described,
-        }
-    }
-}
 
 fn partitions_of(topics: &[Topic]) -> impl Iterator<Item = TopicPartition> + use<'_> {
     topics.iter().flat_map(offsets_of).map(|(partition, _)| partition)

@@ -2,17 +2,18 @@
 //! partitions of a leader.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
-use kt_client::admin::{Admin, Delivery, Items, TopicDescription};
+use kt_client::admin::{Admin, Items, TopicDescription};
 use kt_client::{ApiError, waits};
 use kt_formats::TopicPartition;
 use kt_formats::record::batch;
 use kt_formats::wire::ErrorCode;
+use kt_ops::storage::BACKOFF;
+use kt_ops::storage::producer::{leader, requests};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -23,10 +24,7 @@ use crate::shape::{Piece, count};
 use crate::sink::{Lane, Written};
 use crate::{Result, error};
 
-pub(crate) const BACKOFF: Duration = Duration::from_millis(100);
 const QUEUE_BYTES: usize = 12 << 20;
-const REQUEST_BYTES: usize = 2 << 20;
-const REQUEST_BATCHES: usize = 500;
 
 struct Queue {
     key: Key,
@@ -293,33 +291,4 @@ impl Writer {
             .map(|(lane, queue)| (&topics[lane.0], queue.key, &queue.partition));
         groups::translate(&self.admin, &mut self.ledger, places.collect()).await
     }
-}
-
-pub(crate) fn leader(topic: &TopicDescription, partition: i32) -> Option<i32> {
-    Some(
-        topic
-            .partitions
-            .get(usize::try_from(partition).ok()?)?
-            .leader
-            .as_ref()?
-            .id,
-    )
-}
-
-/// Puts batches, each with its leader and a label, into requests of a bounded size.
-pub(crate) fn requests<T>(routed: impl IntoIterator<Item = (i32, T, Delivery)>) -> Vec<(i32, Vec<T>, Vec<Delivery>)> {
-    let mut all: Vec<(i32, Vec<T>, Vec<Delivery>)> = Vec::new();
-    // The last request of each leader, and its size.
-    let mut open: HashMap<i32, (usize, usize)> = HashMap::new();
-    for (leader, label, batch) in routed {
-        let has_room = |(n, bytes): &(usize, usize)| *bytes < REQUEST_BYTES && all[*n].2.len() < REQUEST_BATCHES;
-        let (n, bytes) = open.get(&leader).copied().filter(has_room).unwrap_or((all.len(), 0));
-        if n == all.len() {
-            all.push((leader, Vec::new(), Vec::new()));
-        }
-        open.insert(leader, (n, bytes + batch.2.len()));
-        all[n].1.push(label);
-        all[n].2.push(batch);
-    }
-    all
 }

@@ -3,19 +3,18 @@
 use std::ops::{ControlFlow, Range};
 
 use bytes::Bytes;
-use kt_client::admin::{Admin, IsolationLevel, NewTopic, OffsetSpec};
+use kt_client::admin::{Admin, NewTopic};
 use kt_formats::TopicPartition;
 use kt_formats::record::{BatchOptions, RecordBatchBuilder};
 use kt_formats::wire::ErrorCode;
-use kt_ops::records::{Cause, Event, Gap, Partitions, Patience, Reader, Received, Span};
-use tokio::time::Instant;
+use kt_ops::records::Received;
+use kt_ops::storage::producer::Producer;
+pub(super) use kt_ops::storage::settled;
 
 use super::config::{Internal, Side};
 use super::formats::{Entry, TRAIL_HEADER};
-use super::producer::Producer;
 use super::trouble::{self, about};
 use crate::cluster::survey;
-use crate::cluster::write::BACKOFF;
 use crate::{Result, error};
 
 const BATCH_BYTES: usize = 256 << 10;
@@ -68,59 +67,13 @@ impl Internal {
     }
 }
 
-/// The offsets that partitions have now. Waits for the transactions that are open in them.
-pub(super) async fn settled(admin: &Admin, partitions: &[TopicPartition]) -> Result<Vec<(TopicPartition, Range<i64>)>> {
-    let ask = async |spec, isolation| survey::offsets(admin, partitions.iter().cloned(), spec, isolation).await;
-    let ends = ask(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
-    let deadline = Instant::now() + admin.timeout();
-    loop {
-        let stable = ask(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
-        match partitions.iter().find(|tp| stable[*tp] < ends[*tp]) {
-            Some(tp) if Instant::now() > deadline => {
-                return Err(trouble::passing(format!("partition {tp} has an open transaction")));
-            }
-            Some(_) => tokio::time::sleep(BACKOFF).await,
-            None => break,
-        }
-    }
-    let firsts = ask(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
-    Ok(partitions.iter().map(|tp| (tp.clone(), firsts[tp]..ends[tp])).collect())
-}
-
 /// Visits the committed records in partitions of one topic, until `each` breaks.
 pub(super) async fn read(
     side: &Side,
     ranges: Vec<(TopicPartition, Range<i64>)>,
-    mut each: impl FnMut(&Received<'_>) -> ControlFlow<()>,
+    each: impl FnMut(&Received<'_>) -> ControlFlow<()>,
 ) -> Result {
-    let span = |(partition, offsets): (TopicPartition, Range<i64>)| Span {
-        partition,
-        start: offsets.start,
-        end: Some(offsets.end),
-    };
-    let spans = Vec::from_iter(ranges.into_iter().filter(|(_, offsets)| !offsets.is_empty()).map(span));
-    let Some(topic) = spans.first().map(|span| span.partition.topic.to_string()) else {
-        return Ok(());
-    };
-    let mut props = side.consumer.clone();
-    props.set("isolation.level", "read_committed");
-    let partitions = Partitions::of_topics(&props, &[topic], Patience::default()).await?;
-    let mut reader = Reader::of_spans(partitions, spans, true)?;
-    let mut flow = ControlFlow::Continue(());
-    while flow.is_continue() {
-        match reader.next().await? {
-            Event::Records(chunk) => drop(chunk.visit(&mut |record| {
-                flow = each(&record.received);
-                flow
-            })?),
-            Event::Missing(Gap::Offsets {
-                cause: Cause::Deleted, ..
-            }) => {}
-            Event::Missing(gap) => return Err(trouble::passing(gap.to_string())),
-            Event::End => break,
-        }
-    }
-    Ok(())
+    kt_ops::storage::read(&side.consumer, ranges, each).await
 }
 
 pub(super) fn batches(entries: &[Entry]) -> Vec<Bytes> {

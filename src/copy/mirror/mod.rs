@@ -16,7 +16,6 @@ mod formats;
 mod heartbeats;
 mod internal;
 mod names;
-mod producer;
 mod search;
 mod shift;
 mod survey;

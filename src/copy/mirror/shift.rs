@@ -9,13 +9,13 @@ use kt_client::admin::Admin;
 use kt_client::fetch::Start;
 use kt_formats::TopicPartition;
 use kt_ops::records::{Event, Gap, Reader, Selection, Times};
+use kt_ops::storage::producer::Producer;
 use tokio::sync::{Semaphore, mpsc};
 
 use super::Flow;
 use super::checkpoints::Checkpoints;
 use super::formats::{CONNECTOR, Entry, Position};
 use super::internal::{self, Appender};
-use super::producer::Producer;
 use super::survey::Mirrored;
 use super::trail::{Trail, is_other};
 use super::trouble::{self, Warnings, describe};

@@ -8,6 +8,7 @@
 use std::fmt;
 use std::ops::Range;
 
+pub(super) use kt_ops::storage::is_other;
 use uuid::Uuid;
 
 const VERSION: &str = "1";
@@ -35,11 +36,6 @@ impl Run {
 pub(super) struct Ids {
     pub source: Uuid,
     pub target: Uuid,
-}
-
-/// Whether a topic is known to have been deleted and created again.
-pub(super) fn is_other(one: Uuid, other: Uuid) -> bool {
-    one != other && !one.is_nil() && !other.is_nil()
 }
 
 impl Ids {

@@ -6,46 +6,12 @@ use std::time::Duration;
 use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_client::{ApiError, waits};
 use kt_formats::Backoff;
-use kt_formats::wire::ErrorCode;
+pub(super) use kt_ops::storage::trouble::{about, describe, passes, passing};
 
 use super::Flow;
 
 /// How often a cluster is asked whether it is there, and how long it has to answer.
 const PULSE: Duration = Duration::from_secs(5);
-
-/// An error after which the work starts again from the stored positions.
-pub(super) fn passing(text: impl Into<String>) -> ApiError {
-    ApiError::with_text(ErrorCode::NETWORK_EXCEPTION, text)
-}
-
-/// Whether starting again, with a new producer, may help.
-pub(super) fn passes(e: &ApiError) -> bool {
-    let is_about_the_producer = matches!(
-        e.code,
-        ErrorCode::PRODUCER_FENCED
-            | ErrorCode::INVALID_PRODUCER_EPOCH
-            | ErrorCode::INVALID_PRODUCER_ID_MAPPING
-            | ErrorCode::INVALID_TXN_STATE
-            | ErrorCode::TRANSACTION_ABORTABLE
-            | ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER
-            | ErrorCode::UNKNOWN_PRODUCER_ID
-    );
-    is_about_the_producer || (e.is_retriable() && e.code != ErrorCode::CORRUPT_MESSAGE)
-}
-
-/// The text of an error with those of its causes.
-pub(super) fn describe(e: &ApiError) -> String {
-    Vec::from_iter(e.chain().map(|e| e.text().trim_end_matches('.'))).join(": ")
-}
-
-/// Says what an error is about. It passes if the original does.
-pub(super) fn about(what: impl std::fmt::Display, e: &ApiError) -> ApiError {
-    let text = format!("{what}: {}", describe(e));
-    match passes(e) {
-        true => passing(text),
-        false => ApiError::with_text(e.code, text),
-    }
-}
 
 pub(super) fn backoff() -> Backoff {
     Backoff::new(Duration::from_millis(100), Duration::from_secs(5))

@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use kt_client::fetch::Start;
+use kt_ops::storage::producer::Producer;
 use tokio::sync::{SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
 use super::formats::{Entry, Position, Sync};
-use super::producer::Producer;
 use super::shift::Assigned;
 use super::trail::Trail;
 use super::{Flow, internal};

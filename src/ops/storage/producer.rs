@@ -12,14 +12,28 @@ use kt_formats::record::batch::{self, BatchHeader};
 use kt_formats::wire::ErrorCode;
 use tokio::time::Instant;
 
-use super::trail::is_other;
 use super::trouble::{self, about};
-use crate::Result;
-use crate::cluster::write::{BACKOFF, leader, requests};
+use super::{BACKOFF, Result, is_other};
 
-/// After an error, a batch may or may not have been written, so the producer must not be used for that partition again.
+const REQUEST_BYTES: usize = 2 << 20;
+const REQUEST_BATCHES: usize = 500;
+
+/// Whether a broker has refused a batch for what is in it. Then nothing of it was written.
+pub fn is_about_the_records(e: &ApiError) -> bool {
+    use ErrorCode as E;
+    [
+        E::MESSAGE_TOO_LARGE,
+        E::RECORD_LIST_TOO_LARGE,
+        E::INVALID_RECORD,
+        E::INVALID_TIMESTAMP,
+    ]
+    .contains(&e.code)
+}
+
+/// After an error, a batch may or may not have been written, so the producer must not be used for that partition again,
+/// unless the error [`is_about_the_records`].
 #[derive(Debug)]
-pub(super) struct Producer {
+pub struct Producer {
     admin: Admin,
     id: (i64, i16),
     transactional_id: Option<String>,
@@ -88,6 +102,14 @@ impl Producer {
             }
             tokio::time::sleep(BACKOFF).await;
             stale = open.iter().map(|n| &batches[*n].0.topic).collect();
+        }
+        for (result, (partition, bytes)) in results.iter().zip(&numbered) {
+            if let (Err(e), Some(header)) = (result, bytes.first_chunk())
+                && is_about_the_records(e)
+            {
+                let first = BatchHeader::parse(header).base_sequence;
+                self.sequences.insert(partition.clone(), first);
+            }
         }
         let explain = |(result, (partition, _)): (Result<i64>, &(TopicPartition, Bytes))| {
             result.map_err(|e| about(format_args!("cannot write to partition {partition}"), &e))
@@ -175,4 +197,33 @@ impl Producer {
         });
         join_all(calls).await.into_iter().flatten().collect()
     }
+}
+
+pub fn leader(topic: &TopicDescription, partition: i32) -> Option<i32> {
+    Some(
+        topic
+            .partitions
+            .get(usize::try_from(partition).ok()?)?
+            .leader
+            .as_ref()?
+            .id,
+    )
+}
+
+/// Puts batches, each with its leader and a label, into requests of a bounded size.
+pub fn requests<T>(routed: impl IntoIterator<Item = (i32, T, Delivery)>) -> Vec<(i32, Vec<T>, Vec<Delivery>)> {
+    let mut all: Vec<(i32, Vec<T>, Vec<Delivery>)> = Vec::new();
+    // The last request of each leader, and its size.
+    let mut open: HashMap<i32, (usize, usize)> = HashMap::new();
+    for (leader, label, batch) in routed {
+        let has_room = |(n, bytes): &(usize, usize)| *bytes < REQUEST_BYTES && all[*n].2.len() < REQUEST_BATCHES;
+        let (n, bytes) = open.get(&leader).copied().filter(has_room).unwrap_or((all.len(), 0));
+        if n == all.len() {
+            all.push((leader, Vec::new(), Vec::new()));
+        }
+        open.insert(leader, (n, bytes + batch.2.len()));
+        all[n].1.push(label);
+        all[n].2.push(batch);
+    }
+    all
 }
