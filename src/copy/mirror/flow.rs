@@ -32,6 +32,15 @@ pub(super) async fn stopped(mut stop: watch::Receiver<bool>) {
     let _ = stop.wait_for(|is_stopped| *is_stopped).await;
 }
 
+/// Returns `None` if the mirror is stopped first.
+pub(super) async fn unless_stopped<T>(stop: &watch::Receiver<bool>, work: impl Future<Output = T>) -> Option<T> {
+    tokio::select! {
+        biased;
+        () = stopped(stop.clone()) => None,
+        done = work => Some(done),
+    }
+}
+
 pub(super) async fn run(flow: &Flow, stop: watch::Receiver<bool>) -> Result {
     let running = Running {
         flow,
@@ -135,13 +144,15 @@ impl Running<'_> {
         }
     }
 
-    /// Returns `None` if the mirror is stopped first.
-    async fn unless_stopped<T>(&self, work: impl Future<Output = T>) -> Option<T> {
-        tokio::select! {
-            biased;
-            () = stopped(self.stop.clone()) => None,
-            done = work => Some(done),
+    /// A connector creates topics with its own client, and writes with its worker's.
+    async fn check_host(&self) -> Result {
+        let workers = self.flow.target.producer().await?.cluster().await?;
+        if workers.cluster_id != self.target.cluster().await?.cluster_id {
+            return Err(error(
+                "target.cluster.bootstrap.servers is not the cluster that the worker writes to",
+            ));
         }
+        Ok(())
     }
 
     /// Joins the group, and again after errors that pass.
@@ -149,13 +160,17 @@ impl Running<'_> {
         let (flow, mut warnings, mut backoff) = (self.flow, Warnings::default(), trouble::backoff());
         loop {
             let attempt = async {
-                let Some(slots) = self
-                    .unless_stopped(flow.offsets.ensure(&self.target))
+                let Some(slots) = unless_stopped(&self.stop, flow.offsets.ensure(&self.target))
                     .await
                     .transpose()?
                 else {
                     return Ok(());
                 };
+                if flow.host.is_some() {
+                    unless_stopped(&self.stop, self.check_host()).await.transpose()?;
+                    let all = (0..).take(slots).collect();
+                    return self.shifts(&all, slots, || *self.stop.borrow()).await;
+                }
                 // Nothing is read through the member, so it does not matter where it would start.
                 let joined = Member::join(&flow.member, &[&flow.offsets.name], Some(Start::Offset(0)))?;
                 self.work(member.insert(joined), slots).await
@@ -170,7 +185,7 @@ impl Running<'_> {
             };
             warnings.set(flow, [problem]);
             leave(member.take()).await;
-            if self.unless_stopped(backoff.pause()).await.is_none() {
+            if unless_stopped(&self.stop, backoff.pause()).await.is_none() {
                 return Ok(());
             }
         }
@@ -178,7 +193,7 @@ impl Running<'_> {
 
     /// Works on each assignment until the mirror is stopped.
     async fn work(&self, member: &mut Member, slot_count: usize) -> Result {
-        while let Some(change) = self.unless_stopped(member.changed()).await {
+        while let Some(change) = unless_stopped(&self.stop, member.changed()).await {
             let slots = match change {
                 Some(Change::Assigned(slots)) => BTreeSet::from_iter(slots.iter().map(|(slot, _)| slot.partition)),
                 Some(Change::Failed(e)) => return Err(about(format_args!("group {}", self.flow.group_id), &e)),
@@ -215,7 +230,7 @@ impl Running<'_> {
                         self.flow,
                         [format!("{}; starting again from the stored positions", describe(&e))],
                     );
-                    self.unless_stopped(backoff.pause()).await;
+                    unless_stopped(&self.stop, backoff.pause()).await;
                     // A topic may be gone on either side.
                     self.topics.send_replace(None);
                     self.doubt.notify_one();

@@ -8,8 +8,6 @@ use super::trail::Trail;
 
 /// The header of an offset sync that holds its [`Trail`]. MirrorMaker 2 does not read headers.
 pub(super) const TRAIL_HEADER: &str = "kt.trail";
-/// The connector that MirrorMaker 2 stores positions for.
-pub(super) const CONNECTOR: &str = "MirrorSourceConnector";
 /// Of heartbeats and checkpoints.
 const VERSION: i16 = 0;
 
@@ -134,10 +132,10 @@ pub(super) struct Position {
 
 impl Position {
     /// Connect looks a key up by its bytes, so the fields must have this order.
-    pub fn key(cluster: &str, partition: &TopicPartition) -> Vec<u8> {
+    pub fn key(connector: &str, cluster: &str, partition: &TopicPartition) -> Vec<u8> {
         let (topic, partition) = (&*partition.topic, partition.partition);
         let fields = serde_json::json!({"cluster": cluster, "partition": partition, "topic": topic});
-        serde_json::json!([CONNECTOR, fields]).to_string().into_bytes()
+        serde_json::json!([connector, fields]).to_string().into_bytes()
     }
 
     /// The partition that Java's producer chooses for a key.
@@ -157,7 +155,7 @@ mod tests {
 
     #[test]
     fn a_position_has_the_key_and_the_partition_that_connect_gives_it() {
-        let key = Position::key("a", &TopicPartition::new("orders", 0));
+        let key = Position::key("MirrorSourceConnector", "a", &TopicPartition::new("orders", 0));
         let expected = r#"["MirrorSourceConnector",{"cluster":"a","partition":0,"topic":"orders"}]"#;
         assert_eq!(String::from_utf8(key).unwrap(), expected);
         // Java's hash of it is -790332482.

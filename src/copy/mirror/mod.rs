@@ -14,6 +14,7 @@ mod due;
 mod flow;
 mod formats;
 mod heartbeats;
+mod hosted;
 mod internal;
 mod names;
 mod search;
@@ -29,6 +30,7 @@ use futures_util::future::join_all;
 use tokio::sync::watch;
 
 pub use config::{Config, Flow};
+pub use hosted::{Hooks, Host, Role, run_connector};
 pub use survey::Listed;
 
 use crate::Result;

@@ -41,7 +41,7 @@ pub(super) struct Names {
 
 impl Names {
     pub fn has_prefix(&self, topic: &str) -> bool {
-        !self.keeps_names || topic.ends_with(HEARTBEATS)
+        !self.keeps_names || (topic.ends_with(HEARTBEATS) && !self.source.is_empty())
     }
 
     pub fn remote(&self, topic: &str) -> String {

@@ -14,7 +14,7 @@ use tokio::sync::{Semaphore, mpsc};
 
 use super::Flow;
 use super::checkpoints::Checkpoints;
-use super::formats::{CONNECTOR, Entry, Position};
+use super::formats::{Entry, Position};
 use super::internal::{self, Appender};
 use super::survey::Mirrored;
 use super::trail::{Trail, is_other};
@@ -44,6 +44,28 @@ pub(super) struct Assigned<'a> {
     pub slot: i32,
 }
 
+impl<'a> Assigned<'a> {
+    /// The partitions of some slots.
+    pub fn all(flow: &Flow, topics: &'a [Mirrored], slots: &BTreeSet<i32>, slot_count: usize) -> Vec<Self> {
+        let all = topics
+            .iter()
+            .flat_map(|topic| (0..topic.partitions).map(move |n| (topic, n)));
+        let assigned = all.filter_map(|(topic, n)| {
+            let partition = TopicPartition::new(topic.name.clone(), n);
+            let key = Position::key(flow.connector(), &flow.names.source, &partition);
+            let slot = Position::slot(&key, slot_count);
+            slots.contains(&slot).then(|| Assigned {
+                topic,
+                partition,
+                remote: TopicPartition::new(topic.remote.clone(), n),
+                key,
+                slot,
+            })
+        });
+        assigned.collect()
+    }
+}
+
 pub(super) struct Shift<'a> {
     flow: &'a Flow,
     source: &'a Admin,
@@ -63,22 +85,7 @@ impl<'a> Shift<'a> {
         slots: &'a BTreeSet<i32>,
         slot_count: usize,
     ) -> Self {
-        let all = topics
-            .iter()
-            .flat_map(|topic| (0..topic.partitions).map(move |n| (topic, n)));
-        let assigned = all.filter_map(|(topic, n)| {
-            let partition = TopicPartition::new(topic.name.clone(), n);
-            let key = Position::key(&flow.names.source, &partition);
-            let slot = Position::slot(&key, slot_count);
-            slots.contains(&slot).then(|| Assigned {
-                topic,
-                partition,
-                remote: TopicPartition::new(topic.remote.clone(), n),
-                key,
-                slot,
-            })
-        });
-        let assigned = assigned.collect();
+        let assigned = Assigned::all(flow, topics, slots, slot_count);
         Self {
             flow,
             source,
@@ -127,15 +134,16 @@ impl<'a> Shift<'a> {
         read.and(written.map_or(Ok(()), |written| written.map(drop)))
     }
 
-    /// One for each slot with exactly-once, or else one for all.
+    /// One for all, or one for each slot where transactions may pass from one process to another.
     async fn producers(&self) -> Result<BTreeMap<Option<i32>, Producer>> {
         let admin = self.flow.target.producer().await?;
-        if !self.flow.is_exactly_once {
-            return Ok([(None, Producer::new(admin, None).await?)].into());
+        if !self.flow.is_exactly_once || self.flow.host.is_some() {
+            let id = self.flow.host.as_ref().and_then(|host| host.transactional_id.clone());
+            return Ok([(None, Producer::new(admin, id).await?)].into());
         }
         // The tasks of MirrorMaker 2 have such ids, so its ACLs fit, and what it left open is aborted.
         let producers = self.slots.iter().map(async |slot| {
-            let id = format!("{}-{CONNECTOR}-{slot}", self.flow.group_id);
+            let id = format!("{}-{}-{slot}", self.flow.group_id, self.flow.connector());
             Ok((Some(*slot), Producer::new(admin.clone(), Some(id)).await?))
         });
         join_all(producers).await.into_iter().collect()
@@ -211,13 +219,20 @@ impl<'a> Shift<'a> {
                     continue;
                 }
             };
-            let load = Load::of(&chunk)?;
+            let mut load = Load::of(&chunk)?;
             let (topic, writer, lane) = &routes[&load.partition];
             if is_other(topic.ids.source, load.topic_id) {
                 return Err(trouble::passing(format!(
                     "topic {} was deleted and created again",
                     topic.name
                 )));
+            }
+            if let Some(host) = self.flow.host.as_ref().filter(|_| !load.batches.is_empty()) {
+                host.hooks.uses(&topic.remote);
+                if host.hooks.rewrites() {
+                    let remote = TopicPartition::new(topic.remote.clone(), load.partition.partition);
+                    load.batches = super::hosted::rewrite(&*host.hooks, &remote, &load)?;
+                }
             }
             let shaper = Shaper {
                 selection: &selection,

@@ -141,6 +141,25 @@ impl<'a> Survey<'a> {
         Ok(names.iter().zip(&remotes).filter_map(pair).collect())
     }
 
+    /// The topics that have a copy already.
+    pub async fn copied(&mut self) -> Result<Vec<Mirrored>> {
+        let names = self.names().await?;
+        let mirrored = |(topic, remote): Pair| {
+            let remote = remote?;
+            Some(Mirrored {
+                partitions: topic.partitions.len().min(remote.partitions.len()).try_into().ok()?,
+                ids: Ids {
+                    source: topic.topic_id,
+                    target: remote.topic_id,
+                },
+                name: topic.name.into(),
+                remote: remote.name.into(),
+                limit: DEFAULT_MAX_BYTES,
+            })
+        };
+        Ok(self.pairs(&names).await?.into_iter().filter_map(mirrored).collect())
+    }
+
     async fn configs(&mut self, admin: &Admin, names: Vec<String>) -> Result<HashMap<String, Vec<ConfigEntry>>> {
         let all = survey::configs(admin, ResourceType::Topic, &names).await;
         self.sort("read the configs of topic", names.into_iter().zip(all).collect())

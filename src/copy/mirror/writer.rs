@@ -80,10 +80,12 @@ impl<'a> Lane<'a> {
         self.next = Some(piece.next);
     }
 
-    fn position(&self) -> Option<Entry> {
+    /// A worker shows its positions to users, so there they are only Connect's.
+    fn position(&self, is_hosted: bool) -> Option<Entry> {
+        let trail = self.trail.as_ref().filter(|_| !is_hosted);
         let position = Position {
-            offset: self.next? - 1,
-            trail: Some(self.trail.as_ref()?.tail(RUNS_PER_POSITION).to_string()),
+            offset: self.next.filter(|next| *next > 0 || !is_hosted)? - 1,
+            trail: trail.map(|trail| trail.tail(RUNS_PER_POSITION).to_string()),
         };
         Some(position.entry(&self.of.key))
     }
@@ -198,7 +200,10 @@ impl<'a> Writer<'a> {
         let moved = std::mem::take(&mut self.moved);
         let mut slots = BTreeMap::<i32, Vec<Entry>>::new();
         for lane in moved.iter().map(|lane| &self.lanes[*lane]) {
-            slots.entry(lane.of.slot).or_default().extend(lane.position());
+            slots
+                .entry(lane.of.slot)
+                .or_default()
+                .extend(lane.position(self.flow.host.is_some()));
         }
         let of_slot = |(slot, entries): (i32, Vec<Entry>)| {
             (

@@ -7,6 +7,7 @@ use kt_client::{ClientConfig, ConnectConfig};
 use kt_formats::record::Compression;
 
 use super::keys::Keys;
+use crate::mirror::hosted::Host;
 use crate::mirror::trouble::describe;
 use crate::{Result, error};
 
@@ -75,6 +76,14 @@ impl Side {
                 .map_err(|e| error(format!("cluster {alias}: {}", describe(&e))))?;
         }
         Ok(())
+    }
+
+    /// Takes the clients of a worker. Topics are created with the connector's own, if it has one.
+    pub(super) fn adopt(&mut self, host: &Host) {
+        (self.producer, self.consumer) = (host.producer.clone(), host.consumer.clone());
+        if !self.admin.contains_key("bootstrap.servers") {
+            self.admin = host.admin.clone();
+        }
     }
 
     pub async fn admin(&self) -> Result<Admin> {

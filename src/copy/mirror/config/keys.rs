@@ -53,6 +53,19 @@ fn is(key: &str, name: &str) -> bool {
         .is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
 }
 
+/// Whether a key of a connector is one that its worker acts on.
+pub(super) fn is_for_workers(key: &str) -> bool {
+    let starts = [
+        "key.converter",
+        "value.converter",
+        "header.converter",
+        "transforms",
+        "predicates",
+        "config.providers",
+    ];
+    starts.iter().any(|start| key.starts_with(start)) || key.contains(".override.")
+}
+
 pub(super) struct Keys {
     props: Properties,
     asked: RefCell<HashSet<String>>,

@@ -1,6 +1,7 @@
 //! Reads an `mm2.properties` (Kafka: `MirrorMakerConfig`, and the configs of the three connectors).
 
 mod clients;
+mod connector;
 mod keys;
 #[cfg(test)]
 mod tests;
@@ -14,6 +15,7 @@ use kt_formats::record::Compression;
 
 pub(super) use self::clients::Side;
 use self::keys::Keys;
+use super::hosted::Host;
 use super::names::{Filter, Names};
 use crate::{Result, error};
 
@@ -52,6 +54,8 @@ pub(super) type Every = Option<Duration>;
 pub struct Flow {
     /// Otherwise it only writes heartbeats.
     pub is_enabled: bool,
+    /// The worker, if it is a connector.
+    pub(super) host: Option<Host>,
     pub(super) names: Names,
     /// The other enabled flows of the file that keep names.
     pub(super) keeping_names: Vec<Names>,
@@ -166,6 +170,7 @@ impl Flow {
         }
         Ok(Self {
             is_enabled: keys.within([prefix]).switch("enabled", false)?,
+            host: None,
             keeping_names: Vec::new(),
             member: to.member(&group_id),
             group_id,
@@ -206,7 +211,9 @@ impl Flow {
 
     fn names(own: &keys::Scope<'_>, source: &str, target: &str) -> Result<Names> {
         let separator = own.text("replication.policy.separator", ".");
-        if separator.is_empty() || source.contains(&separator) {
+        // With neither, names stay as they are.
+        let is_bare = source.is_empty() && separator.is_empty();
+        if !is_bare && source.contains(&separator) {
             return Err(error(format!(
                 "the name of cluster '{source}' must not contain replication.policy.separator ('{separator}'), \
                  or records could be copied in circles"
@@ -217,8 +224,8 @@ impl Flow {
             source: source.to_owned(),
             target: target.to_owned(),
             internal_separator: if is_everywhere { &separator } else { "." }.to_owned(),
-            separator,
-            keeps_names: own.text("replication.policy.class", DEFAULT_POLICY) == IDENTITY_POLICY,
+            separator: if is_bare { ".".to_owned() } else { separator },
+            keeps_names: is_bare || own.text("replication.policy.class", DEFAULT_POLICY) == IDENTITY_POLICY,
             topics: Filter {
                 include: own.patterns("topics", ".*")?,
                 exclude: own.patterns("topics.exclude", r"mm2.*\.internal, .*\.replica, __.*")?,
@@ -244,6 +251,18 @@ impl Flow {
             reached.insert(&flow.target);
         }
         reached.contains(&self.names.source)
+    }
+
+    /// The connector that the positions are stored for.
+    pub(super) fn connector(&self) -> &str {
+        self.host
+            .as_ref()
+            .map_or("MirrorSourceConnector", |host| &host.connector)
+    }
+
+    /// Tells the worker about a topic that is written to.
+    pub(super) fn uses(&self, topic: &str) {
+        self.host.iter().for_each(|host| host.hooks.uses(topic));
     }
 
     /// The cluster that has the offset syncs.

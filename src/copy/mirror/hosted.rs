@@ -1,0 +1,156 @@
+//! Runs one part of a flow as a connector of a Connect worker. The worker has the positions, and no group is needed.
+
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+use std::rc::Rc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use kt_client::props::Properties;
+use kt_formats::TopicPartition;
+use kt_formats::record::{Batch, BatchOptions, Record, RecordBatchBuilder};
+use tokio::sync::watch;
+
+use super::checkpoints::Checkpoints;
+use super::shift::Assigned;
+use super::survey::Survey;
+use super::trouble::{Warnings, describe, passes};
+use super::{Flow, flow, heartbeats};
+use crate::source::Load;
+use crate::{Result, error};
+
+/// The longest time until the checkpoints include a topic that has begun to be mirrored.
+const NEW_TOPICS: Duration = Duration::from_secs(60);
+
+/// One of MirrorMaker 2's connectors.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    Source,
+    Checkpoint,
+    Heartbeat,
+}
+
+/// What a worker does for a connector.
+pub trait Hooks: Debug {
+    /// Whether its converters or transforms may change records.
+    fn rewrites(&self) -> bool;
+
+    /// Appends what becomes of a record on its way to a partition: one record, or none.
+    ///
+    /// # Errors
+    /// The connector must fail.
+    fn rewrite(&self, to: &TopicPartition, record: &Record<'_>, batch: &mut RecordBatchBuilder) -> Result;
+
+    /// The connector writes to this topic.
+    fn uses(&self, topic: &str);
+}
+
+/// The worker of a connector. Its cluster is the target.
+#[derive(Debug)]
+pub struct Host {
+    pub connector: String,
+    pub producer: Properties,
+    pub consumer: Properties,
+    pub admin: Properties,
+    /// Without one, the positions are in a topic of their own.
+    pub offsets_topic: Option<String>,
+    /// With exactly-once.
+    pub transactional_id: Option<String>,
+    pub hooks: Rc<dyn Hooks>,
+}
+
+/// Runs a connector until `stop`.
+///
+/// # Errors
+/// Its config is invalid, or see [`super::run`].
+pub async fn run_connector(role: Role, config: &Properties, host: Host, stop: impl Future<Output = ()>) -> Result {
+    let flow = &Flow::of_connector(role, config, host)?;
+    if !flow.is_enabled {
+        return Ok(());
+    }
+    let (stopping, stopped) = watch::channel(false);
+    let work = async {
+        match role {
+            Role::Source => flow::run(flow, stopped).await,
+            Role::Checkpoint => flow::unless_stopped(&stopped, translate(flow)).await.unwrap_or(Ok(())),
+            Role::Heartbeat => {
+                flow.uses(&flow.heartbeats.name);
+                flow::unless_stopped(&stopped, heartbeats::beat(flow).0).await;
+                Ok(())
+            }
+        }
+    };
+    let signal = async {
+        stop.await;
+        stopping.send_replace(true);
+        std::future::pending().await
+    };
+    tokio::select! {
+        end = work => end,
+        never = signal => never,
+    }
+}
+
+/// Writes the checkpoints of the topics that have copies.
+async fn translate(flow: &Flow) -> Result {
+    let (source, target) = (flow.source.admin().await?, flow.target.admin().await?);
+    let intervals = [flow.emit_checkpoints, flow.sync_groups].into_iter().flatten();
+    let interval = intervals.fold(NEW_TOPICS, Duration::min);
+    flow.uses(&flow.checkpoints.name);
+    let (mut topics, mut warnings) = (Vec::new(), Warnings::default());
+    loop {
+        let assigned = Assigned::all(flow, &topics, &BTreeSet::from([0]), 1);
+        let changed = async {
+            loop {
+                let mut survey = Survey::new(flow, &source, &target);
+                match survey.copied().await {
+                    Ok(now) if now != topics => return Ok(now),
+                    Ok(_) => {}
+                    Err(e) if passes(&e) => survey.problems.push(describe(&e)),
+                    Err(e) => return Err(e),
+                }
+                warnings.set(flow, survey.problems);
+                tokio::time::sleep(interval).await;
+            }
+        };
+        topics = tokio::select! {
+            now = changed => now?,
+            never = Checkpoints::new(flow, (&source, &target), &assigned).run() => match never {},
+        };
+    }
+}
+
+/// Lets the worker change the records of a load. They keep their offsets.
+pub(super) fn rewrite(hooks: &dyn Hooks, to: &TopicPartition, load: &Load) -> Result<Vec<Bytes>> {
+    let mut batches = Vec::new();
+    // The batch that is being built, and the offset that would follow in it.
+    let mut open: Option<(RecordBatchBuilder, i64)> = None;
+    let mut close = |open: Option<(RecordBatchBuilder, i64)>| {
+        let filled = open.filter(|(builder, _)| builder.record_count() > 0);
+        batches.extend(filled.map(|(builder, _)| builder.build()));
+    };
+    for bytes in &load.batches {
+        let batch = Batch::parse(bytes)?.ok_or_else(|| error("a batch is cut off"))?;
+        let mut records = batch.records()?;
+        while let Some(record) = records.next() {
+            let record = record?;
+            if !load.offsets.contains(&record.offset) {
+                continue;
+            }
+            close(open.take_if(|(_, next)| *next != record.offset));
+            let (builder, next) = open.get_or_insert_with(|| {
+                let base_offset = record.offset;
+                let options = BatchOptions {
+                    base_offset,
+                    ..BatchOptions::default()
+                };
+                (RecordBatchBuilder::new(options), base_offset)
+            });
+            let before = builder.record_count();
+            hooks.rewrite(to, &record, builder)?;
+            *next += i64::from(builder.record_count() - before);
+        }
+    }
+    close(open);
+    Ok(batches)
+}
