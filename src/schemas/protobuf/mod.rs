@@ -26,6 +26,7 @@ mod indexes;
 mod known;
 mod lexer;
 mod options;
+pub mod outline;
 mod parser;
 mod pool;
 mod print;
