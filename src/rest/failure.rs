@@ -74,7 +74,10 @@ impl From<ApiError> for Failure {
             _ if e.is_retriable() => KAFKA_RETRIABLE,
             _ => KAFKA,
         };
-        Self::new(code, e.text())
+        match e.code {
+            ErrorCode::REQUEST_TIMED_OUT => Self::new(code, e.text()).at("Kafka did not answer in time"),
+            _ => Self::new(code, e.text()),
+        }
     }
 }
 

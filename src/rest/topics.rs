@@ -16,7 +16,7 @@ use kt_formats::wire::protocol::StrBytes;
 use parking_lot::Mutex;
 use uuid::Uuid;
 
-use crate::failure::{Failure, Result};
+use crate::failure::{Failure, NO_TOPIC, Result};
 
 /// How long writes go on without seeing new partitions.
 const MAX_AGE: Duration = Duration::from_secs(2);
@@ -81,7 +81,7 @@ impl Topics {
     }
 
     async fn ask(&self, name: &str, may_create: bool) -> Result<Option<Arc<Topic>>> {
-        topic_name::validate(name).map_err(|why| Failure::no_topic(name).at(why))?;
+        topic_name::validate(name).map_err(|why| Failure::new(NO_TOPIC, why))?;
         let make = |_| {
             let name = TopicName(StrBytes::from_string(name.to_owned()));
             MetadataRequest::default()

@@ -16,7 +16,8 @@ pub struct Args {
     broker: broker::Args,
     /// Command to run, with its arguments. KT_BOOTSTRAP_SERVER and BOOTSTRAP_SERVERS contain the broker's address,
     /// KT_CLIENT_CONFIG the path of a properties file with which clients can connect, and KT_CONTROL the address of
-    /// --control. SCHEMA_REGISTRY_URL contains that of --schema-registry.
+    /// --control. SCHEMA_REGISTRY_URL contains that of --schema-registry, REST_PROXY_URL that of --rest-proxy, and
+    /// CONNECT_URL that of --connect.
     #[arg(last = true, required = true)]
     command: Vec<String>,
 }
@@ -29,8 +30,8 @@ pub struct Args {
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let (builder, client_config) = args.broker.prepare(0)?;
     let (mut interrupt, mut terminate) = (system::interrupt()?, system::terminate()?);
-    let cluster = tokio::select! {
-        started = args.broker.start(builder) => started?,
+    let (cluster, services) = tokio::select! {
+        started = args.broker.start(builder, &client_config) => started?,
         _ = interrupt.recv() => return Err(CliError::Exit(130)),
         _ = terminate.recv() => return Err(CliError::Exit(143)),
     };
@@ -57,14 +58,18 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         // An inherited address would belong to another cluster.
         None => command.env_remove(CONTROL_VARIABLE),
     };
-    if let Some(url) = broker::schema_registry_url(&cluster) {
-        command.env("SCHEMA_REGISTRY_URL", url);
-    }
+    let urls = [
+        ("SCHEMA_REGISTRY_URL", broker::schema_registry_url(&cluster)),
+        ("REST_PROXY_URL", services.rest_proxy_url()),
+        ("CONNECT_URL", services.connect_url()),
+    ];
+    command.envs(urls.into_iter().filter_map(|(name, url)| Some((name, url?))));
     if system::is_run_by_script() {
         // As the leader of a process group, a `kt` would believe that a person has started it.
         command.env("KT_PAGER", "");
     }
     let ended = system::run_job(&mut command).await;
+    services.stop().await;
     cluster.stop().await;
     match ended {
         Ok(status) => match system::exit_code(status) {

@@ -17,6 +17,7 @@ pub mod monitor;
 pub mod plan_moves;
 pub mod produce;
 pub mod ready;
+pub mod rest_proxy;
 #[cfg(feature = "schemas")]
 pub mod schema;
 #[cfg(feature = "schemas")]

@@ -8,7 +8,7 @@ use super::tool::Purpose;
 use super::{completions, generate, manual, multicall};
 use crate::commands::{
     apply, batch, broker, broker_ctl, container, context, copy, dev, export, install_links, lag, log, monitor, ready,
-    status, tour, undo,
+    rest_proxy, status, tour, undo,
 };
 #[cfg(feature = "schemas")]
 use crate::commands::{schema, schema_registry};
@@ -50,6 +50,11 @@ enum Native {
     /// schema.registry.basic.auth.user.info=NAME:PASSWORD,... to admit only these users.
     #[cfg(feature = "schemas")]
     SchemaRegistry(schema_registry::Args),
+    /// Produce and consume over HTTP, with the API of Confluent's REST Proxy
+    ///
+    /// It has the API v2, and the producing of v3. Everybody whom it admits acts with the proxy's own login to Kafka.
+    #[command(after_help = rest_proxy::SETTINGS_HELP)]
+    RestProxy(rest_proxy::Args),
     /// Check that a cluster is up (exit code 0 or 1)
     Ready {
         #[command(flatten)]
@@ -126,7 +131,7 @@ enum Native {
     Completions(completions::Args),
     /// Create links named like Kafka's scripts
     InstallLinks(install_links::Args),
-    /// Write the server.properties that a container's `KAFKA_*` variables describe
+    /// Write the properties file that a container's variables describe
     #[command(hide = true)]
     ContainerConfig(container::Args),
     /// Write completions, man pages and docs/output.md
@@ -279,6 +284,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
         Native::Dev(a) => runtime::block_on_all(dev::run(ui, a))?,
         #[cfg(feature = "schemas")]
         Native::SchemaRegistry(a) => runtime::block_on_all(schema_registry::run(ui, a))?,
+        Native::RestProxy(a) => runtime::block_on_all(rest_proxy::run(ui, a))?,
         Native::Ready { args, output } => {
             output.apply(ui)?;
             runtime::block_on(interruptible(ready::run(ui, args)))?
@@ -301,7 +307,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
         Native::PerfTest(PerfTest::Compare(a)) => perf_test::compare::run(ui, &a),
         Native::Completions(a) => completions::run(ui, &a),
         Native::InstallLinks(a) => install_links::run(ui, &a),
-        Native::ContainerConfig(a) => container::run(&a),
+        Native::ContainerConfig(a) => container::run(ui, &a),
         Native::Generate { dir } => generate::run(&dir),
     }
 }

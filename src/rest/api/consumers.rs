@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
-use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use kt_client::fetch::Start;
@@ -196,14 +195,13 @@ pub async fn records(call: Call<'_>, name: &Name) -> Result<Response> {
 }
 
 /// A client names the last record that it has processed, and Kafka keeps the offset after it.
-pub async fn commit(call: Call<'_>, name: &Name, body: Body) -> Result<Response> {
+pub async fn commit(call: Call<'_>, name: &Name, body: Body) -> Result<()> {
     let offsets = read::<Offsets>(call, body).await?.all(1)?;
     let held = call.proxy.consumers.hold(name).await?;
     let named = offsets.iter().flatten().map(|(partition, _)| partition.clone());
     let others: Vec<_> = named.filter(|partition| !held.is_assigned(partition)).collect();
     check_partitions(call, &others).await?;
-    held.commit(offsets).await?;
-    Ok(StatusCode::OK.into_response())
+    held.commit(offsets).await
 }
 
 pub async fn committed(call: Call<'_>, name: &Name, body: Body) -> Result<Response> {

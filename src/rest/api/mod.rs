@@ -106,7 +106,7 @@ impl Call<'_> {
                     ("DELETE", []) => done(self.proxy.consumers.delete(name).await),
                     ("GET", ["records"]) => consumers::records(self, name).await,
                     ("GET", ["offsets"]) => consumers::committed(self, name, body).await,
-                    ("POST", ["offsets"]) => consumers::commit(self, name, body).await,
+                    ("POST", ["offsets"]) => done(consumers::commit(self, name, body).await),
                     ("GET", ["subscription"]) => consumers::subscription(self, name).await,
                     ("POST", ["subscription"]) => done(consumers::subscribe(self, name, body).await),
                     ("DELETE", ["subscription"]) => done(consumers::unsubscribe(self, name).await),

@@ -106,7 +106,9 @@ pub async fn produce(call: Call<'_>, topic: &str, partition: Option<i32>, body: 
     }
     let writer = async |part: Part, schema: Option<Source>| {
         let Some(schema) = schema else { return Ok(None) };
-        let (format, subject) = (Some(format), Subject::Named(format!("{topic}-{part}")));
+        // The registry knows the format of an id.
+        let format = matches!(schema, Source::Text(_)).then_some(format);
+        let subject = Subject::Named(format!("{topic}-{part}"));
         proxy
             .schemas
             .writer(Wanted {

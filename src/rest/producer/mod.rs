@@ -22,7 +22,7 @@ use tokio::time::{Instant, timeout_at};
 
 use self::lane::Lane;
 use self::queue::Queue;
-use crate::failure::{Failure, KAFKA_RETRIABLE, Result};
+use crate::failure::{Failure, KAFKA_RETRIABLE, MALFORMED, Result, TOO_LARGE};
 use crate::topics::{Topic, Topics};
 
 /// Requests that are written at a time. Others wait.
@@ -144,7 +144,8 @@ impl Producer {
                 (None, None) => any,
             };
             let too_large = record_size::size_error(queue::BATCH_BYTES + queue::size(record), self.max_bytes);
-            match write.topic.partition(partition).err().or(too_large.map(Failure::from)) {
+            let too_large = too_large.map(|e| Failure::new(TOO_LARGE, e.text()));
+            match write.topic.partition(partition).err().or(too_large) {
                 Some(failure) => write.outcomes[index] = Some(Err(Arc::new(failure))),
                 None => {
                     let queue = write.queues.entry(partition);
@@ -230,6 +231,7 @@ impl Write<'_> {
                     self.outcomes[*index] = Some(Ok((partition.partition, offset)));
                 }
                 queue.advance();
+                queue.grow();
                 return true;
             }
             Err(error) => error,
@@ -240,17 +242,22 @@ impl Write<'_> {
                 | ErrorCode::UNKNOWN_PRODUCER_ID
                 | ErrorCode::INVALID_PRODUCER_EPOCH
         );
-        let is_too_large = matches!(
+        // Smaller batches find the records that are at fault, and spare the others. Older brokers call a record corrupt
+        // that has no key for a compacted topic.
+        let blames_records = matches!(
             error.code,
-            ErrorCode::MESSAGE_TOO_LARGE | ErrorCode::RECORD_LIST_TOO_LARGE
+            ErrorCode::MESSAGE_TOO_LARGE
+                | ErrorCode::RECORD_LIST_TOO_LARGE
+                | ErrorCode::INVALID_RECORD
+                | ErrorCode::INVALID_TIMESTAMP
+                | ErrorCode::CORRUPT_MESSAGE
         );
         // These come before the batch is appended.
         let is_refused = matches!(
             error.code,
             ErrorCode::UNKNOWN_TOPIC_OR_PARTITION | ErrorCode::UNKNOWN_TOPIC_ID | ErrorCode::NOT_ENOUGH_REPLICAS
         );
-        // A broker calls a record corrupt that has no key for a compacted topic. Sending it again does not help.
-        if error.is_retriable() && error.code != ErrorCode::CORRUPT_MESSAGE {
+        if error.is_retriable() && !blames_records {
             queue.is_in_doubt |= !is_refused;
             self.trouble = Some(error);
             return false;
@@ -260,11 +267,14 @@ impl Write<'_> {
             self.trouble = Some(error);
             return false;
         }
-        if is_too_large && queue.split(self.records) {
+        if blames_records && queue.split(self.records) {
             return true;
         }
         let is_unknown = error.code == ErrorCode::UNKNOWN_SERVER_ERROR;
-        let mut failure = Failure::from(error);
+        let mut failure = match blames_records {
+            true => Failure::new(MALFORMED, error.text()),
+            false => Failure::from(error),
+        };
         if queue.is_in_doubt {
             failure = failure.at("The record may have been written");
         }

@@ -30,7 +30,9 @@ pub struct Queue {
     done: usize,
     /// How many of the next were in the last batch.
     sent: usize,
+    /// The size of the next batch, and of any batch.
     max_bytes: usize,
+    limit: usize,
     /// Whether that batch may have been written. It must then be sent again as it was.
     pub is_in_doubt: bool,
 }
@@ -42,6 +44,7 @@ impl Queue {
             done: 0,
             sent: 0,
             max_bytes,
+            limit: max_bytes,
             is_in_doubt: false,
         }
     }
@@ -85,6 +88,11 @@ impl Queue {
     pub fn advance(&mut self) {
         self.done += std::mem::take(&mut self.sent);
         self.is_in_doubt = false;
+    }
+
+    /// Lets batches recover from a split, so that one bad record does not slow down all after it.
+    pub fn grow(&mut self) {
+        self.max_bytes = self.limit.min(self.max_bytes + self.max_bytes / 4);
     }
 
     /// Makes batches half as large as the last one, if that is possible.

@@ -6,6 +6,7 @@ mod leases;
 mod log;
 mod metrics;
 mod security;
+mod services;
 mod shared;
 mod started;
 mod watch;
@@ -16,6 +17,7 @@ use std::path::{Path, PathBuf};
 use leases::Leases;
 pub use log::LogArgs;
 use security::{Security, SecurityArgs};
+use services::{ServiceArgs, Services, Wanted};
 pub use started::STARTED;
 use started::Started;
 
@@ -56,6 +58,8 @@ pub struct Args {
     #[cfg(feature = "schemas")]
     #[arg(long, value_name = "PORT", num_args = 0..=1, require_equals = true)]
     schema_registry: Option<Option<u16>>,
+    #[command(flatten)]
+    services: ServiceArgs,
     #[command(flatten)]
     log: LogArgs,
 }
@@ -165,9 +169,8 @@ pub fn run(ui: &mut Ui, args: &Args, how: &RunArgs) -> CliResult {
     let service = Service {
         client_config,
         control: args.control.as_deref(),
-        metrics: how
-            .metrics
-            .map(|port| (args.host.as_deref().unwrap_or("127.0.0.1"), port)),
+        metrics: how.metrics.map(|port| (args.host(), port)),
+        others: args.services.on(args.host(), false),
         is_watched: how.watch,
         until_eof: how.until_eof,
         leases: how.leases.as_deref(),
@@ -186,6 +189,7 @@ pub struct Service<'a> {
     control: Option<&'a str>,
     /// The host and port for the metrics.
     metrics: Option<(&'a str, u16)>,
+    others: Wanted<'a>,
     is_watched: bool,
     until_eof: bool,
     /// The session file, if the broker is shared.
@@ -208,17 +212,26 @@ impl Service<'_> {
 }
 
 impl Args {
+    fn host(&self) -> &str {
+        self.host.as_deref().unwrap_or("127.0.0.1")
+    }
+
     /// The address for the HTTP endpoint.
     pub fn control(&self) -> Option<&str> {
         self.control.as_deref()
     }
 
     /// Starts a cluster from [`Self::prepare`] and its log, for a command that runs in the same process.
-    pub(super) async fn start(&self, builder: ClusterBuilder) -> CliResult<Cluster> {
+    pub(super) async fn start(
+        &self,
+        builder: ClusterBuilder,
+        config: &ClientConfigFile<'_>,
+    ) -> CliResult<(Cluster, Services)> {
         self.log.install_on_request()?;
         let cluster = start_cluster(builder).await?;
         advice::log(&cluster, &self.cluster.topics);
-        Ok(cluster)
+        let services = self.services.on(self.host(), true).start(&cluster, config).await?;
+        Ok((cluster, services))
     }
 
     /// Configures the cluster, and what clients need to connect to it.
@@ -226,7 +239,7 @@ impl Args {
     /// # Errors
     /// An option or a configuration is invalid.
     pub fn prepare(&self, default_port: u16) -> CliResult<(ClusterBuilder, ClientConfigFile<'_>)> {
-        let host = self.host.as_deref().unwrap_or("127.0.0.1");
+        let host = self.host();
         #[cfg_attr(not(feature = "schemas"), allow(unused_mut))]
         let mut security = self.security.prepare(host, self.cluster.data_dir.as_deref())?;
         let is_given = self.port.is_some() || self.host.is_some() || self.security.changes_listener();
@@ -302,6 +315,8 @@ impl ClientConfigFile<'_> {
             control: control.map(|address| address.to_string()),
             log: None,
             metrics: None,
+            rest_proxy: None,
+            connect: None,
         })
     }
 }
@@ -350,7 +365,16 @@ pub fn serve(ui: &mut Ui, builder: ClusterBuilder, service: &Service<'_>) -> Cli
         };
         advice::log(&cluster, service.topics);
         let control = serve_control(&cluster, service.control).await?;
+        let others = tokio::select! {
+            started = service.others.start(&cluster, &service.client_config) => started?,
+            () = stop_condition.wait() => {
+                cluster.stop().await;
+                return Ok(());
+            }
+        };
         let mut started = service.client_config.started(&cluster, control)?;
+        started.rest_proxy = others.rest_proxy_url().map(str::to_owned);
+        started.connect = others.connect_url().map(str::to_owned);
         let monitor = match service.metrics {
             Some(address) => Some(metrics::serve(&service.client_config.text(&cluster), address).await?),
             None => None,
@@ -389,6 +413,7 @@ pub fn serve(ui: &mut Ui, builder: ClusterBuilder, service: &Service<'_>) -> Cli
             let _ = std::fs::remove_file(path);
         }
         drop(monitor);
+        others.stop().await;
         cluster.stop().await;
         ended
     })?

@@ -10,7 +10,7 @@ use kt_formats::properties;
 use kt_formats::wire::sasl::ScramMechanism;
 use kt_formats::wire::{SecurityProtocol, jaas};
 #[cfg(feature = "schemas")]
-use kt_schemas::registry::{RegistryOptions, Tls, User as RegistryUser};
+use kt_schemas::registry::{RegistryOptions, Tls};
 
 /// Security options. The doc comments are help text for users, so they name no Rust types.
 #[derive(Debug, Default, clap::Args)]
@@ -45,7 +45,6 @@ pub struct Security {
     /// Lines for client.properties, except for the address.
     pub client_lines: Vec<String>,
     /// Names and passwords of all users.
-    #[cfg(feature = "schemas")]
     users: Vec<(String, String)>,
     certificates: Option<Certificates>,
     /// The certificates' directory if the broker has no data directory.
@@ -104,6 +103,21 @@ impl Security {
         self.certificates.as_ref().map(Certificates::dir)
     }
 
+    /// The users of --sasl, for the HTTP servers.
+    pub fn http_users(&self) -> Vec<kt_rest::User> {
+        let users = self.users.iter().cloned();
+        users.map(|(name, password)| kt_rest::User { name, password }).collect()
+    }
+
+    /// The settings that give an HTTPS server the broker's certificate. None without TLS.
+    pub fn key_store(&self) -> Vec<(&'static str, String)> {
+        let Some(certificates) = &self.certificates else {
+            return Vec::new();
+        };
+        let path = certificates.path("tls-server.pem").display().to_string();
+        vec![("ssl.keystore.type", "PEM".to_owned()), ("ssl.keystore.location", path)]
+    }
+
     /// Configures a schema registry with the same certificate and users, and tells clients how to connect to it.
     #[cfg(feature = "schemas")]
     pub fn schema_registry(&mut self, host: &str, port: u16) -> Result<RegistryOptions, CliError> {
@@ -118,23 +132,15 @@ impl Security {
             ..RegistryOptions::new(connect)?
         };
         if let Some(certificates) = &self.certificates {
-            let path = |name: &str| certificates.path(name).display().to_string();
-            let (server, ca) = (path("tls-server.pem"), path("tls-ca.pem"));
-            let props = [
-                ("ssl.keystore.type", "PEM"),
-                ("ssl.keystore.location", &server),
-                ("ssl.truststore.type", "PEM"),
-                ("ssl.truststore.location", &ca),
-            ];
-            options.tls = Some(Tls::new(&props.into_iter().collect())?);
+            let ca = certificates.path("tls-ca.pem").display().to_string();
+            let mut props: Properties = self.key_store().into_iter().collect();
+            props.set("ssl.truststore.type", "PEM");
+            props.set("ssl.truststore.location", &ca);
+            options.tls = Some(Tls::new(&props)?);
             self.set_client("schema.registry.ssl.truststore.type", "PEM");
             self.set_client("schema.registry.ssl.truststore.location", &ca);
         }
-        let user = |(name, password): &(String, String)| RegistryUser {
-            name: name.clone(),
-            password: password.clone(),
-        };
-        options.users = self.users.iter().map(user).collect();
+        options.users = self.http_users();
         if let Some((name, password)) = self.users.first().cloned() {
             self.set_client("basic.auth.credentials.source", "USER_INFO");
             self.set_client("basic.auth.user.info", &format!("{name}:{password}"));
@@ -180,7 +186,6 @@ impl Security {
     }
 
     fn add_users(&mut self, users: &[User]) {
-        #[cfg(feature = "schemas")]
         self.users
             .extend(users.iter().map(|u| (u.name.clone(), u.password.clone())));
         let mut mechanisms: Vec<&str> = users.iter().map(|u| u.mechanism.as_str()).collect();

@@ -15,6 +15,8 @@ pub static STARTED: Shape = Shape {
         table::text("schema_registry", "URL of the registry of --schema-registry"),
         table::text("log", "file with the log of a --shared broker"),
         table::text("metrics", "URL of --metrics"),
+        table::text("rest_proxy", "URL of --rest-proxy"),
+        table::text("connect", "URL of the worker of --connect"),
     ],
 };
 
@@ -28,6 +30,8 @@ pub struct Started {
     pub schema_registry: Option<String>,
     pub log: Option<String>,
     pub metrics: Option<String>,
+    pub rest_proxy: Option<String>,
+    pub connect: Option<String>,
 }
 
 impl Started {
@@ -41,6 +45,8 @@ impl Started {
             schema_registry,
             log,
             metrics,
+            rest_proxy,
+            connect,
         } = self.clone();
         if ui.wants_data() {
             let mut sheet = Sheet::new(&STARTED);
@@ -52,6 +58,8 @@ impl Started {
                 schema_registry.into(),
                 log.into(),
                 metrics.into(),
+                rest_proxy.into(),
+                connect.into(),
             ]);
             return sheet.print(ui);
         }
@@ -63,6 +71,8 @@ impl Started {
             ("schema.registry.url", schema_registry),
             ("log", log),
             ("metrics", metrics),
+            ("rest.proxy.url", rest_proxy),
+            ("connect.url", connect),
         ];
         for (key, value) in lines {
             if let Some(value) = value {

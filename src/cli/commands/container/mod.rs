@@ -1,18 +1,21 @@
-//! `kt container-config FILE`: writes the server.properties of a container (Kafka: `KafkaDockerWrapper`). The scripts of
-//! the image, in `src/image`, call it.
+//! `kt container-config FILE`: writes the properties file of a container's server (Kafka: `KafkaDockerWrapper`). The
+//! scripts of the image, in `src/image`, call it.
 
+mod service;
 mod settings;
 
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use service::Role;
 use settings::Container;
 
-use crate::{CliError, CliResult};
+use crate::{CliError, CliResult, Ui};
 use kt_formats::{properties, text};
 
 /// Parts of the names of settings with secrets. A file without them stays open to any user that the container runs as.
-const SECRET_KEYS: [&str; 4] = ["password", "jaas.config", "secret", "ssl.keystore.key"];
+const SECRET_KEYS: [&str; 5] = ["password", "jaas.config", "secret", "ssl.keystore.key", "user.info"];
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -27,30 +30,58 @@ pub struct Args {
     /// Where the broker keeps its data if no setting says so.
     #[arg(long, value_name = "DIR", default_value = "/var/lib/kafka/data")]
     data_dir: String,
+    /// Write nothing, and print the command that starts the container's server with the file.
+    #[arg(long)]
+    print_command: bool,
 }
 
-pub fn run(args: &Args) -> CliResult {
-    let failed = |path: &Path, e: &dyn std::fmt::Display| CliError::failed(format!("{}: {e}", path.display()));
+fn failed(path: &Path, e: &dyn std::fmt::Display) -> CliError {
+    CliError::failed(format!("{}: {e}", path.display()))
+}
+
+pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
+    let variables: BTreeMap<String, String> = std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+        .collect();
+    let service = Role::of(&variables)?.map(|role| role.service(&variables)).transpose()?;
+    if args.print_command {
+        let command = service.map_or("kafka-server-start".to_owned(), |s| format!("kt {}", s.words.join(" ")));
+        return Ok(writeln!(ui.out(), "{command} {}", args.file.display())?);
+    }
+    let Some(service) = service else {
+        return write(&args.file, &broker_properties(args, variables)?);
+    };
+    if !service.ignored.is_empty() {
+        ui.warn(&format!(
+            "these settings have no effect: {}",
+            service.ignored.join(", ")
+        ))?;
+    }
+    write(&args.file, &service.text())
+}
+
+fn broker_properties(args: &Args, variables: BTreeMap<String, String>) -> CliResult<String> {
     let mounted = match text::read_bytes(&args.mounted, text::MAX_SETTINGS_BYTES) {
         Ok(bytes) => text::decode_or_windows_1252(&bytes).map_err(|e| failed(&args.mounted, &e))?,
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => String::new(),
         Err(e) => return Err(failed(&args.mounted, &e)),
     };
     let container = Container {
-        variables: std::env::vars_os()
-            .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
-            .collect(),
+        variables,
         mounted,
         secrets: &args.secrets,
         data_dir: &args.data_dir,
     };
-    let text = container.server_properties()?;
+    container.server_properties()
+}
+
+fn write(path: &Path, text: &str) -> CliResult {
     // The scripts read it as Latin-1.
-    let ascii = properties::to_ascii(&text);
+    let ascii = properties::to_ascii(text);
     let file = match SECRET_KEYS.iter().any(|part| text.contains(part)) {
-        true => kt_formats::files::create_file_for_owner(&args.file),
-        false => std::fs::File::create(&args.file),
+        true => kt_formats::files::create_file_for_owner(path),
+        false => std::fs::File::create(path),
     };
     file.and_then(|mut file| file.write_all(ascii.as_ref()))
-        .map_err(|e| failed(&args.file, &e))
+        .map_err(|e| failed(path, &e))
 }

@@ -111,14 +111,21 @@ impl Container<'_> {
     }
 }
 
-/// The setting that a variable stands for: `KAFKA_LOG_DIRS` for `log.dirs`. `__` is an underscore, and `___` a dash.
+/// The setting that a variable stands for: `KAFKA_LOG_DIRS` for `log.dirs`.
 fn setting_of(variable: &str) -> Option<String> {
     let is_file = |(name, _): &(&str, &str)| *name == variable;
     if !variable.starts_with(PREFIX) || JVM_OPTIONS.contains(&variable) || STORES.iter().chain(PASSWORDS).any(is_file) {
         return None;
     }
-    let name = variable.replace(PREFIX, "").to_lowercase();
-    Some(name.replace('_', ".").replace("...", "-").replace("..", "_"))
+    Some(spelled_as_setting(&variable.replace(PREFIX, "")))
+}
+
+/// The name of a variable without its prefix, as that of a setting. `__` is an underscore, and `___` a dash.
+pub fn spelled_as_setting(name: &str) -> String {
+    name.to_lowercase()
+        .replace('_', ".")
+        .replace("...", "-")
+        .replace("..", "_")
 }
 
 /// Replaces the hosts of listeners, which may be names that only clients know.

@@ -2,6 +2,8 @@
 //! server.properties. Ports and hosts are those of this machine.
 
 mod image;
+#[cfg(feature = "schemas")]
+mod services;
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;

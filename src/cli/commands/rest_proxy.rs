@@ -1,0 +1,84 @@
+//! `kt rest-proxy`: a REST proxy in front of any Kafka cluster.
+
+use kt_rest::{ProxyOptions, RestProxy};
+
+use super::broker::{LogArgs, StopCondition};
+#[cfg(feature = "schemas")]
+use super::schema::registry;
+use crate::args::argv;
+use crate::args::opts::WAIT;
+use crate::connect::{Access, ServerArgs};
+use crate::process::system;
+use crate::{CliError, CliResult, Ui};
+
+/// The port of REST proxies.
+pub const DEFAULT_PORT: u16 = 8082;
+
+pub const SETTINGS_HELP: &str = "\
+Settings in the file of --command-config, or in the context, each after 'rest.proxy.':
+  ssl.keystore.location          HTTPS, with this key store and its siblings
+  basic.auth.user.info           NAME:PASSWORD,... admits only these users
+  advertised.listeners           the URL in the base_uri of consumer instances
+  request.max.bytes              the size of a request [16777216]
+  consumer.instances.max         consumer instances at a time [100]
+  consumer.instance.timeout.ms   when an idle instance expires [300000]
+  consumer.request.timeout.ms    how long a request waits for records [1000]
+  consumer.request.max.bytes     keys and values in an answer [8388608]
+  producer.KEY, consumer.KEY     a setting for only that kind of client";
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// The port to listen on, or 0 for any free port.
+    #[arg(long, default_value_t = DEFAULT_PORT)]
+    port: u16,
+    /// The address to listen on.
+    #[arg(long, default_value = "127.0.0.1")]
+    host: String,
+    /// The registry for Avro, Protobuf and JSON Schema. The default is schema.registry.url in the properties file or the
+    /// context, then `SCHEMA_REGISTRY_URL`.
+    #[cfg(feature = "schemas")]
+    #[arg(long, value_name = "URL")]
+    schema_registry: Option<String>,
+    #[command(flatten)]
+    server: ServerArgs,
+    #[command(flatten)]
+    log: LogArgs,
+}
+
+/// Runs the proxy until SIGINT or SIGTERM.
+///
+/// # Errors
+/// The address is taken, a setting is invalid, or the cluster does not answer.
+pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+    argv::hide_secrets(|option, value| (option == "schema-registry" && value.contains('@')).then_some(0));
+    system::raise_open_files_limit();
+    args.log.install()?;
+    let mut stop_condition = StopCondition::new(false)?;
+    let mut choice = args.server.choose(ui)?;
+    if !ui.common.has(WAIT) {
+        choice = choice.waiting_by_itself();
+    }
+    let mut options = ProxyOptions::new(choice.open(ui, Access::Change)?.connect)?;
+    (options.host, options.port) = (args.host, args.port);
+    #[cfg(feature = "schemas")]
+    if let Some(url) = args
+        .schema_registry
+        .or_else(|| registry::known_url(&options.connect.props))
+    {
+        // Clients register schemas through the proxy.
+        if !ui.common.has(crate::args::opts::YES) {
+            url.split(',')
+                .try_for_each(|url| registry::check_protection(url.trim()))?;
+        }
+        options.connect.props.set(registry::URL, url);
+    }
+    let proxy = tokio::select! {
+        started = RestProxy::start(options) => started.map_err(|e| CliError::failed(e.text()))?,
+        () = stop_condition.wait() => return Ok(()),
+    };
+    writeln!(ui.out(), "rest.proxy.url={}", proxy.url())?;
+    ui.flush()?;
+    stop_condition.wait().await;
+    proxy.stop().await;
+    Ok(())
+}
