@@ -23,8 +23,10 @@ mod promises;
 #[cfg(feature = "schemas")]
 mod records;
 mod registry;
+mod rest;
 mod settings;
 mod support;
+mod worker;
 
 /// Keeps the changes of all tests out of the user's journal.
 #[ctor::ctor]

@@ -18,7 +18,10 @@ use crate::{CliError, CliResult, Invocation, Ui, commands};
 /// All scripts that `kt` can run, sorted by name.
 #[rustfmt::skip] // one per line
 pub static TOOLS: &[&Tool] = &[
+    &scripts::connect_worker::DISTRIBUTED,
     &scripts::mirror_maker::TOOL,
+    &scripts::connect_plugin_path::TOOL,
+    &scripts::connect_worker::STANDALONE,
     &scripts::acls::TOOL,
     &scripts::schema_console::AVRO_CONSUMER,
     &scripts::schema_console::AVRO_PRODUCER,

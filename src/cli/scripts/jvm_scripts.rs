@@ -8,16 +8,10 @@ use crate::{CliError, CliResult, Ui};
 /// Sorted by name.
 #[rustfmt::skip] // one per line
 pub static SCRIPTS: &[&Tool] = &[
-    &script("connect-distributed", &["connect-distributed"], CONNECT),
-    &script("connect-plugin-path", &["connect-plugin-path"], CONNECT),
-    &script("connect-standalone", &["connect-standalone"], CONNECT),
     &script("kafka-jmx", &["jmx"], JMX),
     &script(RUN_CLASS, &["run-class"], OTHER_CLASS),
     &script("trogdor", &["trogdor"], TROGDOR),
 ];
-
-const CONNECT: &str = "Kafka Connect and its plugins are Java programs, which kt cannot run. Use Apache Kafka's \
-                       own script.";
 
 const JMX: &str = "JMX is the monitoring interface of Java programs, which kt cannot read. Use Apache Kafka's own \
                    script. 'kt monitor' serves lag, offsets, sizes and problems of any cluster to Prometheus.";

@@ -5,6 +5,8 @@ pub mod broker_api_versions;
 pub mod client_metrics;
 pub mod cluster;
 pub mod configs;
+pub mod connect_plugin_path;
+pub mod connect_worker;
 pub mod console_consumer;
 pub mod console_producer;
 pub mod console_share_consumer;

@@ -11,6 +11,9 @@ const MAIN_CLASSES: &[(&str, &str)] = &[
     ("ClientMetricsCommand", "kafka-client-metrics"),
     ("ClusterTool", "kafka-cluster"),
     ("ConfigCommand", "kafka-configs"),
+    ("ConnectDistributed", "connect-distributed"),
+    ("ConnectPluginPath", "connect-plugin-path"),
+    ("ConnectStandalone", "connect-standalone"),
     ("ConsoleConsumer", "kafka-console-consumer"),
     ("ConsoleProducer", "kafka-console-producer"),
     ("ConsoleShareConsumer", "kafka-console-share-consumer"),
@@ -69,7 +72,7 @@ fn find(words: &[String]) -> Option<(&'static Tool, Vec<String>)> {
     };
     let (_, script) = MAIN_CLASSES.iter().find(|(name, _)| *name == class)?;
     let tool = multicall::find_script(script)?;
-    let daemon = daemon.filter(|_| class == "Kafka");
+    let daemon = daemon.filter(|_| ["Kafka", "ConnectDistributed", "ConnectStandalone"].contains(&class));
     Some((tool, daemon.into_iter().chain(words.cloned()).collect()))
 }
 

@@ -11,7 +11,7 @@ fn scripts_that_need_a_jvm_name_an_alternative() {
         "{}",
         run_class.err()
     );
-    let connect = run_kt(&["connect-distributed", "--help"], b"");
-    assert_eq!(connect.exit, 1);
-    assert!(connect.err().contains("Apache Kafka's own script"), "{}", connect.err());
+    let jmx = run_kt(&["jmx", "--help"], b"");
+    assert_eq!(jmx.exit, 1);
+    assert!(jmx.err().contains("Apache Kafka's own script"), "{}", jmx.err());
 }

@@ -211,8 +211,11 @@ impl Cluster {
 
 #[test]
 fn every_tool_that_connects_has_a_line() {
-    // The mirror takes its clusters from its file.
+    // The mirror and the workers take their clusters from their files.
     let without_cluster = [
+        "connect-distributed",
+        "connect-plugin-path",
+        "connect-standalone",
         "dump-log",
         "metadata-shell",
         "mirror",

@@ -1,0 +1,225 @@
+//! `connect-plugin-path.sh` (Kafka: `ConnectPluginPath`): lists the plugins in jars, and whether kt can run them.
+
+use std::path::{Path, PathBuf};
+
+use kt_connect::plugin_path::{self, Declared};
+use serde_json::json;
+
+use crate::args::argparse::{Command, Invoked, Namespace, Program, Spec};
+use crate::connect::properties_file;
+use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
+use crate::ui::Format;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Opt, Ui, runs};
+
+pub static TOOL: Tool = Tool {
+    script: "connect-plugin-path",
+    names: &["connect-plugin-path"],
+    about: "Lists the Connect plugins that the manifests in jars name. kt loads no jars, so a plugin counts as loadable \
+            if it is built in.",
+    commands: PROGRAM.commands,
+    grammar: Grammar::Own,
+    run: runs!(run),
+    summary: "List the Connect plugins in jars, and whether kt has them built in",
+    purpose: Purpose::Files,
+    examples: &[(
+        "kt connect-plugin-path list --plugin-path DIR",
+        "Find out whether kt's worker has these plugins",
+    )],
+    shapes: &[&LISTED],
+    ..Tool::DEFAULT
+};
+
+crate::options! {
+    PLUGIN_LOCATION = Opt::value("plugin-location", "PLUGIN_LOCATION").help("The jar or directory of one plugin."),
+    PLUGIN_PATH = Opt::value("plugin-path", "PLUGIN_PATH").help("Directories of plugins, comma-separated."),
+    WORKER_CONFIG = Opt::value("worker-config", "WORKER_CONFIG").help("A worker's properties file with a plugin.path."),
+    DRY_RUN = Opt::flag("dry-run").help("Change nothing. kt never changes a jar."),
+    KEEP_NOT_FOUND = Opt::flag("keep-not-found").help("Keep the manifests of missing plugins, as kt always does."),
+}
+
+static LISTED: Shape = Shape {
+    action: "list",
+    columns: &[
+        table::text("plugin", "its class"),
+        table::text("type", "such as `sink` or `converter`"),
+        table::text("built_in", "the version that kt has, null if it lacks the plugin"),
+        table::text("location", "the jar or directory"),
+    ],
+};
+
+const PROG: &str = "connect-plugin-path";
+/// The script's exit code if it cannot do its work.
+const FAILED_EXIT: u8 = 2;
+
+static PROGRAM: Program = Program {
+    global: Spec {
+        prog: PROG,
+        usage: &["connect-plugin-path [-h] {list,sync-manifests} ..."],
+        ..Spec::DEFAULT
+    },
+    commands: &[
+        Command {
+            name: "list",
+            about: "List the plugins.",
+            spec: Spec {
+                prog: PROG,
+                usage: &[
+                    "connect-plugin-path list [-h] [--plugin-location PLUGIN_LOCATION]",
+                    "                    [--plugin-path PLUGIN_PATH]",
+                    "                    [--worker-config WORKER_CONFIG]",
+                ],
+                opts: &[*opt::PLUGIN_LOCATION, *opt::PLUGIN_PATH, *opt::WORKER_CONFIG],
+                ..Spec::DEFAULT
+            },
+        },
+        Command {
+            name: "sync-manifests",
+            about: "Check that all plugins are built in, so that no manifest needs a change.",
+            spec: Spec {
+                prog: PROG,
+                usage: &[
+                    "connect-plugin-path sync-manifests [-h]",
+                    "                    [--plugin-location PLUGIN_LOCATION]",
+                    "                    [--plugin-path PLUGIN_PATH]",
+                    "                    [--worker-config WORKER_CONFIG] [--dry-run]",
+                    "                    [--keep-not-found]",
+                ],
+                opts: opt::TABLE,
+                ..Spec::DEFAULT
+            },
+        },
+    ],
+    help_exit: 1,
+    expand_files: false,
+    terse_errors: false,
+};
+
+fn failed(message: String) -> CliError {
+    CliError::Failed {
+        message,
+        script_exit: FAILED_EXIT,
+    }
+}
+
+fn unreadable(path: &Path, e: &std::io::Error) -> CliError {
+    failed(match e.kind() {
+        std::io::ErrorKind::NotFound => format!("Specified location {} does not exist", path.display()),
+        _ => format!("{}: {e}", path.display()),
+    })
+}
+
+fn locations(ui: &Ui, options: &Namespace) -> CliResult<Vec<PathBuf>> {
+    let mut all = Vec::from_iter(options.all(opt::PLUGIN_LOCATION).map(PathBuf::from));
+    let mut lists = Vec::from_iter(options.all(opt::PLUGIN_PATH).map(str::to_owned));
+    for file in options.all(opt::WORKER_CONFIG) {
+        std::fs::metadata(file).map_err(|e| unreadable(Path::new(file), &e))?;
+        let props = properties_file::load(ui.rules(), file).map_err(|e| failed(e.text().to_owned()))?;
+        lists.extend(props.get("plugin.path").map(str::to_owned));
+    }
+    for entry in lists
+        .iter()
+        .flat_map(|list| list.split(','))
+        .map(str::trim)
+        .filter(|entry| !entry.is_empty())
+    {
+        let entry = std::path::absolute(entry)?;
+        all.extend(plugin_path::locations(&entry).map_err(|e| unreadable(&entry, &e))?);
+    }
+    let mut seen = std::collections::HashSet::new();
+    all.retain(|path| seen.insert(path.clone()));
+    Ok(all)
+}
+
+async fn run(ui: &mut Ui, line: Line) -> CliResult {
+    let Invoked { command, options, .. } = PROGRAM.read(ui, &line)?;
+    if ![opt::PLUGIN_LOCATION, opt::PLUGIN_PATH, opt::WORKER_CONFIG]
+        .iter()
+        .any(|opt| options.has(opt))
+    {
+        return Err(PROGRAM.refuse(
+            ui,
+            "Must specify at least one --plugin-location, --plugin-path, or --worker-config",
+        )?);
+    }
+    let mut found = Vec::new();
+    for location in locations(ui, &options)? {
+        let plugins = plugin_path::declared(&location).map_err(|e| unreadable(&location, &e))?;
+        found.push((location.display().to_string(), plugins));
+    }
+    match command {
+        "list" => list(ui, &found),
+        _ => check(ui, &found, options.has(opt::DRY_RUN)),
+    }
+}
+
+fn list(ui: &mut Ui, found: &[(String, Vec<Declared>)]) -> CliResult {
+    for (location, _) in found.iter().filter(|(_, plugins)| plugins.is_empty()) {
+        writeln!(
+            ui.err(),
+            "{location} has no manifest. Only Apache Kafka's script can search its classes for plugins."
+        )?;
+    }
+    let all = Vec::from_iter(
+        found
+            .iter()
+            .flat_map(|(location, all)| all.iter().map(move |plugin| (location, plugin))),
+    );
+    if ui.format() != Format::Kafka {
+        let mut sheet = Sheet::new(&LISTED);
+        for (location, plugin) in all {
+            sheet.push(vec![
+                json!(plugin.class),
+                json!(plugin.kind),
+                json!(plugin.version),
+                json!(location),
+            ]);
+        }
+        return sheet.print(ui);
+    }
+    let out = ui.out();
+    writeln!(
+        out,
+        "pluginName\tfirstAlias\tsecondAlias\tpluginVersion\tpluginType\tisLoadable\thasManifest\tpluginLocation"
+    )?;
+    for (
+        location,
+        Declared {
+            class,
+            kind,
+            aliases,
+            version,
+            ..
+        },
+    ) in &all
+    {
+        let [first, second] = [0, 1].map(|n| aliases.get(n).map_or("N/A", String::as_str));
+        let (is_loadable, version) = (version.is_some(), version.unwrap_or("undefined"));
+        writeln!(
+            out,
+            "{class}\t{first}\t{second}\t{version}\t{kind}\t{is_loadable}\ttrue\t{location}"
+        )?;
+    }
+    let (total, loadable) = (
+        all.len(),
+        all.iter().filter(|(_, plugin)| plugin.version.is_some()).count(),
+    );
+    Ok(writeln!(
+        out,
+        "\nTotal plugins:      \t{total}\nLoadable plugins:   \t{loadable}\nCompatible plugins: \t{loadable}"
+    )?)
+}
+
+fn check(ui: &mut Ui, found: &[(String, Vec<Declared>)], is_dry_run: bool) -> CliResult {
+    let is_foreign = |plugins: &[Declared]| plugins.is_empty() || plugins.iter().any(|plugin| plugin.version.is_none());
+    if let Some((location, _)) = found.iter().find(|(_, plugins)| is_foreign(plugins)) {
+        return Err(failed(format!(
+            "{location} has Java classes that kt cannot load, so it cannot write their manifests. Use Apache Kafka's \
+             own script."
+        )));
+    }
+    if is_dry_run {
+        writeln!(ui.out(), "Dry run started: No changes will be committed.")?;
+    }
+    Ok(writeln!(ui.out(), "Scanning for plugins...\nNo changes required.")?)
+}

@@ -1,0 +1,150 @@
+//! `connect-distributed.sh` and `connect-standalone.sh` (Kafka: `ConnectDistributed`, `ConnectStandalone`): run a worker.
+
+use std::fs::File;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+use kt_client::props::Properties;
+use kt_connect::{Mode, Worker};
+use kt_formats::text;
+
+use crate::args::help;
+use crate::commands::broker::LogArgs;
+use crate::connect::properties_file;
+use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
+use crate::process::shutdown::ShutdownSignal;
+use crate::process::system;
+use crate::{CliError, CliResult, Ui, runs};
+
+pub static DISTRIBUTED: Tool = Tool {
+    script: "connect-distributed",
+    names: &["connect-distributed"],
+    about: "Runs a Kafka Connect worker with a connect-distributed.properties, until it is stopped. It keeps its \
+            connectors in the same topics as Apache Kafka's worker, has the built-in plugins, and serves its group alone.",
+    grammar: Grammar::Own,
+    run: runs!(distributed),
+    summary: "Run a Connect worker that keeps its connectors in topics",
+    purpose: Purpose::Records,
+    examples: &[(
+        "kt connect-distributed FILE",
+        "Serve Connect's REST API, on port 8083 by default",
+    )],
+    ..Tool::DEFAULT
+};
+
+pub static STANDALONE: Tool = Tool {
+    script: "connect-standalone",
+    names: &["connect-standalone"],
+    about: "Runs a Kafka Connect worker with a connect-standalone.properties, until it is stopped. Each further file is \
+            a connector, as properties or as JSON. The offsets of sources are kept in a file.",
+    grammar: Grammar::Own,
+    run: runs!(standalone),
+    summary: "Run connectors from files in a Connect worker",
+    purpose: Purpose::Records,
+    examples: &[("kt connect-standalone FILE FILE", "Run a worker with one connector")],
+    ..Tool::DEFAULT
+};
+
+/// The script's exit codes if the worker does not start, and if a connector does not.
+const WORKER_EXIT: u8 = 2;
+const CONNECTOR_EXIT: u8 = 3;
+
+async fn distributed(ui: &mut Ui, line: Line) -> CliResult {
+    let usage = "USAGE: connect-distributed.sh [-daemon] connect-distributed.properties";
+    run(ui, line, Mode::Distributed, usage).await
+}
+
+async fn standalone(ui: &mut Ui, line: Line) -> CliResult {
+    let usage = "USAGE: connect-standalone.sh [-daemon] connect-standalone.properties [connector1.properties \
+                 connector2.json ...]";
+    run(ui, line, Mode::Standalone, usage).await
+}
+
+fn failed(file: &str, why: &str, script_exit: u8) -> CliError {
+    let message = format!("{file}: {why}");
+    CliError::Failed { message, script_exit }
+}
+
+fn load(ui: &Ui, file: &str, script_exit: u8) -> CliResult<Properties> {
+    std::fs::metadata(file).map_err(|e| failed(file, &e.to_string(), script_exit))?;
+    properties_file::load(ui.rules(), file).map_err(|e| CliError::Failed {
+        message: e.text().to_owned(),
+        script_exit,
+    })
+}
+
+/// A connector's file as text, and as properties unless it is JSON.
+fn read_connector(ui: &Ui, file: &str) -> CliResult<(String, Properties)> {
+    let text = text::read_settings_or_windows_1252(file).map_err(|e| failed(file, &e.to_string(), CONNECTOR_EXIT))?;
+    let props = match text.trim_start().starts_with('{') {
+        true => Properties::new(),
+        false => load(ui, file, CONNECTOR_EXIT)?,
+    };
+    Ok((text, props))
+}
+
+async fn run(ui: &mut Ui, line: Line, mode: Mode, usage: &str) -> CliResult {
+    let is_daemon = line.words.first().is_some_and(|word| word == "-daemon");
+    let words = &line.words[usize::from(is_daemon)..];
+    let (file, connector_files) = match words {
+        _ if words.iter().any(|word| word == "--help") => return help::answer_with_usage(ui, usage),
+        [] => return Err(CliError::usage(usage)),
+        [file, rest @ ..] if mode == Mode::Standalone => (file, rest),
+        [_, _, ..] if ui.rules().checks_first => {
+            return Err(CliError::usage(
+                "a distributed worker takes one file, and its connectors through the REST API",
+            ));
+        }
+        [file, ..] => (file, &[][..]),
+    };
+    if is_daemon {
+        let log = if mode == Mode::Standalone {
+            "connectStandalone.out"
+        } else {
+            "connectDistributed.out"
+        };
+        return start_in_background(ui, line.tool, log, words);
+    }
+    let props = load(ui, file, WORKER_EXIT)?;
+    let connectors = connector_files
+        .iter()
+        .map(|file| read_connector(ui, file))
+        .collect::<CliResult<Vec<_>>>()?;
+    LogArgs::default().install()?;
+    let mut signal = ShutdownSignal::listen()?;
+    let worker = tokio::select! {
+        started = Worker::start(&props, mode) => started.map_err(|e| failed(file, e.text(), WORKER_EXIT))?,
+        interrupted = signal.requested() => return Err(interrupted),
+    };
+    for (file, (text, props)) in connector_files.iter().zip(connectors) {
+        if let Err(e) = worker.create_connector(text, props).await {
+            // The connector's error is the one that matters.
+            let _ = worker.stop().await;
+            return Err(failed(file, e.text(), CONNECTOR_EXIT));
+        }
+    }
+    tracing::info!("Kafka Connect started at {}", worker.url());
+    let end = worker.run_until(async { drop(signal.requested().await) }).await;
+    end.map_err(|e| CliError::failed(e.text()))
+}
+
+/// Starts a script as a process of its own. Like Kafka's, it writes to a file in `$LOG_DIR`, which is `logs` by default.
+pub(super) fn start_in_background(ui: &mut Ui, tool: &Tool, log: &str, words: &[String]) -> CliResult {
+    let dir = std::env::var_os("LOG_DIR").filter(|dir| !dir.is_empty());
+    let dir = dir.map_or_else(|| PathBuf::from("logs"), PathBuf::from);
+    let output = dir.join(log);
+    let failed = |e: std::io::Error| CliError::failed(format!("{}: {e}", output.display()));
+    std::fs::create_dir_all(&dir).map_err(failed)?;
+    let file = File::create(&output).map_err(failed)?;
+    let mut command = Command::new(std::env::current_exe()?);
+    system::run_as(&mut command, tool.script);
+    command
+        .args(words)
+        .stdin(Stdio::null())
+        .stdout(file.try_clone()?)
+        .stderr(file);
+    // Otherwise, closing the terminal would end it.
+    system::detach(&mut command);
+    let (pid, output) = (command.spawn()?.id(), output.display());
+    ui.note(&format!("started in the background: process {pid}, output in {output}"))
+}

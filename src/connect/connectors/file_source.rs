@@ -1,0 +1,290 @@
+//! `FileStreamSourceConnector`: makes a record of each line of a file, and follows the file as it grows.
+//!
+//! A position counts bytes. Kafka's counts characters, but is sought as bytes, which repeats lines after a restart.
+
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom};
+use std::sync::Arc;
+use std::sync::mpsc::{self, Receiver};
+
+use kt_connect_plugins::config::{Importance, Key, Type, Valid};
+use kt_connect_plugins::{ConfigDef, Data, Error, Props, Record, Result, Schema, SchemaRef};
+use serde_json::{Value as Json, json};
+
+use super::{Connector, Kind, Offset, SourceTask};
+use crate::error::io_error;
+
+pub(super) static CONNECTOR: Connector = Connector {
+    class: "org.apache.kafka.connect.file.FileStreamSourceConnector",
+    task_class: "org.apache.kafka.connect.file.FileStreamSourceTask",
+    definition,
+    kind: Kind::Source(start),
+    faults: |_| Vec::new(),
+    is_exact: |props| file_of(props).is_some(),
+    check_offsets,
+};
+
+const READ_BYTES: usize = 128 << 10;
+/// A poll ends once its lines have this size.
+const POLL_BYTES: u64 = 1 << 20;
+const MAX_LINE_BYTES: usize = 16 << 20;
+
+fn definition() -> ConfigDef {
+    ConfigDef::new([
+        Key::new(
+            "file",
+            Type::String,
+            Importance::High,
+            "The file to read. Without one, the worker's standard input.",
+        ),
+        Key::new("topic", Type::String, Importance::High, "The topic to write to.")
+            .required()
+            .valid(Valid::NonEmpty),
+        Key::new(
+            "batch.size",
+            Type::Int,
+            Importance::Low,
+            "How many lines are read at a time, at most.",
+        )
+        .default("2000"),
+    ])
+}
+
+fn file_of(props: &Props) -> Option<&str> {
+    props
+        .get("file")
+        .map(|name| name.trim())
+        .filter(|name| !name.is_empty())
+}
+
+fn check_offsets(props: &Props, offsets: &[Offset]) -> Result<()> {
+    let refuse = |why: &str| Err(Error::connect(why));
+    if file_of(props).is_none() {
+        return refuse(
+            "Offsets cannot be modified if the 'file' configuration is unspecified. This is because stdin is used for \
+             input and offsets are not tracked.",
+        );
+    }
+    for Offset { partition, offset } in offsets.iter().filter(|given| !given.offset.is_null()) {
+        match offset.get("position").map(Json::as_i64) {
+            None => return refuse("Offset objects should either be null or contain the key 'position'"),
+            Some(None) => {
+                return refuse("The value for the 'position' key in the offset is expected to be a Long value");
+            }
+            Some(Some(..0)) => {
+                return refuse("The value for the 'position' key in the offset should be a non-negative value");
+            }
+            _ if partition.is_null() => return refuse("Partition objects cannot be null"),
+            _ if partition.get("filename").is_none() => {
+                return refuse("Partition objects should contain the key 'filename'");
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+enum Input {
+    /// The file is not there yet.
+    Awaited {
+        has_warned: bool,
+    },
+    File(File),
+    /// What another thread reads from a pipe, where a read may take for ever.
+    Pipe(Receiver<io::Result<Vec<u8>>>),
+}
+
+impl Input {
+    fn pipe<R: Read>(open: impl FnOnce() -> io::Result<R> + Send + 'static) -> io::Result<Self> {
+        let (out, pieces) = mpsc::sync_channel(1);
+        let pump = move |out: &mpsc::SyncSender<_>| {
+            let (mut input, mut buffer) = (open()?, vec![0; READ_BYTES]);
+            loop {
+                let count = input.read(&mut buffer)?;
+                if count == 0 || out.send(Ok(buffer[..count].to_vec())).is_err() {
+                    return Ok(());
+                }
+            }
+        };
+        std::thread::Builder::new().spawn(move || pump(&out).map_err(|e| drop(out.send(Err(e)))))?;
+        Ok(Self::Pipe(pieces))
+    }
+}
+
+struct Task {
+    file: Option<String>,
+    input: Input,
+    topic: Arc<str>,
+    schema: SchemaRef,
+    batch_size: usize,
+    buffer: Vec<u8>,
+    /// Where the next line starts in the buffer, and in the file.
+    start: usize,
+    position: u64,
+}
+
+fn start(props: &Props, offsets: &[Offset]) -> Result<Box<dyn SourceTask>> {
+    let config = definition().parse(props)?;
+    let file = file_of(props).map(str::to_owned);
+    let partition = json!({"filename": file});
+    let position = match offsets.iter().find(|stored| stored.partition == partition) {
+        Some(stored) if !stored.offset["position"].is_null() => stored.offset["position"].as_u64(),
+        _ => Some(0),
+    };
+    Ok(Box::new(Task {
+        input: match file {
+            Some(_) => Input::Awaited { has_warned: false },
+            None => Input::pipe(|| Ok(io::stdin())).map_err(|e| io_error("standard input", &e))?,
+        },
+        file,
+        topic: config.text("topic").unwrap_or_default().into(),
+        schema: Schema::of(kt_connect_plugins::Kind::String),
+        batch_size: config
+            .number("batch.size")
+            .and_then(|n| n.try_into().ok())
+            .unwrap_or(1)
+            .max(1),
+        buffer: Vec::new(),
+        start: 0,
+        position: position.ok_or_else(|| Error::connect("Offset position is the incorrect type"))?,
+    }))
+}
+
+/// The length of the first line, without and with its end. A `\r` at the very end may be half of one.
+fn first_line(bytes: &[u8]) -> Option<(usize, usize)> {
+    let end = memchr::memchr2(b'\n', b'\r', bytes)?;
+    let is_pair = bytes[end] == b'\r' && *bytes.get(end + 1)? == b'\n';
+    Some((end, end + 1 + usize::from(is_pair)))
+}
+
+impl Task {
+    fn name(&self) -> &str {
+        self.file.as_deref().unwrap_or("standard input")
+    }
+
+    fn open(&self) -> io::Result<Input> {
+        let name = self.name().to_owned();
+        let found = std::fs::metadata(&name)?;
+        if !found.is_file() && !found.is_dir() {
+            return Input::pipe(|| File::open(name));
+        }
+        if found.len() < self.position {
+            let position = self.position;
+            tracing::warn!("{name} ends before the stored position {position}; reset the offsets to read it anew");
+        }
+        let mut file = File::open(name)?;
+        file.seek(SeekFrom::Start(self.position))?;
+        Ok(Input::File(file))
+    }
+
+    /// Reads on. Returns whether there was more.
+    fn fill(&mut self) -> io::Result<bool> {
+        self.buffer.drain(..std::mem::take(&mut self.start));
+        match &mut self.input {
+            Input::File(file) => Ok(file.take(READ_BYTES as u64).read_to_end(&mut self.buffer)? > 0),
+            Input::Pipe(pieces) => Ok(pieces
+                .try_recv()
+                .ok()
+                .transpose()?
+                .map(|more| self.buffer.extend(more))
+                .is_some()),
+            &mut Input::Awaited { has_warned } => match self.open() {
+                Err(e) if e.kind() == io::ErrorKind::NotFound => {
+                    if !has_warned {
+                        tracing::warn!("waiting for the file {} to appear", self.name());
+                    }
+                    self.input = Input::Awaited { has_warned: true };
+                    Ok(false)
+                }
+                opened => {
+                    self.input = opened?;
+                    Ok(true)
+                }
+            },
+        }
+    }
+}
+
+impl SourceTask for Task {
+    fn poll(&mut self, records: &mut Vec<(Record, u64)>) -> Result<()> {
+        let first = self.position;
+        while records.len() < self.batch_size && self.position - first < POLL_BYTES {
+            let rest = &self.buffer[self.start..];
+            if let Some((length, with_end)) = first_line(rest) {
+                let line = Data::new(
+                    self.schema.clone(),
+                    String::from_utf8_lossy(&rest[..length]).into_owned(),
+                );
+                self.start += with_end;
+                self.position += with_end as u64;
+                records.push((Record::new(self.topic.clone(), line), self.position));
+            } else if rest.len() > MAX_LINE_BYTES && records.is_empty() {
+                let (name, position) = (self.name(), self.position);
+                return Err(Error::connect(format!(
+                    "The line at byte {position} of {name} is longer than 16 MiB"
+                )));
+            } else if rest.len() > MAX_LINE_BYTES || !self.fill().map_err(|e| io_error(self.name(), &e))? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn offset(&self, position: u64) -> Offset {
+        Offset {
+            partition: json!({"filename": self.file}),
+            offset: json!({"position": self.file.as_ref().map(|_| position)}),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn polls(text: &[u8], batch_size: &str, position: u64) -> Result<Vec<Vec<(String, u64)>>> {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, text).unwrap();
+        let name = file.path().to_str().unwrap();
+        let props = [("file", name), ("topic", "t"), ("batch.size", batch_size)];
+        let stored = Offset {
+            partition: json!({"filename": name}),
+            offset: json!({"position": position}),
+        };
+        let mut task = start(&props.map(|(k, v)| (k.to_owned(), v.to_owned())).into(), &[stored])?;
+        let mut all = Vec::new();
+        loop {
+            let mut records = Vec::new();
+            task.poll(&mut records)?;
+            if records.is_empty() {
+                return Ok(all);
+            }
+            all.push(
+                records
+                    .iter()
+                    .map(|(record, end)| (record.value.value.to_string(), *end))
+                    .collect(),
+            );
+        }
+    }
+
+    #[test]
+    fn positions_count_bytes_so_that_a_restart_repeats_nothing() {
+        let text = "grüße\r\n😀\rlast\nopen\r".as_bytes();
+        let lines = [("grüße", 9), ("😀", 14), ("last", 19)].map(|(line, end)| (line.to_owned(), end));
+        assert_eq!(polls(text, "10", 0).unwrap(), [lines.to_vec()]);
+        assert_eq!(polls(text, "10", 14).unwrap(), [lines[2..].to_vec()]);
+    }
+
+    #[test]
+    fn lines_beyond_a_batch_come_with_the_next_polls() {
+        let sizes = Vec::from_iter(polls(b"a\nb\nc\nd\ne\n", "2", 0).unwrap().iter().map(Vec::len));
+        assert_eq!(sizes, [2, 2, 1]);
+    }
+
+    #[test]
+    fn a_line_without_end_does_not_fill_the_memory() {
+        let e = polls(&vec![b'x'; MAX_LINE_BYTES + 1], "1", 0).unwrap_err();
+        assert!(e.to_string().contains("longer than 16 MiB"), "{e}");
+    }
+}

@@ -1,0 +1,121 @@
+//! `/admin/loggers`. The levels are kept for the tools that set and read them. kt has none of Java's loggers, so they do
+//! not change its log.
+
+use std::collections::BTreeMap;
+
+use axum::response::Response;
+use parking_lot::Mutex;
+use serde_json::{Value as Json, json};
+
+use super::{Api, Call, body, reply};
+use crate::error::{Answer, Refused};
+use crate::output::now_ms;
+use crate::storage::configs;
+
+const ROOT: &str = "root";
+const LEVELS: [&str; 8] = ["OFF", "FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE", "ALL"];
+const MAX_LOGGERS: usize = 1000;
+
+#[derive(Clone, Copy, Debug)]
+struct Logger {
+    level: &'static str,
+    modified_ms: Option<i64>,
+}
+
+impl Logger {
+    fn to_json(self) -> Json {
+        json!({"level": self.level, "last_modified": self.modified_ms})
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Loggers(Mutex<BTreeMap<String, Logger>>);
+
+impl Default for Loggers {
+    fn default() -> Self {
+        Self(Mutex::new(
+            [(
+                ROOT.to_owned(),
+                Logger {
+                    level: "INFO",
+                    modified_ms: None,
+                },
+            )]
+            .into(),
+        ))
+    }
+}
+
+impl Loggers {
+    pub fn all(&self) -> Json {
+        self.0
+            .lock()
+            .iter()
+            .map(|(name, logger)| (name.clone(), logger.to_json()))
+            .collect()
+    }
+
+    pub fn get(&self, name: &str) -> Answer<Json> {
+        let found = self
+            .0
+            .lock()
+            .get(if name.eq_ignore_ascii_case(ROOT) { ROOT } else { name })
+            .copied();
+        found
+            .map(Logger::to_json)
+            .ok_or_else(|| Refused::not_found(format!("Logger {name} not found.")))
+    }
+
+    /// Sets all loggers whose names start so. Returns those that have changed.
+    fn set(&self, start: &str, level: &'static str) -> Answer<Vec<String>> {
+        let mut all = self.0.lock();
+        let start = if start.eq_ignore_ascii_case(ROOT) { "" } else { start };
+        if !start.is_empty() && !all.contains_key(start) {
+            if all.len() >= MAX_LOGGERS {
+                return Err(Refused::bad(format!("A worker has at most {MAX_LOGGERS} loggers.")));
+            }
+            let parent = all
+                .iter()
+                .rev()
+                .find(|(name, _)| start.starts_with(&format!("{name}.")));
+            let level = parent.map_or(all[ROOT].level, |(_, logger)| logger.level);
+            all.insert(
+                start.to_owned(),
+                Logger {
+                    level,
+                    modified_ms: None,
+                },
+            );
+        }
+        let changed = all
+            .iter_mut()
+            .filter(|(name, logger)| name.starts_with(start) && logger.level != level);
+        let change = |(name, logger): (&String, &mut Logger)| {
+            *logger = Logger {
+                level,
+                modified_ms: Some(now_ms()),
+            };
+            name.clone()
+        };
+        Ok(changed.map(change).collect())
+    }
+}
+
+impl Api {
+    pub(super) async fn set_level(&self, call: &Call) -> Answer<Response> {
+        let given = body::config(&call.body)?.ok_or_else(body::no_body)?;
+        let wanted = given.props.get("level");
+        let wanted = wanted.ok_or_else(|| Refused::bad("Desired 'level' parameter was not specified in request."))?;
+        let level = LEVELS.into_iter().find(|level| level.eq_ignore_ascii_case(wanted));
+        let level = level.ok_or_else(|| Refused::not_found(format!("invalid log level '{wanted}'.")))?;
+        let changed = self.loggers.set(&call.name, level)?;
+        if !call
+            .value("scope")
+            .is_some_and(|scope| scope.eq_ignore_ascii_case("cluster"))
+        {
+            return Ok(reply(200, &json!(changed)));
+        }
+        self.herder.note(configs::logger(&call.name, wanted)).await?;
+        Ok(reply(204, &Json::Null))
+    }
+}

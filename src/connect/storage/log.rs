@@ -1,0 +1,182 @@
+//! A compacted topic of the worker (Kafka: `KafkaBasedLog`).
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use kt_client::ApiError;
+use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, NewTopic, ResourceType};
+use kt_client::props::Properties;
+use kt_connect_plugins::Props;
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+use kt_ops::storage::{self, trouble};
+use serde_json::Value as Json;
+
+use crate::output::{self, Outgoing, Output};
+
+type Result<T = ()> = std::result::Result<T, ApiError>;
+
+/// A key, and its value or nothing to delete it.
+pub(crate) type Entry = (Vec<u8>, Option<Vec<u8>>);
+
+/// An entry with a JSON value, of which null deletes.
+pub(crate) fn entry(key: String, value: &Json) -> Entry {
+    (
+        key.into_bytes(),
+        (!value.is_null()).then(|| value.to_string().into_bytes()),
+    )
+}
+
+/// A topic, and how it is created if it is missing. -1 is the broker's default.
+#[derive(Clone, Debug)]
+pub(crate) struct Topic {
+    pub name: String,
+    pub partitions: i32,
+    pub replication_factor: i16,
+    /// The setting that has the replication factor.
+    pub factor_key: String,
+    pub configs: Props,
+}
+
+impl Topic {
+    /// Creates the topic if it is missing. Returns whether it was.
+    pub async fn ensure(&self, admin: &Admin) -> Result<bool> {
+        let name = &self.name;
+        match admin
+            .once()
+            .describe_topics(std::slice::from_ref(name), false)
+            .await
+            .remove(0)
+            .1
+        {
+            Ok(_) => return Ok(false),
+            Err(e) if e.is_retriable() => {}
+            Err(e) => return Err(trouble::about(format_args!("topic {name}"), &e)),
+        }
+        let topic = NewTopic {
+            name: name.clone(),
+            partitions: Some(self.partitions),
+            replication_factor: Some(self.replication_factor),
+            configs: self.configs.clone().into_iter().collect(),
+            ..NewTopic::default()
+        };
+        match admin.create_topics(&[topic], false).await.remove(0).1 {
+            Ok(_) => Ok(true),
+            Err(e) if e.code == ErrorCode::TOPIC_ALREADY_EXISTS => Ok(false),
+            Err(e) if e.code == ErrorCode::INVALID_REPLICATION_FACTOR => {
+                let (why, key) = (trouble::describe(&e), &self.factor_key);
+                Err(ApiError::config(format!(
+                    "cannot create topic {name}: {why}; lower {key}"
+                )))
+            }
+            Err(e) => Err(trouble::about(format_args!("cannot create topic {name}"), &e)),
+        }
+    }
+
+    /// Refuses a topic that would lose entries. Like Kafka, it lets one pass whose configs it may not see.
+    async fn check_compaction(&self, admin: &Admin) -> Result {
+        let resource = [ConfigResource::new(ResourceType::Topic, &self.name)];
+        let configs = admin
+            .describe_configs(&resource, DescribeConfigsOptions::default())
+            .await
+            .remove(0)
+            .1;
+        let policy = configs.iter().flatten().find(|entry| entry.name == "cleanup.policy");
+        match policy.and_then(|entry| entry.value.as_deref()) {
+            None | Some("compact") => Ok(()),
+            Some(policy) => Err(ApiError::config(format!(
+                "topic {} has cleanup.policy={policy}, so it would lose the worker's state; set it to compact",
+                self.name
+            ))),
+        }
+    }
+}
+
+pub(crate) struct Log {
+    name: Arc<str>,
+    admin: Admin,
+    consumer: Properties,
+    producer: Properties,
+    transactional_id: Option<String>,
+    /// How far each partition has been read.
+    positions: Vec<i64>,
+    output: Option<Output>,
+}
+
+impl Log {
+    pub async fn open(topic: &Topic, admin: &Admin, consumer: Properties, producer: Properties) -> Result<Self> {
+        if !topic.ensure(admin).await? {
+            topic.check_compaction(admin).await?;
+        }
+        let described = storage::describe_new(admin, std::slice::from_ref(&topic.name)).await?;
+        Ok(Self {
+            name: topic.name.as_str().into(),
+            admin: admin.clone(),
+            consumer,
+            producer,
+            transactional_id: None,
+            positions: vec![0; described[0].partitions.len()],
+            output: None,
+        })
+    }
+
+    pub fn partitions(&self) -> usize {
+        self.positions.len()
+    }
+
+    /// Writes in transactions from now on, and ends one that an earlier writer has left open.
+    pub async fn fence(&mut self, transactional_id: String) -> Result {
+        self.transactional_id = Some(transactional_id);
+        self.write(&[]).await
+    }
+
+    /// Visits the entries that have come since the last call.
+    pub async fn catch_up(&mut self, mut each: impl FnMut(&[u8], Option<&[u8]>) + Send) -> Result {
+        let partitions = (0..)
+            .take(self.positions.len())
+            .map(|n| TopicPartition::new(self.name.clone(), n));
+        let mut ranges = storage::settled(&self.admin, &Vec::from_iter(partitions)).await?;
+        for ((_, range), position) in ranges.iter_mut().zip(&self.positions) {
+            range.start = range.start.max(*position);
+        }
+        let ends = ranges.iter().map(|(_, range)| range.end).collect();
+        storage::read(&self.consumer, ranges, |record| {
+            each(record.key.unwrap_or_default(), record.value);
+            ControlFlow::Continue(())
+        })
+        .await?;
+        self.positions = ends;
+        Ok(())
+    }
+
+    /// May be called again after an error.
+    pub async fn write(&mut self, entries: &[Entry]) -> Result {
+        let mut output = match self.output.take() {
+            Some(output) => output,
+            None => Output::new(&self.producer, self.transactional_id.clone(), self.admin.timeout()).await?,
+        };
+        push(&mut output, &self.name, entries).await?;
+        output.commit().await?;
+        self.output = Some(output);
+        Ok(())
+    }
+}
+
+pub(crate) async fn push(output: &mut Output, topic: &Arc<str>, entries: &[Entry]) -> Result {
+    let timestamp = output::now_ms();
+    for (key, value) in entries {
+        let (key, value) = (Some(key.as_slice()), value.as_deref());
+        output
+            .push(
+                topic,
+                Outgoing {
+                    timestamp,
+                    key,
+                    value,
+                    ..Outgoing::default()
+                },
+            )
+            .await?;
+    }
+    Ok(())
+}

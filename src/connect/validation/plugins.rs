@@ -1,0 +1,105 @@
+//! Checks the keys that name a converter, a transform or a predicate.
+
+use kt_client::java_class;
+use kt_connect_plugins::Props;
+use kt_connect_plugins::catalog::{self, Role};
+use kt_connect_plugins::config::with_prefix;
+use kt_java::hash::hash_map_order;
+
+use super::definition::{Slot, plugin_in};
+use super::rules::{self, BadVersion};
+use super::{Report, Verdict};
+use crate::connectors::{self, USE_KAFKAS};
+
+fn interface(role: Role) -> &'static str {
+    match role {
+        Role::Transformation => "org.apache.kafka.connect.transforms.Transformation",
+        Role::Predicate => "org.apache.kafka.connect.transforms.predicates.Predicate",
+        Role::Converter => "org.apache.kafka.connect.storage.Converter",
+        Role::HeaderConverter => "org.apache.kafka.connect.storage.HeaderConverter",
+    }
+}
+
+/// For a name that is no plugin of the role: the class if there is one, and what is wrong.
+fn misfit(slot: &Slot, name: &str) -> (Option<String>, String) {
+    const ABSTRACT: &str = "This class is abstract and cannot be created.";
+    let nested = catalog::list(slot.role)
+        .map(|plugin| plugin.class)
+        .filter(|class| class.starts_with(&format!("{name}$")));
+    let nested = Vec::from_iter(nested).join(", ");
+    let other = catalog::find(name)
+        .map(|plugin| plugin.class)
+        .or(connectors::find(name).ok().map(|found| found.class));
+    if let Some(class) = other {
+        let interface = interface(slot.role).rsplit('.').next().unwrap_or_default();
+        (
+            Some(class.to_owned()),
+            format!("Class class {class} does not implement the {interface} interface"),
+        )
+    } else if name == interface(slot.role) {
+        (Some(name.to_owned()), ABSTRACT.to_owned())
+    } else if !nested.is_empty() {
+        (Some(name.to_owned()), format!("{ABSTRACT} Did you mean {nested}?"))
+    } else {
+        // The answer has Kafka's words, so only the log can say why.
+        tracing::warn!("{}: {}", slot.key, java_class::cannot_run(name, USE_KAFKAS));
+        (
+            None,
+            format!(
+                "Invalid value {name} for configuration {}: Class {name} could not be found.",
+                slot.key
+            ),
+        )
+    }
+}
+
+/// Returns the verdicts on a converter's own keys.
+pub(super) fn check(report: &mut Report, slot: &Slot, config: &Props) -> Vec<Verdict> {
+    let Some(name) = config.get(&slot.key).map(|name| name.trim()) else {
+        return Vec::new();
+    };
+    let is_converter = matches!(slot.role, Role::Converter | Role::HeaderConverter);
+    let Some(plugin) = plugin_in(config, &slot.key, slot.role) else {
+        let (class, why) = misfit(slot, name);
+        report.on(&slot.version_key).is_visible = class.is_some() || !is_converter;
+        let verdict = report.on(&slot.key);
+        (verdict.value, verdict.errors) = (class, vec![why]);
+        return Vec::new();
+    };
+    report.on(&slot.key).value = Some(plugin.class.to_owned());
+    match rules::version(
+        plugin.class,
+        plugin.roles.len(),
+        config.get(&slot.version_key).map(String::as_str),
+    ) {
+        Ok(()) => {}
+        Err(BadVersion::Malformed(why)) => report.blame(&slot.version_key, why),
+        Err(BadVersion::Missing(why)) => {
+            report.blame(&slot.key, &why);
+            report.blame(&slot.version_key, why);
+            return Vec::new();
+        }
+    }
+    if !is_converter {
+        let [negate, predicate] =
+            ["negate", "predicate"].map(|key| format!("{}{key}", slot.key.trim_end_matches("type")));
+        if slot.role == Role::Transformation && config.contains_key(&negate) && !config.contains_key(&predicate) {
+            let why = format!(
+                "Config '{negate}' was provided but there is no config '{predicate}' defining a predicate to be negated."
+            );
+            report.blame(&slot.key, why);
+        }
+        return Vec::new();
+    }
+    let prefix = format!("{}.", slot.key);
+    let mut own = with_prefix(config, &prefix);
+    own.entry("converter.type".into())
+        .or_insert_with(|| slot.key.trim_end_matches(".converter").to_owned());
+    let verdicts = hash_map_order(Verdict::all(plugin.config_def(), &own, &[]), |verdict| {
+        verdict.name.as_str()
+    });
+    verdicts
+        .into_iter()
+        .map(|verdict| verdict.with_prefix(&prefix))
+        .collect()
+}
