@@ -6,6 +6,8 @@ use crate::support::{free_ports, kafka};
 #[kt_needs::java]
 #[test]
 fn each_goes_on_where_the_other_has_stopped() {
+    // A download must not count against the waits below.
+    kafka::jars();
     let (user, _broker) = set_up(
         "",
         "exactly.once.source.support=enabled\nplugin.discovery=service_load\n",
