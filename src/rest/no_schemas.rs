@@ -6,7 +6,7 @@ use kt_client::ApiError;
 use kt_client::props::Properties;
 
 use crate::failure::{Failure, INVALID_SCHEMA, Result};
-use crate::format::{Format, Part, Registered, Wanted};
+use crate::format::{Part, Registered, Wanted};
 
 #[derive(Debug, Clone)]
 pub struct Schemas;
@@ -37,7 +37,7 @@ impl Schemas {
         lacking()
     }
 
-    pub fn json(&self, _: Format, _: &str, _: Part, _: &kt_formats::record::Record<'_>) -> Result<String> {
+    pub fn json(&self, _: &str, _: Part, _: &kt_formats::record::Record<'_>) -> Result<String> {
         lacking()
     }
 }

@@ -102,8 +102,8 @@ impl Schemas {
         .await
     }
 
-    /// The JSON of a record's key or value. Blocks while it asks for a schema that it has not seen.
-    pub fn json(&self, format: Format, topic: &str, part: Part, record: &Record<'_>) -> Result<String> {
+    /// The JSON of a record's key or value, whatever the format of its schema. Blocks while it asks for a schema that it has not seen.
+    pub fn json(&self, topic: &str, part: Part, record: &Record<'_>) -> Result<String> {
         let (bytes, header) = match part {
             Part::Key => (record.key, KEY_HEADER),
             Part::Value => (record.value, VALUE_HEADER),
@@ -113,7 +113,6 @@ impl Schemas {
         let framed = framed.ok_or_else(|| Failure::new(UNFIT_DATA, "it names no schema"))?;
         let schema = self.client()?.schema_of(&framed.id, Some(&format!("{topic}-{part}")));
         let schema = schema.map_err(|e| failure("looking up", &e))?;
-        check_format(&schema, format)?;
         framed.to_json(&schema).map_err(|e| Failure::new(UNFIT_DATA, e))
     }
 }

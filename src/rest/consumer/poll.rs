@@ -142,7 +142,7 @@ impl Answer {
                     Ok(())
                 }
                 Some(_) if self.format.has_schema() => {
-                    let json = self.schemas.json(self.format, topic, part, record);
+                    let json = self.schemas.json(topic, part, record);
                     json.map(|json| self.json.push_str(&json))
                 }
                 Some(data) => self.format.print(data, &mut self.json),

@@ -95,7 +95,7 @@ fn the_variables_of_confluents_images_start_a_registry_a_worker_and_a_proxy() {
             root().join("src/image/root/usr/bin").display()
         ))
     };
-    shell(&format!("cub connect-ready 127.0.0.1 {port} 120"));
+    shell(&format!("cub connect-ready 127.0.0.1 {port} 60"));
     let check = format!("curl -fs -o /dev/null -w '%{{http_code}} ' {registry_url}");
     assert_eq!(
         shell(&format!("{check}/subjects && {check}/nothing || echo $?")),
