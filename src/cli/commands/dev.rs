@@ -17,7 +17,7 @@ pub struct Args {
     /// Command to run, with its arguments. KT_BOOTSTRAP_SERVER and BOOTSTRAP_SERVERS contain the broker's address,
     /// KT_CLIENT_CONFIG the path of a properties file with which clients can connect, and KT_CONTROL the address of
     /// --control. SCHEMA_REGISTRY_URL contains that of --schema-registry, REST_PROXY_URL that of --rest-proxy, and
-    /// CONNECT_URL that of --connect.
+    /// KAFKA_CONNECT_URL that of --connect.
     #[arg(last = true, required = true)]
     command: Vec<String>,
 }
@@ -61,7 +61,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let urls = [
         ("SCHEMA_REGISTRY_URL", broker::schema_registry_url(&cluster)),
         ("REST_PROXY_URL", services.rest_proxy_url()),
-        ("CONNECT_URL", services.connect_url()),
+        ("KAFKA_CONNECT_URL", services.connect_url()),
     ];
     command.envs(urls.into_iter().filter_map(|(name, url)| Some((name, url?))));
     if system::is_run_by_script() {

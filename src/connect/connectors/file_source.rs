@@ -207,7 +207,7 @@ impl Task {
 
 impl SourceTask for Task {
     fn poll(&mut self, records: &mut Vec<(Record, u64)>) -> Result<()> {
-        let first = self.position;
+        let (first, timestamp) = (self.position, Some(crate::output::now_ms()));
         while records.len() < self.batch_size && self.position - first < POLL_BYTES {
             let rest = &self.buffer[self.start..];
             if let Some((length, with_end)) = first_line(rest) {
@@ -217,7 +217,8 @@ impl SourceTask for Task {
                 );
                 self.start += with_end;
                 self.position += with_end as u64;
-                records.push((Record::new(self.topic.clone(), line), self.position));
+                let record = Record::new(self.topic.clone(), line);
+                records.push((Record { timestamp, ..record }, self.position));
             } else if rest.len() > MAX_LINE_BYTES && records.is_empty() {
                 let (name, position) = (self.name(), self.position);
                 return Err(Error::connect(format!(
