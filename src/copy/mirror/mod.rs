@@ -14,9 +14,9 @@ mod due;
 mod flow;
 mod formats;
 mod heartbeats;
+mod hosted;
 mod internal;
 mod names;
-mod producer;
 mod search;
 mod shift;
 mod survey;
@@ -30,6 +30,7 @@ use futures_util::future::join_all;
 use tokio::sync::watch;
 
 pub use config::{Config, Flow};
+pub use hosted::{Hooks, Host, Role, run_connector};
 pub use survey::Listed;
 
 use crate::Result;
