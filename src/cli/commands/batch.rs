@@ -20,9 +20,14 @@ pub struct Args {
 }
 
 /// Servers do not end, and the others would not know that they are in a batch.
-const REFUSED: [&str; 8] = [
+const REFUSED: &[&str] = &[
     "batch",
     "broker",
+    "connect-distributed",
+    "connect-mirror-maker",
+    "connect-standalone",
+    "mirror",
+    "rest-proxy",
     "dev",
     "monitor",
     "schema-registry",

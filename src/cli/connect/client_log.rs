@@ -15,6 +15,7 @@ pub fn warn_unused(ui: &mut Ui, unused: &[String], class: &str) -> CliResult {
             "schema.registry.",
             "basic.auth.",
             "bearer.auth.",
+            "rest.proxy.",
             kt_ops::connect::PREFIX,
         ]
         .iter()

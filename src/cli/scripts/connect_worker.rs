@@ -1,9 +1,5 @@
 //! `connect-distributed.sh` and `connect-standalone.sh` (Kafka: `ConnectDistributed`, `ConnectStandalone`): run a worker.
 
-use std::fs::File;
-use std::path::PathBuf;
-use std::process::{Command, Stdio};
-
 use kt_client::props::Properties;
 use kt_connect::{Mode, Worker};
 use kt_formats::text;
@@ -13,7 +9,6 @@ use crate::commands::broker::LogArgs;
 use crate::connect::properties_file;
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
-use crate::process::system;
 use crate::{CliError, CliResult, Ui, runs};
 
 pub static DISTRIBUTED: Tool = Tool {
@@ -103,7 +98,7 @@ async fn run(ui: &mut Ui, line: Line, mode: Mode, usage: &str) -> CliResult {
         } else {
             "connectDistributed.out"
         };
-        return start_in_background(ui, line.tool, log, words);
+        return crate::process::daemon::start(ui, line.tool, log, words);
     }
     let props = load(ui, file, WORKER_EXIT)?;
     let connectors = connector_files
@@ -126,25 +121,4 @@ async fn run(ui: &mut Ui, line: Line, mode: Mode, usage: &str) -> CliResult {
     tracing::info!("Kafka Connect started at {}", worker.url());
     let end = worker.run_until(async { drop(signal.requested().await) }).await;
     end.map_err(|e| CliError::failed(e.text()))
-}
-
-/// Starts a script as a process of its own. Like Kafka's, it writes to a file in `$LOG_DIR`, which is `logs` by default.
-pub(super) fn start_in_background(ui: &mut Ui, tool: &Tool, log: &str, words: &[String]) -> CliResult {
-    let dir = std::env::var_os("LOG_DIR").filter(|dir| !dir.is_empty());
-    let dir = dir.map_or_else(|| PathBuf::from("logs"), PathBuf::from);
-    let output = dir.join(log);
-    let failed = |e: std::io::Error| CliError::failed(format!("{}: {e}", output.display()));
-    std::fs::create_dir_all(&dir).map_err(failed)?;
-    let file = File::create(&output).map_err(failed)?;
-    let mut command = Command::new(std::env::current_exe()?);
-    system::run_as(&mut command, tool.script);
-    command
-        .args(words)
-        .stdin(Stdio::null())
-        .stdout(file.try_clone()?)
-        .stderr(file);
-    // Otherwise, closing the terminal would end it.
-    system::detach(&mut command);
-    let (pid, output) = (command.spawn()?.id(), output.display());
-    ui.note(&format!("started in the background: process {pid}, output in {output}"))
 }

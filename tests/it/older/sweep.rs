@@ -8,6 +8,11 @@ use crate::support::{Outcome, is_nightly};
 
 /// Tools that work on files or processes.
 const WITHOUT_CLUSTER: &[&str] = &[
+    // These take their clusters from a file, and have tests of their own.
+    "connect-distributed",
+    "connect-mirror-maker",
+    "connect-plugin-path",
+    "connect-standalone",
     "kafka-dump-log",
     "kafka-metadata-shell",
     "kafka-server-start",

@@ -12,8 +12,8 @@ fn the_servers_of_kt_dev_have_its_certificate_and_its_users() {
         ask() { curl -sS --cacert data/tls-ca.pem -H 'Content-Type: application/json' "$@"; echo; }
         ask $REST_PROXY_URL/topics/t -d '{"records": [{"value": "aGk="}]}'
         ask $REST_PROXY_URL/topics/t -d '{"records": [{"value": "aGk="}]}' -u alice:secret
-        ask $CONNECT_URL/connectors -o /dev/null -w '%{http_code}'
-        ask $CONNECT_URL/connectors -u alice:secret -f -o /dev/null -d '{"name": "lines", "config": {"file": "lines.txt", "topic": "t",
+        ask $KAFKA_CONNECT_URL/connectors -o /dev/null -w '%{http_code}'
+        ask $KAFKA_CONNECT_URL/connectors -u alice:secret -f -o /dev/null -d '{"name": "lines", "config": {"file": "lines.txt", "topic": "t",
           "connector.class": "FileStreamSource", "value.converter": "org.apache.kafka.connect.storage.StringConverter"}}'
         kt console-consumer t --from-beginning --max-messages 2"#,
     );

@@ -5,14 +5,9 @@
 mod jaas_file;
 mod started;
 
-use std::fs::File;
-use std::path::PathBuf;
-use std::process::{Command, Stdio};
-
 use crate::args::help;
 use crate::commands::broker;
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
-use crate::process::system;
 use crate::{CliError, CliResult, Ui};
 use kt_broker::Cluster;
 pub use started::log as log_start;
@@ -62,7 +57,8 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         }
     }
     if in_background {
-        return start_in_background(ui, words);
+        // The script's name is how `kafka-server-stop.sh` finds the broker.
+        return crate::process::daemon::start(ui, &TOOL, "kafkaServer.out", words);
     }
     let props = broker::read_properties(std::path::Path::new(file))?;
     let builder = Cluster::builder()
@@ -76,25 +72,4 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             .join();
         served.unwrap_or_else(|_| Err(CliError::failed("the broker panicked")))
     })
-}
-
-/// Starts the broker as a process of its own. Like Kafka's, it writes to `kafkaServer.out` in `$LOG_DIR`, which is `logs`
-/// by default.
-fn start_in_background(ui: &mut Ui, words: &[String]) -> CliResult {
-    let dir = std::env::var_os("LOG_DIR").filter(|dir| !dir.is_empty());
-    let dir = dir.map_or_else(|| PathBuf::from("logs"), PathBuf::from);
-    let output = dir.join("kafkaServer.out");
-    let failed = |e: std::io::Error| CliError::failed(format!("{}: {e}", output.display()));
-    std::fs::create_dir_all(&dir).map_err(failed)?;
-    let file = File::create(&output).map_err(failed)?;
-    let mut command = Command::new(std::env::current_exe()?);
-    // The name by which `kafka-server-stop.sh` finds brokers.
-    system::run_as(&mut command, TOOL.script);
-    command.args(words);
-    command.stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
-    // Otherwise, closing the terminal would end the broker.
-    system::detach(&mut command);
-    let broker = command.spawn()?;
-    let (pid, output) = (broker.id(), output.display());
-    ui.note(&format!("started in the background: process {pid}, output in {output}"))
 }
