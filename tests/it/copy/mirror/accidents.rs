@@ -12,7 +12,7 @@ use crate::support::load::Load;
 
 /// The group need not wait for a member that was killed: its successor takes its place.
 const STATIC_MEMBER: &str = "b.group.instance.id = only\n";
-const SHORT_SESSIONS: &str = "b.session.timeout.ms = 2000\nb.heartbeat.interval.ms = 200\n";
+const SHORT_SESSIONS: &str = "b.session.timeout.ms = 6000\nb.heartbeat.interval.ms = 200\n";
 
 /// Stops the load even if the test fails.
 struct Stop<'a>(&'a AtomicBool);
@@ -42,6 +42,20 @@ fn wait_for_more(sides: &Sides) {
     let arrived = || sides.to.run("kt get-offsets --topic a.t").out();
     let before = arrived();
     wait_until(LIMIT, "more records arrive", || arrived() != before);
+}
+
+/// Without exactly-once, a record may arrive twice.
+fn wait_until_none_is_missing(sides: &Sides) {
+    let first_copies = |user: &User, topic| {
+        let (mut records, mut seen) = (user.records(topic), BTreeSet::new());
+        records.retain(|record| seen.insert(record.to_string()));
+        records
+    };
+    let want = first_copies(&sides.from, "t");
+    wait_until(LIMIT, "all records have arrived", || {
+        first_copies(&sides.to, "a.t").len() >= want.len()
+    });
+    assert!(first_copies(&sides.to, "a.t") == want);
 }
 
 fn kill_a_hundred_times(more: &str) -> (Sides, Running) {
@@ -76,16 +90,7 @@ fn a_hundred_kills_neither_lose_nor_double_a_record_with_exactly_once() {
 #[test]
 fn a_hundred_kills_lose_no_record() {
     let (sides, _mirror) = kill_a_hundred_times("");
-    let first_copies = |user: &User, topic| {
-        let (mut records, mut seen) = (user.records(topic), BTreeSet::new());
-        records.retain(|record| seen.insert(record.to_string()));
-        records
-    };
-    let want = first_copies(&sides.from, "t");
-    wait_until(LIMIT, "all records have arrived", || {
-        first_copies(&sides.to, "a.t").len() >= want.len()
-    });
-    assert!(first_copies(&sides.to, "a.t") == want);
+    wait_until_none_is_missing(&sides);
 }
 
 #[test]
@@ -106,7 +111,10 @@ fn it_copies_through_dead_leaders_on_both_sides() {
             }
         });
         sides.from.fill(300..330, "");
-        sides.wait_until_mirrored();
+        match more {
+            EXACTLY_ONCE => sides.wait_until_mirrored(),
+            _ => wait_until_none_is_missing(&sides),
+        }
         sides.move_group(105);
         sides.wait_until_translated();
     }
@@ -126,11 +134,7 @@ fn share(mirror: &mut Running) -> usize {
 #[test]
 fn processes_share_the_partitions_and_take_over_from_each_other() {
     for more in ["", EXACTLY_ONCE] {
-        let sessions = "--override group.min.session.timeout.ms=1000";
-        let sides = Sides::new(
-            &format!("{} --topic wide:20", source()),
-            &format!("{KEEPING} {sessions}"),
-        );
+        let sides = Sides::new(&format!("{} --topic wide:20", source()), KEEPING);
         sides.from.fill(0..300, "");
         sides.configure(&format!(
             "{SHORT_SESSIONS}heartbeats.replication.enabled = false\ntopics = t, wide\n{more}"
