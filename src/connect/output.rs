@@ -15,7 +15,7 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::{MetadataRequest, TopicName};
 use kt_formats::wire::protocol::StrBytes;
-use kt_ops::storage::producer::{Producer, is_about_the_records};
+use kt_ops::storage::producer::{Producer, is_about_the_records, partition_of};
 use kt_ops::storage::{BACKOFF, trouble};
 use tokio::time::Instant;
 
@@ -137,7 +137,7 @@ impl Output {
         };
         let number = match (record.partition, record.key.filter(|_| !self.ignores_keys)) {
             (Some(partition), _) => usize::try_from(partition).unwrap_or(usize::MAX),
-            (None, Some(key)) => (murmur2::murmur2(key, murmur2::KAFKA_SEED) & 0x7fff_ffff) as usize % lanes.len(),
+            (None, Some(key)) => partition_of(key, lanes.len()),
             (None, None) => self.turn % lanes.len(),
         };
         let missing = || ApiError::kafka(format!("topic {topic} has no partition {number}"));

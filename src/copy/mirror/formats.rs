@@ -2,6 +2,7 @@
 
 use bytes::{Buf, BufMut};
 use kt_formats::TopicPartition;
+use kt_ops::storage::producer::partition_of;
 use serde::{Deserialize, Serialize};
 
 use super::trail::Trail;
@@ -140,8 +141,7 @@ impl Position {
 
     /// The partition that Java's producer chooses for a key.
     pub fn slot(key: &[u8], slots: usize) -> i32 {
-        let hash = murmur2::murmur2(key, murmur2::KAFKA_SEED) & 0x7fff_ffff;
-        (hash as usize % slots) as i32
+        partition_of(key, slots) as i32
     }
 
     pub fn entry(&self, key: &[u8]) -> Entry {

@@ -18,6 +18,11 @@ use super::{BACKOFF, Result, is_other};
 const REQUEST_BYTES: usize = 2 << 20;
 const REQUEST_BATCHES: usize = 500;
 
+/// The partition, of so many, that Java's producer chooses for a key.
+pub fn partition_of(key: &[u8], count: usize) -> usize {
+    (murmur2::murmur2(key, murmur2::KAFKA_SEED) & 0x7fff_ffff) as usize % count
+}
+
 /// Whether a broker has refused a batch for what is in it. Then nothing of it was written.
 pub fn is_about_the_records(e: &ApiError) -> bool {
     use ErrorCode as E;

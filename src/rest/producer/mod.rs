@@ -16,6 +16,7 @@ use kt_client::{ApiError, ConnectConfig, config_def, record_size};
 use kt_formats::TopicPartition;
 use kt_formats::record::{BatchOptions, Compression};
 use kt_formats::wire::ErrorCode;
+use kt_ops::storage::producer::partition_of;
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::{Instant, timeout_at};
@@ -137,10 +138,7 @@ impl Producer {
         for (index, record) in write.records.iter().enumerate() {
             let partition = match (record.partition, &record.key) {
                 (Some(partition), _) => partition,
-                (None, Some(key)) => {
-                    let hash = murmur2::murmur2(key, murmur2::KAFKA_SEED) & 0x7fff_ffff;
-                    partitions[hash as usize % partitions.len()].partition_index
-                }
+                (None, Some(key)) => partitions[partition_of(key, partitions.len())].partition_index,
                 (None, None) => any,
             };
             let too_large = record_size::size_error(queue::BATCH_BYTES + queue::size(record), self.max_bytes);
