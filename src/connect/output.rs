@@ -27,10 +27,6 @@ const RECORD_OVERHEAD: usize = 85;
 /// The patience of a client that never gives up.
 pub(crate) const FOR_EVER: Duration = Duration::from_secs(365 * 24 * 3600);
 
-pub(crate) fn now_ms() -> i64 {
-    chrono::Utc::now().timestamp_millis()
-}
-
 pub(crate) async fn connect(props: &Properties) -> Result<Admin> {
     Admin::connect(&ConnectConfig::of_client(props)).await
 }

@@ -8,10 +8,10 @@ use kt_client::{ApiError, config_def, config_providers, java_class};
 use kt_connect_plugins::catalog::{self, Role};
 use kt_connect_plugins::config::{Importance, Key, Type, Valid, with_prefix};
 use kt_connect_plugins::{Config, ConfigDef, Error, Props};
+use kt_ops::storage::Topic;
 
 use crate::Mode;
 use crate::connectors::USE_KAFKAS;
-use crate::storage::log::Topic;
 use crate::validation::overrides::Policy;
 
 type Result<T> = std::result::Result<T, ApiError>;
@@ -131,7 +131,7 @@ fn topic(kind: &str, config: &Config, props: &Props) -> Topic {
         partitions: number("partitions") as i32,
         replication_factor: number("replication.factor") as i16,
         factor_key: format!("{prefix}replication.factor"),
-        configs,
+        configs: configs.into_iter().collect(),
     }
 }
 

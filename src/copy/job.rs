@@ -3,10 +3,10 @@
 use std::collections::HashMap;
 use std::ops::Range;
 use std::path::PathBuf;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use kt_formats::TopicPartition;
 use kt_formats::record::Batch;
+use kt_java::lang::now_ms;
 use kt_ops::plan::Edit;
 use kt_ops::records::{Selection, Span, Times};
 
@@ -333,9 +333,7 @@ impl Job {
         let indexes: HashMap<&str, usize> = self.topics.iter().map(|topic| topic.name.as_str()).zip(0..).collect();
         let (mut hits, mut has_records) = (vec![false; self.options.masks.len()], false);
         let mut retentions = target.map_or_else(Vec::new, |target| target.retentions.clone());
-        let now_ms = SystemTime::now()
-            .duration_since(UNIX_EPOCH)
-            .map_or(0, |now| now.as_millis() as i64);
+        let now_ms = now_ms();
         let mut stream = self
             .source
             .read(self.spans(false, |topic| !reads_all || !hits.is_empty() || is_tight(topic)))

@@ -1,5 +1,10 @@
 //! Small parts of Java's library whose results and error messages show in the scripts' output: numbers, `String.split`,
-//! base64.
+//! base64. And its clock.
+
+/// `System.currentTimeMillis`: the milliseconds since 1970.
+pub fn now_ms() -> i64 {
+    chrono::Utc::now().timestamp_millis()
+}
 
 /// `Integer.parseInt`: digits with an optional sign.
 ///

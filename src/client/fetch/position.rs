@@ -1,11 +1,11 @@
 //! Start positions.
 
 use std::collections::HashMap;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use crate::admin::{Admin, IsolationLevel, OffsetSpec};
 use crate::error::ApiError;
 use kt_formats::TopicPartition;
+use kt_java::lang::now_ms;
 
 /// Where to start reading a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,8 +30,7 @@ pub(super) async fn by_duration(
     // The ends come first, so that a record that arrives in between is not skipped.
     let ends = partitions.into_iter().map(|partition| (partition, Start::Latest));
     let mut starts = resolve(admin, isolation, ends.collect()).await?;
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let since = i64::try_from(now.as_millis()).unwrap_or(i64::MAX).saturating_sub(ms);
+    let since = now_ms().saturating_sub(ms);
     let recent = |partition: &TopicPartition| (partition.clone(), OffsetSpec::Timestamp(since.max(0)));
     let requested: Vec<_> = starts.keys().map(recent).collect();
     for (partition, found) in admin.list_offsets(&requested, isolation).await {

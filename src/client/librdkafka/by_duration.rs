@@ -1,7 +1,8 @@
 //! `auto.offset.reset=by_duration`, which librdkafka lacks. The offsets are looked up before it gets its partitions.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
+use kt_java::lang::now_ms;
 use rdkafka::consumer::{Consumer, ConsumerContext};
 use rdkafka::error::{KafkaError, KafkaResult};
 use rdkafka::{Offset, TopicPartitionList};
@@ -34,8 +35,7 @@ pub(super) fn reset<C: ConsumerContext>(
     if partitions.count() == 0 {
         return Ok(());
     }
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let since = i64::try_from(now.as_millis()).unwrap_or(i64::MAX).saturating_sub(ms);
+    let since = now_ms().saturating_sub(ms);
     // `offsets_for_times` passes `Beginning` and `End` on to ListOffsets, where their numbers mean the same.
     let look_up = |time| {
         let mut times = TopicPartitionList::new();

@@ -4,13 +4,14 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use kt_formats::wire::tls;
+use kt_java::lang::now_ms;
 use p256::ecdsa::signature::Signer as _;
 use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use serde_json::{Map, Value, json};
 
 use super::kafka::{required, setting};
-use super::{now_ms, read_text};
+use super::read_text;
 use crate::error::ApiError;
 use crate::props::Properties;
 

@@ -9,10 +9,10 @@ mod strimzi;
 mod tests;
 
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use kt_java::lang::now_ms;
 use parking_lot::Mutex;
 use serde_json::Value;
 
@@ -148,11 +148,6 @@ impl Tokens<ApiError> for TokenSource {
 
 fn explained(retrieve: Retriever) -> Retriever {
     Box::new(move || retrieve().map_err(|why| format!("An error occurred while retrieving the OAuth token: {why}")))
-}
-
-fn now_ms() -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
 }
 
 /// Reads a file with a token, a key or a template. Other programs replace these, so they are read at each use.

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use kt_formats::wire::http;
 use kt_formats::wire::jaas::JaasEntry;
+use kt_java::lang::now_ms;
 
 use super::endpoint::{Endpoint, Form, Retries, access_token};
-use super::{Retriever, Token, assertion, now_ms, parse_jwt, read_text};
+use super::{Retriever, Token, assertion, parse_jwt, read_text};
 use crate::error::ApiError;
 use crate::security::Environment;
 

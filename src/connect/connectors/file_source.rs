@@ -9,6 +9,7 @@ use std::sync::mpsc::{self, Receiver};
 
 use kt_connect_plugins::config::{Importance, Key, Type, Valid};
 use kt_connect_plugins::{ConfigDef, Data, Error, Props, Record, Result, Schema, SchemaRef};
+use kt_java::lang::now_ms;
 use serde_json::{Value as Json, json};
 
 use super::{Connector, Kind, Offset, SourceTask};
@@ -207,7 +208,7 @@ impl Task {
 
 impl SourceTask for Task {
     fn poll(&mut self, records: &mut Vec<(Record, u64)>) -> Result<()> {
-        let (first, timestamp) = (self.position, Some(crate::output::now_ms()));
+        let (first, timestamp) = (self.position, Some(now_ms()));
         while records.len() < self.batch_size && self.position - first < POLL_BYTES {
             let rest = &self.buffer[self.start..];
             if let Some((length, with_end)) = first_line(rest) {

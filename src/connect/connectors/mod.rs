@@ -7,10 +7,10 @@ mod mirror;
 use futures_util::future::LocalBoxFuture;
 use kt_client::java_class;
 use kt_connect_plugins::{ConfigDef, Error, Props, Record, Result};
+use kt_ops::storage::Topic;
 use serde_json::Value as Json;
 
 use crate::settings::Clients;
-use crate::storage::log::Topic;
 use crate::task::Stop;
 
 /// Sorted by class.

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 
 use axum::response::Response;
+use kt_java::lang::now_ms;
 use parking_lot::Mutex;
 use serde_json::{Value as Json, json};
 
 use super::{Api, Call, body, reply};
 use crate::error::{Answer, Refused};
-use crate::output::now_ms;
 use crate::storage::configs;
 
 const ROOT: &str = "root";

@@ -4,15 +4,14 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use kt_client::ApiError;
-use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, NewTopic, ResourceType};
+use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
 use kt_client::props::Properties;
-use kt_connect_plugins::Props;
 use kt_formats::TopicPartition;
-use kt_formats::wire::ErrorCode;
-use kt_ops::storage::{self, trouble};
+use kt_java::lang::now_ms;
+use kt_ops::storage::{self, Topic};
 use serde_json::Value as Json;
 
-use crate::output::{self, Outgoing, Output};
+use crate::output::{Outgoing, Output};
 
 type Result<T = ()> = std::result::Result<T, ApiError>;
 
@@ -27,68 +26,20 @@ pub(crate) fn entry(key: String, value: &Json) -> Entry {
     )
 }
 
-/// A topic, and how it is created if it is missing. -1 is the broker's default.
-#[derive(Clone, Debug)]
-pub(crate) struct Topic {
-    pub name: String,
-    pub partitions: i32,
-    pub replication_factor: i16,
-    /// The setting that has the replication factor.
-    pub factor_key: String,
-    pub configs: Props,
-}
-
-impl Topic {
-    /// Creates the topic if it is missing. Returns whether it was.
-    pub async fn ensure(&self, admin: &Admin) -> Result<bool> {
-        let name = &self.name;
-        match admin
-            .once()
-            .describe_topics(std::slice::from_ref(name), false)
-            .await
-            .remove(0)
-            .1
-        {
-            Ok(_) => return Ok(false),
-            Err(e) if e.is_retriable() => {}
-            Err(e) => return Err(trouble::about(format_args!("topic {name}"), &e)),
-        }
-        let topic = NewTopic {
-            name: name.clone(),
-            partitions: Some(self.partitions),
-            replication_factor: Some(self.replication_factor),
-            configs: self.configs.clone().into_iter().collect(),
-            ..NewTopic::default()
-        };
-        match admin.create_topics(&[topic], false).await.remove(0).1 {
-            Ok(_) => Ok(true),
-            Err(e) if e.code == ErrorCode::TOPIC_ALREADY_EXISTS => Ok(false),
-            Err(e) if e.code == ErrorCode::INVALID_REPLICATION_FACTOR => {
-                let (why, key) = (trouble::describe(&e), &self.factor_key);
-                Err(ApiError::config(format!(
-                    "cannot create topic {name}: {why}; lower {key}"
-                )))
-            }
-            Err(e) => Err(trouble::about(format_args!("cannot create topic {name}"), &e)),
-        }
-    }
-
-    /// Refuses a topic that would lose entries. Like Kafka, it lets one pass whose configs it may not see.
-    async fn check_compaction(&self, admin: &Admin) -> Result {
-        let resource = [ConfigResource::new(ResourceType::Topic, &self.name)];
-        let configs = admin
-            .describe_configs(&resource, DescribeConfigsOptions::default())
-            .await
-            .remove(0)
-            .1;
-        let policy = configs.iter().flatten().find(|entry| entry.name == "cleanup.policy");
-        match policy.and_then(|entry| entry.value.as_deref()) {
-            None | Some("compact") => Ok(()),
-            Some(policy) => Err(ApiError::config(format!(
-                "topic {} has cleanup.policy={policy}, so it would lose the worker's state; set it to compact",
-                self.name
-            ))),
-        }
+/// Refuses a topic that would lose entries. Like Kafka, it lets one pass whose configs it may not see.
+async fn check_compaction(name: &str, admin: &Admin) -> Result {
+    let resource = [ConfigResource::new(ResourceType::Topic, name)];
+    let configs = admin
+        .describe_configs(&resource, DescribeConfigsOptions::default())
+        .await
+        .remove(0)
+        .1;
+    let policy = configs.iter().flatten().find(|entry| entry.name == "cleanup.policy");
+    match policy.and_then(|entry| entry.value.as_deref()) {
+        None | Some("compact") => Ok(()),
+        Some(policy) => Err(ApiError::config(format!(
+            "topic {name} has cleanup.policy={policy}, so it would lose the worker's state; set it to compact"
+        ))),
     }
 }
 
@@ -106,16 +57,15 @@ pub(crate) struct Log {
 impl Log {
     pub async fn open(topic: &Topic, admin: &Admin, consumer: Properties, producer: Properties) -> Result<Self> {
         if !topic.ensure(admin).await? {
-            topic.check_compaction(admin).await?;
+            check_compaction(&topic.name, admin).await?;
         }
-        let described = storage::describe_new(admin, std::slice::from_ref(&topic.name)).await?;
         Ok(Self {
             name: topic.name.as_str().into(),
             admin: admin.clone(),
             consumer,
             producer,
             transactional_id: None,
-            positions: vec![0; described[0].partitions.len()],
+            positions: vec![0; topic.count_partitions(admin).await?],
             output: None,
         })
     }
@@ -163,7 +113,7 @@ impl Log {
 }
 
 pub(crate) async fn push(output: &mut Output, topic: &Arc<str>, entries: &[Entry]) -> Result {
-    let timestamp = output::now_ms();
+    let timestamp = now_ms();
     for (key, value) in entries {
         let (key, value) = (Some(key.as_slice()), value.as_deref());
         output

@@ -7,10 +7,11 @@ use std::sync::Arc;
 
 use kt_client::ApiError;
 use kt_connect_plugins::Props;
+use kt_ops::storage::Topic;
 use serde_json::{Value as Json, json};
 use tokio::sync::Mutex;
 
-use super::log::{self, Entry, Log, Topic};
+use super::log::{self, Entry, Log};
 use super::offsets_file;
 use crate::connectors::Offset;
 use crate::output::{self, Output};

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use kt_connect_plugins::catalog::VERSION;
+use kt_java::lang::now_ms;
 use kt_ops::storage::{BACKOFF, trouble};
 use parking_lot::Mutex;
 use serde_json::{Value as Json, json};
@@ -13,7 +14,6 @@ use tokio::sync::Notify;
 
 use super::log::{Entry, Log, entry};
 use super::task_of;
-use crate::output::now_ms;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum State {

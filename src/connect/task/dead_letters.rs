@@ -4,14 +4,15 @@
 use std::sync::Arc;
 
 use kt_client::ApiError;
-use kt_connect_plugins::{Config, Error, Props, Result};
+use kt_connect_plugins::{Config, Error, Result};
 use kt_formats::{TopicPartition, record};
+use kt_java::lang::now_ms;
+use kt_ops::storage::Topic;
 
 use super::Task;
 use super::pipeline::Fault;
 use crate::error::client_error;
 use crate::output::{self, FOR_EVER, Outgoing, Output};
-use crate::storage::log::Topic;
 
 const FACTOR: &str = "errors.deadletterqueue.topic.replication.factor";
 
@@ -43,7 +44,7 @@ impl DeadLetters {
             partitions: 1,
             replication_factor: config.number(FACTOR).unwrap_or(-1) as i16,
             factor_key: FACTOR.to_owned(),
-            configs: Props::new(),
+            configs: Vec::new(),
         };
         let mut producer = task.clients.producer.clone();
         producer.set("client.id", format!("connector-dlq-producer-{}", task.id()));
@@ -83,11 +84,7 @@ impl DeadLetters {
                 .extend(context.map(|(name, text)| (format!("__connect.errors.{name}"), text.map(String::into_bytes))));
         }
         self.waiting.push(Letter {
-            timestamp: if raw.timestamp < 0 {
-                output::now_ms()
-            } else {
-                raw.timestamp
-            },
+            timestamp: if raw.timestamp < 0 { now_ms() } else { raw.timestamp },
             key: raw.key.map(Vec::from),
             value: raw.value.map(Vec::from),
             headers,

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use kt_client::ApiError;
 use kt_connect_plugins::{Error, Record, Result};
+use kt_java::lang::now_ms;
 use kt_ops::storage::producer::is_about_the_records;
 use tokio::time::Instant;
 
@@ -15,7 +16,7 @@ use super::pipeline::{Fault, Pipeline};
 use super::topic_creation::Creator;
 use crate::connectors::{SourceTask, StartSource};
 use crate::error::{client_error, summary};
-use crate::output::{self, FOR_EVER, Outgoing, Output};
+use crate::output::{FOR_EVER, Outgoing, Output};
 use crate::storage::configs::Target;
 use crate::storage::offsets::Offsets;
 use crate::storage::status::State;
@@ -140,7 +141,7 @@ impl<'a> Writer<'a> {
 
     /// If a record fails, those before it are written all the same.
     async fn write(&mut self, records: &mut Vec<(Record, u64)>) -> Result<()> {
-        let (now_ms, mut topics) = (output::now_ms(), HashSet::new());
+        let (now_ms, mut topics) = (now_ms(), HashSet::new());
         let (mut reached, mut end) = (None, Ok(()));
         for (record, position) in records.drain(..) {
             match self.push(record, position, now_ms, &mut topics).await {

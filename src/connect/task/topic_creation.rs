@@ -8,11 +8,11 @@ use kt_client::props::Properties;
 use kt_connect_plugins::config::{Importance, Key, Type, Valid, with_prefix};
 use kt_connect_plugins::{ConfigDef, Error, Props, Result};
 use kt_java::regex::JavaRegex;
+use kt_ops::storage::Topic;
 
 use crate::error::client_error;
 use crate::output;
 use crate::settings::Settings;
-use crate::storage::log::Topic;
 
 const PREFIX: &str = "topic.creation.";
 const DEFAULT: &str = "default";
@@ -97,7 +97,7 @@ fn group(config: &Props, name: &str, default: Option<&Topic>) -> Result<Group> {
             partitions: number("partitions") as i32,
             replication_factor: number("replication.factor") as i16,
             factor_key: format!("{prefix}replication.factor"),
-            configs,
+            configs: configs.into_iter().collect(),
         },
     })
 }

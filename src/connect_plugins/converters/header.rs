@@ -242,7 +242,7 @@ fn temporal(text: &str) -> Option<Data> {
         _ => return None,
     };
     format
-        .parse(&text)
+        .parse_utc(&text)
         .map(|millis| Data::new(logical.schema().into(), Value::Date(millis)))
 }
 

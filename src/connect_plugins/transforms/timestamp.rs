@@ -3,7 +3,7 @@
 use super::{Built, REPLACE_NULL, Side, as_map, as_struct, refill, replace_null, reshape};
 use crate::config::Importance::{High, Low, Medium};
 use crate::config::{Key, Type, Valid};
-use crate::date::{DAY, DateFormat};
+use crate::date::{self, DAY, JavaDateFormat};
 use crate::memo::Memo;
 use crate::{Config, ConfigDef, Data, Error, Field, Kind, Logical, Result, Schema, SchemaRef, Value};
 
@@ -58,7 +58,7 @@ enum Form {
 struct Conversion {
     target: Form,
     pattern: String,
-    format: DateFormat,
+    format: JavaDateFormat,
     /// So many milliseconds are so many units.
     ratio: (i64, i64),
 }
@@ -104,7 +104,7 @@ impl Conversion {
             }
         };
         Ok(match self.target {
-            Form::Text => self.format.format(millis).into(),
+            Form::Text => self.format.format_utc(millis).into(),
             Form::Unix => (millis.saturating_mul(self.ratio.1) / self.ratio.0).into(),
             Form::Logical(Logical::Date) => Value::Date(millis.wrapping_sub(millis.rem_euclid(DAY))),
             Form::Logical(Logical::Time) => Value::Date(millis.rem_euclid(DAY)),
@@ -121,7 +121,7 @@ impl Conversion {
                 )),
             );
         }
-        self.format.parse(text).ok_or_else(|| {
+        self.format.parse_utc(text).ok_or_else(|| {
             Error::data(format!(
                 "Could not parse timestamp: value ({text}) does not match pattern ({pattern})"
             ))
@@ -152,7 +152,7 @@ pub(super) fn build(config: &Config, side: Side) -> Built {
         "Time" => Form::Logical(Logical::Time),
         _ => Form::Logical(Logical::Timestamp),
     };
-    let format = DateFormat::new(&pattern).map_err(|why| {
+    let format = date::pattern(&pattern).map_err(|why| {
         Error::config(format!(
             "Invalid value {why} for configuration TimestampConverter requires a SimpleDateFormat-compatible \
              pattern for string timestamps: {pattern}"

@@ -8,7 +8,7 @@ use kt_java::regex::{JavaRegex, MAX_REGEX_STEPS};
 use super::{Built, Side, edit, test};
 use crate::config::Importance::{High, Medium};
 use crate::config::{ConfigError, Key, Setting, Type, Valid};
-use crate::date::DateFormat;
+use crate::date;
 use crate::{Config, ConfigDef, Error, Predicate, Result, class};
 
 fn is_regex(name: &str, value: &Setting) -> Result<(), ConfigError> {
@@ -152,12 +152,12 @@ pub(super) fn timestamp_keys() -> ConfigDef {
 pub(super) fn by_timestamp(config: &Config, _: Side) -> Built {
     let name = config.text("topic.format").unwrap_or_default().to_owned();
     // As in Kafka, a bad pattern fails the first record, not the start.
-    let format = DateFormat::new(config.text("timestamp.format").unwrap_or_default());
+    let format = date::pattern(config.text("timestamp.format").unwrap_or_default());
     edit(move |record| {
         let topic = &record.topic;
         let missing = || Error::data(format!("Timestamp missing on record: ConnectRecord{{topic='{topic}'}}"));
         let millis = record.timestamp.ok_or_else(missing)?;
-        let time = format.as_ref().map_err(Error::clone)?.format(millis);
+        let time = format.as_ref().map_err(Error::clone)?.format_utc(millis);
         record.topic = name.replace("${topic}", topic).replace("${timestamp}", &time).into();
         Ok(())
     })

@@ -1,8 +1,9 @@
 //! Writes a flow's heartbeats to its target.
 
+use kt_java::lang::now_ms;
 use tokio::sync::oneshot;
 
-use super::internal::{Appender, now_ms};
+use super::internal::Appender;
 use super::trouble::{Warnings, describe};
 use super::{Flow, formats};
 

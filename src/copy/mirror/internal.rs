@@ -3,63 +3,37 @@
 use std::ops::{ControlFlow, Range};
 
 use bytes::Bytes;
-use kt_client::admin::{Admin, NewTopic};
+use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
 use kt_formats::record::{BatchOptions, RecordBatchBuilder};
-use kt_formats::wire::ErrorCode;
+use kt_java::lang::now_ms;
 use kt_ops::records::Received;
+use kt_ops::storage::Topic;
 use kt_ops::storage::producer::Producer;
 pub(super) use kt_ops::storage::settled;
 
 use super::config::{Internal, Side};
 use super::formats::{Entry, TRAIL_HEADER};
-use super::trouble::{self, about};
-use crate::cluster::survey;
-use crate::{Result, error};
+use crate::Result;
 
 const BATCH_BYTES: usize = 256 << 10;
 /// Only closed segments are compacted, and each start reads the positions and the checkpoints.
 const SMALL_SEGMENTS: (&str, &str) = ("segment.bytes", "16777216");
 
-pub(super) fn now_ms() -> i64 {
-    chrono::Utc::now().timestamp_millis()
-}
-
 impl Internal {
     /// Creates the topic if it is missing. Returns the number of its partitions.
     pub async fn ensure(&self, admin: &Admin) -> Result<usize> {
-        let names = std::slice::from_ref(&self.name);
-        match admin.describe_topics(names, false).await.remove(0).1 {
-            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
-            found => {
-                return Ok(found
-                    .map_err(|e| about(format_args!("topic {}", self.name), &e))?
-                    .partitions
-                    .len());
-            }
-        }
         let configs =
             std::iter::once(("cleanup.policy", "compact")).chain((!self.keeps_history).then_some(SMALL_SEGMENTS));
-        let topic = NewTopic {
+        let topic = Topic {
             name: self.name.clone(),
-            partitions: Some(self.partitions),
-            replication_factor: Some(self.replication_factor),
+            partitions: self.partitions,
+            replication_factor: self.replication_factor,
+            factor_key: self.factor_key.clone(),
             configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
-            ..NewTopic::default()
         };
-        match admin.create_topics(&[topic], false).await.remove(0).1 {
-            Err(e) if e.code == ErrorCode::INVALID_REPLICATION_FACTOR => {
-                let (name, key) = (&self.name, &self.factor_key);
-                Err(error(format!(
-                    "cannot create topic {name}: {}; lower {key}",
-                    trouble::describe(&e)
-                )))
-            }
-            Err(e) if e.code != ErrorCode::TOPIC_ALREADY_EXISTS => {
-                Err(about(format_args!("cannot create topic {}", self.name), &e))
-            }
-            _ => Ok(survey::describe_new(admin, names).await?.remove(0).partitions.len()),
-        }
+        topic.ensure(admin).await?;
+        topic.count_partitions(admin).await
     }
 
     pub fn partition(&self, number: i32) -> TopicPartition {

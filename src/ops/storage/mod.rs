@@ -1,6 +1,8 @@
 //! Topics as the storage of a service: batches are written exactly, and read back up to a settled end.
 
+pub mod lane;
 pub mod producer;
+mod topic;
 pub mod trouble;
 
 use std::collections::HashMap;
@@ -14,6 +16,7 @@ use kt_formats::TopicPartition;
 use tokio::time::Instant;
 use uuid::Uuid;
 
+pub use self::topic::Topic;
 use crate::records::{Cause, Event, Gap, Partitions, Patience, Reader, Received, Span};
 
 type Result<T = ()> = std::result::Result<T, ApiError>;

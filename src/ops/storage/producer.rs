@@ -12,6 +12,7 @@ use kt_formats::record::batch::{self, BatchHeader};
 use kt_formats::wire::ErrorCode;
 use tokio::time::Instant;
 
+use super::lane::Lane;
 use super::trouble::{self, about};
 use super::{BACKOFF, Result, is_other};
 
@@ -39,12 +40,11 @@ pub fn is_about_the_records(e: &ApiError) -> bool {
 /// unless the error [`is_about_the_records`].
 #[derive(Debug)]
 pub struct Producer {
-    admin: Admin,
+    lane: Lane,
     id: (i64, i16),
     transactional_id: Option<String>,
     /// The partitions of the open transaction.
     joined: HashSet<TopicPartition>,
-    sequences: HashMap<TopicPartition, i32>,
     topics: HashMap<Arc<str>, TopicDescription>,
 }
 
@@ -56,11 +56,10 @@ impl Producer {
             None => admin.new_producer().await?,
         };
         Ok(Self {
-            admin,
+            lane: Lane::with_id(admin, id),
             id,
             transactional_id,
             joined: HashSet::new(),
-            sequences: HashMap::new(),
             topics: HashMap::new(),
         })
     }
@@ -79,12 +78,12 @@ impl Producer {
 
     /// Writes one batch to each of some partitions, and returns their offsets. Retries for as long as a call may take.
     pub async fn send(&mut self, batches: &[(TopicPartition, Bytes)]) -> Vec<Result<i64>> {
-        if let Err(e) = self.join(batches).await {
-            return vec![Err(e); batches.len()];
-        }
-        let numbered = Vec::from_iter(batches.iter().map(|(tp, bytes)| (tp.clone(), self.number(tp, bytes))));
+        let numbered = match self.number(batches).await {
+            Ok(numbered) => numbered,
+            Err(e) => return vec![Err(e); batches.len()],
+        };
         let mut results = vec![Err(ErrorCode::LEADER_NOT_AVAILABLE.into()); batches.len()];
-        let deadline = Instant::now() + self.admin.timeout();
+        let deadline = Instant::now() + self.lane.admin.timeout();
         let mut open = Vec::from_iter(0..batches.len());
         let mut stale = BTreeSet::from_iter(
             batches
@@ -113,7 +112,7 @@ impl Producer {
                 && is_about_the_records(e)
             {
                 let first = BatchHeader::parse(header).base_sequence;
-                self.sequences.insert(partition.clone(), first);
+                self.lane.rewind(partition, first);
             }
         }
         let explain = |(result, (partition, _)): (Result<i64>, &(TopicPartition, Bytes))| {
@@ -125,7 +124,7 @@ impl Producer {
     /// Commits the open transaction, if there is one.
     pub async fn commit(&mut self) -> Result {
         if let Some(transactor) = self.transactor().filter(|_| !self.joined.is_empty()) {
-            let ended = self.admin.commit_transaction(transactor).await;
+            let ended = self.lane.admin.commit_transaction(transactor).await;
             ended.map_err(|e| about("cannot commit a transaction", &e))?;
         }
         self.joined.clear();
@@ -144,25 +143,31 @@ impl Producer {
                 .cloned(),
         );
         if !new.is_empty() {
-            let added = self.admin.add_to_transaction(transactor, &new).await;
+            let added = self.lane.admin.add_to_transaction(transactor, &new).await;
             added.map_err(|e| about(format_args!("cannot write as {}", transactor.transactional_id), &e))?;
             self.joined.extend(new);
         }
         Ok(())
     }
 
-    fn number(&mut self, partition: &TopicPartition, bytes: &[u8]) -> Bytes {
+    /// Makes batches part of the transaction, if there is one, and gives them their numbers.
+    async fn number(&mut self, batches: &[(TopicPartition, Bytes)]) -> Result<Vec<(TopicPartition, Bytes)>> {
+        self.join(batches).await?;
         let stamp = match self.is_transactional() {
             true => batch::in_transaction,
             false => batch::with_producer,
         };
-        let sequence = self.sequences.entry(partition.clone()).or_default();
-        let numbered = stamp(bytes, 0, self.id.0, self.id.1, *sequence);
-        let count = bytes
-            .first_chunk()
-            .map_or(0, |header| BatchHeader::parse(header).record_count);
-        *sequence = batch::increment_sequence(*sequence, count);
-        numbered.into()
+        let mut numbered = Vec::with_capacity(batches.len());
+        for (partition, bytes) in batches {
+            let next = self.lane.number(partition).await?;
+            let count = bytes
+                .first_chunk()
+                .map_or(0, |header| BatchHeader::parse(header).record_count);
+            self.lane.advance(partition, usize::try_from(count).unwrap_or(0));
+            let bytes = stamp(bytes, 0, next.producer_id, next.producer_epoch, next.base_sequence);
+            numbered.push((partition.clone(), bytes.into()));
+        }
+        Ok(numbered)
     }
 
     async fn look_up(&mut self, topics: BTreeSet<&Arc<str>>) -> Result {
@@ -170,7 +175,7 @@ impl Producer {
             return Ok(());
         }
         let names = Vec::from_iter(topics.into_iter().map(|name| name.to_string()));
-        for (name, found) in self.admin.describe_topics(&names, false).await {
+        for (name, found) in self.lane.admin.describe_topics(&names, false).await {
             let known = self.topics.get(name.as_str()).map(|topic| topic.topic_id);
             match (found, known) {
                 (Ok(topic), Some(id)) if is_other(id, topic.topic_id) => {
@@ -196,7 +201,7 @@ impl Producer {
             let delivery: Delivery = (partition.clone(), topic.topic_id, bytes.clone());
             Some((leader(topic, partition.partition)?, n, delivery))
         });
-        let (admin, id) = (self.admin.once(), self.transactional_id.as_deref());
+        let (admin, id) = (self.lane.admin.once(), self.transactional_id.as_deref());
         let calls = requests(routed).into_iter().map(async |(leader, numbers, deliveries)| {
             numbers.into_iter().zip(admin.produce_as(id, leader, &deliveries).await)
         });

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::StatusCode;
 use axum::response::Response;
+use kt_java::lang::now_ms;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -122,7 +123,7 @@ pub async fn produce(call: Call<'_>, topic: &str, partition: Option<i32>, body: 
     let keys = writer(Part::Key, key_schema).await?;
     let values = writer(Part::Value, value_schema).await?;
 
-    let timestamp = chrono::Utc::now().timestamp_millis();
+    let timestamp = now_ms();
     let mut records = Vec::with_capacity(given.len());
     for (index, record) in given.iter().enumerate() {
         let convert = |part: Part, data, writer: &Option<Arc<Writer>>| {

@@ -1,7 +1,6 @@
 //! Writes the records of a request. They are batches already, so nothing lingers: each request takes a [`Lane`], and sends
 //! its records to their leaders at once.
 
-mod lane;
 mod queue;
 
 use std::borrow::Cow;
@@ -16,12 +15,12 @@ use kt_client::{ApiError, ConnectConfig, config_def, record_size};
 use kt_formats::TopicPartition;
 use kt_formats::record::{BatchOptions, Compression};
 use kt_formats::wire::ErrorCode;
+use kt_ops::storage::lane::Lane;
 use kt_ops::storage::producer::partition_of;
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::{Instant, timeout_at};
 
-use self::lane::Lane;
 use self::queue::Queue;
 use crate::failure::{Failure, KAFKA_RETRIABLE, MALFORMED, Result, TOO_LARGE};
 use crate::topics::{Topic, Topics};
@@ -224,7 +223,7 @@ impl Write<'_> {
         };
         let error = match answer {
             Ok(base_offset) => {
-                lane.acknowledge(partition, queue.sent().len());
+                lane.advance(partition, queue.sent().len());
                 for (offset, index) in (base_offset..).zip(queue.sent()) {
                     self.outcomes[*index] = Some(Ok((partition.partition, offset)));
                 }

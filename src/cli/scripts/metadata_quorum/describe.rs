@@ -1,7 +1,6 @@
 //! `describe --status` and `describe --replication`.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
+use kt_java::lang::now_ms;
 use serde_json::{Value, json};
 
 use super::options::describe::opt;
@@ -196,11 +195,7 @@ fn time(timestamp: Option<i64>, what: &str, human_readable: bool) -> CliResult<S
     if !human_readable {
         return Ok(then.to_string());
     }
-    let now = SystemTime::now()
-        .duration_since(UNIX_EPOCH)
-        .unwrap_or_default()
-        .as_millis();
-    let now = i64::try_from(now).unwrap_or(i64::MAX);
+    let now = now_ms();
     if then <= 0 || then > now {
         let text = format!(
             "Error while computing relative time, possible drift in system clock.\n\

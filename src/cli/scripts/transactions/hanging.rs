@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 
+use kt_java::lang::now_ms;
 use serde_json::json;
 
+use super::because;
 use super::options::command::opt;
-use super::{because, now_ms};
 use crate::args::argparse::Namespace;
 use crate::ui::progress::Work;
 use crate::ui::table::{self, Shape, Sheet};

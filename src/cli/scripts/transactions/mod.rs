@@ -5,8 +5,6 @@ mod hanging;
 mod options;
 mod show;
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use crate::args::argparse::Namespace;
 use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Grammar, Line, Purpose};
@@ -95,9 +93,4 @@ fn report(ui: &Ui, e: &ApiError) -> CliError {
 fn partition_of(options: &Namespace) -> TopicPartition {
     let topic = options.value(command::opt::TOPIC).unwrap_or_default();
     TopicPartition::new(topic, options.number(command::opt::PARTITION).unwrap_or_default())
-}
-
-fn now_ms() -> i64 {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(now.as_millis()).unwrap_or(i64::MAX)
 }

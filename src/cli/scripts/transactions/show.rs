@@ -1,9 +1,10 @@
 //! `list`, `describe` and `describe-producers`.
 
+use kt_java::lang::now_ms;
 use serde_json::json;
 
 use super::options::command::opt;
-use super::{because, now_ms, partition_of};
+use super::{because, partition_of};
 use crate::args::argparse::Namespace;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{Format, tabbed};

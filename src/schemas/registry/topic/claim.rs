@@ -12,6 +12,7 @@ use bytes::Bytes;
 use kt_client::ApiError;
 use kt_formats::record::{BatchOptions, Record, RecordBatchBuilder};
 use kt_formats::wire::ErrorCode;
+use kt_java::lang::now_ms;
 
 use super::producer::Producer;
 use super::{Shared, partition};
@@ -172,6 +173,6 @@ fn noop(producer_id: i64, epoch: i16, writer: Option<&Writer>) -> Bytes {
     let mut batch = batch(producer_id, epoch, 0);
     let value = writer.map(|writer| format!("{} {}", writer.id, writer.url));
     let header = value.as_ref().map(|value| (HEADER, Some(value.as_bytes())));
-    batch.append_with_headers(super::now_ms(), Some(NOOP_KEY), None, header.as_slice());
+    batch.append_with_headers(now_ms(), Some(NOOP_KEY), None, header.as_slice());
     batch.build()
 }

@@ -37,11 +37,6 @@ const CHANGE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Plans a change. It is called again if another registry wrote in between.
 pub type Plan = Box<dyn Fn(&State) -> Result<Planned, Refusal> + Send + Sync>;
 
-fn now_ms() -> i64 {
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-    now.map_or(0, |now| i64::try_from(now.as_millis()).unwrap_or(i64::MAX))
-}
-
 fn partition() -> TopicPartition {
     TopicPartition::new(TOPIC, 0)
 }

@@ -7,12 +7,13 @@ use std::time::Duration;
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_formats::wire::ErrorCode;
+use kt_java::lang::now_ms;
 use serde_json::Value;
 use tokio::sync::{mpsc, oneshot};
 
 use super::claim::Claim;
 use super::producer::Producer;
-use super::{Plan, Shared, now_ms};
+use super::{Plan, Shared};
 use crate::registry::state::Refusal;
 
 /// Batches of several changes stay below this size. Kafka refuses batches above `max.message.bytes`, a little more than a

@@ -1,17 +1,15 @@
-//! An idempotent producer that serves one request at a time. So each partition has at most one of its batches under way,
-//! and a batch that is sent again is written once.
+//! The numbers of an idempotent producer that has at most one batch under way for each partition. With them, a batch
+//! that is sent again is written once.
 
 use std::collections::HashMap;
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
-use kt_formats::record::BatchOptions;
+use kt_formats::record::{BatchOptions, batch};
 
 /// A lane that has written to more partitions starts afresh.
 const MAX_PARTITIONS: usize = 10_000;
-/// Far enough from where sequence numbers wrap around.
-const MAX_SEQUENCE: i32 = 1 << 30;
 
 #[derive(Debug)]
 pub struct Lane {
@@ -30,6 +28,14 @@ impl Lane {
             is_idempotent,
             id: None,
             next: HashMap::new(),
+        }
+    }
+
+    /// A lane with an id that it has got already. It keeps that until it forgets a partition.
+    pub(super) fn with_id(admin: Admin, id: (i64, i16)) -> Self {
+        Self {
+            id: Some(id),
+            ..Self::new(admin, true)
         }
     }
 
@@ -63,12 +69,17 @@ impl Lane {
         })
     }
 
-    pub fn acknowledge(&mut self, partition: &TopicPartition, records: usize) {
+    /// Uses up the numbers of a batch.
+    pub fn advance(&mut self, partition: &TopicPartition, records: usize) {
         if let Some((_, sequence)) = self.next.get_mut(partition) {
-            *sequence = sequence.saturating_add(i32::try_from(records).unwrap_or(i32::MAX));
-            if *sequence > MAX_SEQUENCE {
-                self.forget(partition);
-            }
+            *sequence = batch::increment_sequence(*sequence, i32::try_from(records).unwrap_or(i32::MAX));
+        }
+    }
+
+    /// Takes back the numbers of a batch that was refused.
+    pub(super) fn rewind(&mut self, partition: &TopicPartition, base_sequence: i32) {
+        if let Some((_, sequence)) = self.next.get_mut(partition) {
+            *sequence = base_sequence;
         }
     }
 

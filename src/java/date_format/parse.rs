@@ -1,7 +1,7 @@
 //! Reads dates leniently, as `SimpleDateFormat` does: 13 months are a year and a month, and text may follow.
 
 use super::calendar::{date_of, day_of, sunday, weekday};
-use super::{DAY, DateFormat, MONTHS, Part, WEEKDAYS};
+use super::{DAY, JavaDateFormat, MONTHS, Part, WEEKDAYS};
 
 const HOUR: i64 = 3_600_000;
 
@@ -70,9 +70,9 @@ impl Fields {
     }
 }
 
-impl DateFormat {
-    /// The milliseconds of the date at the start of a text.
-    pub(crate) fn parse(&self, mut text: &str) -> Option<i64> {
+impl JavaDateFormat {
+    /// The milliseconds of the date at the start of a text. Without a zone, it is in UTC.
+    pub fn parse_utc(&self, mut text: &str) -> Option<i64> {
         let mut fields = Fields::default();
         for (at, part) in self.0.iter().enumerate() {
             match *part {
@@ -91,7 +91,7 @@ impl DateFormat {
             return Some(fields.millis(0));
         }
         // Two digits mean a year from 80 years ago to 20 years ahead.
-        let now = chrono::Utc::now().timestamp_millis();
+        let now = crate::lang::now_ms();
         let (year, month, day) = date_of(now.div_euclid(DAY));
         let earliest = day_of(year - 80, month, day) * DAY + now.rem_euclid(DAY);
         let centuries = (year - 80) / 100;

@@ -1,17 +1,15 @@
-//! Java's `SimpleDateFormat` in English and UTC, in both directions and for any year.
+//! Java's `SimpleDateFormat` in English, in both directions and for any year.
 
 mod calendar;
 mod parse;
 
 use std::fmt::Write;
-use std::sync::LazyLock;
 
 use calendar::{date_of, day_of, sunday, weekday};
-
-use crate::{Error, Result, class};
+use chrono::{DateTime, Local};
 
 /// In milliseconds.
-pub(crate) const DAY: i64 = 86_400_000;
+pub const DAY: i64 = 86_400_000;
 
 const MONTHS: [&str; 12] = [
     "January",
@@ -44,35 +42,16 @@ enum Part {
     Field(char, usize),
 }
 
+/// A compiled pattern: `yyyy-MM-dd HH:mm:ss:SSS`, `'quoted text'`.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct DateFormat(Vec<Part>);
+pub struct JavaDateFormat(Vec<Part>);
 
-/// How dates, times and timestamps are written in headers.
-pub(crate) static ISO: LazyLock<[DateFormat; 3]> = LazyLock::new(|| {
-    ["yyyy-MM-dd", "HH:mm:ss.SSS'Z'", "yyyy-MM-dd'T'HH:mm:ss.SSS'Z'"]
-        .map(|text| DateFormat::new(text).unwrap_or_default())
-});
-
-/// A time, a date or a timestamp, whichever the value looks like (Kafka: `Values.dateFormatFor`).
-pub(crate) fn to_iso(millis: i64) -> String {
-    let [date, time, timestamp] = &*ISO;
-    match millis {
-        ..DAY => time.format(millis),
-        _ if millis % DAY == 0 => date.format(millis),
-        _ => timestamp.format(millis),
-    }
-}
-
-/// Java's `Date.toString()`.
-pub(crate) fn to_string(millis: i64) -> String {
-    static FORMAT: LazyLock<DateFormat> =
-        LazyLock::new(|| DateFormat::new("EEE MMM dd HH:mm:ss z y").unwrap_or_default());
-    FORMAT.format(millis)
-}
-
-impl DateFormat {
-    pub(crate) fn new(pattern: &str) -> Result<Self> {
-        let refuse = |why: String| Err(Error::new(class::ILLEGAL_ARGUMENT, why));
+impl JavaDateFormat {
+    /// Compiles a pattern.
+    ///
+    /// # Errors
+    /// Java's message for an unknown letter or an unterminated quote.
+    pub fn new(pattern: &str) -> Result<Self, String> {
         let (mut parts, mut is_quoted) = (Vec::new(), false);
         let mut chars = pattern.chars().peekable();
         while let Some(c) = chars.next() {
@@ -83,21 +62,33 @@ impl DateFormat {
             } else if "GyYMLwWDdFEuaHkKhmsSzZX".contains(c) {
                 let count = 1 + std::iter::from_fn(|| chars.next_if_eq(&c)).count();
                 if c == 'X' && count > 3 {
-                    return refuse(format!("invalid ISO 8601 format: length={count}"));
+                    return Err(format!("invalid ISO 8601 format: length={count}"));
                 }
                 parts.push(Part::Field(c, count));
             } else {
-                return refuse(format!("Illegal pattern character '{c}'"));
+                return Err(format!("Illegal pattern character '{c}'"));
             }
         }
         if is_quoted {
-            refuse("Unterminated quote".into())
+            Err("Unterminated quote".into())
         } else {
             Ok(Self(parts))
         }
     }
 
-    pub(crate) fn format(&self, millis: i64) -> String {
+    /// Formats a time in this machine's zone.
+    pub fn format(&self, t: &DateTime<Local>) -> String {
+        let east = i64::from(t.offset().local_minus_utc());
+        self.format_in(t.timestamp_millis() + east * 1000, east / 60)
+    }
+
+    /// Formats the milliseconds since 1970 in UTC.
+    pub fn format_utc(&self, millis: i64) -> String {
+        self.format_in(millis, 0)
+    }
+
+    /// `millis` is what the clocks show in a zone that is `east` minutes ahead of UTC.
+    fn format_in(&self, millis: i64, east: i64) -> String {
         let (today, time) = (millis.div_euclid(DAY), millis.rem_euclid(DAY));
         let (year, month, day) = date_of(today);
         // A week belongs to the year of its Saturday.
@@ -112,6 +103,10 @@ impl DateFormat {
                 }
                 Part::Field(letter, count) => (letter, count),
             };
+            if matches!(letter, 'z' | 'Z' | 'X') {
+                out.push_str(&zone(letter, count, east));
+                continue;
+            }
             let name = |name: &'static str| if count < 4 { &name[..3] } else { name };
             let word = match letter {
                 'G' if year > 0 => "AD",
@@ -120,10 +115,6 @@ impl DateFormat {
                 'E' => name(WEEKDAYS[weekday(today) as usize]),
                 'a' if hour < 12 => "AM",
                 'a' => "PM",
-                'z' if count < 4 => "UTC",
-                'z' => "Coordinated Universal Time",
-                'Z' => "+0000",
-                'X' => "Z",
                 _ => "",
             };
             if !word.is_empty() {
@@ -160,5 +151,46 @@ impl DateFormat {
             let _ = write!(out, "{}", number.unsigned_abs());
         }
         out
+    }
+}
+
+/// Only UTC is known by its name.
+fn zone(letter: char, count: usize, east: i64) -> String {
+    let (sign, hours, minutes) = (if east < 0 { '-' } else { '+' }, east.abs() / 60, east.abs() % 60);
+    match (letter, count, east) {
+        ('z', ..4, 0) => "UTC".into(),
+        ('z', _, 0) => "Coordinated Universal Time".into(),
+        ('z', ..) => format!("GMT{sign}{hours:02}:{minutes:02}"),
+        ('X', _, 0) => "Z".into(),
+        ('X', 1, _) => format!("{sign}{hours:02}"),
+        ('X', 3, _) => format!("{sign}{hours:02}:{minutes:02}"),
+        _ => format!("{sign}{hours:02}{minutes:02}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use chrono::TimeZone;
+
+    #[test]
+    fn patterns_print_as_in_java() {
+        let t = Local.with_ymd_and_hms(2026, 3, 7, 0, 5, 9).unwrap() + chrono::Duration::milliseconds(42);
+        for (pattern, text) in [
+            ("yyyy-MM-dd HH:mm:ss:SSS", "2026-03-07 00:05:09:042"),
+            ("yy/M/d h:m a", "26/3/7 12:5 AM"),
+            ("'at' kk 'o''clock'", "at 24 o'clock"),
+            ("EEE MMM", "Sat Mar"),
+        ] {
+            assert_eq!(JavaDateFormat::new(pattern).unwrap().format(&t), text, "{pattern}");
+        }
+        assert_eq!(JavaDateFormat::new("b").unwrap_err(), "Illegal pattern character 'b'");
+    }
+
+    #[test]
+    fn zones_print_as_in_java() {
+        let format = JavaDateFormat::new("z Z X XX XXX").unwrap();
+        assert_eq!(format.format_utc(0), "UTC +0000 Z Z Z");
+        assert_eq!(format.format_in(0, -210), "GMT-03:30 -0330 -03 -0330 -03:30");
     }
 }

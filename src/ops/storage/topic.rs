@@ -1,0 +1,61 @@
+//! A topic that a service creates when it needs it.
+
+use kt_client::ApiError;
+use kt_client::admin::{Admin, NewTopic};
+use kt_formats::wire::ErrorCode;
+
+use super::{Result, describe_new, trouble};
+
+/// A topic, and how it is created if it is missing. -1 is the broker's default.
+#[derive(Clone, Debug)]
+pub struct Topic {
+    pub name: String,
+    pub partitions: i32,
+    pub replication_factor: i16,
+    /// The setting that has the replication factor, for the advice in an error.
+    pub factor_key: String,
+    pub configs: Vec<(String, String)>,
+}
+
+impl Topic {
+    /// Creates the topic if it is missing. Returns whether it was.
+    pub async fn ensure(&self, admin: &Admin) -> Result<bool> {
+        let name = &self.name;
+        match admin
+            .once()
+            .describe_topics(std::slice::from_ref(name), false)
+            .await
+            .remove(0)
+            .1
+        {
+            Ok(_) => return Ok(false),
+            Err(e) if e.is_retriable() => {}
+            Err(e) => return Err(trouble::about(format_args!("topic {name}"), &e)),
+        }
+        let topic = NewTopic {
+            name: name.clone(),
+            partitions: Some(self.partitions),
+            replication_factor: Some(self.replication_factor),
+            configs: self.configs.iter().cloned().collect(),
+            ..NewTopic::default()
+        };
+        match admin.create_topics(&[topic], false).await.remove(0).1 {
+            Ok(_) => Ok(true),
+            Err(e) if e.code == ErrorCode::TOPIC_ALREADY_EXISTS => Ok(false),
+            Err(e) if e.code == ErrorCode::INVALID_REPLICATION_FACTOR => {
+                let (why, key) = (trouble::describe(&e), &self.factor_key);
+                Err(ApiError::config(format!(
+                    "cannot create topic {name}: {why}; lower {key}"
+                )))
+            }
+            Err(e) => Err(trouble::about(format_args!("cannot create topic {name}"), &e)),
+        }
+    }
+
+    /// How many partitions it really has. Waits until the brokers know a new one.
+    pub async fn count_partitions(&self, admin: &Admin) -> Result<usize> {
+        let described = describe_new(admin, std::slice::from_ref(&self.name)).await;
+        let described = described.map_err(|e| trouble::about(format_args!("topic {}", self.name), &e))?;
+        Ok(described[0].partitions.len())
+    }
+}
