@@ -17,6 +17,7 @@ mod connectors;
 mod error;
 mod group;
 mod herder;
+mod log;
 mod output;
 pub mod plugin_path;
 mod rest;

@@ -12,16 +12,17 @@ use kt_ops::storage::trouble;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
+use tracing::Dispatch;
 
 use crate::group::Group;
 use crate::herder::Herder;
-use crate::rest::{self, Api, Listener};
+use crate::rest::{self, Api, Listener, Loggers};
 use crate::settings::{Cluster, Home, Settings};
 use crate::storage::configs::Configs;
 use crate::storage::log::Log;
 use crate::storage::offsets::Store;
 use crate::storage::status::Statuses;
-use crate::{Mode, Shared, output};
+use crate::{Mode, Shared, log, output};
 
 type Result<T = ()> = std::result::Result<T, ApiError>;
 
@@ -32,24 +33,34 @@ const FAREWELL: Duration = Duration::from_secs(2);
 
 /// The worker's own runtime, which lasts as long as the thread of any task.
 #[derive(Debug)]
-pub(crate) struct Runtime(Handle, Option<tokio::runtime::Runtime>);
+pub(crate) struct Runtime {
+    handle: Handle,
+    threads: Option<tokio::runtime::Runtime>,
+    /// What all threads of the worker log to.
+    pub log: Dispatch,
+}
 
 impl Runtime {
-    fn new() -> Result<Self> {
-        let mut builder = tokio::runtime::Builder::new_multi_thread();
+    fn new(log: Dispatch) -> Result<Self> {
+        let (mut builder, shared) = (tokio::runtime::Builder::new_multi_thread(), log.clone());
+        builder.on_thread_start(move || std::mem::forget(tracing::dispatcher::set_default(&shared)));
         let built = builder.worker_threads(2).thread_name("kt-connect").enable_all().build();
         let runtime = built.map_err(|e| ApiError::kafka(format!("cannot start the worker's threads: {e}")))?;
-        Ok(Self(runtime.handle().clone(), Some(runtime)))
+        Ok(Self {
+            handle: runtime.handle().clone(),
+            threads: Some(runtime),
+            log,
+        })
     }
 
     pub fn handle(&self) -> &Handle {
-        &self.0
+        &self.handle
     }
 }
 
 impl Drop for Runtime {
     fn drop(&mut self) {
-        if let Some(runtime) = self.1.take() {
+        if let Some(runtime) = self.threads.take() {
             runtime.shutdown_background();
         }
     }
@@ -84,11 +95,12 @@ impl Worker {
     /// See [`Self::start`].
     pub async fn start_with_users(props: &Properties, mode: Mode, users: Vec<User>) -> Result<Self> {
         let settings = Settings::new(props, mode)?;
-        let runtime = Arc::new(Runtime::new()?);
+        let loggers = Arc::<Loggers>::default();
+        let runtime = Arc::new(Runtime::new(log::filtered(loggers.clone()))?);
         let (stop, stopped) = oneshot::channel();
         let opened = runtime
             .handle()
-            .spawn(Parts::open(settings, users, Arc::downgrade(&runtime)));
+            .spawn(Parts::open(settings, users, loggers, Arc::downgrade(&runtime)));
         let parts = opened.await.map_err(broken)??;
         Ok(Self {
             url: parts.listeners[0].url.clone(),
@@ -183,7 +195,7 @@ async fn open_topics(cluster: &Cluster, admin: &Admin, client: &Properties) -> R
 }
 
 impl Parts {
-    async fn open(settings: Settings, users: Vec<User>, runtime: Weak<Runtime>) -> Result<Self> {
+    async fn open(settings: Settings, users: Vec<User>, loggers: Arc<Loggers>, runtime: Weak<Runtime>) -> Result<Self> {
         let listeners = Listener::bind_all(&settings.props, users).await?;
         let worker_id = listeners[0].worker_id.clone();
         let client = settings.own_client();
@@ -240,7 +252,7 @@ impl Parts {
         let herder = Herder::start(Arc::new(shared), configs, config_log).await;
         Ok(Self {
             listeners,
-            api: Arc::new(Api::new(herder, cluster_id)),
+            api: Arc::new(Api::new(herder, cluster_id, loggers)),
             membership,
         })
     }

@@ -1,5 +1,4 @@
-//! `/admin/loggers`. The levels are kept for the tools that set and read them. kt has none of Java's loggers, so they do
-//! not change its log.
+//! `/admin/loggers`: the levels that users set, by the names of Java's loggers. `log` applies them.
 
 use std::collections::BTreeMap;
 
@@ -7,6 +6,7 @@ use axum::response::Response;
 use kt_java::lang::now_ms;
 use parking_lot::Mutex;
 use serde_json::{Value as Json, json};
+use tracing::level_filters::LevelFilter;
 
 use super::{Api, Call, body, reply};
 use crate::error::{Answer, Refused};
@@ -20,6 +20,8 @@ const MAX_LOGGERS: usize = 1000;
 struct Logger {
     level: &'static str,
     modified_ms: Option<i64>,
+    /// Whether a user has asked for the level, even if that did not change it.
+    is_chosen: bool,
 }
 
 impl Logger {
@@ -29,7 +31,7 @@ impl Logger {
 }
 
 #[derive(Debug)]
-pub(super) struct Loggers(Mutex<BTreeMap<String, Logger>>);
+pub(crate) struct Loggers(Mutex<BTreeMap<String, Logger>>);
 
 impl Default for Loggers {
     fn default() -> Self {
@@ -39,6 +41,7 @@ impl Default for Loggers {
                 Logger {
                     level: "INFO",
                     modified_ms: None,
+                    is_chosen: false,
                 },
             )]
             .into(),
@@ -47,6 +50,17 @@ impl Default for Loggers {
 }
 
 impl Loggers {
+    /// The level that a user has given a logger or the nearest one above it.
+    pub fn chosen(&self, name: &str) -> Option<LevelFilter> {
+        let all = self.0.lock();
+        let names = std::iter::successors(Some(name), |name| Some(name.rsplit_once('.')?.0));
+        let logger = names.chain([ROOT]).find_map(|name| all.get(name))?;
+        logger.is_chosen.then(|| match logger.level {
+            "ALL" => LevelFilter::TRACE,
+            level => level.parse().unwrap_or(LevelFilter::OFF),
+        })
+    }
+
     pub fn all(&self) -> Json {
         self.0
             .lock()
@@ -84,9 +98,12 @@ impl Loggers {
                 Logger {
                     level,
                     modified_ms: None,
+                    is_chosen: false,
                 },
             );
         }
+        let below = all.iter_mut().filter(|(name, _)| name.starts_with(start));
+        below.for_each(|(_, logger)| logger.is_chosen = true);
         let changed = all
             .iter_mut()
             .filter(|(name, logger)| name.starts_with(start) && logger.level != level);
@@ -94,6 +111,7 @@ impl Loggers {
             *logger = Logger {
                 level,
                 modified_ms: Some(now_ms()),
+                is_chosen: true,
             };
             name.clone()
         };
@@ -109,6 +127,7 @@ impl Api {
         let level = LEVELS.into_iter().find(|level| level.eq_ignore_ascii_case(wanted));
         let level = level.ok_or_else(|| Refused::not_found(format!("invalid log level '{wanted}'.")))?;
         let changed = self.loggers.set(&call.name, level)?;
+        tracing::callsite::rebuild_interest_cache();
         if !call
             .value("scope")
             .is_some_and(|scope| scope.eq_ignore_ascii_case("cluster"))

@@ -27,7 +27,7 @@ use crate::herder::Herder;
 use crate::storage::configs::Target;
 pub(crate) use body::no_body;
 pub(crate) use listener::Listener;
-use loggers::Loggers;
+pub(crate) use loggers::Loggers;
 
 /// That of Kafka 4.3.1.
 const COMMIT: &str = "26b251a451ce941d";
@@ -61,7 +61,7 @@ const PATHS: &[(&str, &str)] = &[
 pub(crate) struct Api {
     pub herder: Herder,
     cluster_id: Option<String>,
-    loggers: Loggers,
+    loggers: Arc<Loggers>,
 }
 
 impl fmt::Debug for Api {
@@ -225,11 +225,11 @@ fn is_json(head: &Parts) -> bool {
 }
 
 impl Api {
-    pub fn new(herder: Herder, cluster_id: Option<String>) -> Self {
+    pub fn new(herder: Herder, cluster_id: Option<String>, loggers: Arc<Loggers>) -> Self {
         Self {
             herder,
             cluster_id,
-            loggers: Loggers::default(),
+            loggers,
         }
     }
 

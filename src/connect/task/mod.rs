@@ -126,7 +126,8 @@ impl Task {
     }
 
     async fn run_job(&self, pipeline: Pipeline, start: impl AsyncFn(Job) -> Result<()>) -> Result<()> {
-        let rewriter = std::rc::Rc::new(rewrite::Rewriter::new(self, pipeline));
+        let groups = topic_creation::Groups::new(&self.config, &self.shared.settings)?;
+        let rewriter = std::rc::Rc::new(rewrite::Rewriter::new(self, pipeline, groups));
         let Some(offsets) = self.unless_stopped(self.offsets()).await.transpose()? else {
             return Ok(());
         };
@@ -217,6 +218,7 @@ impl Running {
             .name("kt-task".into())
             .stack_size(kt_connect_plugins::STACK_SIZE)
             .spawn(move || {
+                let _log = tracing::dispatcher::set_default(&runtime.log);
                 runtime.handle().block_on(task.run(plugin.kind));
                 drop(alive);
             });

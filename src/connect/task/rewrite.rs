@@ -5,11 +5,13 @@ use std::cell::RefCell;
 use bytes::Bytes;
 use kt_client::ApiError;
 use kt_connect_plugins::{Data, Header, Kind, Record, Schema, SchemaRef};
-use kt_copy::mirror::Hooks;
+use kt_copy::mirror::{Hooks, Rewritten};
 use kt_formats::TopicPartition;
-use kt_formats::record::{self, RecordBatchBuilder};
+use kt_formats::record;
+use kt_ops::storage::Topic;
 
 use super::pipeline::{Fault, Pipeline};
+use super::topic_creation::Groups;
 use super::{Task, Tracker};
 use crate::error::summary;
 
@@ -19,6 +21,7 @@ pub(super) struct Rewriter {
     pub keeps_values: bool,
     keeps_headers: bool,
     bytes: SchemaRef,
+    groups: Groups,
     tracker: Tracker,
 }
 
@@ -29,7 +32,7 @@ impl std::fmt::Debug for Rewriter {
 }
 
 impl Rewriter {
-    pub fn new(task: &Task, pipeline: Pipeline) -> Self {
+    pub fn new(task: &Task, pipeline: Pipeline, groups: Groups) -> Self {
         let keeps_bytes = |key: &str| {
             let class = task.config.get(key).or(task.shared.settings.props.get(key));
             let plugin = class.and_then(|class| kt_connect_plugins::catalog::find(class.trim()));
@@ -42,6 +45,7 @@ impl Rewriter {
             keeps_headers: keeps_bytes("header.converter"),
             pipeline: RefCell::new(pipeline),
             bytes: Schema::optional(Kind::Bytes),
+            groups,
             tracker: task.tracker.clone(),
         }
     }
@@ -69,12 +73,7 @@ impl Hooks for Rewriter {
         !(self.keeps_values && self.keeps_headers)
     }
 
-    fn rewrite(
-        &self,
-        to: &TopicPartition,
-        raw: &record::Record<'_>,
-        batch: &mut RecordBatchBuilder,
-    ) -> Result<(), ApiError> {
+    fn rewrite(&self, to: &TopicPartition, raw: &record::Record<'_>, out: &mut Rewritten) -> Result<(), ApiError> {
         let pipeline = &mut *self.pipeline.borrow_mut();
         let skip = |pipeline: &Pipeline, fault: &Fault| {
             let tolerated = pipeline.tolerate(fault, format_args!("offset {} on its way to {to}", raw.offset));
@@ -85,21 +84,19 @@ impl Hooks for Rewriter {
             Ok(None) => return Ok(()),
             Err(fault) => return skip(pipeline, &fault),
         };
-        if record.topic != to.topic {
-            return Err(ApiError::kafka(format!(
-                "A transform sends a record of {} to {}, but kt's mirror cannot route records. Choose the names with \
-                 source.cluster.alias or IdentityReplicationPolicy, or run Apache Kafka's worker.",
-                to.topic, record.topic
-            )));
-        }
         let encoded = match pipeline.encode(&record) {
             Ok(encoded) => encoded,
             Err(fault) => return skip(pipeline, &fault),
         };
         let headers = Vec::from_iter(encoded.headers.iter().map(|(key, value)| (*key, value.as_deref())));
         let timestamp = record.timestamp.unwrap_or(raw.timestamp);
+        let batch = out.batch_for(&record.topic);
         batch.append_with_headers(timestamp, encoded.key.as_deref(), encoded.value.as_deref(), &headers);
         Ok(())
+    }
+
+    fn new_topic(&self, name: &str) -> Result<Option<Topic>, ApiError> {
+        self.groups.topic(name).map_err(|e| ApiError::kafka(summary(&e)))
     }
 
     fn uses(&self, topic: &str) {

@@ -234,6 +234,7 @@ impl Reader<'_> {
                 .drain()
                 .for_each(|(partition, offset)| member.set_position(&partition, offset));
             self.has_delivered = true;
+            tracing::debug!("task {} has reached offset {next} of {partition}", self.task.id());
             member.set_position_in_epoch(partition, next, fetched.leader_epoch_at(next - 1));
         }
         let corrupt = |e| client_error(fetch::corrupt(partition, converted.unwrap_or(fetched.from), e));

@@ -136,6 +136,7 @@ impl<'a> Writer<'a> {
         self.is_spoilt = committed.is_err() && self.is_exact();
         committed.map_err(|e| Error::connect("Failed to commit offsets").caused_by(client_error(e)))?;
         self.uncommitted = None;
+        tracing::debug!("task {} has stored position {position}", self.task.id());
         Ok(())
     }
 

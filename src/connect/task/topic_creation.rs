@@ -45,7 +45,7 @@ impl Groups {
         Ok(Self(all))
     }
 
-    fn topic(&self, name: &str) -> Result<Option<Topic>> {
+    pub fn topic(&self, name: &str) -> Result<Option<Topic>> {
         let any = |all: &[JavaRegex]| {
             all.iter()
                 .try_fold(false, |is_found, one| Ok(is_found || one.try_matches(name)?))

@@ -236,6 +236,9 @@ pub(crate) fn validate(given: &Given, settings: &Settings) -> Answer<Report> {
         report.blame(name, "Null value can not be supplied as the configuration value.");
     }
     for mut verdict in Verdict::all((connector.definition)(), &config, &given.nulls) {
+        if let Some(key) = verdict.name.strip_suffix(".plugin.version") {
+            verdict.is_visible = !key.ends_with(".converter") || config.contains_key(key);
+        }
         // A connector's own word on a key counts, but must not hide what the worker has found.
         if let Some(place) = report.0.iter().position(|earlier| earlier.name == verdict.name) {
             let earlier = &mut report.0[place];

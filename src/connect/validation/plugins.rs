@@ -41,16 +41,22 @@ fn misfit(slot: &Slot, name: &str) -> (Option<String>, String) {
     } else if !nested.is_empty() {
         (Some(name.to_owned()), format!("{ABSTRACT} Did you mean {nested}?"))
     } else {
-        // The answer has Kafka's words, so only the log can say why.
-        tracing::warn!("{}: {}", slot.key, java_class::cannot_run(name, USE_KAFKAS));
-        (
-            None,
-            format!(
-                "Invalid value {name} for configuration {}: Class {name} could not be found.",
-                slot.key
-            ),
-        )
+        let mut why = format!(
+            "Invalid value {name} for configuration {}: Class {name} could not be found.",
+            slot.key
+        );
+        if is_of_a_vendor(name) {
+            why = format!("{why} {}", java_class::cannot_run(name, USE_KAFKAS));
+        }
+        (None, why)
     }
+}
+
+/// Whether a jar may well have this class, so that Kafka's worker would find it. Any other name is a mistake there too.
+fn is_of_a_vendor(class: &str) -> bool {
+    let is_made_up = class.split('.').any(|part| ["example", "such"].contains(&part));
+    let has_domain = matches!(Vec::from_iter(class.split('.'))[..], [top, _, _, ..] if (2..=3).contains(&top.len()));
+    has_domain && !is_made_up && !class.starts_with("org.apache.kafka.")
 }
 
 /// Returns the verdicts on a converter's own keys.

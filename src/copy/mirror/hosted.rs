@@ -5,19 +5,18 @@ use std::fmt::Debug;
 use std::rc::Rc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
-use kt_formats::record::{Batch, BatchOptions, Record, RecordBatchBuilder};
+use kt_formats::record::Record;
+use kt_ops::storage::Topic;
 use tokio::sync::watch;
 
 use super::checkpoints::Checkpoints;
 use super::shift::Assigned;
 use super::survey::Survey;
 use super::trouble::{Warnings, describe, passes};
-use super::{Flow, flow, heartbeats};
-use crate::source::Load;
-use crate::{Result, error};
+use super::{Flow, Rewritten, flow, heartbeats};
+use crate::Result;
 
 /// The longest time until the checkpoints include a topic that has begun to be mirrored.
 const NEW_TOPICS: Duration = Duration::from_secs(60);
@@ -39,7 +38,13 @@ pub trait Hooks: Debug {
     ///
     /// # Errors
     /// The connector must fail.
-    fn rewrite(&self, to: &TopicPartition, record: &Record<'_>, batch: &mut RecordBatchBuilder) -> Result;
+    fn rewrite(&self, to: &TopicPartition, record: &Record<'_>, out: &mut Rewritten) -> Result;
+
+    /// How to create a topic that a transform has chosen, if the connector's config says so.
+    ///
+    /// # Errors
+    /// The connector must fail.
+    fn new_topic(&self, name: &str) -> Result<Option<Topic>>;
 
     /// The connector writes to this topic.
     fn uses(&self, topic: &str);
@@ -118,39 +123,4 @@ async fn translate(flow: &Flow) -> Result {
             never = Checkpoints::new(flow, (&source, &target), &assigned).run() => match never {},
         };
     }
-}
-
-/// Lets the worker change the records of a load. They keep their offsets.
-pub(super) fn rewrite(hooks: &dyn Hooks, to: &TopicPartition, load: &Load) -> Result<Vec<Bytes>> {
-    let mut batches = Vec::new();
-    // The batch that is being built, and the offset that would follow in it.
-    let mut open: Option<(RecordBatchBuilder, i64)> = None;
-    let mut close = |open: Option<(RecordBatchBuilder, i64)>| {
-        let filled = open.filter(|(builder, _)| builder.record_count() > 0);
-        batches.extend(filled.map(|(builder, _)| builder.build()));
-    };
-    for bytes in &load.batches {
-        let batch = Batch::parse(bytes)?.ok_or_else(|| error("a batch is cut off"))?;
-        let mut records = batch.records()?;
-        while let Some(record) = records.next() {
-            let record = record?;
-            if !load.offsets.contains(&record.offset) {
-                continue;
-            }
-            close(open.take_if(|(_, next)| *next != record.offset));
-            let (builder, next) = open.get_or_insert_with(|| {
-                let base_offset = record.offset;
-                let options = BatchOptions {
-                    base_offset,
-                    ..BatchOptions::default()
-                };
-                (RecordBatchBuilder::new(options), base_offset)
-            });
-            let before = builder.record_count();
-            hooks.rewrite(to, &record, builder)?;
-            *next += i64::from(builder.record_count() - before);
-        }
-    }
-    close(open);
-    Ok(batches)
 }

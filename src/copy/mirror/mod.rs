@@ -17,6 +17,7 @@ mod heartbeats;
 mod hosted;
 mod internal;
 mod names;
+mod rewritten;
 mod search;
 mod shift;
 mod survey;
@@ -31,6 +32,7 @@ use tokio::sync::watch;
 
 pub use config::{Config, Flow};
 pub use hosted::{Hooks, Host, Role, run_connector};
+pub use rewritten::Rewritten;
 pub use survey::Listed;
 
 use crate::Result;

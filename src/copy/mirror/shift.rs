@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
@@ -16,6 +17,7 @@ use super::Flow;
 use super::checkpoints::Checkpoints;
 use super::formats::{Entry, Position};
 use super::internal::{self, Appender};
+use super::rewritten::{Detours, Rewritten};
 use super::survey::Mirrored;
 use super::trail::{Trail, is_other};
 use super::trouble::{self, Warnings, describe};
@@ -212,6 +214,7 @@ impl<'a> Shift<'a> {
         // If retention overtakes the mirror, it takes what is left.
         props.set("auto.offset.reset", "earliest");
         let (mut reader, selection) = (Reader::follow(&props, starts)?, Selection::default());
+        let mut detours = Detours::default();
         loop {
             let chunk = match reader.next().await? {
                 Event::Records(chunk) => chunk,
@@ -221,7 +224,7 @@ impl<'a> Shift<'a> {
                     continue;
                 }
             };
-            let mut load = Load::of(&chunk)?;
+            let load = Load::of(&chunk)?;
             let (topic, writer, lane) = &routes[&load.partition];
             if is_other(topic.ids.source, load.topic_id) {
                 return Err(trouble::passing(format!(
@@ -229,39 +232,52 @@ impl<'a> Shift<'a> {
                     topic.name
                 )));
             }
-            if let Some(host) = self.flow.host.as_ref().filter(|_| !load.batches.is_empty()) {
-                host.hooks.uses(&topic.remote);
-                if host.hooks.rewrites() {
-                    let remote = TopicPartition::new(topic.remote.clone(), load.partition.partition);
-                    load.batches = super::hosted::rewrite(&*host.hooks, &remote, &load)?;
-                }
-            }
-            let shaper = Shaper {
-                selection: &selection,
-                times: Times::ALL,
-                masks: &[],
-                ids: SchemaIds::default(),
-                limit: topic.limit,
-                goal: BATCH_BYTES,
-                keeps_offsets: false,
-                codec: self.flow.codec,
-                joins_compressed: load.batches.len() > FEW_BATCHES,
+            let (hooks, number) = (
+                self.flow.host.as_ref().map(|host| &*host.hooks),
+                load.partition.partition,
+            );
+            let in_target = |topic: Arc<str>| TopicPartition::new(topic, number);
+            let parts = match hooks.filter(|hooks| hooks.rewrites()) {
+                Some(hooks) => Rewritten::of(hooks, &in_target(topic.remote.clone()), &load)?,
+                None => vec![(topic.remote.clone(), load)],
             };
-            let pieces = shaper.shape(&load, &mut [])?;
-            let (lane, from) = (*lane, load.offsets.start);
-            drop((load, chunk));
-            let kib = pieces.iter().map(|piece| piece.size() / 1024 + 1).sum::<usize>();
-            let room = room
-                .acquire_many(u32::try_from(kib).unwrap_or(u32::MAX).min(QUEUE_KIB))
-                .await
-                .ok();
-            // A writer that has ended has an error to tell.
-            let _ = writer.send(Parcel {
-                lane,
-                from,
-                pieces,
-                room,
-            });
+            drop(chunk);
+            for (name, load) in parts {
+                let (to, mut limit) = (in_target(name), topic.limit);
+                if let Some(hooks) = hooks.filter(|_| !load.batches.is_empty()) {
+                    if to.topic != topic.remote {
+                        limit = detours.prepare((self.flow, hooks, self.target), topic, &to).await?;
+                    }
+                    hooks.uses(&to.topic);
+                }
+                let shaper = Shaper {
+                    selection: &selection,
+                    times: Times::ALL,
+                    masks: &[],
+                    ids: SchemaIds::default(),
+                    limit,
+                    goal: BATCH_BYTES,
+                    keeps_offsets: false,
+                    codec: self.flow.codec,
+                    joins_compressed: load.batches.len() > FEW_BATCHES,
+                };
+                let pieces = shaper.shape(&load, &mut [])?;
+                let (lane, from) = (*lane, load.offsets.start);
+                drop(load);
+                let kib = pieces.iter().map(|piece| piece.size() / 1024 + 1).sum::<usize>();
+                let room = room
+                    .acquire_many(u32::try_from(kib).unwrap_or(u32::MAX).min(QUEUE_KIB))
+                    .await
+                    .ok();
+                // A writer that has ended has an error to tell.
+                let _ = writer.send(Parcel {
+                    lane,
+                    from,
+                    to,
+                    pieces,
+                    room,
+                });
+            }
         }
     }
 

@@ -3,11 +3,12 @@
 //! With exactly-once, records and positions are one transaction. Without, a process that is killed in between copies
 //! those records again.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::time::Duration;
 
 use kt_client::fetch::Start;
 use kt_client::waits;
+use kt_formats::TopicPartition;
 use kt_ops::storage::producer::Producer;
 use tokio::sync::{SemaphorePermit, mpsc};
 use tokio::time::Instant;
@@ -30,10 +31,15 @@ pub(super) struct Parcel<'a> {
     pub lane: usize,
     /// The offset in the source at which it starts.
     pub from: i64,
+    /// The lane's copy, unless a transform has chosen another topic.
+    pub to: TopicPartition,
     pub pieces: Vec<Piece>,
     /// Its share of the memory.
     pub room: Option<SemaphorePermit<'a>>,
 }
+
+/// A piece, with the start and the destination of its parcel.
+type Queued = (i64, TopicPartition, Piece);
 
 /// A partition on its way.
 pub(super) struct Lane<'a> {
@@ -153,16 +159,22 @@ impl<'a> Writer<'a> {
     }
 
     async fn write(&mut self, parcels: Vec<Parcel<'_>>) -> Result {
-        let (mut queues, mut rooms) = (BTreeMap::<usize, VecDeque<(i64, Piece)>>::new(), Vec::new());
+        let (mut queues, mut rooms) = (BTreeMap::<usize, VecDeque<Queued>>::new(), Vec::new());
         for parcel in parcels {
-            let pieces = parcel.pieces.into_iter().map(|piece| (parcel.from, piece));
+            let pieces = parcel
+                .pieces
+                .into_iter()
+                .map(|piece| (parcel.from, parcel.to.clone(), piece));
             queues.entry(parcel.lane).or_default().extend(pieces);
             rooms.push(parcel.room);
         }
         loop {
+            // Transforms may send several lanes to one partition, which takes one batch at a time.
+            let mut taken = HashSet::new();
             let round = Vec::from_iter(
                 queues
                     .iter_mut()
+                    .filter(|(_, queue)| queue.front().is_some_and(|(_, to, _)| taken.insert(to.clone())))
                     .filter_map(|(lane, queue)| Some((*lane, queue.pop_front()?))),
             );
             queues.retain(|_, queue| !queue.is_empty());
@@ -177,17 +189,17 @@ impl<'a> Writer<'a> {
     }
 
     /// Writes one piece of each of some lanes.
-    async fn write_round(&mut self, round: Vec<(usize, (i64, Piece))>) -> Result {
-        let batch = |(lane, (_, piece)): &(usize, (i64, Piece))| {
-            Some((self.lanes[*lane].of.remote.clone(), piece.batch.clone()?))
-        };
+    async fn write_round(&mut self, round: Vec<(usize, Queued)>) -> Result {
+        let batch = |(_, (_, to, piece)): &(usize, Queued)| Some((to.clone(), piece.batch.clone()?));
         let batches = Vec::from_iter(round.iter().filter_map(batch));
         let partitions = || waits::list("partition", &Vec::from_iter(batches.iter().map(|(tp, _)| tp)));
         let offsets = trouble::patiently(self.flow, partitions, self.producer.send(&batches)).await;
         let (mut offsets, mut end) = (offsets.into_iter(), Ok(()));
-        for (lane, (from, piece)) in round {
+        for (lane, (from, to, piece)) in round {
             match piece.batch.as_ref().and_then(|_| offsets.next()).transpose() {
                 Ok(offset) => {
+                    // Offsets in another topic say nothing about where a group goes on in the copy.
+                    let offset = offset.filter(|_| to == self.lanes[lane].of.remote);
                     self.lanes[lane].advance(from, &piece, offset);
                     self.moved.insert(lane);
                     self.due.get_or_insert_with(|| Instant::now() + COMMIT_DELAY);

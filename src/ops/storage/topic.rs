@@ -36,7 +36,7 @@ impl Topic {
             name: name.clone(),
             partitions: Some(self.partitions),
             replication_factor: Some(self.replication_factor),
-            configs: self.configs.iter().cloned().collect(),
+            configs: self.configs.clone(),
             ..NewTopic::default()
         };
         match admin.create_topics(&[topic], false).await.remove(0).1 {

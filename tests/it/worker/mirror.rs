@@ -55,7 +55,7 @@ fn the_three_connectors_mirror_records_groups_and_heartbeats() {
 }
 
 #[test]
-fn transforms_and_converters_apply_but_cannot_route() {
+fn transforms_and_converters_apply() {
     let (from, _source) = User::with_broker("--topic t:1");
     let (to, _target) = set_up("", "");
     let lines = r#"{"value":"one","headers":[{"key":"h","value":"1"}]} {"value":null} {"value":"two"}"#;
@@ -74,13 +74,32 @@ fn transforms_and_converters_apply_but_cannot_route() {
         r#"kt consume a.t --jq '"\(.value) \(.headers[0].value)"'"#,
         "one MQ==\ntwo null\n",
     );
+}
 
+#[test]
+fn routed_records_of_two_topics_arrive_once_despite_a_kill() {
+    let (from, _source) = User::with_broker("--topic t:1 --topic u:1");
+    let (to, _target) = set_up(
+        "",
+        "exactly.once.source.support=enabled\nsession.timeout.ms=2000\nheartbeat.interval.ms=200\n",
+    );
+    from.succeed("seq 1 2 | kt produce t && seq 3 4 | kt produce u");
+    let worker = Worker::start(&to);
     let route = json!({
+        "topics": "t,u",
         "transforms": "route", "transforms.route.type": "org.apache.kafka.connect.transforms.RegexRouter",
-        "transforms.route.regex": "a.(.*)", "transforms.route.replacement": "$1",
+        "transforms.route.regex": "a[.].*", "transforms.route.replacement": "all",
     });
     worker.create("route", &config("MirrorSource", &from, &to, &route));
-    worker.wait_for("/connectors/route/status", "/tasks/0/state", "FAILED");
-    let (_, status) = worker.ask("GET /connectors/route/status", &Value::Null);
-    assert!(status.to_string().contains("cannot route records"), "{status}");
+    let records = "kt consume all --isolation-level read_committed | sort";
+    wait_for_output(&to, records, "1\n2\n3\n4\n");
+    worker.wait_for("/connectors/route/topics", "/route/topics", json!(["all"]));
+
+    from.succeed("echo 5 | kt produce t");
+    worker.process.signal(libc::SIGKILL);
+    drop(worker);
+    from.succeed("echo 6 | kt produce u");
+    let _worker = Worker::start(&to);
+    wait_for_output(&to, records, "1\n2\n3\n4\n5\n6\n");
+    assert_eq!(committed_values(&to, "a.t"), "");
 }

@@ -100,3 +100,28 @@ fn a_java_class_is_refused_with_the_reason() {
     assert_eq!(worker.ask("POST /connectors", &json!([1])).0, 500);
     assert_eq!(worker.ask("GET /connectors", &Value::Null).1, json!(["old"]));
 }
+
+#[test]
+fn levels_change_the_log_and_a_missing_class_is_explained() {
+    let (user, _broker) = set_up("", "");
+    let mut worker = Worker::start(&user);
+    for (logger, level) in [
+        ("root", "ERROR"),
+        ("org.apache.kafka.connect.runtime.WorkerSourceTask", "DEBUG"),
+    ] {
+        let (status, _) = worker.ask(&format!("PUT /admin/loggers/{logger}"), &json!({"level": level}));
+        assert_eq!(status, 200);
+    }
+    append(&user, "in", "a\n");
+    worker.create("in", &source(&user));
+    let (event, lines) = worker
+        .process
+        .until(LIMIT, |line| line.contains("has stored position 2"));
+    assert_eq!(event, Event::Line, "{lines:?}");
+    assert!(!lines.iter().any(|line| line.contains("is configured")), "{lines:?}");
+
+    let converter = json!({"value.converter": "io.debezium.converters.BinaryDataConverter"});
+    let (status, answer) = worker.ask("PATCH /connectors/in/config", &converter);
+    assert_eq!(status, 400);
+    assert!(answer.to_string().contains("run Apache Kafka's worker"), "{answer}");
+}
