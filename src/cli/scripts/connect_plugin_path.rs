@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use kt_connect::plugin_path::{self, Declared};
+use kt_connect::plugin_path::{self, Change, Declared, Location};
 use serde_json::json;
 
 use crate::args::argparse::{Command, Invoked, Namespace, Program, Spec};
@@ -15,8 +15,7 @@ use crate::{CliError, CliResult, Opt, Ui, runs};
 pub static TOOL: Tool = Tool {
     script: "connect-plugin-path",
     names: &["connect-plugin-path"],
-    about: "Lists the Connect plugins that the manifests in jars name. kt loads no jars, so a plugin counts as loadable \
-            if it is built in.",
+    about: "Lists the Connect plugins in jars, and updates their manifests. It reads the classes, but runs none.",
     commands: PROGRAM.commands,
     grammar: Grammar::Own,
     run: runs!(run),
@@ -34,8 +33,8 @@ crate::options! {
     PLUGIN_LOCATION = Opt::value("plugin-location", "PLUGIN_LOCATION").help("The jar or directory of one plugin."),
     PLUGIN_PATH = Opt::value("plugin-path", "PLUGIN_PATH").help("Directories of plugins, comma-separated."),
     WORKER_CONFIG = Opt::value("worker-config", "WORKER_CONFIG").help("A worker's properties file with a plugin.path."),
-    DRY_RUN = Opt::flag("dry-run").help("Change nothing. kt never changes a jar."),
-    KEEP_NOT_FOUND = Opt::flag("keep-not-found").help("Keep the manifests of missing plugins, as kt always does."),
+    DRY_RUN = Opt::flag("dry-run").help("Show the changes, but make none."),
+    KEEP_NOT_FOUND = Opt::flag("keep-not-found").help("Keep the manifests of missing plugins."),
 }
 
 static LISTED: Shape = Shape {
@@ -75,7 +74,7 @@ static PROGRAM: Program = Program {
         },
         Command {
             name: "sync-manifests",
-            about: "Check that all plugins are built in, so that no manifest needs a change.",
+            about: "Add the manifests that plugins lack, and remove those of missing plugins.",
             spec: Spec {
                 prog: PROG,
                 usage: &[
@@ -143,23 +142,21 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         )?);
     }
     let mut found = Vec::new();
-    for location in locations(ui, &options)? {
-        let plugins = plugin_path::declared(&location).map_err(|e| unreadable(&location, &e))?;
-        found.push((location.display().to_string(), plugins));
+    for path in locations(ui, &options)? {
+        let location = Location::read(&path).map_err(|e| unreadable(&path, &e))?;
+        found.push((path.display().to_string(), location));
     }
-    match command {
-        "list" => list(ui, &found),
-        _ => check(ui, &found, options.has(opt::DRY_RUN)),
+    if command == "list" {
+        let plugins = found.into_iter().map(|(path, location)| (path, location.plugins()));
+        return list(ui, &Vec::from_iter(plugins));
     }
+    let changes = found
+        .iter()
+        .flat_map(|(_, location)| location.changes(options.has(opt::KEEP_NOT_FOUND)));
+    sync(ui, &Vec::from_iter(changes), options.has(opt::DRY_RUN))
 }
 
 fn list(ui: &mut Ui, found: &[(String, Vec<Declared>)]) -> CliResult {
-    for (location, _) in found.iter().filter(|(_, plugins)| plugins.is_empty()) {
-        writeln!(
-            ui.err(),
-            "{location} has no manifest. Only Apache Kafka's script can search its classes for plugins."
-        )?;
-    }
     let all = Vec::from_iter(
         found
             .iter()
@@ -189,37 +186,58 @@ fn list(ui: &mut Ui, found: &[(String, Vec<Declared>)]) -> CliResult {
             kind,
             aliases,
             version,
+            is_loadable,
+            has_manifest,
             ..
         },
     ) in &all
     {
         let [first, second] = [0, 1].map(|n| aliases.get(n).map_or("N/A", String::as_str));
-        let (is_loadable, version) = (version.is_some(), version.unwrap_or("undefined"));
+        let version = version.filter(|_| *is_loadable).unwrap_or("undefined");
         writeln!(
             out,
-            "{class}\t{first}\t{second}\t{version}\t{kind}\t{is_loadable}\ttrue\t{location}"
+            "{class}\t{first}\t{second}\t{version}\t{kind}\t{is_loadable}\t{has_manifest}\t{location}"
         )?;
     }
-    let (total, loadable) = (
-        all.len(),
-        all.iter().filter(|(_, plugin)| plugin.version.is_some()).count(),
-    );
+    let loadable = Vec::from_iter(all.iter().filter(|(_, plugin)| plugin.is_loadable));
+    let compatible = loadable.iter().filter(|(_, plugin)| plugin.has_manifest).count();
+    let (total, loadable) = (all.len(), loadable.len());
     Ok(writeln!(
         out,
-        "\nTotal plugins:      \t{total}\nLoadable plugins:   \t{loadable}\nCompatible plugins: \t{loadable}"
+        "\nTotal plugins:      \t{total}\nLoadable plugins:   \t{loadable}\nCompatible plugins: \t{compatible}"
     )?)
 }
 
-fn check(ui: &mut Ui, found: &[(String, Vec<Declared>)], is_dry_run: bool) -> CliResult {
-    let is_foreign = |plugins: &[Declared]| plugins.is_empty() || plugins.iter().any(|plugin| plugin.version.is_none());
-    if let Some((location, _)) = found.iter().find(|(_, plugins)| is_foreign(plugins)) {
-        return Err(failed(format!(
-            "{location} has Java classes that kt cannot load, so it cannot write their manifests. Use Apache Kafka's \
-             own script."
-        )));
+fn announce(ui: &mut Ui, verb: &str, change: &Change) -> CliResult {
+    let (added, removed, path) = (change.added(), change.removed(), change.path.display());
+    writeln!(ui.out(), "{verb}\t{path} Add {} Remove {}", added.len(), removed.len())?;
+    for (verb, classes) in [("Add", added), ("Remove", removed)] {
+        classes
+            .iter()
+            .try_for_each(|class| writeln!(ui.out(), "\t{verb}\t{class}"))?;
     }
+    Ok(())
+}
+
+fn sync(ui: &mut Ui, changes: &[Change], is_dry_run: bool) -> CliResult {
     if is_dry_run {
         writeln!(ui.out(), "Dry run started: No changes will be committed.")?;
     }
-    Ok(writeln!(ui.out(), "Scanning for plugins...\nNo changes required.")?)
+    writeln!(ui.out(), "Scanning for plugins...")?;
+    changes
+        .iter()
+        .try_for_each(|change| announce(ui, "Dry Run Sync", change))?;
+    let end = if changes.is_empty() {
+        "No changes required."
+    } else if is_dry_run {
+        "Dry run passed: All above changes can be committed to disk if re-run with dry run disabled."
+    } else {
+        writeln!(ui.out(), "Writing changes to plugins...")?;
+        for change in changes {
+            announce(ui, "Sync", change)?;
+            change.apply().map_err(|e| unreadable(&change.path, &e))?;
+        }
+        "All loadable plugins have accurate ServiceLoader manifests."
+    };
+    Ok(writeln!(ui.out(), "{end}")?)
 }

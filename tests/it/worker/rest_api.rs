@@ -125,3 +125,31 @@ fn levels_change_the_log_and_a_missing_class_is_explained() {
     assert_eq!(status, 400);
     assert!(answer.to_string().contains("run Apache Kafka's worker"), "{answer}");
 }
+
+#[test]
+#[cfg(feature = "schemas")]
+fn a_record_waits_for_a_registry_that_comes_back() {
+    use std::io::{Read, Write};
+
+    let registry = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = format!("http://{}", registry.local_addr().expect("an address"));
+    std::thread::spawn(move || {
+        // It hangs up on the first two requests.
+        let mut client = registry.incoming().nth(2).expect("no end").expect("a client");
+        let answer = "HTTP/1.1 200 OK\r\nContent-Length: 8\r\nConnection: close\r\n\r\n{\"id\":7}";
+        let _ = client.read(&mut [0]).and_then(|_| client.write_all(answer.as_bytes()));
+        let _ = client.read_to_end(&mut Vec::new());
+    });
+    let (user, _broker) = set_up("", "");
+    append(&user, "in", "a\n");
+    let mut config = source(&user);
+    config["value.converter"] = json!("io.confluent.connect.avro.AvroConverter");
+    config["value.converter.schema.registry.url"] = json!(url);
+    config["value.converter.max.retries"] = json!("0");
+    config["errors.retry.timeout"] = json!("-1");
+    config["errors.retry.delay.max.ms"] = json!("50");
+    let worker = Worker::start(&user);
+    worker.create("in", &config);
+    worker.wait_for("/connectors/in/offsets", "/offsets/0/offset/position", 2);
+    assert_eq!(committed_values(&user, "t"), "\0\0\0\0\x07\x02a\n");
+}
