@@ -95,13 +95,16 @@ fn the_second_ctrl_c_does_not_wait_for_the_cluster() {
     cluster.control("delay ListOffsets 100s");
     producer.wait_for("waiting for broker");
     // Like a person, presses again and again. After only the first, the result would be printed.
-    let printed = loop {
+    let mut printed = Vec::new();
+    let code = loop {
         producer.signal(libc::SIGINT);
-        if let (Event::Exit(code), printed) = producer.until(Duration::from_millis(150), |l| l.contains("99.9th")) {
-            assert_eq!(code, 130);
-            break printed;
+        let (event, lines) = producer.until(Duration::from_millis(150), |_| false);
+        printed.extend(lines);
+        if let Event::Exit(code) = event {
+            break code;
         }
     };
+    assert_eq!(code, 130);
     assert!(
         printed
             .iter()

@@ -13,6 +13,7 @@ mod watch;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use leases::Leases;
 pub use log::LogArgs;
@@ -361,13 +362,13 @@ pub fn serve(ui: &mut Ui, builder: ClusterBuilder, service: &Service<'_>) -> Cli
         // The start may take long: a broker waits for its controllers.
         let cluster = tokio::select! {
             started = builder.start() => started.map_err(|e| CliError::failed(e.to_string()))?,
-            () = stop_condition.wait() => return Ok(()),
+            () = stop_condition.wait_during_start() => return Ok(()),
         };
         advice::log(&cluster, service.topics);
         let control = serve_control(&cluster, service.control).await?;
         let others = tokio::select! {
             started = service.others.start(&cluster, &service.client_config) => started?,
-            () = stop_condition.wait() => {
+            () = stop_condition.wait_during_start() => {
                 cluster.stop().await;
                 return Ok(());
             }
@@ -466,12 +467,23 @@ impl StopCondition {
     }
 
     pub async fn wait(&mut self) {
+        self.wait_with(Duration::ZERO).await;
+    }
+
+    /// After the end of standard input, a start still gets time to finish. With an empty input, a broker thus starts,
+    /// prints its address and stops, whichever thread is faster.
+    async fn wait_during_start(&mut self) {
+        self.wait_with(Duration::from_secs(10)).await;
+    }
+
+    async fn wait_with(&mut self, grace: Duration) {
         let interrupt = async { while self.interrupt.recv().await.is_some() && self.ignores_interrupt {} };
         let eof = async {
             match &mut self.eof {
                 Some(ended) => drop(ended.recv().await),
                 None => std::future::pending().await,
             }
+            tokio::time::sleep(grace).await;
         };
         tokio::select! {
             () = interrupt => {}
