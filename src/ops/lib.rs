@@ -12,8 +12,12 @@ pub mod patience;
 pub mod plan;
 pub mod reassign;
 pub mod records;
+pub mod rows;
 pub mod status;
 pub mod storage;
+pub mod time;
+pub mod topics;
+pub mod words;
 
 /// Says whether a name is meant.
 pub type Names = Box<dyn Fn(&str) -> bool + Send + Sync>;

@@ -232,6 +232,17 @@ impl Client {
         all.iter().map(|version| self.read_version(version)).collect()
     }
 
+    /// The numbers of a subject's versions, the oldest first.
+    ///
+    /// # Errors
+    /// There is no such subject, or the registry does not answer.
+    pub fn versions(&self, subject: &str) -> Result<Vec<i64>> {
+        let all = self.list(&format!("/subjects/{}/versions?", http::segment(subject)))?;
+        all.iter()
+            .map(|number| number.as_i64().ok_or_else(|| self.unexpected(number)))
+            .collect()
+    }
+
     /// A version of a subject: its number, or `latest`.
     ///
     /// # Errors

@@ -106,6 +106,11 @@ impl Cluster {
         self.nodes.run(&command.try_into()?).await
     }
 
+    /// A handle for the commands of [`Cluster::run`] that other tasks can own.
+    pub fn controls(&self) -> crate::control::Controls {
+        crate::control::Controls(Arc::downgrade(&self.nodes))
+    }
+
     /// Everything that the `show` commands show.
     pub fn state(&self) -> ClusterState {
         self.nodes.state()

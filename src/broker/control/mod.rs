@@ -66,6 +66,19 @@ impl From<RequestError> for ControlError {
     }
 }
 
+/// Runs commands in a cluster, and does not keep it alive. See [`Cluster::controls`](crate::Cluster::controls).
+#[derive(Clone, Debug)]
+pub struct Controls(pub(crate) std::sync::Weak<Nodes>);
+
+impl Controls {
+    /// # Errors
+    /// The command is malformed or cannot be carried out, or the cluster has stopped.
+    pub async fn run(&self, command: &str) -> Result<Answer, ControlError> {
+        let stopped = || ControlError::Refused("the cluster has stopped".to_owned());
+        run_text(&self.0.upgrade().ok_or_else(stopped)?, command).await
+    }
+}
+
 /// Runs a command that came as text: `kill 2`, or `{"command": "kill 2"}`.
 async fn run_text(nodes: &Arc<Nodes>, text: &str) -> Result<Answer, ControlError> {
     let text = text.trim();

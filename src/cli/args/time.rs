@@ -1,37 +1,12 @@
 //! Parses times and durations on command lines. Scripts accept Java's formats (`Utils.getDateTime`,
 //! `java.time.Duration.parse`). `kt TOOL` has one grammar for all options, which includes those.
 
-mod grammar;
-
-use std::time::Duration;
-
 use chrono::{DateTime, FixedOffset, NaiveDate, SecondsFormat, TimeZone, Utc};
 
 use crate::{CliError, CliResult, Invocation, Rules, Ui};
 
-pub use grammar::{parse_time, record_timestamp};
 pub use kt_java::duration::java_duration_ms;
-
-/// Parses a duration on the command line of `kt TOOL`: `30s`, `5m`, `1h 30m`, milliseconds, or `PT1H30M` as in Java.
-///
-/// # Errors
-/// The text has another format. The message lists the valid ones.
-pub fn parse_duration(text: &str) -> Result<Duration, String> {
-    if let Ok(ms) = text.parse() {
-        return Ok(Duration::from_millis(ms));
-    }
-    if let Some(ms) = java_duration_ms(text).ok().and_then(|ms| u64::try_from(ms).ok()) {
-        return Ok(Duration::from_millis(ms));
-    }
-    let mut units = text.split(|c: char| !c.is_alphabetic());
-    if units.any(|unit| unit == "M") {
-        return Err(format!(
-            "the M in '{text}' can mean minutes or months: write min or months"
-        ));
-    }
-    humantime::parse_duration(&text.to_lowercase())
-        .map_err(|_| format!("'{text}' is not a duration: use '30s', '5m', '1h 30m', or milliseconds"))
-}
+pub use kt_ops::time::{parse_duration, parse_time, record_timestamp, short_duration};
 
 /// Reads the time in an option that Kafka's script has too. Returns `None` for a script, because each reads it in its
 /// own way.
@@ -87,33 +62,6 @@ pub fn describe_time(ms: i64, now_ms: i64) -> String {
         -999..=999 => format!("{time} (now)"),
         age @ 0.. => format!("{time} ({} ago)", short_duration(age)),
         age => format!("{time} ({} in the future)", short_duration(age.saturating_neg())),
-    }
-}
-
-/// Formats milliseconds for tables, in the two largest units: `1d 2h`, `3m 4s`, `250ms`.
-pub fn short_duration(ms: i64) -> String {
-    let sign = if ms < 0 { "-" } else { "" };
-    let mut rest = ms.unsigned_abs();
-    let mut parts = Vec::new();
-    for (unit, name) in [
-        (86_400_000, "d"),
-        (3_600_000, "h"),
-        (60_000, "m"),
-        (1_000, "s"),
-        (1, "ms"),
-    ] {
-        if rest >= unit {
-            parts.push(format!("{}{name}", rest / unit));
-            rest %= unit;
-        } else if !parts.is_empty() {
-            break;
-        }
-    }
-    parts.truncate(2);
-    if parts.is_empty() {
-        "0ms".to_string()
-    } else {
-        format!("{sign}{}", parts.join(" "))
     }
 }
 
@@ -188,6 +136,8 @@ fn zone_offset_seconds(text: &str) -> Option<i32> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     #[test]

@@ -1,7 +1,7 @@
 //! `kt log`: the changes that were made from this machine.
 
-use kt_ops::journal::{Entry, Journal, Status};
-use serde_json::json;
+use kt_ops::journal::{Entry, Journal};
+use kt_ops::rows;
 
 use crate::connect::changes::{self, JOURNAL_VARIABLE};
 use crate::ui::table::{self, Shape, Sheet};
@@ -50,12 +50,6 @@ pub(super) fn entry(journal: &Journal, id: u64) -> CliResult<Entry> {
     entry.ok_or_else(|| CliError::failed(format!("the journal has no change {id}; see 'kt log'")))
 }
 
-pub(super) fn time(entry: &Entry) -> String {
-    let time = chrono::DateTime::from_timestamp_millis(entry.time_ms).unwrap_or_default();
-    time.with_timezone(&chrono::Local)
-        .to_rfc3339_opts(chrono::SecondsFormat::Secs, true)
-}
-
 /// # Errors
 /// The journal cannot be read, or has no such entry.
 pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
@@ -64,32 +58,10 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     if let Some(id) = args.id {
         return edits::print(ui, &edits::planned(entry(&journal, id)?.edits));
     }
-    let (mut sheet, mut damaged) = (Sheet::new(&ENTRIES), Vec::new());
+    let mut damaged = Vec::new();
     let ids = journal.ids()?.into_iter().rev();
     let entries = ids.filter_map(|id| journal.entry(id).map_err(|e| damaged.push(e.to_string())).ok()?);
-    for entry in entries.take(args.last.unwrap_or(usize::MAX)) {
-        let origin = &entry.origin;
-        let status = match entry.status {
-            Status::Done => "done",
-            Status::Unconfirmed => "unconfirmed",
-            Status::Undone => "undone",
-            Status::Final => "final",
-        };
-        sheet.push(vec![
-            json!(entry.id),
-            json!(time(&entry)),
-            json!(origin.context.as_ref().unwrap_or(&origin.servers)),
-            json!(origin.cluster_id),
-            json!(
-                origin
-                    .undoes
-                    .map_or_else(|| origin.command.clone(), |id| format!("undo {id}"))
-            ),
-            json!(status),
-            json!(entry.edits.len()),
-            json!(entry.edits.first().map(edits::line)),
-        ]);
-    }
-    sheet.print(ui)?;
+    let entries = entries.take(args.last.unwrap_or(usize::MAX));
+    Sheet::of(&ENTRIES, entries.map(|entry| rows::entry(&entry))).print(ui)?;
     edits::fail_with(damaged, "these changes are missing in the list")
 }

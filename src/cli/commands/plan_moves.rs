@@ -209,9 +209,7 @@ fn read_snapshot(path: &str) -> CliResult<Snapshot> {
 
 fn print(ui: &mut Ui, snapshot: &Snapshot, moves: &[Move], pace: &Pace) -> CliResult {
     if ui.format() == Format::Json {
-        let one = |m: &Move| json!({"topic": m.topic, "partition": m.partition, "replicas": m.to});
-        let plan = json!({"version": 1, "partitions": Vec::from_iter(moves.iter().map(one))});
-        return Ok(writeln!(ui.out(), "{plan}")?);
+        return Ok(writeln!(ui.out(), "{}", kt_ops::rows::plan_file(moves))?);
     }
     if ui.wants_data() {
         let mut sheet = Sheet::new(&MOVES);

@@ -192,7 +192,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         "undoing change {} ({}) of {}",
         entry.id,
         entry.origin.command,
-        log::time(&entry)
+        entry.local_time()
     ))?;
     if !ui.wants_data() || args.dry_run {
         ui.announce(|ui| edits::print(ui, &planned))?;
@@ -259,12 +259,8 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     end
 }
 
-/// Notes that an entry is undone. If it was an undo itself, what it took back counts again, and so on.
 fn mark(ui: &mut Ui, journal: &Journal, entry: &Entry) -> CliResult {
-    let earlier = |entry: &Entry| journal.entry(entry.origin.undoes.filter(|id| *id < entry.id)?).ok()?;
-    let chain = std::iter::successors(Some(entry.clone()), earlier);
-    let mut marks = chain.zip([Status::Undone, Status::Done].into_iter().cycle());
-    match marks.try_for_each(|(entry, status)| journal.mark(entry.id, status)) {
+    match journal.mark_undone(entry) {
         Ok(()) => Ok(()),
         Err(e) => ui.print_err(&format!("warning: the journal cannot note that this is undone: {e}")),
     }

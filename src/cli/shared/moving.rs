@@ -3,13 +3,13 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use bytesize::ByteSize;
 use kt_client::admin::{Admin, PartitionReassignment};
 use kt_formats::TopicPartition;
 use kt_ops::plan::Plan;
 use kt_ops::reassign::mover::{self, Event, Pace, Progress, Stop};
 use kt_ops::reassign::planner::Move;
 use kt_ops::reassign::survey::{self, Copied};
+pub use kt_ops::words::{parse_rate, size};
 use parking_lot::Mutex;
 use serde_json::Value;
 
@@ -43,18 +43,6 @@ pub fn waits(p: &Parsed) -> bool {
     p.given().any(|(option, value)| option == WAIT && value.is_none())
 }
 
-/// Bytes per second: `1048576`, `50MB` or `1.5 MiB/s`.
-///
-/// # Errors
-/// Says what is allowed.
-pub fn parse_rate(text: &str) -> Result<i64, String> {
-    let bytes = text.trim().trim_end_matches("/s").parse::<ByteSize>().ok();
-    let rate = bytes
-        .and_then(|bytes| i64::try_from(bytes.0).ok())
-        .filter(|rate| *rate > 0);
-    rate.ok_or_else(|| format!("'{text}' is no rate; give bytes per second, such as 1048576 or 50MB"))
-}
-
 /// # Errors
 /// An option does not parse.
 pub fn pace(p: &Parsed) -> CliResult<Pace> {
@@ -64,10 +52,6 @@ pub fn pace(p: &Parsed) -> CliResult<Pace> {
         throttle: throttle.map_err(|why| CliError::usage(format!("--throttle: {why}")))?,
         phase_size: phase_size.map_or(Pace::default().phase_size, usize::from),
     })
-}
-
-pub fn size(bytes: i64) -> String {
-    ByteSize(bytes.unsigned_abs()).to_string()
 }
 
 pub fn time(duration: Duration) -> String {
@@ -209,8 +193,7 @@ pub async fn copied(
 
 /// The cells of [`BYTES_LEFT`] and [`PERCENT`].
 pub fn cells(copied: Option<&Copied>) -> [Value; 2] {
-    let percent = |c: &Copied| 100 - (c.bytes_left as f64 * 100.0 / c.bytes_total.max(1) as f64).ceil() as i64;
-    [copied.map(|c| c.bytes_left).into(), copied.map(percent).into()]
+    [copied.map(|c| c.bytes_left).into(), copied.map(Copied::percent).into()]
 }
 
 #[cfg(test)]

@@ -30,11 +30,7 @@ use crate::ui::terminal::Escaping;
 use kt_ops::jq::Jq;
 
 pub use crate::ui::pager::Screen;
-
-/// `1 broker`, `2 brokers`
-pub fn count(n: usize, what: &str) -> String {
-    format!("{n} {what}{}", if n == 1 { "" } else { "s" })
-}
+pub use kt_ops::words::count;
 
 /// How a tool was called, which determines its words, exit codes, help and [`Rules`](crate::Rules).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -249,6 +249,20 @@ impl Sheet {
         self.rows.push(row);
     }
 
+    /// A sheet of objects that have exactly the fields of the shape, such as those of [`kt_ops::rows`].
+    pub fn of(shape: &'static Shape, objects: impl IntoIterator<Item = Value>) -> Self {
+        let mut sheet = Self::new(shape);
+        for mut object in objects {
+            let names = shape.columns.iter().map(|column| column.name);
+            debug_assert!(
+                object.as_object().is_some_and(|fields| fields.keys().eq(names.clone())),
+                "{object}"
+            );
+            sheet.push(names.map(|name| object[name].take()).collect());
+        }
+        sheet
+    }
+
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
@@ -336,6 +350,14 @@ impl Sheet {
             fields: self.columns.iter().map(field).collect(),
             rows: self.rows.iter().map(cells).collect(),
         }
+    }
+}
+
+/// The values of an object, in their order.
+pub fn values(object: Value) -> Vec<Value> {
+    match object {
+        Value::Object(fields) => fields.into_values().collect(),
+        other => vec![other],
     }
 }
 

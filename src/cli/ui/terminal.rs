@@ -1,9 +1,9 @@
 //! Keeps users' text from controlling a terminal or a shell.
 
-use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
 
 use kt_formats::printable;
+pub use kt_ops::words::shell_word;
 
 /// A stream that can escape control characters, and bytes that are not UTF-8 (`\xff`).
 #[derive(Debug)]
@@ -65,23 +65,6 @@ pub fn escape_invalid(bytes: &[u8]) -> String {
 /// The process's stderr, which escapes if it is a terminal. For threads that have no `Ui`.
 pub fn stderr() -> Escaping<io::Stderr> {
     Escaping::new(io::stderr(), io::stderr().is_terminal())
-}
-
-/// Quotes a word of a command that a message suggests, so that a shell passes it on as it is.
-pub fn shell_word(word: &str) -> Cow<'_, str> {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:,@+".contains(c);
-    if !word.is_empty() && word.chars().all(is_plain) {
-        return Cow::Borrowed(word);
-    }
-    let mut quoted = String::from("'");
-    for c in word.chars() {
-        match c {
-            // Outside the quotes, because fish reads backslashes inside them, too.
-            '\'' | '\\' => quoted.extend(['\'', '\\', c, '\'']),
-            _ => quoted.push(c),
-        }
-    }
-    Cow::Owned(quoted + "'")
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ pub mod plugins;
 pub mod secrets;
 pub mod status;
 mod step;
+pub mod stored;
 #[cfg(test)]
 mod tests;
 pub mod undo;

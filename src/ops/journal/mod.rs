@@ -87,6 +87,32 @@ pub struct Entry {
     pub status: Status,
 }
 
+impl Status {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Done => "done",
+            Self::Unconfirmed => "unconfirmed",
+            Self::Undone => "undone",
+            Self::Final => "final",
+        }
+    }
+}
+
+impl Entry {
+    pub fn local_time(&self) -> String {
+        let time = chrono::DateTime::from_timestamp_millis(self.time_ms).unwrap_or_default();
+        time.with_timezone(&chrono::Local)
+            .to_rfc3339_opts(chrono::SecondsFormat::Secs, true)
+    }
+
+    /// `configs alter`, or `undo 7`.
+    pub fn command(&self) -> String {
+        self.origin
+            .undoes
+            .map_or_else(|| self.origin.command.clone(), |id| format!("undo {id}"))
+    }
+}
+
 impl Journal {
     /// The directory is created with the first entry.
     pub fn at(dir: impl Into<PathBuf>) -> Self {
@@ -141,6 +167,17 @@ impl Journal {
             append(&mut file, &Line::Mark { status })
         });
         marked.map_err(|e| about(&path, &e))
+    }
+
+    /// Notes that an entry is undone. If it was an undo itself, what it took back counts again, and so on.
+    ///
+    /// # Errors
+    /// A file cannot be written.
+    pub fn mark_undone(&self, entry: &Entry) -> io::Result<()> {
+        let earlier = |entry: &Entry| self.entry(entry.origin.undoes.filter(|id| *id < entry.id)?).ok()?;
+        let chain = std::iter::successors(Some(entry.clone()), earlier);
+        let mut marks = chain.zip([Status::Undone, Status::Done].into_iter().cycle());
+        marks.try_for_each(|(entry, status)| self.mark(entry.id, status))
     }
 
     /// Takes the next number, and removes the oldest entries.

@@ -13,5 +13,6 @@ mod verdict;
 
 pub use ages::record_ages;
 pub use report::{Group, Member, Partition, PartitionLag, Report, Topic};
+pub use survey::metadata;
 pub use tracker::{Options, Tracker};
 pub use verdict::{Commit, Rules, Verdict};

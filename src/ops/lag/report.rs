@@ -106,6 +106,48 @@ impl Report {
     }
 }
 
+impl Report {
+    /// The groups, the worst first.
+    pub fn by_urgency(&self) -> Vec<&Group> {
+        let mut groups = Vec::from_iter(&self.groups);
+        groups.sort_by_cached_key(|group| std::cmp::Reverse(group.verdict()));
+        groups
+    }
+
+    /// For each topic, the offsets that it has gained in a second since an earlier report.
+    pub fn rates_since(&self, earlier: &Self) -> Vec<Option<f64>> {
+        let span_ms = self.time_ms - earlier.time_ms;
+        let rate = |topic: &Topic| {
+            let before = &earlier.topic(&topic.name).filter(|_| span_ms > 0)?.partitions;
+            let gains = topic
+                .partitions
+                .iter()
+                .zip(before)
+                .map(|(now, then)| Some((now.end? - then.end?).max(0)));
+            Some(gains.sum::<Option<i64>>()? as f64 * 1000.0 / span_ms as f64)
+        };
+        self.topics.iter().map(rate).collect()
+    }
+}
+
+impl Topic {
+    /// How many offsets its logs span. Compaction and transactions leave fewer records.
+    pub fn offsets(&self) -> Option<i64> {
+        self.partitions.iter().map(|p| Some(p.end? - p.start?)).sum()
+    }
+
+    pub fn offline(&self) -> usize {
+        self.partitions.iter().filter(|p| p.leader.is_none()).count()
+    }
+
+    pub fn under_replicated(&self) -> usize {
+        self.partitions
+            .iter()
+            .filter(|p| p.leader.is_some() && p.in_sync < p.replicas)
+            .count()
+    }
+}
+
 impl Group {
     pub fn verdict(&self) -> Verdict {
         match self.state {
@@ -146,6 +188,23 @@ impl Group {
         self.partitions
             .iter()
             .try_fold(0, |longest, p| Some(p.catch_up_ms(now_ms)?.max(longest)))
+    }
+
+    /// What is wrong with a group's worst partition.
+    pub fn reason(&self) -> Option<String> {
+        if self.state.is_none() {
+            return Some("its coordinator did not tell".to_owned());
+        }
+        let worst = self.worst()?;
+        let what = match worst.verdict {
+            Verdict::Ok | Verdict::Err => return None,
+            Verdict::Warn => "the lag does not fall",
+            Verdict::Unknown => "the end is not known",
+            Verdict::Stop => "commits have stopped",
+            Verdict::Stall => "the offset stands still",
+            Verdict::Rewind => "the offset has gone back",
+        };
+        Some(format!("{}: {what} in {}", worst.verdict.name(), worst.partition))
     }
 
     /// The partition with the worst verdict, and of those the greatest lag.

@@ -102,6 +102,39 @@ fn refused<'a>(items: impl IntoIterator<Item = &'a (AclBinding, Result<(), ApiEr
     failed.map(|(acl, e)| (Thing::Acl { acl: acl.clone() }, e)).collect()
 }
 
+/// Kafka's `AclEntry.supportedOperations`, and `All`. Kafka prints them in an order that varies between JVMs.
+pub fn supported_operations(resource_type: AclResourceType) -> &'static [AclOperation] {
+    use AclOperation::*;
+    match resource_type {
+        AclResourceType::Topic => &[
+            Read,
+            Write,
+            Delete,
+            DescribeConfigs,
+            All,
+            Alter,
+            Create,
+            AlterConfigs,
+            Describe,
+        ],
+        AclResourceType::Group => &[All, Read, Delete, Describe, DescribeConfigs, AlterConfigs],
+        AclResourceType::Cluster => &[
+            All,
+            Create,
+            Alter,
+            Describe,
+            ClusterAction,
+            DescribeConfigs,
+            AlterConfigs,
+            IdempotentWrite,
+        ],
+        AclResourceType::TransactionalId => &[All, Write, Describe, TwoPhaseCommit],
+        AclResourceType::DelegationToken => &[All, Describe],
+        AclResourceType::User => &[All, CreateTokens, DescribeTokens],
+        AclResourceType::Unknown | AclResourceType::Any => &[],
+    }
+}
+
 impl Change for AddAcls {
     /// Those that are there already.
     type Present = Vec<AclBinding>;

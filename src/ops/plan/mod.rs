@@ -28,9 +28,11 @@ pub mod quotas;
 pub mod records;
 pub mod replicas;
 pub mod scram;
+pub mod send;
 pub mod throttles;
 pub mod topics;
 pub mod undo;
+pub mod wording;
 
 use std::fmt::Debug;
 

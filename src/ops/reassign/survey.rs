@@ -158,6 +158,13 @@ pub struct Copied {
     pub bytes_total: i64,
 }
 
+impl Copied {
+    /// 100 only if nothing is left.
+    pub fn percent(&self) -> i64 {
+        100 - (self.bytes_left as f64 * 100.0 / self.bytes_total.max(1) as f64).ceil() as i64
+    }
+}
+
 /// The progress of those moves whose brokers answer soon.
 pub async fn progress(
     admin: &Admin,

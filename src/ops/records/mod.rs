@@ -26,11 +26,14 @@
 mod chunk;
 mod filter;
 mod gap;
+pub mod json;
 pub mod last;
 mod ledger;
 mod partitions;
 mod reader;
 mod record;
+pub mod scan;
+pub mod search;
 mod selection;
 mod subscription;
 mod topics;

@@ -10,6 +10,11 @@ pub trait Decoder: std::fmt::Debug + Send + Sync {
     /// # Errors
     /// The record is not what the decoder expects. The text says where and why.
     fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String>;
+
+    /// What to tell the user, once.
+    fn take_warning(&self) -> Option<String> {
+        None
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

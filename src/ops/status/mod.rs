@@ -1,6 +1,7 @@
 //! Asks the cluster for everything that `kt status` reports. Independent questions are asked at the same time.
 
 pub mod disks;
+pub mod report;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::Duration;
@@ -19,6 +20,9 @@ use kt_formats::wire::ErrorCode;
 
 /// The lag in time is looked up only for this many groups, those with the most unread records.
 const MAX_GROUPS_WITH_TIME_LAG: usize = 20;
+
+/// The descriptions of all topics of a large cluster would take much memory.
+const TOPICS_AT_ONCE: usize = 1000;
 
 /// Transactions that run longer than this are hanging, as brokers abort them after at most 15 minutes by default.
 const HANGING_MS: i64 = 15 * 60 * 1000;
@@ -94,7 +98,7 @@ pub async fn without_groups(admin: &Admin, wait: Option<Duration>) -> Result<Sta
 async fn find(admin: &Admin, wait: Option<Duration>, with_groups: bool) -> Result<Status, ApiError> {
     let (cluster, topics) = tokio::join!(
         admin.describe_cluster(DescribeClusterOptions::default()),
-        describe_all(admin)
+        admin.list_topics(true)
     );
     let (cluster, topics) = (cluster?, topics?);
     let mut status = Status {
@@ -102,7 +106,13 @@ async fn find(admin: &Admin, wait: Option<Duration>, with_groups: bool) -> Resul
         controller: cluster.controller.map(|n| n.id),
         ..Status::default()
     };
-    status.add_topics(&topics, &cluster.nodes.iter().map(|n| n.id).collect());
+    let (live, mut leaders) = (cluster.nodes.iter().map(|n| n.id).collect(), Vec::new());
+    let names = Vec::from_iter(topics.into_iter().map(|topic| topic.name));
+    for some in names.chunks(TOPICS_AT_ONCE) {
+        let topics = describe_existing(admin, some).await?;
+        status.add_topics(&topics, &live);
+        leaders.extend(leaders_of(&topics).filter(|_| with_groups));
+    }
     let prompt = admin.with_timeout(wait.unwrap_or(health::ANSWER_LIMIT));
     status.silent_brokers = health::silent_brokers(&prompt, &cluster.nodes).await;
     let is_silent = |id: &i32| status.silent_brokers.iter().any(|(node, _)| node.id == *id);
@@ -133,7 +143,8 @@ async fn find(admin: &Admin, wait: Option<Duration>, with_groups: bool) -> Resul
             None => Ok(Vec::new()),
         }
     };
-    let readable = led_by(&topics, &answering);
+    let readable = leaders.into_iter().filter(|(_, leader)| answering.contains(leader));
+    let readable = readable.map(|(partition, _)| partition).collect();
     let (moving, throttles, groups, hanging) = tokio::join!(
         moving,
         throttles(admin, &answering),
@@ -167,17 +178,14 @@ async fn find(admin: &Admin, wait: Option<Duration>, with_groups: bool) -> Resul
     Ok(status)
 }
 
-/// The partitions whose leader is one of these brokers.
-fn led_by(topics: &[TopicDescription], brokers: &[i32]) -> HashSet<TopicPartition> {
+/// The partitions that have a leader, with its id.
+fn leaders_of(topics: &[TopicDescription]) -> impl Iterator<Item = (TopicPartition, i32)> {
     let partitions = topics.iter().flat_map(|t| t.partitions.iter().map(move |p| (t, p)));
-    let led = partitions.filter(|(_, p)| p.leader.as_ref().is_some_and(|leader| brokers.contains(&leader.id)));
-    led.map(|(t, p)| TopicPartition::new(t.name.as_str(), p.partition))
-        .collect()
+    partitions.filter_map(|(t, p)| Some((TopicPartition::new(t.name.as_str(), p.partition), p.leader.as_ref()?.id)))
 }
 
-async fn describe_all(admin: &Admin) -> Result<Vec<TopicDescription>, ApiError> {
-    let names: Vec<String> = admin.list_topics(true).await?.into_iter().map(|t| t.name).collect();
-    let described = admin.describe_topics(&names, false).await.into_iter();
+async fn describe_existing(admin: &Admin, names: &[String]) -> Result<Vec<TopicDescription>, ApiError> {
+    let described = admin.describe_topics(names, false).await.into_iter();
     // A topic may have been deleted since it was listed.
     let is_deleted = |e: &ApiError| e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     described
@@ -194,8 +202,8 @@ impl Status {
     }
 
     fn add_topics(&mut self, topics: &[TopicDescription], live: &BTreeSet<i32>) {
-        let mut missing = BTreeSet::new();
-        self.topics = topics.len();
+        let mut missing = BTreeSet::from_iter(self.missing_brokers.drain(..));
+        self.topics += topics.len();
         for topic in topics {
             for p in &topic.partitions {
                 self.partitions += 1;

@@ -3,7 +3,7 @@
 use kt_formats::printable;
 use kt_ops::connect::Workers;
 use kt_ops::connect::plugins::Mistake;
-use kt_ops::connect::status::{Instance, State};
+use kt_ops::rows;
 use serde_json::json;
 
 use crate::ui::table::{self, Shape, Sheet};
@@ -93,26 +93,9 @@ fn print_or(ui: &mut Ui, sheet: &Sheet, nothing: &str) -> CliResult {
 }
 
 pub fn list(ui: &mut Ui, workers: &Workers, only_failed: bool) -> CliResult {
-    let mut sheet = Sheet::new(&CONNECTORS);
-    for one in workers.connectors()? {
-        let (status, failure) = (&one.status, one.status.failure());
-        let state = if failure.is_some() {
-            &State::Failed
-        } else {
-            &status.connector.state
-        };
-        let running = status.tasks.iter().filter(|task| task.state == State::Running).count();
-        if failure.is_some() || !only_failed {
-            sheet.push(vec![
-                json!(one.name),
-                json!(one.kind),
-                json!(state.to_string()),
-                json!(one.task_count),
-                json!(running),
-                json!(failure),
-            ]);
-        }
-    }
+    let mut all = workers.connectors()?;
+    all.retain(|one| !only_failed || one.status.failure().is_some());
+    let sheet = Sheet::of(&CONNECTORS, all.iter().map(rows::connector));
     let which = if only_failed { "failed connectors" } else { "connectors" };
     print_or(ui, &sheet, &format!("no {which} at {}", workers.urls()))
 }
@@ -123,22 +106,12 @@ pub fn describe(ui: &mut Ui, workers: &Workers, name: &str, with_traces: bool, w
     if !with_secrets {
         config = workers.secrets([&config])?.shown_config(&config);
     }
-    let (own, tasks) = (&one.status.connector, &one.status.tasks);
     if ui.wants_data() && ui.format() != Format::Table {
-        let task = |t: &Instance| json!({"task": t.task, "state": t.state.to_string(), "worker": t.worker, "cause": t.cause(), "trace": t.trace});
-        let mut sheet = Sheet::new(&CONNECTOR);
-        sheet.push(vec![
-            json!(name),
-            json!(one.kind),
-            json!(own.state.to_string()),
-            json!(own.worker),
-            json!(own.cause()),
-            json!(own.trace),
-            tasks.iter().map(task).collect(),
-            json!(topics),
-            json!(config),
-        ]);
-        return sheet.print(ui);
+        return Sheet::of(
+            &CONNECTOR,
+            [rows::described_connector(&one, topics.as_deref(), &config)],
+        )
+        .print(ui);
     }
     let mut lines = Vec::new();
     for instance in one.status.instances() {

@@ -5,8 +5,8 @@ mod screen;
 use std::time::Duration;
 
 use kt_client::waits::brief;
-use kt_ops::lag::{self, Group, Report, Rules, Tracker, Verdict};
-use serde_json::{Value, json};
+use kt_ops::lag::{self, Report, Rules, Tracker, Verdict};
+use kt_ops::rows;
 
 use super::monitor::parse_interval;
 use crate::connect::{Access, ServerArgs, patience};
@@ -143,71 +143,13 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     }
 }
 
-/// What is wrong with a group's worst partition.
-fn reason(group: &Group) -> Option<String> {
-    if group.state.is_none() {
-        return Some("its coordinator did not tell".to_owned());
-    }
-    let worst = group.worst()?;
-    let what = match worst.verdict {
-        Verdict::Ok | Verdict::Err => return None,
-        Verdict::Warn => "the lag does not fall",
-        Verdict::Unknown => "the end is not known",
-        Verdict::Stop => "commits have stopped",
-        Verdict::Stall => "the offset stands still",
-        Verdict::Rewind => "the offset has gone back",
-    };
-    Some(format!("{}: {what} in {}", worst.verdict.name(), worst.partition))
-}
-
-fn rounded(rate: Option<f64>) -> Value {
-    rate.map(|rate| (rate * 10.0).round() / 10.0).into()
-}
-
-/// The worst first.
-fn by_urgency(report: &Report) -> Vec<&Group> {
-    let mut groups = Vec::from_iter(&report.groups);
-    groups.sort_by_cached_key(|group| std::cmp::Reverse(group.verdict()));
-    groups
-}
-
 fn sheet(report: &Report, by_partition: bool) -> Sheet {
-    let (mut sheet, now_ms) = (
-        Sheet::new(if by_partition { &PARTITIONS } else { &GROUPS }),
-        report.time_ms,
-    );
-    for group in by_urgency(report) {
-        if !by_partition {
-            let start = [
-                json!(group.name),
-                json!(group.verdict().name()),
-                json!(group.state.map(|_| group.members.len())),
-            ];
-            let figures = [
-                json!(group.lag()),
-                json!(group.lag_ms()),
-                rounded(group.rate(now_ms)),
-                json!(group.catch_up_ms(now_ms)),
-            ];
-            sheet.push(start.into_iter().chain(figures).chain([json!(reason(group))]).collect());
-            continue;
-        }
-        for p in &group.partitions {
-            let start = [
-                json!(group.name),
-                json!(&*p.partition.topic),
-                json!(p.partition.partition),
-                json!(p.verdict.name()),
-            ];
-            let figures = [
-                json!(p.offset),
-                json!(p.lag),
-                json!(p.lag_ms),
-                rounded(p.rate(now_ms)),
-                json!(p.catch_up_ms(now_ms)),
-            ];
-            sheet.push(start.into_iter().chain(figures).collect());
-        }
+    let (groups, now_ms) = (report.by_urgency().into_iter(), report.time_ms);
+    match by_partition {
+        true => Sheet::of(
+            &PARTITIONS,
+            groups.flat_map(|group| rows::partition_lags(group, now_ms)),
+        ),
+        false => Sheet::of(&GROUPS, groups.map(|group| rows::group_lag(group, now_ms))),
     }
-    sheet
 }

@@ -52,7 +52,7 @@ impl Screen {
             known(group.lag_ms().map(short_duration)),
             known(group.rate(now_ms).map(|rate| format!("{rate:.0}/s"))),
             known(group.catch_up_ms(now_ms).map(short_duration)),
-            super::reason(group).unwrap_or_default(),
+            group.reason().unwrap_or_default(),
         ];
         Row::new(cells).style(Style::new().fg(colour))
     }
@@ -113,7 +113,9 @@ impl Rounds for Screen {
     fn view(&self, first_row: usize) -> impl Widget {
         /// More than any terminal has.
         const MAX_ROWS: usize = 300;
-        let rows = super::by_urgency(&self.report)
+        let rows = self
+            .report
+            .by_urgency()
             .into_iter()
             .skip(first_row)
             .take(MAX_ROWS)

@@ -6,6 +6,7 @@ pub mod file;
 pub(crate) mod proto;
 pub mod registry;
 
+use kt_ops::rows;
 use serde_json::json;
 
 pub use self::check::FAULTS;
@@ -159,12 +160,8 @@ pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult 
     ui.access(is_change, registry.dry_run);
     match command {
         Command::List { deleted } => {
-            let mut sheet = Sheet::new(&SUBJECTS);
-            for v in registry.client(ui)?.latest(deleted)? {
-                let kind = v.schema.kind.to_string();
-                sheet.push(vec![json!(v.subject), json!(v.version), json!(v.id), json!(kind)]);
-            }
-            sheet.print(ui)
+            let latest = registry.client(ui)?.latest(deleted)?;
+            Sheet::of(&SUBJECTS, latest.iter().map(rows::subject)).print(ui)
         }
         Command::Get { subject, version, id } => get(ui, &registry.client(ui)?, subject.as_deref(), &version, id),
         Command::Register {
@@ -259,26 +256,17 @@ fn print_result(ui: &mut Ui, shape: &'static Shape, row: Vec<serde_json::Value>,
 }
 
 fn get(ui: &mut Ui, client: &Client, subject: Option<&str>, version: &str, id: Option<u32>) -> CliResult {
-    let (place, schema) = match (subject, id) {
-        (_, Some(id)) => ((json!(null), json!(null), json!(id)), client.text(&SchemaId::Id(id))?),
-        (subject, None) => {
+    let (row, schema) = match id {
+        Some(id) => {
+            let schema = client.text(&SchemaId::Id(id))?;
+            (rows::schema(None, id, &schema), schema)
+        }
+        None => {
             let found = client.version(subject.unwrap_or_default(), version)?;
-            let place = (json!(found.subject), json!(found.version), json!(found.id));
-            (place, found.schema)
+            (rows::schema(Some(&found), found.id, &found.schema), found.schema)
         }
     };
-    let references = schema
-        .references
-        .iter()
-        .map(|r| json!({"name": r.name, "subject": r.subject, "version": r.version}));
-    let row = vec![
-        place.0,
-        place.1,
-        place.2,
-        json!(schema.kind.to_string()),
-        json!(schema.text),
-        references.collect(),
-    ];
+    let row = table::values(row);
     print_result(ui, &SCHEMA, row, schema.text.trim_end())
 }
 

@@ -9,11 +9,10 @@
 //! fields. [`parse_line`] reads them back, and also the records of `kt dump-log` and `kcat -J`.
 
 mod input;
-mod output;
 
 use crate::ui::table::{self, Shape};
 pub use input::{ByteHeaders, JsonRecord, parse, parse_line};
-pub use output::write;
+pub use kt_ops::records::json::write;
 
 pub static RECORD: Shape = Shape {
     action: "",

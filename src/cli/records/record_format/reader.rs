@@ -168,6 +168,26 @@ impl Reader {
         })
     }
 
+    /// Decodes for people whatever the registry knows, and leaves the rest as it is.
+    pub fn automatic(registry: kt_schemas::client::Client) -> Self {
+        let side = |name, header| Side {
+            name,
+            header,
+            source: Source::Auto,
+            has_topic_subject: true,
+        };
+        Self {
+            key: side("key", framing::KEY_HEADER),
+            value: side("value", framing::VALUE_HEADER),
+            lookup: Lookup::new(Ok(registry)),
+            dialect: Dialect::Readable,
+            is_confluent: false,
+            validates: None,
+            validators: Mutex::default(),
+            warnings: Warnings::default(),
+        }
+    }
+
     /// Whether records are left as they are.
     pub fn is_passthrough(&self) -> bool {
         matches!((&self.key.source, &self.value.source), (Source::AsIs, Source::AsIs))

@@ -13,7 +13,7 @@ use crate::args::opts::Parsed;
 use crate::connect::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
-use crate::ui::table::{self, Column, Shape, Sheet};
+use crate::ui::table::{self, Column, Shape, Sheet, values};
 use crate::{CliError, CliResult, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{AccessControlEntry, AclBinding, AclBindingFilter, Admin, Items};
@@ -255,14 +255,6 @@ fn report(ui: &mut Ui, changes: &[(AclBinding, Result<(), ApiError>)]) -> CliRes
     }
 }
 
-fn row(AclBinding { pattern, entry }: &AclBinding) -> Vec<Value> {
-    vec![
-        pattern.resource_type.name().into(),
-        pattern.name.as_str().into(),
-        pattern.pattern_type.name().into(),
-        entry.principal.as_str().into(),
-        entry.host.as_str().into(),
-        entry.operation.name().into(),
-        entry.permission.name().into(),
-    ]
+fn row(acl: &AclBinding) -> Vec<Value> {
+    values(kt_ops::rows::acl(acl))
 }

@@ -12,6 +12,7 @@ use kt_client::admin::{
 };
 use kt_java::hash::hash_map_order;
 use kt_java::lang::trim;
+use kt_ops::plan::acls::supported_operations;
 
 /// ACLs by resource. Kafka's tool uses maps whose order varies from run to run. These are sorted.
 pub type Rules = BTreeMap<ResourcePattern, BTreeSet<AccessControlEntry>>;
@@ -203,39 +204,6 @@ fn check_operations(resource_type: AclResourceType, entries: &BTreeSet<AccessCon
         "ResourceType {resource_type} only supports operations [{}]",
         names.join(", ")
     )))
-}
-
-/// Kafka's `AclEntry.supportedOperations`, and `All`. Kafka prints them in an order that varies between JVMs.
-fn supported_operations(resource_type: AclResourceType) -> &'static [AclOperation] {
-    use AclOperation::*;
-    match resource_type {
-        AclResourceType::Topic => &[
-            Read,
-            Write,
-            Delete,
-            DescribeConfigs,
-            All,
-            Alter,
-            Create,
-            AlterConfigs,
-            Describe,
-        ],
-        AclResourceType::Group => &[All, Read, Delete, Describe, DescribeConfigs, AlterConfigs],
-        AclResourceType::Cluster => &[
-            All,
-            Create,
-            Alter,
-            Describe,
-            ClusterAction,
-            DescribeConfigs,
-            AlterConfigs,
-            IdempotentWrite,
-        ],
-        AclResourceType::TransactionalId => &[All, Write, Describe, TwoPhaseCommit],
-        AclResourceType::DelegationToken => &[All, Describe],
-        AclResourceType::User => &[All, CreateTokens, DescribeTokens],
-        AclResourceType::Unknown | AclResourceType::Any => &[],
-    }
 }
 
 #[cfg(test)]

@@ -26,6 +26,10 @@ impl Decoder for Schemas {
         then(&texts.replace_in(record));
         Ok(())
     }
+
+    fn take_warning(&self) -> Option<String> {
+        self.0.take_warning()
+    }
 }
 
 /// Decodes with Kafka's deserializers. Unlike Kafka's formatter, it leaves nulls alone.

@@ -71,20 +71,10 @@ async fn list(ui: &mut Ui, admin: &Admin) -> CliResult {
     current.sort_by(|a, b| a.0.cmp(&b.0));
     let copied = moving::copied(ui, admin, &current).await?;
     if ui.format() != Format::Kafka {
-        let mut sheet = Sheet::new(&REASSIGNMENTS);
-        for (tp, r) in &current {
-            let [bytes_left, percent] = moving::cells(copied.get(tp));
-            sheet.push(vec![
-                json!(&*tp.topic),
-                json!(tp.partition),
-                json!(r.replicas),
-                json!(r.adding_replicas),
-                json!(r.removing_replicas),
-                bytes_left,
-                percent,
-            ]);
-        }
-        return sheet.print(ui);
+        let rows = current
+            .iter()
+            .map(|(tp, r)| kt_ops::rows::reassignment(tp, r, copied.get(tp)));
+        return Sheet::of(&REASSIGNMENTS, rows).print(ui);
     }
     if current.is_empty() {
         writeln!(ui.out(), "No partition reassignments found.")?;

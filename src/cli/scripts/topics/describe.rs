@@ -1,9 +1,9 @@
 //! `--describe`: prints topics with their configurations, and partitions with their leader and replicas.
 
-use std::collections::HashMap;
 use std::io::{self, Write};
 
-use serde_json::{Map, Value};
+use kt_ops::rows;
+use kt_ops::topics::{Topic, reassignments};
 
 use super::options::opt;
 use super::{existing_topics, missing};
@@ -11,11 +11,9 @@ use crate::ui::Format;
 use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::admin::{
-    Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, NodeInfo,
-    PartitionReassignment, ResourceType, TopicDescription, TopicPartitionInfo, format_topic_id,
+    Admin, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, NodeInfo, PartitionReassignment,
+    ResourceType, TopicDescription, TopicPartitionInfo, format_topic_id,
 };
-use kt_formats::TopicPartition;
-use kt_formats::wire::ErrorCode;
 use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
 use kt_java::lang::{parse_int, parse_uuid};
 
@@ -88,15 +86,6 @@ impl View {
     }
 }
 
-/// A topic with everything to show.
-#[derive(Clone, Debug)]
-struct Topic {
-    description: TopicDescription,
-    /// In the order Kafka's tool prints them.
-    configs: Vec<ConfigEntry>,
-    reassignments: HashMap<i32, PartitionReassignment>,
-}
-
 pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
     let descriptions = described_topics(ui, admin, p).await?;
     let mut view = View::of(p);
@@ -110,7 +99,7 @@ pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
         reassignments(admin, &descriptions),
     );
     view.live_brokers = live_brokers?;
-    let mut reassignments = reassignments?;
+    let mut reassignments = reassignments.map_err(|e| e.in_execution_exception().in_runtime_exception())?;
     let mut sheet = Sheet::new(if view.with_overrides { &OVERRIDES } else { &PARTITIONS });
     for (description, (_, configs)) in descriptions.into_iter().zip(configs) {
         let topic = Topic {
@@ -170,48 +159,15 @@ async fn live_brokers(admin: &Admin, needed: bool) -> CliResult<Vec<i32>> {
     Ok(cluster.nodes.iter().map(|n| n.id).collect())
 }
 
-type ByTopic = HashMap<String, HashMap<i32, PartitionReassignment>>;
-
-/// The ongoing reassignments. Empty if the broker does not support the request or the user is not authorized.
-async fn reassignments(admin: &Admin, topics: &[TopicDescription]) -> CliResult<ByTopic> {
-    let partitions: Vec<TopicPartition> = topics
-        .iter()
-        .flat_map(|t| {
-            t.partitions
-                .iter()
-                .map(|p| TopicPartition::new(t.name.as_str(), p.partition))
-        })
-        .collect();
-    let mut found = ByTopic::new();
-    if partitions.is_empty() {
-        return Ok(found);
-    }
-    match admin.list_partition_reassignments(Some(&partitions)).await {
-        Ok(all) => {
-            for (tp, r) in all {
-                found.entry(tp.topic.to_string()).or_default().insert(tp.partition, r);
-            }
-            Ok(found)
-        }
-        Err(e) if admin.tolerates(&e) || e.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED => Ok(found),
-        Err(e) => Err(e.in_execution_exception().in_runtime_exception().into()),
-    }
+trait Shown {
+    fn is_topic_shown(&self, view: &View) -> bool;
+    fn min_isr(&self) -> CliResult<usize>;
+    fn shown_partitions(&self, view: &View) -> CliResult<Vec<&TopicPartitionInfo>>;
 }
 
-impl Topic {
-    fn overrides(&self) -> impl Iterator<Item = &ConfigEntry> {
-        self.configs.iter().filter(|c| !c.is_default())
-    }
-
+impl Shown for Topic {
     fn is_topic_shown(&self, view: &View) -> bool {
         view.shows_topics() && (!view.with_overrides || self.overrides().next().is_some())
-    }
-
-    fn replication_factor(&self, partition: &TopicPartitionInfo) -> usize {
-        match self.reassignments.get(&partition.partition) {
-            Some(r) if is_in_progress(partition, r) => r.replicas.len().saturating_sub(r.adding_replicas.len()),
-            _ => partition.replicas.len(),
-        }
     }
 
     fn min_isr(&self) -> CliResult<usize> {
@@ -249,13 +205,6 @@ impl Topic {
             })
             .collect())
     }
-}
-
-/// Whether any of the replicas being added or removed is still present. If not, the reassignment completed between the
-/// two requests.
-fn is_in_progress(partition: &TopicPartitionInfo, r: &PartitionReassignment) -> bool {
-    let changing = |id: &i32| r.adding_replicas.contains(id) || r.removing_replicas.contains(id);
-    partition.replicas.iter().any(|n| changing(&n.id))
 }
 
 fn print_topic(out: &mut dyn Write, topic: &Topic, view: &View) -> CliResult {
@@ -319,39 +268,11 @@ fn joined(ids: &[i32]) -> String {
 }
 
 fn add_rows(sheet: &mut Sheet, topic: &Topic, view: &View) -> CliResult {
-    let t = &topic.description;
-    let configs: Map<String, Value> = topic
-        .overrides()
-        .map(|c| (c.name.clone(), c.value.clone().into()))
-        .collect();
-    let factor = t.partitions.first().map_or(0, |first| topic.replication_factor(first));
-    let topic_row: Vec<Value> = vec![
-        t.name.as_str().into(),
-        format_topic_id(&t.topic_id).into(),
-        t.partitions.len().into(),
-        factor.into(),
-        configs.into(),
-    ];
-    if view.with_overrides {
-        if topic.is_topic_shown(view) {
-            sheet.push(topic_row);
-        }
-        return Ok(());
+    if view.with_overrides && topic.is_topic_shown(view) {
+        sheet.push(table::values(rows::topic(topic)));
     }
-    let nodes = |nodes: &[NodeInfo]| Value::from(nodes.iter().map(|n| n.id).collect::<Vec<_>>());
-    for p in topic.shown_partitions(view)? {
-        let moving = topic.reassignments.get(&p.partition);
-        let partition_row = [
-            p.partition.into(),
-            p.leader.as_ref().map(|n| n.id).into(),
-            nodes(&p.replicas),
-            nodes(&p.isr),
-            p.elr.as_deref().map_or(Value::Null, nodes),
-            p.last_known_elr.as_deref().map_or(Value::Null, nodes),
-            moving.map_or(Value::Null, |r| r.adding_replicas.clone().into()),
-            moving.map_or(Value::Null, |r| r.removing_replicas.clone().into()),
-        ];
-        sheet.push(topic_row.iter().cloned().chain(partition_row).collect());
+    for partition in topic.shown_partitions(view)? {
+        sheet.push(table::values(rows::partition(topic, partition)));
     }
     Ok(())
 }

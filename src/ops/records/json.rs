@@ -4,9 +4,10 @@ use std::io::Write;
 
 use base64::engine::general_purpose::STANDARD;
 use base64::write::EncoderWriter;
-use kt_ops::records::{Decoded, Received, Record, Timestamp};
 use serde::Serialize;
 use serde::de::IgnoredAny;
+
+use super::{Decoded, Received, Record, Timestamp};
 
 /// Appends `r`, which is `raw` after decoding, on one line.
 pub fn write(raw: &Record<'_>, r: &Received<'_>, out: &mut Vec<u8>) {

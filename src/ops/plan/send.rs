@@ -1,0 +1,77 @@
+//! Writes one record.
+
+use kt_client::ApiError;
+use kt_client::admin::Admin;
+use kt_formats::TopicPartition;
+use kt_formats::record::{BatchOptions, RecordBatchBuilder};
+use kt_formats::wire::ErrorCode;
+
+use super::Thing;
+use super::actions::Action;
+use crate::storage::producer::{Producer, partition_of};
+
+/// It gets the time at which it is sent.
+#[derive(Clone, Debug)]
+pub struct SendRecord {
+    pub partition: TopicPartition,
+    pub key: Option<Vec<u8>>,
+    pub value: Option<Vec<u8>>,
+    pub headers: Vec<(String, Option<Vec<u8>>)>,
+}
+
+/// The partition that is `wanted`, or else that of the key as Java's producer chooses it, or else any.
+///
+/// # Errors
+/// The topic or the partition does not exist.
+pub async fn choose_partition(
+    admin: &Admin,
+    topic: &str,
+    wanted: Option<i32>,
+    key: Option<&[u8]>,
+) -> Result<TopicPartition, ApiError> {
+    let names = [topic.to_owned()];
+    let count = admin
+        .describe_topics(&names, false)
+        .await
+        .remove(0)
+        .1?
+        .partitions
+        .len()
+        .max(1);
+    let chosen = key.map_or_else(|| rand::random_range(0..count), |key| partition_of(key, count));
+    let partition = wanted.unwrap_or(chosen as i32);
+    if usize::try_from(partition).is_ok_and(|n| n < count) {
+        return Ok(TopicPartition::new(topic, partition));
+    }
+    let text = format!(
+        "topic {topic} has no partition {partition}; its last one is {}",
+        count - 1
+    );
+    Err(ApiError::with_text(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, text))
+}
+
+impl Action for SendRecord {
+    /// Its offset.
+    type Answer = i64;
+
+    async fn act(&self, admin: &Admin) -> Result<i64, ApiError> {
+        let mut batch = RecordBatchBuilder::new(BatchOptions::default());
+        let headers = Vec::from_iter(
+            self.headers
+                .iter()
+                .map(|(name, value)| (name.as_str(), value.as_deref())),
+        );
+        let now_ms = chrono::Utc::now().timestamp_millis();
+        batch.append_with_headers(now_ms, self.key.as_deref(), self.value.as_deref(), &headers);
+        let batches = [(self.partition.clone(), batch.build())];
+        Producer::new(admin.clone(), None).await?.send(&batches).await.remove(0)
+    }
+
+    fn placeholder() -> i64 {
+        -1
+    }
+
+    fn effect(&self) -> (Thing, &'static str) {
+        (Thing::other("record in", &self.partition), "written")
+    }
+}

@@ -1,0 +1,238 @@
+//! What is wrong with a cluster, and its status as JSON.
+
+use kt_client::waits::{self, brief};
+use kt_formats::printable;
+use serde_json::json;
+
+use super::Status;
+use super::disks::Disk;
+use crate::connect::status::Connector;
+use crate::health::Quorum;
+use crate::words::{count, shell_word};
+
+/// Something to look at, and the command that shows more or fixes it.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Problem {
+    pub what: String,
+    pub next: String,
+}
+
+/// Returns what is wrong, the worst first.
+pub fn problems(status: &Status) -> Vec<Problem> {
+    let mut all = Vec::new();
+    let mut add = |is_wrong: bool, what: String, next: &str| {
+        if is_wrong {
+            let next = next.to_owned();
+            all.push(Problem { what, next });
+        }
+    };
+    let s = status;
+    add(
+        s.quorum == Quorum::Lost,
+        "the controllers have no quorum: no leader is elected and nothing can be changed".to_owned(),
+        "start a majority of the controllers; until then, what follows may be out of date",
+    );
+    add(
+        s.quorum == Quorum::Unknown && s.controller.is_none() && !s.brokers.is_empty(),
+        "there is no active controller".to_owned(),
+        "check that the brokers can reach ZooKeeper or the controllers",
+    );
+    for (node, why) in &s.silent_brokers {
+        add(
+            true,
+            format!("{} does not answer: {why}", waits::broker(node)),
+            "start the broker, or check that this machine can reach its advertised address",
+        );
+    }
+    for disk in &s.disks.all {
+        add(
+            disk.is_offline,
+            format!("log directory {} of broker {} is offline", disk.log_dir, disk.broker),
+            "free or repair the disk, and restart the broker; its log says what failed",
+        );
+        add(
+            disk.is_nearly_full(),
+            format!("the disk is nearly full: {}", disk_text(disk)),
+            "lower retention.ms or retention.bytes of the largest topics, or move partitions with kt reassign-partitions",
+        );
+    }
+    add(
+        !s.offline.is_empty(),
+        format!(
+            "{} without a leader: {}",
+            count(s.offline.len(), "partition"),
+            brief(&s.offline)
+        ),
+        "kt topics --describe --unavailable-partitions",
+    );
+    add(
+        !s.missing_brokers.is_empty(),
+        format!(
+            "{} down: {}",
+            count(s.missing_brokers.len(), "broker"),
+            brief(&s.missing_brokers)
+        ),
+        "start the broker, or move its partitions with kt reassign-partitions",
+    );
+    if let Quorum::Led { silent, .. } = &s.quorum {
+        add(
+            !silent.is_empty(),
+            format!("{} down: {}", count(silent.len(), "controller"), brief(silent)),
+            "kt metadata-quorum describe --replication",
+        );
+    }
+    let (n, list) = (s.under_replicated.len(), brief(&s.under_replicated));
+    add(
+        n > 0,
+        format!("{} with replicas that are not in sync: {list}", count(n, "partition")),
+        "kt topics --describe --under-replicated-partitions",
+    );
+    add(
+        !s.hanging.is_empty(),
+        format!(
+            "{} running for over 15 minutes: {}",
+            count(s.hanging.len(), "transaction"),
+            brief(&s.hanging)
+        ),
+        "kt transactions find-hanging --broker-id ID",
+    );
+    let throttles: Vec<String> = s
+        .throttles
+        .iter()
+        .map(|(id, name)| format!("{name} on broker {id}"))
+        .collect();
+    add(
+        !throttles.is_empty() && s.moving.is_empty(),
+        format!("replication is throttled, but nothing is moving: {}", brief(&throttles)),
+        "kt configs --alter --broker ID --delete-config NAME",
+    );
+    for connector in connectors(s) {
+        if let Some(failure) = connector.status.failure() {
+            let (name, word) = (printable::line(&connector.name), shell_word(&connector.name));
+            let next = format!("remove the cause, then: kt connect restart {word} --failed");
+            add(true, format!("connector {name} has failed: {failure}"), &next);
+        }
+    }
+    if let Some(Err(e)) = s.connect.as_ref().map(|connect| &connect.connectors) {
+        add(
+            true,
+            format!("connectors: not known: {e}"),
+            "check the workers, or wait longer with --wait",
+        );
+    }
+    for (part, e) in &s.unknown {
+        let (why, next) = match e.exception().contains("Authorization") {
+            true => (e.text().to_owned(), "check the permissions of this user"),
+            false => (
+                format!("not fully known: {}", waits::obstacle(e)),
+                "ask again when the cluster has recovered, or wait longer with --wait",
+            ),
+        };
+        add(true, format!("{part}: {why}"), next);
+    }
+    all
+}
+
+pub fn connectors(status: &Status) -> impl Iterator<Item = &Connector> {
+    status.connect.iter().flat_map(|connect| &connect.connectors).flatten()
+}
+
+/// `broker 1, /var/lib/kafka: 43% full, 80.00 GiB free`
+pub fn disk_text(disk: &Disk) -> String {
+    let state = match (disk.percent_full(), disk.usable_bytes) {
+        _ if disk.is_offline => "offline".to_owned(),
+        (Some(percent), Some(free)) => format!("{percent}% full, {:.2} free", bytesize::ByteSize(free.unsigned_abs())),
+        _ => "only Kafka 3.3 and later tell how full it is".to_owned(),
+    };
+    format!("broker {}, {}: {state}", disk.broker, disk.log_dir)
+}
+
+pub fn as_json(s: &Status, problems: &[Problem]) -> serde_json::Value {
+    let names = |all: &[kt_formats::TopicPartition]| all.iter().map(ToString::to_string).collect::<Vec<_>>();
+    let brokers = s
+        .brokers
+        .iter()
+        .map(|n| json!({"id": n.id, "host": n.host, "port": n.port, "rack": n.rack}));
+    let groups = s
+        .groups
+        .iter()
+        .map(|g| json!({"group": g.group, "state": g.state, "lag": g.lag, "lag_ms": g.lag_ms}));
+    let disk = |d: &Disk| {
+        json!({
+            "broker": d.broker,
+            "log_dir": d.log_dir,
+            "offline": d.is_offline,
+            "total_bytes": d.total_bytes,
+            "usable_bytes": d.usable_bytes,
+        })
+    };
+    let failed = connectors(s).flat_map(|connector| {
+        let failed = connector.status.failed();
+        failed.map(
+            |one| json!({"connector": connector.name, "task": one.task, "worker": one.worker, "cause": one.cause()}),
+        )
+    });
+    let is_known = s.connect.as_ref().is_some_and(|connect| connect.connectors.is_ok());
+    json!({
+        "ok": problems.is_empty(),
+        "problems": problems.iter().map(|p| json!({"what": p.what, "next": p.next})).collect::<Vec<_>>(),
+        "cluster_id": s.cluster_id,
+        "controller": s.controller,
+        "brokers": brokers.collect::<Vec<_>>(),
+        "missing_brokers": s.missing_brokers,
+        "topics": s.topics,
+        "partitions": s.partitions,
+        "offline_partitions": names(&s.offline),
+        "under_replicated_partitions": names(&s.under_replicated),
+        "moving_partitions": names(&s.moving),
+        "throttles": s.throttles.iter().map(|(id, name)| json!({"broker": id, "name": name})).collect::<Vec<_>>(),
+        "groups": groups.collect::<Vec<_>>(),
+        "topic_sizes": s.disks.topic_sizes.iter().map(|(t, n)| json!({"topic": t, "bytes": n})).collect::<Vec<_>>(),
+        "hanging_transactions": s.hanging,
+        "bootstrap_server": s.servers,
+        "chosen_by": s.chosen_by,
+        "silent_brokers": s.silent_brokers.iter().map(|(node, _)| node.id).collect::<Vec<_>>(),
+        "disks": s.disks.all.iter().map(disk).collect::<Vec<_>>(),
+        "connect_url": s.connect.as_ref().map(|connect| &connect.urls),
+        "failed_tasks": is_known.then(|| failed.collect::<Vec<_>>()),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use kt_formats::TopicPartition;
+
+    #[test]
+    fn a_healthy_cluster_has_no_problems() {
+        assert_eq!(problems(&Status::default()), []);
+    }
+
+    #[test]
+    fn the_worst_problem_comes_first_and_long_lists_are_short() {
+        let status = Status {
+            offline: (0..7).map(|p| TopicPartition::new("t", p)).collect(),
+            missing_brokers: vec![3],
+            ..Status::default()
+        };
+        let what: Vec<String> = problems(&status).into_iter().map(|p| p.what).collect();
+        assert_eq!(
+            what,
+            [
+                "7 partitions without a leader: t-0, t-1, t-2, t-3, t-4 and 2 more",
+                "1 broker down: 3"
+            ]
+        );
+    }
+
+    #[test]
+    fn throttles_matter_only_if_nothing_moves() {
+        let mut status = Status {
+            throttles: vec![("1".into(), "leader.replication.throttled.rate".into())],
+            ..Status::default()
+        };
+        assert_eq!(problems(&status).len(), 1);
+        status.moving = vec![TopicPartition::new("t", 0)];
+        assert_eq!(problems(&status), []);
+    }
+}

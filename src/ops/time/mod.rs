@@ -1,0 +1,56 @@
+//! Times and durations as people write and read them.
+
+mod grammar;
+
+use std::time::Duration;
+
+pub use grammar::{parse_time, record_timestamp};
+use kt_java::duration::java_duration_ms;
+
+/// Parses a duration on the command line of `kt TOOL`: `30s`, `5m`, `1h 30m`, milliseconds, or `PT1H30M` as in Java.
+///
+/// # Errors
+/// The text has another format. The message lists the valid ones.
+pub fn parse_duration(text: &str) -> Result<Duration, String> {
+    if let Ok(ms) = text.parse() {
+        return Ok(Duration::from_millis(ms));
+    }
+    if let Some(ms) = java_duration_ms(text).ok().and_then(|ms| u64::try_from(ms).ok()) {
+        return Ok(Duration::from_millis(ms));
+    }
+    let mut units = text.split(|c: char| !c.is_alphabetic());
+    if units.any(|unit| unit == "M") {
+        return Err(format!(
+            "the M in '{text}' can mean minutes or months: write min or months"
+        ));
+    }
+    humantime::parse_duration(&text.to_lowercase())
+        .map_err(|_| format!("'{text}' is not a duration: use '30s', '5m', '1h 30m', or milliseconds"))
+}
+
+/// Formats milliseconds for tables, in the two largest units: `1d 2h`, `3m 4s`, `250ms`.
+pub fn short_duration(ms: i64) -> String {
+    let sign = if ms < 0 { "-" } else { "" };
+    let mut rest = ms.unsigned_abs();
+    let mut parts = Vec::new();
+    for (unit, name) in [
+        (86_400_000, "d"),
+        (3_600_000, "h"),
+        (60_000, "m"),
+        (1_000, "s"),
+        (1, "ms"),
+    ] {
+        if rest >= unit {
+            parts.push(format!("{}{name}", rest / unit));
+            rest %= unit;
+        } else if !parts.is_empty() {
+            break;
+        }
+    }
+    parts.truncate(2);
+    if parts.is_empty() {
+        "0ms".to_string()
+    } else {
+        format!("{sign}{}", parts.join(" "))
+    }
+}

@@ -1,0 +1,98 @@
+//! A topic with its partitions, configs and running moves.
+
+use std::collections::HashMap;
+
+use kt_client::ApiError;
+use kt_client::admin::{
+    Admin, ConfigEntry, ConfigResource, DescribeConfigsOptions, PartitionReassignment, ResourceType, TopicDescription,
+    TopicPartitionInfo,
+};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+#[derive(Clone, Debug)]
+pub struct Topic {
+    pub description: TopicDescription,
+    pub configs: Vec<ConfigEntry>,
+    /// By partition.
+    pub reassignments: HashMap<i32, PartitionReassignment>,
+}
+
+impl Topic {
+    /// Also returns why its configs or moves are missing: they take rights of their own, and moves a controller.
+    ///
+    /// # Errors
+    /// It does not exist, or cannot be described.
+    pub async fn describe(admin: &Admin, name: &str) -> Result<(Self, Vec<ApiError>), ApiError> {
+        let names = [name.to_owned()];
+        let described = [admin.describe_topics(&names, false).await.remove(0).1?];
+        let resources = [ConfigResource::new(ResourceType::Topic, name)];
+        let (mut configs, moves) = tokio::join!(
+            admin.describe_configs(&resources, DescribeConfigsOptions::default()),
+            reassignments(admin, &described)
+        );
+        let ([description], mut errors) = (described, Vec::new());
+        let topic = Self {
+            description,
+            configs: configs.remove(0).1.map_err(|e| errors.push(e)).unwrap_or_default(),
+            reassignments: moves
+                .map_err(|e| errors.push(e))
+                .unwrap_or_default()
+                .remove(name)
+                .unwrap_or_default(),
+        };
+        Ok((topic, errors))
+    }
+
+    /// The configs that differ from the defaults.
+    pub fn overrides(&self) -> impl Iterator<Item = &ConfigEntry> {
+        self.configs.iter().filter(|c| !c.is_default())
+    }
+
+    /// Without the replicas that a move is adding.
+    pub fn replication_factor(&self, partition: &TopicPartitionInfo) -> usize {
+        match self.reassignments.get(&partition.partition) {
+            Some(r) if is_in_progress(partition, r) => r.replicas.len().saturating_sub(r.adding_replicas.len()),
+            _ => partition.replicas.len(),
+        }
+    }
+}
+
+/// Whether any of the replicas being added or removed is still present. If not, the reassignment completed between the
+/// two requests.
+fn is_in_progress(partition: &TopicPartitionInfo, r: &PartitionReassignment) -> bool {
+    let changing = |id: &i32| r.adding_replicas.contains(id) || r.removing_replicas.contains(id);
+    partition.replicas.iter().any(|n| changing(&n.id))
+}
+
+pub type ByTopic = HashMap<String, HashMap<i32, PartitionReassignment>>;
+
+/// The ongoing reassignments. Empty if the broker does not support the request or the user is not authorized.
+///
+/// # Errors
+/// The controller does not answer.
+pub async fn reassignments(admin: &Admin, topics: &[TopicDescription]) -> Result<ByTopic, ApiError> {
+    let mut partitions = Vec::new();
+    for topic in topics {
+        partitions.extend(
+            topic
+                .partitions
+                .iter()
+                .map(|p| TopicPartition::new(topic.name.as_str(), p.partition)),
+        );
+    }
+    let mut found = ByTopic::new();
+    if partitions.is_empty() {
+        return Ok(found);
+    }
+    match admin.list_partition_reassignments(Some(&partitions)).await {
+        Ok(all) => {
+            for (tp, r) in all {
+                found.entry(tp.topic.to_string()).or_default().insert(tp.partition, r);
+            }
+            Ok(found)
+        }
+        Err(e) if admin.tolerates(&e) || e.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED => Ok(found),
+        Err(e) => Err(e),
+    }
+}

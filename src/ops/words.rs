@@ -1,0 +1,43 @@
+//! Numbers and names in sentences and in suggested commands.
+
+use std::borrow::Cow;
+
+use bytesize::ByteSize;
+
+/// `1 broker`, `2 brokers`
+pub fn count(n: usize, what: &str) -> String {
+    format!("{n} {what}{}", if n == 1 { "" } else { "s" })
+}
+
+pub fn size(bytes: i64) -> String {
+    ByteSize(bytes.unsigned_abs()).to_string()
+}
+
+/// Bytes per second: `1048576`, `50MB` or `1.5 MiB/s`.
+///
+/// # Errors
+/// Says what is allowed.
+pub fn parse_rate(text: &str) -> Result<i64, String> {
+    let bytes = text.trim().trim_end_matches("/s").parse::<ByteSize>().ok();
+    let rate = bytes
+        .and_then(|bytes| i64::try_from(bytes.0).ok())
+        .filter(|rate| *rate > 0);
+    rate.ok_or_else(|| format!("'{text}' is no rate; give bytes per second, such as 1048576 or 50MB"))
+}
+
+/// Quotes a word of a command that a message suggests, so that a shell passes it on as it is.
+pub fn shell_word(word: &str) -> Cow<'_, str> {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:,@+".contains(c);
+    if !word.is_empty() && word.chars().all(is_plain) {
+        return Cow::Borrowed(word);
+    }
+    let mut quoted = String::from("'");
+    for c in word.chars() {
+        match c {
+            // Outside the quotes, because fish reads backslashes inside them, too.
+            '\'' | '\\' => quoted.extend(['\'', '\\', c, '\'']),
+            _ => quoted.push(c),
+        }
+    }
+    Cow::Owned(quoted + "'")
+}
