@@ -33,6 +33,7 @@ const REFUSED: &[&str] = &[
     "schema-registry",
     "server-start",
     "tour",
+    "ui",
     "undo",
 ];
 

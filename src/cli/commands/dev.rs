@@ -16,8 +16,8 @@ pub struct Args {
     broker: broker::Args,
     /// Command to run, with its arguments. KT_BOOTSTRAP_SERVER and BOOTSTRAP_SERVERS contain the broker's address,
     /// KT_CLIENT_CONFIG the path of a properties file with which clients can connect, and KT_CONTROL the address of
-    /// --control. SCHEMA_REGISTRY_URL contains that of --schema-registry, REST_PROXY_URL that of --rest-proxy, and
-    /// KAFKA_CONNECT_URL that of --connect.
+    /// --control. SCHEMA_REGISTRY_URL contains that of --schema-registry, REST_PROXY_URL that of --rest-proxy,
+    /// KAFKA_CONNECT_URL that of --connect, and KT_UI_URL that of --ui.
     #[arg(last = true, required = true)]
     command: Vec<String>,
 }
@@ -58,7 +58,12 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         // An inherited address would belong to another cluster.
         None => command.env_remove(CONTROL_VARIABLE),
     };
+    let console_url = services.console_url();
+    console_url
+        .iter()
+        .try_for_each(|url| ui.print_err(&format!("ui.url={url}")))?;
     let urls = [
+        ("KT_UI_URL", console_url.as_deref()),
         ("SCHEMA_REGISTRY_URL", broker::schema_registry_url(&cluster)),
         ("REST_PROXY_URL", services.rest_proxy_url()),
         ("KAFKA_CONNECT_URL", services.connect_url()),

@@ -5,6 +5,7 @@ pub mod batch;
 pub mod broker;
 pub mod broker_ctl;
 pub mod connect;
+pub mod console;
 pub mod consume;
 pub mod container;
 pub mod context;

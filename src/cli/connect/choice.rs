@@ -192,7 +192,7 @@ impl Choice {
         })
     }
 
-    pub(super) fn origin(&self) -> Origin {
+    pub(crate) fn origin(&self) -> Origin {
         Origin {
             servers: self.bootstrap_servers().to_owned(),
             context: self.context.clone(),

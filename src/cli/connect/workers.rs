@@ -33,6 +33,33 @@ pub fn known_url(choice: &Choice) -> Option<String> {
         .filter(|url| !url.trim().is_empty())
 }
 
+/// Refuses the workers that a protected context names, and those that run on its cluster.
+///
+/// # Errors
+/// They are protected, or do not answer.
+pub fn check_protection(workers: &Workers) -> CliResult {
+    let mut protected = Contexts::load()?.contexts;
+    protected.retain(|_, context| context.protected);
+    let refuse_if = |is_same: &dyn Fn(&Context) -> bool| match protected.iter().find(|(_, c)| is_same(c)) {
+        Some((name, _)) => Err(CliError::failed(format!(
+            "context '{name}' is protected, and these are its Connect workers, so nothing was changed; add --yes to \
+                 allow changes"
+        ))),
+        None => Ok(()),
+    };
+    refuse_if(&|context| {
+        let props = properties_file::effective(context.client_properties().unwrap_or_default());
+        rest::share_a_server(props.get(URL).unwrap_or_default(), &workers.urls())
+    })?;
+    match protected.values().any(|context| context.cluster_id.is_some()) {
+        true => {
+            let id = workers.cluster_id()?;
+            refuse_if(&|context| id.is_some() && context.cluster_id == id)
+        }
+        false => Ok(()),
+    }
+}
+
 /// When connectors change, if their cluster does, too. They need their topics and users as long as they exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
@@ -91,7 +118,7 @@ impl Connect {
         })
     }
 
-    /// Refuses, without `--yes`, the workers that a protected context names, and those that run on its cluster.
+    /// Calls [`check_protection`], unless the command has `--yes` or is a dry run.
     ///
     /// # Errors
     /// They are protected, or do not answer.
@@ -99,26 +126,7 @@ impl Connect {
         if ui.common.has(opts::YES) || ui.is_rehearsing() {
             return Ok(());
         }
-        let mut protected = Contexts::load()?.contexts;
-        protected.retain(|_, context| context.protected);
-        let refuse_if = |is_same: &dyn Fn(&Context) -> bool| match protected.iter().find(|(_, c)| is_same(c)) {
-            Some((name, _)) => Err(CliError::failed(format!(
-                "context '{name}' is protected, and these are its Connect workers, so nothing was changed; add --yes to \
-                 allow changes"
-            ))),
-            None => Ok(()),
-        };
-        refuse_if(&|context| {
-            let props = properties_file::effective(context.client_properties().unwrap_or_default());
-            rest::share_a_server(props.get(URL).unwrap_or_default(), &self.origin.servers)
-        })?;
-        match protected.values().any(|context| context.cluster_id.is_some()) {
-            true => {
-                let id = self.workers.cluster_id()?;
-                refuse_if(&|context| id.is_some() && context.cluster_id == id)
-            }
-            false => Ok(()),
-        }
+        check_protection(&self.workers)
     }
 
     /// Makes the changes of a phase until one fails. With a cluster, they are in its entry of the journal.

@@ -26,6 +26,8 @@ const EXAMPLES: &[Example] = &[
     ("kt ready --round-trip", "Also write and read a record"),
     ("kt status", "See what is wrong"),
     ("kt status --jq .problems", "Print only the problems"),
+    ("kt ui --port PORT", "Open a console for all contexts"),
+    ("kt ui --context NAME --read-only", "Only look at one cluster"),
     ("kt lag GROUP --partitions", "Judge each partition of a group"),
     ("kt lag --allowed-lag 1000", "Fail if any group is in trouble, and more than a little behind"),
     ("kt monitor --context prod,staging --alert-webhook URL", "Watch two clusters, and post each change of a verdict"),

@@ -7,8 +7,8 @@ use clap::{CommandFactory, Parser, Subcommand};
 use super::tool::Purpose;
 use super::{completions, generate, manual, multicall};
 use crate::commands::{
-    apply, batch, broker, broker_ctl, connect, container, context, copy, dev, export, install_links, lag, log, monitor,
-    ready, rest_proxy, status, tour, undo,
+    apply, batch, broker, broker_ctl, connect, console, container, context, copy, dev, export, install_links, lag, log,
+    monitor, ready, rest_proxy, status, tour, undo,
 };
 #[cfg(feature = "schemas")]
 use crate::commands::{schema, schema_registry};
@@ -66,6 +66,12 @@ enum Native {
     Tour(tour::Args),
     /// See what is wrong with a cluster, and what to do next
     Status(status::Args),
+    /// Open a web console for the contexts, or for one cluster
+    ///
+    /// It prints an address with a token, and serves until Ctrl-C. Every change is shown as a plan first, and is noted in
+    /// the journal. Protected contexts take changes only with --yes. A context can name a schema registry with
+    /// schema.registry.url, and Connect workers with connect.url.
+    Ui(console::Args),
     /// See how far groups are behind, and whether that is a problem
     ///
     /// The verdicts follow Burrow's rules, which need no threshold: STOP if a group has stopped committing, STALL if its
@@ -229,7 +235,7 @@ pub static SHAPES: &[(&str, &Shape)] = &[
 /// What a command is for.
 pub fn purpose(name: &str) -> Purpose {
     match name {
-        "batch" | "context" | "log" | "ready" | "status" | "undo" => Purpose::Cluster,
+        "batch" | "context" | "log" | "ready" | "status" | "ui" | "undo" => Purpose::Cluster,
         "connect" | "copy" => Purpose::Records,
         "lag" | "monitor" => Purpose::Groups,
         "apply" | "export" => Purpose::Topics,
@@ -292,6 +298,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
         Native::Connect(a) => runtime::block_on(interruptible(connect::run(ui, a)))?,
         Native::Lag(a) => runtime::block_on(interruptible(lag::run(ui, a)))?,
         Native::Monitor(a) => runtime::block_on_all(monitor::run(ui, a))?,
+        Native::Ui(a) => runtime::block_on_all(console::run(ui, a))?,
         Native::Batch(a) => batch::run(ui, &a),
         Native::Log(a) => log::run(ui, &a),
         Native::Undo(a) => runtime::block_on(interruptible(undo::run(ui, a)))?,

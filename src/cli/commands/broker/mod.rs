@@ -318,6 +318,7 @@ impl ClientConfigFile<'_> {
             metrics: None,
             rest_proxy: None,
             connect: None,
+            ui: None,
         })
     }
 }
@@ -376,6 +377,7 @@ pub fn serve(ui: &mut Ui, builder: ClusterBuilder, service: &Service<'_>) -> Cli
         let mut started = service.client_config.started(&cluster, control)?;
         started.rest_proxy = others.rest_proxy_url().map(str::to_owned);
         started.connect = others.connect_url().map(str::to_owned);
+        started.ui = others.console_url();
         let monitor = match service.metrics {
             Some(address) => Some(metrics::serve(&service.client_config.text(&cluster), address).await?),
             None => None,

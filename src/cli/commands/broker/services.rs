@@ -1,13 +1,14 @@
-//! `kt broker --rest-proxy --connect`: servers in the same process that are clients of the cluster like any other.
+//! `kt broker --rest-proxy --connect --ui`: servers in the same process that are clients of the cluster like any other.
 
 use kt_broker::Cluster;
 use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig, config::Address};
 use kt_connect::{Mode, Worker};
+use kt_console::Console;
 use kt_rest::{PREFIX, ProxyOptions, RestProxy};
 
 use super::ClientConfigFile;
-use crate::commands::rest_proxy;
+use crate::commands::{console, rest_proxy};
 use crate::{CliError, CliResult};
 
 /// The port of Connect workers.
@@ -37,6 +38,10 @@ pub struct ServiceArgs {
     /// of --tls, and admits the users of --sasl.
     #[arg(long, value_name = "PORT", num_args = 0..=1, require_equals = true)]
     connect: Option<Option<u16>>,
+    /// Also serve the web console of 'kt ui', with a page to kill, restart and isolate nodes. By default on port 8080; for
+    /// 'kt dev', on any free one.
+    #[arg(long, value_name = "PORT", num_args = 0..=1, require_equals = true)]
+    ui: Option<Option<u16>>,
 }
 
 /// Which servers to start, and where.
@@ -45,6 +50,7 @@ pub struct Wanted<'a> {
     host: &'a str,
     rest_proxy: Option<u16>,
     connect: Option<u16>,
+    ui: Option<u16>,
 }
 
 impl ServiceArgs {
@@ -54,6 +60,7 @@ impl ServiceArgs {
             host,
             rest_proxy: self.rest_proxy.map(|given| port(given, rest_proxy::DEFAULT_PORT)),
             connect: self.connect.map(|given| port(given, CONNECT_PORT)),
+            ui: self.ui.map(|given| port(given, console::DEFAULT_PORT)),
         }
     }
 }
@@ -62,6 +69,7 @@ impl ServiceArgs {
 pub struct Services {
     rest_proxy: Option<RestProxy>,
     connect: Option<Worker>,
+    console: Option<Console>,
 }
 
 impl Wanted<'_> {
@@ -71,6 +79,7 @@ impl Wanted<'_> {
         let mut services = Services {
             rest_proxy: None,
             connect: None,
+            console: None,
         };
         if let Some(port) = self.rest_proxy {
             let started = RestProxy::start(self.proxy_options(port, client.clone(), config)?).await;
@@ -81,6 +90,10 @@ impl Wanted<'_> {
             let props = self.worker_props(port, brokers, &client, config);
             let started = Worker::start_with_users(&props, Mode::Distributed, config.security.http_users()).await;
             services.connect = Some(started.map_err(|e| failed("--connect", e))?);
+        }
+        if let Some(port) = self.ui {
+            let props = console_props(client, services.connect_url(), config);
+            services.console = Some(console::of_embedded(cluster, props, self.host, port).await?);
         }
         Ok(services)
     }
@@ -136,7 +149,30 @@ impl Wanted<'_> {
     }
 }
 
+/// The worker has the registry's certificate and users.
+fn console_props(mut props: Properties, worker: Option<&str>, config: &ClientConfigFile<'_>) -> Properties {
+    let Some(url) = worker else { return props };
+    let shared = props.iter().filter(|(key, _)| key.starts_with("ssl.truststore."));
+    let mut own = Vec::from_iter(shared.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    own.push(("url".to_owned(), url.to_owned()));
+    own.extend(config.security.http_users().first().map(|user| {
+        (
+            "basic.auth.user.info".to_owned(),
+            format!("{}:{}", user.name, user.password),
+        )
+    }));
+    for (key, value) in own {
+        props.set(format!("{}{key}", kt_ops::connect::PREFIX), value);
+    }
+    props
+}
+
 impl Services {
+    /// With its token.
+    pub fn console_url(&self) -> Option<String> {
+        self.console.as_ref().map(Console::url)
+    }
+
     pub fn rest_proxy_url(&self) -> Option<&str> {
         self.rest_proxy.as_ref().map(RestProxy::url)
     }
@@ -147,6 +183,9 @@ impl Services {
 
     /// To be called while the cluster still runs: both commit offsets.
     pub async fn stop(self) {
+        if let Some(console) = self.console {
+            console.stop().await;
+        }
         if let Some(proxy) = self.rest_proxy {
             proxy.stop().await;
         }

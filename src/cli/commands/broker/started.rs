@@ -17,6 +17,7 @@ pub static STARTED: Shape = Shape {
         table::text("metrics", "URL of --metrics"),
         table::text("rest_proxy", "URL of --rest-proxy"),
         table::text("connect", "URL of the worker of --connect"),
+        table::text("ui", "URL of the console of --ui, with its token"),
     ],
 };
 
@@ -32,6 +33,7 @@ pub struct Started {
     pub metrics: Option<String>,
     pub rest_proxy: Option<String>,
     pub connect: Option<String>,
+    pub ui: Option<String>,
 }
 
 impl Started {
@@ -47,6 +49,7 @@ impl Started {
             metrics,
             rest_proxy,
             connect,
+            ui: console,
         } = self.clone();
         if ui.wants_data() {
             let mut sheet = Sheet::new(&STARTED);
@@ -60,6 +63,7 @@ impl Started {
                 metrics.into(),
                 rest_proxy.into(),
                 connect.into(),
+                console.into(),
             ]);
             return sheet.print(ui);
         }
@@ -73,6 +77,7 @@ impl Started {
             ("metrics", metrics),
             ("rest.proxy.url", rest_proxy),
             ("connect.url", connect),
+            ("ui.url", console),
         ];
         for (key, value) in lines {
             if let Some(value) = value {

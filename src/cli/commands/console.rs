@@ -1,0 +1,207 @@
+//! `kt ui`: the web console, for the contexts or for one cluster.
+
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use kt_broker::control::Controls;
+use kt_client::props::Properties;
+use kt_client::{Bootstrap, ConnectConfig};
+use kt_console::{Cluster, Console, Host, Nodes, Options};
+use kt_ops::connect::Workers;
+use kt_ops::journal::Origin;
+use kt_ops::records::Decoder;
+
+use super::broker::{LogArgs, StopCondition};
+use crate::connect::contexts_file::Contexts;
+use crate::connect::{Choice, ConnectionOptions, ServerArgs, Source, changes, protection, workers};
+use crate::process::system;
+use crate::{CliError, CliResult, Rules, Ui};
+
+pub const DEFAULT_PORT: u16 = 8080;
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// The port to listen on, or 0 for any free port.
+    #[arg(long, default_value_t = DEFAULT_PORT)]
+    port: u16,
+    /// The address to listen on. The console speaks plain HTTP, so others should reach it through a proxy with TLS.
+    #[arg(long, default_value = "127.0.0.1")]
+    host: String,
+    /// Refuse all changes.
+    #[arg(long, conflicts_with = "yes")]
+    read_only: bool,
+    /// Do not open a browser. Without a terminal, none is opened anyway.
+    #[arg(long)]
+    no_open: bool,
+    #[command(flatten)]
+    server: ServerArgs,
+    #[command(flatten)]
+    log: LogArgs,
+}
+
+/// Protects and decodes as the commands do.
+#[derive(Debug)]
+struct AsCommands {
+    has_yes: bool,
+}
+
+impl Host for AsCommands {
+    fn check_protection(&self, brokers: Option<&ConnectConfig>, workers: Option<&Workers>) -> Result<(), String> {
+        if self.has_yes {
+            return Ok(());
+        }
+        let checked = brokers
+            .map_or(Ok(()), protection::check)
+            .and_then(|()| workers.map_or(Ok(()), workers::check_protection));
+        checked.map_err(|e| e.plain_text().replace("add --yes", "start kt ui with --yes"))
+    }
+
+    #[cfg(feature = "schemas")]
+    fn decoders(&self, cluster: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String> {
+        use super::schema::registry;
+        use crate::records::record_format::Reader;
+        use crate::scripts::console_consumer::decode::Schemas;
+        if !cluster.props.contains_key(registry::URL) {
+            return Ok(Vec::new());
+        }
+        let registry = registry::connect(&cluster.props).map_err(|e| e.plain_text())?;
+        Ok(vec![Box::new(Schemas(Arc::new(Reader::automatic(registry))))])
+    }
+
+    #[cfg(not(feature = "schemas"))]
+    fn decoders(&self, _: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String> {
+        Ok(Vec::new())
+    }
+}
+
+#[derive(Debug)]
+struct Embedded(Controls);
+
+impl Nodes for Embedded {
+    fn run<'a>(&'a self, command: &'a str) -> BoxFuture<'a, Result<serde_json::Value, String>> {
+        Box::pin(async move {
+            self.0
+                .run(command)
+                .await
+                .map(|answer| answer.to_json())
+                .map_err(|e| e.to_string())
+        })
+    }
+}
+
+/// The console of `kt broker --ui`. `props` are a client's.
+pub async fn of_embedded(cluster: &kt_broker::Cluster, props: Properties, host: &str, port: u16) -> CliResult<Console> {
+    let cluster = Cluster {
+        name: "embedded".to_owned(),
+        connect: ConnectConfig {
+            bootstrap: Bootstrap::FromProps,
+            props,
+        },
+        origin: Origin {
+            servers: cluster.bootstrap_servers().to_owned(),
+            ..Origin::default()
+        },
+        is_protected: false,
+        host: Arc::new(AsCommands { has_yes: false }),
+        nodes: Some(Arc::new(Embedded(cluster.controls()))),
+    };
+    // A broker in a container may have no home for a journal.
+    let journal = changes::journal().ok().flatten();
+    let options = Options {
+        host: host.to_owned(),
+        port,
+        clusters: vec![cluster],
+        is_read_only: false,
+        journal,
+    };
+    Console::start(options)
+        .await
+        .map_err(|e| CliError::failed(format!("--ui: {e}; choose another port with --ui=PORT")))
+}
+
+/// # Errors
+/// The client's properties are invalid. That must not look like a cluster that is away.
+fn cluster(choice: &Choice, contexts: &Contexts, has_yes: bool) -> CliResult<Cluster> {
+    choice.servers()?;
+    let origin = choice.origin();
+    let context = origin
+        .context
+        .as_ref()
+        .filter(|_| matches!(choice.source(), Source::Context(_)));
+    let free_name = || {
+        (1..)
+            .map(|n| format!("cluster{}", if n == 1 { String::new() } else { n.to_string() }))
+            .find(|name| !contexts.contexts.contains_key(name))
+    };
+    Ok(Cluster {
+        name: context.cloned().or_else(free_name).unwrap_or_default(),
+        connect: choice.connect_config().clone(),
+        is_protected: !has_yes
+            && context
+                .and_then(|name| contexts.contexts.get(name))
+                .is_some_and(|c| c.protected),
+        origin,
+        host: Arc::new(AsCommands { has_yes }),
+        nodes: None,
+    })
+}
+
+/// The cluster that any command would use comes first. Unless the command line has named it, the other contexts follow.
+fn clusters(ui: &mut Ui, server: &ServerArgs) -> CliResult<Vec<Cluster>> {
+    let (choice, contexts) = (server.choose(ui)?, Contexts::load()?);
+    let mut first = cluster(&choice, &contexts, server.has_yes())?;
+    // The environment names only one registry and one set of workers.
+    if let Some(url) = workers::known_url(&choice) {
+        first.connect.props.set(kt_ops::connect::URL, url);
+    }
+    #[cfg(feature = "schemas")]
+    if let Some(url) = super::schema::registry::known_url(choice.props()) {
+        first.connect.props.set(super::schema::registry::URL, url);
+    }
+    let is_wanted = *choice.source() != Source::Default || server.is_given() || contexts.contexts.is_empty();
+    let mut all = Vec::from_iter(is_wanted.then_some(first));
+    for name in contexts.contexts.keys().filter(|_| !server.is_given()) {
+        let choice = Choice::with_context(Rules::KT, Some(name), ConnectionOptions::default());
+        match choice.and_then(|choice| cluster(&choice, &contexts, server.has_yes())) {
+            Ok(other) if all.iter().any(|known| known.name == other.name) => {}
+            Ok(other) => all.push(other),
+            Err(e) => ui.print_err(&format!("leaving out context '{name}': {}", e.plain_text()))?,
+        }
+    }
+    match all.is_empty() {
+        true => Err(CliError::failed(
+            "no context can be used; name a cluster with --bootstrap-server",
+        )),
+        false => Ok(all),
+    }
+}
+
+/// Runs the console until SIGINT or SIGTERM.
+///
+/// # Errors
+/// The address is taken, or the settings of the chosen cluster are invalid.
+pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+    system::raise_open_files_limit();
+    args.log.install()?;
+    let mut stop_condition = StopCondition::new(false)?;
+    let options = Options {
+        host: args.host,
+        port: args.port,
+        clusters: clusters(ui, &args.server)?,
+        is_read_only: args.read_only,
+        journal: changes::journal().or_else(|e| ui.print_err(&format!("warning: {e}")).map(|()| None))?,
+    };
+    let started = Console::start(options).await;
+    let console = started.map_err(|e| CliError::failed(format!("{e}; choose another port with --port")))?;
+    writeln!(ui.out(), "ui.url={}", console.url())?;
+    ui.flush()?;
+    if !args.no_open && ui.out_is_terminal() && open::that_detached(console.url_for_one_visit()).is_err() {
+        ui.print_err("no browser could be opened; open the address yourself")?;
+    }
+    stop_condition.wait().await;
+    // A second signal does not wait for a reassignment to clean up.
+    tokio::select! {
+        () = console.stop() => Ok(()),
+        () = stop_condition.wait() => crate::process::ending::end(crate::process::ending::End::Signal(libc::SIGINT)),
+    }
+}

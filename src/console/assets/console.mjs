@@ -1,0 +1,53 @@
+// What every page has: the theme, the copy button, and the key for the filter.
+
+import { keepFresh } from "./live.mjs";
+import { search } from "./search.mjs";
+
+function switchTheme() {
+  const root = document.documentElement;
+  const isDark = root.dataset.theme ? root.dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+  root.dataset.theme = isDark ? "light" : "dark";
+  document.cookie = `kt_theme=${root.dataset.theme}; Path=/; Max-Age=31536000; SameSite=Lax`;
+}
+
+/** @param {Element} button */
+async function copyCommand(button) {
+  const code = button.previousElementSibling;
+  if (!code) return;
+  try {
+    await navigator.clipboard.writeText(code.textContent ?? "");
+    button.textContent = "Copied";
+    setTimeout(() => (button.textContent = "Copy"), 1500);
+  } catch {
+    // Only HTTPS and localhost have the clipboard.
+    getSelection()?.selectAllChildren(code);
+  }
+}
+
+document.addEventListener("click", ({ target }) => {
+  if (!(target instanceof Element)) return;
+  if (target.id === "theme") switchTheme();
+  if (target.hasAttribute("data-copy")) void copyCommand(target);
+});
+
+document.addEventListener("keydown", (event) => {
+  const isTyping = event.target instanceof Element && event.target.matches("input, textarea, select");
+  const filter = document.querySelector("[role=search] input:not([type=hidden])");
+  if (event.key === "/" && !isTyping && filter instanceof HTMLElement) {
+    event.preventDefault();
+    filter.focus();
+  }
+});
+
+// Empty fields would clutter the address.
+document.addEventListener("formdata", (event) => {
+  if (!(event instanceof FormDataEvent && event.target instanceof HTMLFormElement) || event.target.method !== "get") return;
+  for (const [name, value] of [...event.formData]) if (value === "") event.formData.delete(name);
+});
+
+// On a narrow screen, the navigation scrolls sideways.
+const current = document.querySelector(".side [aria-current]");
+if (current instanceof HTMLElement) current.parentElement?.scrollTo(current.offsetLeft - 120, 0);
+keepFresh();
+const results = document.getElementById("results");
+if (results) search(results);

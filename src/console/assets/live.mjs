@@ -1,0 +1,95 @@
+// Keeps a page up to date: asks the server for it again, and changes only what differs, so that focus, scrolling and
+// typing are not disturbed.
+
+/**
+ * @param {Node} old
+ * @param {Node} fresh
+ */
+function morph(old, fresh) {
+  if (old.isEqualNode(fresh)) return;
+  if (!(old instanceof Element && fresh instanceof Element) || old.tagName !== fresh.tagName) {
+    old.parentNode?.replaceChild(fresh, old);
+    return;
+  }
+  // These are the user's.
+  if (old.matches("input:not([type=hidden]), [data-copy]")) return;
+  for (const name of old.getAttributeNames()) if (!fresh.hasAttribute(name) && name !== "open") old.removeAttribute(name);
+  for (const { name, value } of fresh.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+  const [olds, freshes] = [[...old.childNodes], [...fresh.childNodes]];
+  olds.slice(freshes.length).forEach((node) => node.remove());
+  freshes.forEach((node, n) => (n < olds.length ? morph(olds[n], node) : old.append(node)));
+}
+
+const main = document.querySelector("main");
+let asking = new AbortController();
+let timer = 0;
+
+function schedule() {
+  clearTimeout(timer);
+  const interval = Number(main?.dataset.refresh);
+  if (!interval) return;
+  timer = window.setTimeout(() => {
+    const isSelecting = getSelection()?.isCollapsed === false;
+    if (document.hidden || isSelecting) schedule();
+    else void refresh();
+  }, interval);
+}
+
+/** @param {string} text */
+function tell(text) {
+  const banner = document.getElementById("offline");
+  if (banner && banner.textContent !== text) banner.textContent = text;
+}
+
+/**
+ * @param {string} url
+ * @param {RequestInit} request
+ */
+async function refresh(url = location.href, request = {}) {
+  clearTimeout(timer);
+  asking.abort();
+  const { signal } = (asking = new AbortController());
+  try {
+    const response = await fetch(url, { ...request, signal });
+    const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    const fresh = page.querySelector("main");
+    if (response.status === 401 || fresh?.querySelector("#results")) return location.reload();
+    if (!main || !fresh || signal.aborted) return;
+    document.title = page.title;
+    // A filter of the page that failed must not survive into one that works, nor the other way round.
+    if (main.dataset.status !== fresh.dataset.status) main.replaceChildren();
+    morph(main, fresh);
+    tell("");
+  } catch {
+    if (signal.aborted) return;
+    tell("The console does not answer, so this page is out of date.");
+  }
+  schedule();
+}
+
+/**
+ * @param {HTMLFormElement} form
+ * @returns {URLSearchParams}
+ */
+function fields(form) {
+  return new URLSearchParams([...new FormData(form)].map(([name, value]) => [name, String(value)]));
+}
+
+export function keepFresh() {
+  document.addEventListener("input", ({ target }) => {
+    const form = target instanceof HTMLInputElement ? target.form : null;
+    if (!form?.hasAttribute("data-filter")) return;
+    const query = fields(form).toString();
+    history.replaceState(null, "", query ? `?${query}` : location.pathname);
+    asking.abort();
+    clearTimeout(timer);
+    timer = window.setTimeout(() => void refresh(), 80);
+  });
+  document.addEventListener("submit", (event) => {
+    const form = event.target;
+    if (!(form instanceof HTMLFormElement) || !form.closest("[data-in-place]")) return;
+    event.preventDefault();
+    void refresh(form.action, { method: "POST", body: fields(form) });
+  });
+  schedule();
+}

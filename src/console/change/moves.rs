@@ -1,0 +1,200 @@
+//! Reassignments. They run in the console after the page has answered, one for each cluster.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::response::{IntoResponse, Redirect, Response};
+use kt_client::admin::Admin;
+use kt_ops::reassign::mover::{self, Event, Pace, Progress};
+use kt_ops::reassign::planner::{self, Goal, Move};
+use kt_ops::reassign::snapshot::Snapshot;
+use kt_ops::reassign::survey;
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+
+use super::Proposal;
+use super::work::{Ending, Work};
+use crate::command::Command;
+use crate::page::Failure;
+use crate::views::reassignments::before_and_after;
+use crate::visit::Visit;
+
+pub const GOALS: &[(&str, &str)] = &[
+    ("size", "Balance the sizes"),
+    ("count", "Balance the replicas"),
+    ("leaders", "Balance the leaders"),
+    ("drain", "Drain brokers"),
+    ("add", "Give new brokers their share"),
+    ("factor", "Change the replication factor"),
+];
+
+#[derive(Debug)]
+pub struct Planned {
+    pub snapshot: Snapshot,
+    pub moves: Vec<Move>,
+    pub shortfalls: Vec<String>,
+    pub command: Command,
+    pace: Pace,
+}
+
+fn goal(visit: &Visit) -> Result<(Goal, Command), Failure> {
+    let (params, command) = (&visit.params, Command::new("reassign-partitions plan"));
+    let brokers = |option: &str| {
+        let ids: Option<BTreeSet<i32>> = params
+            .get("brokers")
+            .unwrap_or_default()
+            .split(',')
+            .map(|id| id.trim().parse().ok())
+            .collect();
+        let ids = ids.ok_or_else(|| Failure::invalid("This goal needs the ids of brokers, such as 3,4."))?;
+        let list = Vec::from_iter(ids.iter().map(i32::to_string)).join(",");
+        Ok::<_, Failure>((ids, command.clone().option(option, list)))
+    };
+    let balance = |goal, what| Ok((goal, command.clone().option("balance", what)));
+    match params.get("goal").unwrap_or_default() {
+        "size" => balance(Goal::BalanceSize, "size"),
+        "count" => balance(Goal::BalanceCount, "count"),
+        "leaders" => balance(Goal::BalanceLeaders, "leaders"),
+        "drain" => brokers("drain").map(|(ids, command)| (Goal::Drain(ids), command)),
+        "add" => brokers("add").map(|(ids, command)| (Goal::Add(ids), command)),
+        "factor" => {
+            let factor = params
+                .number("factor")?
+                .ok_or_else(|| Failure::invalid("This goal needs a replication factor."))?;
+            Ok((
+                Goal::ReplicationFactor(factor),
+                command.option("replication-factor", factor),
+            ))
+        }
+        other => Err(Failure::invalid(format!("'{other}' is no goal."))),
+    }
+}
+
+pub async fn plan(visit: &Visit) -> Result<Planned, Failure> {
+    let ((goal, command), topic) = (goal(visit)?, visit.params.get("topic"));
+    let throttle = visit
+        .params
+        .get("throttle")
+        .map(kt_ops::words::parse_rate)
+        .transpose()
+        .map_err(Failure::invalid)?;
+    let drained = if let Goal::Drain(ids) = &goal {
+        ids.clone()
+    } else {
+        BTreeSet::new()
+    };
+    let snapshot = survey::snapshot(&visit.cluster.admin().await?, &drained).await?;
+    if let Some(topic) = topic.filter(|topic| snapshot.partitions.iter().all(|p| p.topic != *topic)) {
+        return Err(Failure::missing(format!("There is no topic '{topic}'.")));
+    }
+    let proposal = planner::plan(&snapshot, &goal, &|name| topic.is_none_or(|topic| topic == name));
+    let proposal = proposal.map_err(|refusal| Failure::invalid(refusal.0))?;
+    let command = command
+        .options("topics", topic.map(|topic| topic.replace('.', "[.]")))
+        .options("throttle", visit.params.get("throttle"));
+    Ok(Planned {
+        snapshot,
+        moves: proposal.moves,
+        shortfalls: proposal.shortfalls,
+        command: visit.here(command),
+        pace: Pace {
+            throttle,
+            ..Pace::default()
+        },
+    })
+}
+
+pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
+    let planned = plan(visit).await?;
+    Ok(Proposal {
+        title: "Move partitions".to_owned(),
+        name: "reassign-partitions plan",
+        details: before_and_after(&planned),
+        command: planned.command.word("--execute").word("--wait"),
+        work: Work {
+            moves: planned.moves,
+            pace: planned.pace,
+            ..Work::default()
+        },
+        back: visit.url("reassignments/plan", &[]) + &visit.params.query(),
+        onward: None,
+    })
+}
+
+#[derive(Debug, Default)]
+pub struct Run {
+    pub state: Mutex<RunState>,
+    stop: Notify,
+}
+
+#[derive(Debug, Default)]
+pub struct RunState {
+    pub progress: Progress,
+    pub notes: Vec<String>,
+    /// Why it has ended early, and what it has left behind.
+    pub troubles: Vec<String>,
+    pub has_ended: bool,
+}
+
+/// The right to move the partitions of a cluster. It ends when this is dropped.
+#[derive(Debug)]
+pub(super) struct Turn(Arc<Run>);
+
+impl Turn {
+    pub fn take(visit: &Visit, partitions: usize) -> Result<Self, Failure> {
+        let mut last = visit.cluster.run.lock();
+        if last.as_ref().is_some_and(|run| !run.state.lock().has_ended) {
+            return Err(Failure::invalid(
+                "Another reassignment is running, so nothing was changed. Wait for it, or stop it.",
+            ));
+        }
+        let run = Arc::new(Run::default());
+        run.state.lock().progress.partitions = partitions;
+        Ok(Self(last.insert(run).clone()))
+    }
+
+    pub fn start(self, visit: &Visit, admin: Admin, (moves, pace): (Vec<Move>, Pace), ending: Ending) {
+        let (stopping, journal) = (visit.shared.jobs.stopping(), visit.shared.journal.clone());
+        visit.shared.jobs.spawn_to_the_end(async move || {
+            let (turn, dir) = (self, journal.as_ref().map(|journal| journal.dir()));
+            let run = &turn.0;
+            let tell = |event| match event {
+                Event::Progress(progress) => run.state.lock().progress = progress,
+                Event::Note(note) => run.state.lock().notes.push(note),
+            };
+            let stop = async {
+                tokio::select! {
+                    () = stopping => {}
+                    () = run.stop.notified() => {}
+                }
+            };
+            let report = mover::run(&admin, moves, pace, dir, &tell, stop).await;
+            let (_, warnings) = ending.end(report.stop.is_none());
+            let mut state = run.state.lock();
+            state.notes.extend(warnings);
+            state.troubles = report
+                .stop
+                .iter()
+                .map(ToString::to_string)
+                .chain(report.left_over)
+                .collect();
+            state.progress = report.progress;
+        });
+    }
+}
+
+impl Drop for Turn {
+    fn drop(&mut self) {
+        let mut state = self.0.state.lock();
+        state.has_ended = true;
+        if state.troubles.is_empty() && state.progress.phases == 0 && state.progress.partitions_done == 0 {
+            state.troubles.push("The moves were not started.".to_owned());
+        }
+    }
+}
+
+/// Partitions that have not arrived go back, and the throttles are as before.
+pub fn stop(visit: &Visit) -> Response {
+    visit.cluster.run.lock().iter().for_each(|run| run.stop.notify_one());
+    Redirect::to(&visit.url("reassignments", &[])).into_response()
+}

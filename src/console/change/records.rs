@@ -1,0 +1,183 @@
+//! Writes a new record, or one that is there already once more.
+
+use kt_formats::TopicPartition;
+use kt_ops::plan::send::{SendRecord, choose_partition};
+use maud::{Markup, html};
+use serde_json::json;
+
+use super::{Form, Proposal, Work, pairs};
+use crate::command::Command;
+use crate::page::Failure;
+use crate::parts::{self, bytes, form};
+use crate::views::record;
+use crate::visit::Visit;
+
+pub(super) fn form(visit: &Visit) -> Result<Form, Failure> {
+    let topic = visit.params.required("topic")?;
+    let fields = html! {
+        (form::hidden(visit, &["topic"]))
+        (form::text(visit, "key", "Key", "Empty for none."))
+        (form::area("value", "Value", "", visit.params.exact("value")))
+        (form::check(visit, "tombstone", "Send a tombstone in place of the value"))
+        @if visit.cluster.given.connect.props.contains_key("schema.registry.url") {
+            @for part in ["key", "value"] {
+                (form::check(visit, &format!("{part}_schema"), &format!("Encode the {part}, which is JSON, with the latest schema of {topic}-{part}")))
+            }
+        }
+        (form::area("headers", "Headers", "One NAME=VALUE in each line.", visit.params.exact("headers")))
+        (form::text(visit, "partition", "Partition", "Empty to choose it by the key, as Java's producer does."))
+    };
+    Ok(Form {
+        title: format!("Produce to {topic}"),
+        fields,
+        back: visit.url("records", &[("topic", &topic)]),
+    })
+}
+
+/// The bytes of the key or the value, and the format of its schema if it has one.
+fn encode(
+    visit: &Visit,
+    topic: &str,
+    part: &str,
+    text: Option<&str>,
+) -> Result<(Option<Vec<u8>>, Option<&'static str>), Failure> {
+    let Some(text) = text.filter(|_| visit.params.get(&format!("{part}_schema")).is_some()) else {
+        return Ok((text.map(Into::into), None));
+    };
+    #[cfg(feature = "schemas")]
+    if let Some(registry) = visit.cluster.registry()? {
+        use kt_schemas::SchemaType;
+        use kt_schemas::record::{Dialect, Encoder};
+        let subject = format!("{topic}-{part}");
+        let latest = registry.version(&subject, "latest")?;
+        let misfit = |e: &dyn std::fmt::Display| Failure::invalid(format!("The {part} does not fit {subject}: {e}"));
+        let encoder =
+            Encoder::new(registry.parse(&subject, &latest.schema)?, Some(latest.id), None).map_err(|e| misfit(&e))?;
+        let encoder = encoder
+            .with_dialect(Dialect::Readable)
+            .validating()
+            .map_err(|e| misfit(&e))?;
+        let format = match latest.schema.kind {
+            SchemaType::Avro => "avro",
+            SchemaType::Protobuf => "protobuf",
+            SchemaType::Json => "json-schema",
+        };
+        return Ok((Some(encoder.encode_line(text).map_err(|e| misfit(&e))?), Some(format)));
+    }
+    Err(Failure::invalid(format!(
+        "No schema registry is known, so {} bytes cannot be encoded for {topic}.",
+        text.len()
+    )))
+}
+
+fn preview(record: &SendRecord, key: Option<&[u8]>, value: Option<&[u8]>) -> Markup {
+    let row =
+        |name: &str, bytes| html! { tr { th.wrap scope="row" { (name) } td.wrap { code { (bytes::brief(bytes)) } } } };
+    let rows = html! {
+        (row("Key", key))
+        (row("Value", value))
+        @for (name, value) in &record.headers { (row(&format!("Header {name}"), value.as_deref())) }
+    };
+    html! { (parts::table("Record", &["Part", "Content"], rows)) p.hint { "A record cannot be taken back." } }
+}
+
+pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {
+    let (params, topic) = (&visit.params, visit.params.required("topic")?);
+    let key = params.exact("key").filter(|key| !key.is_empty());
+    // Browsers send every line break as CR LF.
+    let value = params
+        .get("tombstone")
+        .is_none()
+        .then(|| params.exact("value").unwrap_or_default().replace("\r\n", "\n"));
+    let ((sent_key, key_format), (sent_value, value_format)) = (
+        encode(visit, topic, "key", key)?,
+        encode(visit, topic, "value", value.as_deref())?,
+    );
+    let partition = choose_partition(
+        &visit.cluster.admin().await?,
+        topic,
+        params.number("partition")?,
+        sent_key.as_deref(),
+    )
+    .await?;
+    let headers = pairs(visit, "headers")?;
+    let field = |text: Option<&str>, format: Option<&str>| {
+        format
+            .and_then(|_| serde_json::from_str(text?).ok())
+            .unwrap_or(json!(text))
+    };
+    let line = json!({
+        "partition": partition.partition,
+        "key": field(key, key_format),
+        "value": field(value.as_deref(), value_format),
+        "headers": Vec::from_iter(headers.iter().map(|(key, value)| json!({"key": key, "value": value}))),
+    });
+    let command = Command::fed(&line.to_string(), "produce --input-format jsonl").word(topic);
+    let command = command
+        .options("key-format", key_format)
+        .options("value-format", value_format);
+    let command = command.options(
+        "avro-json",
+        [key_format, value_format].contains(&Some("avro")).then_some("readable"),
+    );
+    let headers = headers
+        .into_iter()
+        .map(|(name, value)| (name, Some(value.into())))
+        .collect();
+    let record = SendRecord {
+        partition,
+        key: sent_key,
+        value: sent_value,
+        headers,
+    };
+    Ok(Proposal {
+        title: format!("Produce to {topic}"),
+        command: visit.here(command),
+        name: "produce",
+        details: preview(&record, key.map(str::as_bytes), value.as_deref().map(str::as_bytes)),
+        work: Work::of(record),
+        back: visit.url("records", &[("topic", &topic)]),
+        onward: None,
+    })
+}
+
+/// The same bytes go to the same partition, with the time of now.
+pub(super) async fn send_again(visit: &Visit) -> Result<Proposal, Failure> {
+    let ((record, details), _) = record::read(visit, |raw, decoded| {
+        let r = &raw.received;
+        let is_exact = r
+            .headers
+            .iter()
+            .enumerate()
+            .all(|(n, (name, _))| name.as_bytes() == raw.header_name(n));
+        let record = SendRecord {
+            partition: TopicPartition::new(r.topic, r.partition),
+            key: r.key.map(Into::into),
+            value: r.value.map(Into::into),
+            headers: r
+                .headers
+                .iter()
+                .map(|(name, value)| ((*name).to_owned(), value.map(Into::into)))
+                .collect(),
+        };
+        let details = preview(&record, decoded.key, decoded.value);
+        (is_exact.then_some(record), details)
+    })
+    .await?;
+    let record = record
+        .ok_or_else(|| Failure::invalid("The name of a header is not UTF-8. Use kt consume and kt produce for it."))?;
+    let topic = record.partition.topic.clone();
+    let read = record::command(visit)?.option("jq", "del(.timestamp, .timestamp_type)");
+    Ok(Proposal {
+        title: "Send a record again".to_owned(),
+        command: read.then(
+            "|",
+            &visit.here(Command::new("produce --input-format jsonl").word(&topic)),
+        ),
+        name: "produce",
+        details,
+        work: Work::of(record),
+        back: visit.url("record", &[]) + &visit.params.query(),
+        onward: Some(visit.url("records", &[("topic", &topic)])),
+    })
+}

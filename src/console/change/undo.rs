@@ -1,0 +1,65 @@
+//! Takes a change in the journal back. Unlike `kt undo --force`, it never overwrites what has changed since.
+
+use kt_client::rest::share_a_server;
+use kt_client::waits::brief;
+use kt_ops::connect;
+use kt_ops::journal::Status;
+use kt_ops::plan::undo::Undo;
+use kt_ops::reassign::survey;
+use maud::html;
+
+use super::{Proposal, Work};
+use crate::command::Command;
+use crate::page::Failure;
+use crate::parts::{self, Tone};
+use crate::views::{connectors, journal};
+use crate::visit::Visit;
+
+pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
+    let (entry, admin) = (journal::entry(visit).await?, visit.cluster.admin().await?);
+    let id = entry.id;
+    if entry.status == Status::Undone {
+        return Err(Failure::invalid(format!("Change {id} is undone already.")));
+    }
+    let mut undo = Undo::plan(&admin, entry.edits.clone()).await;
+    if entry.edits.iter().all(|edit| edit.loss().is_some()) {
+        return Err(Failure::invalid(format!("Nothing brings back {}.", brief(&undo.lost))));
+    }
+    let mut work = Work::default();
+    for place in connect::undo::places(&entry.edits) {
+        let workers = connectors::workers(visit)
+            .ok()
+            .filter(|workers| share_a_server(&workers.urls(), place));
+        let workers = workers.ok_or_else(|| {
+            Failure::invalid(format!(
+                "The change was made to the workers at {place}. Use kt undo {id}."
+            ))
+        })?;
+        let back = connect::undo::Undo::plan(&workers, place, &entry.edits)?;
+        undo.conflicts.extend(back.conflicts);
+        work.connectors
+            .get_or_insert((workers, Vec::new()))
+            .1
+            .extend(back.steps);
+    }
+    if !undo.conflicts.is_empty() {
+        return Err(Failure::invalid(format!(
+            "{}\nkt undo {id} --force overwrites that.",
+            undo.conflicts.join("\n")
+        )));
+    }
+    if !undo.moves.is_empty() {
+        work.moves = survey::moves_to(&admin, &undo.moves).await?;
+    }
+    work.plans = Some(undo.plans).filter(|plans| !plans.edits().is_empty());
+    work.undoes = Some(entry);
+    Ok(Proposal {
+        title: format!("Undo change {id}"),
+        command: visit.here(Command::new("undo").word(id)),
+        name: "undo",
+        details: html! { @if !undo.lost.is_empty() { (parts::notice(Tone::Warn, format!("This cannot bring back {}.", brief(&undo.lost)))) } },
+        work,
+        back: visit.url("entry", &[("id", &id)]),
+        onward: Some(visit.url("journal", &[])),
+    })
+}

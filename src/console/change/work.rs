@@ -1,0 +1,209 @@
+//! What a plan consists of, and the order in which its parts are carried out.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kt_ops::connect::{Step, Workers};
+use kt_ops::journal::{Draft, Entry, Origin};
+use kt_ops::plan::{Change, Edit, Gate, Outcome, Plans};
+use kt_ops::reassign::mover::Pace;
+use kt_ops::reassign::planner::Move;
+use kt_ops::reassign::survey;
+use parking_lot::Mutex;
+
+use super::moves;
+use crate::page::Failure;
+use crate::visit::Visit;
+
+/// How long the cluster may take for a change.
+const LIMIT: Duration = Duration::from_secs(30);
+
+#[derive(Debug, Default)]
+pub struct Work {
+    pub plans: Option<Plans>,
+    pub connectors: Option<(Workers, Vec<Step>)>,
+    /// They go on after the page has answered.
+    pub moves: Vec<Move>,
+    pub pace: Pace,
+    pub undoes: Option<Entry>,
+}
+
+#[derive(Debug, Default)]
+pub struct Done {
+    pub outcomes: Vec<Outcome>,
+    pub warnings: Vec<String>,
+    /// Its number in the journal.
+    pub entry: Option<u64>,
+    pub is_moving: bool,
+}
+
+impl Work {
+    pub fn of<C: Change + 'static>(change: C) -> Self {
+        let mut plans = Plans::default();
+        plans.push([change]);
+        Self {
+            plans: Some(plans),
+            ..Self::default()
+        }
+    }
+
+    fn changes_brokers(&self) -> bool {
+        self.plans.is_some() || !self.moves.is_empty()
+    }
+
+    pub fn check_protection(&self, visit: &Visit) -> Result<(), Failure> {
+        let cluster = &visit.cluster.given;
+        let (brokers, workers) = (
+            self.changes_brokers().then_some(&cluster.connect),
+            self.connectors.as_ref().map(|c| &c.0),
+        );
+        cluster
+            .host
+            .check_protection(brokers, workers)
+            .map_err(Failure::forbidden)
+    }
+
+    /// What would change, and what the cluster would refuse.
+    pub async fn rehearse(&mut self, visit: &Visit) -> Result<Vec<Outcome>, Failure> {
+        let planned = |edit: Edit| Outcome { edit, error: None };
+        let mut all = Vec::new();
+        if let Some((workers, steps)) = &self.connectors {
+            for step in steps {
+                let objections = step.objections(workers)?;
+                if !objections.is_empty() {
+                    return Err(Failure::invalid(objections.join("\n")));
+                }
+                all.extend(step.edits.iter().cloned().map(planned));
+            }
+        }
+        if let Some(plans) = &mut self.plans {
+            let admin = visit.cluster.admin().await?;
+            plans.read(&admin).await;
+            all.extend(plans.rehearse(&admin).await);
+        }
+        all.extend(self.moves.iter().map(Move::edit).map(planned));
+        Ok(all)
+    }
+
+    /// Refuses a plan whose "before" is no longer true.
+    async fn check_present(&mut self, visit: &Visit) -> Result<(), Failure> {
+        let mut is_same = true;
+        if let Some(plans) = &mut self.plans {
+            let shown = plans.edits();
+            plans.read(&visit.cluster.admin().await?).await;
+            is_same = plans.edits() == shown;
+        }
+        if !self.moves.is_empty() {
+            let targets = self.moves.iter().map(|m| (m.topic_partition(), m.to.clone())).collect();
+            let now = survey::moves_to(&visit.cluster.admin().await?, &targets).await?;
+            let places = |moves: &[Move]| {
+                std::collections::BTreeSet::from_iter(moves.iter().map(|m| (m.topic_partition(), m.from.clone())))
+            };
+            is_same &= places(&now) == places(&self.moves);
+        }
+        let text = "The cluster has changed since this plan was made, so nothing was done. Make a new plan.";
+        is_same.then_some(()).ok_or_else(|| Failure::invalid(text))
+    }
+
+    /// `command` is its name in the journal.
+    pub async fn apply(&mut self, visit: &Visit, command: &str) -> Result<Done, Failure> {
+        self.check_present(visit).await?;
+        let turn = (!self.moves.is_empty())
+            .then(|| moves::Turn::take(visit, self.moves.len()))
+            .transpose()?;
+        let warnings = Arc::new(Mutex::new(Vec::new()));
+        let gate = self.gate(visit, command, warnings.clone())?;
+        let mut admin = visit.cluster.admin().await?.with_timeout(LIMIT);
+        if let Some(gate) = &gate {
+            admin = gate.guard(&admin);
+            if self.changes_brokers() {
+                gate.identify(&admin).await;
+            }
+        }
+        // Connectors need their topics as long as they exist.
+        let steps = |are_deletions: bool| match &self.connectors {
+            Some((workers, steps)) => Step::apply_all(
+                steps.iter().filter(|step| step.is_deletion() == are_deletions),
+                workers,
+                gate.as_deref(),
+            ),
+            None => Vec::new(),
+        };
+        let is_well = |outcomes: &[Outcome]| outcomes.iter().all(|outcome| outcome.error.is_none());
+        let mut outcomes = steps(true);
+        if let Some(plans) = self.plans.as_ref().filter(|_| is_well(&outcomes)) {
+            outcomes.extend(plans.apply(&admin).await);
+        }
+        if is_well(&outcomes) {
+            outcomes.extend(steps(false));
+        }
+        let ending = Ending {
+            gate,
+            undone: visit.shared.journal.clone().zip(self.undoes.take()),
+            warnings,
+        };
+        if let Some(turn) = turn.filter(|_| is_well(&outcomes)) {
+            turn.start(visit, admin, (std::mem::take(&mut self.moves), self.pace), ending);
+            return Ok(Done {
+                is_moving: true,
+                ..Done::default()
+            });
+        }
+        let (entry, warnings) = ending.end(is_well(&outcomes));
+        Ok(Done {
+            outcomes,
+            warnings,
+            entry,
+            is_moving: false,
+        })
+    }
+
+    fn gate(
+        &self,
+        visit: &Visit,
+        command: &str,
+        warnings: Arc<Mutex<Vec<String>>>,
+    ) -> Result<Option<Arc<Gate>>, Failure> {
+        let Some(journal) = &visit.shared.journal else {
+            return Ok(None);
+        };
+        let mut origin = Origin {
+            command: command.to_owned(),
+            undoes: self.undoes.as_ref().map(|entry| entry.id),
+            ..visit.cluster.given.origin.clone()
+        };
+        if let Some((workers, _)) = self.connectors.as_ref().filter(|_| !self.changes_brokers()) {
+            (origin.servers, origin.cluster_id) = (workers.urls(), workers.cluster_id()?);
+        }
+        let tell = move |line: &str| {
+            warnings
+                .lock()
+                .extend(line.strip_prefix("warning: ").map(str::to_owned))
+        };
+        Ok(Some(Gate::journal(Draft::new(journal.clone(), origin), tell)))
+    }
+}
+
+/// What the journal has to learn once the work is over.
+#[derive(Debug)]
+pub struct Ending {
+    gate: Option<Arc<Gate>>,
+    undone: Option<(kt_ops::journal::Journal, Entry)>,
+    warnings: Arc<Mutex<Vec<String>>>,
+}
+
+impl Ending {
+    /// Returns the number of the entry, and the journal's problems.
+    pub fn end(self, is_whole: bool) -> (Option<u64>, Vec<String>) {
+        let mut warnings = std::mem::take(&mut *self.warnings.lock());
+        if let Some((journal, entry)) = self.undone.filter(|_| is_whole) {
+            warnings.extend(
+                journal
+                    .mark_undone(&entry)
+                    .err()
+                    .map(|e| format!("The journal cannot note that this is undone: {e}")),
+            );
+        }
+        (self.gate.and_then(|gate| gate.close()), warnings)
+    }
+}

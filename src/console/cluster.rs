@@ -1,0 +1,144 @@
+//! A cluster of the console, and its clients.
+
+use std::fmt::Debug;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use kt_client::admin::{Admin, DescribeClusterOptions};
+use kt_client::{ApiError, ConnectConfig};
+use kt_ops::connect::{self, Workers};
+use kt_ops::journal::Origin;
+use kt_ops::records::Decoder;
+use parking_lot::Mutex;
+use serde_json::Value;
+use tokio::sync::OnceCell;
+
+use crate::change::moves::Run;
+use crate::page::{Failure, reason};
+use crate::watch::Watch;
+
+/// How long a page waits to learn whether its cluster is there.
+const PRESENCE_LIMIT: Duration = Duration::from_millis(1500);
+/// How long each question of a page may take.
+pub const QUESTION_LIMIT: Duration = Duration::from_secs(4);
+
+#[derive(Debug)]
+pub struct Cluster {
+    /// In URLs.
+    pub name: String,
+    /// Its properties may also name a schema registry and Connect workers.
+    pub connect: ConnectConfig,
+    /// Where the journal says that changes were made. The commands on the pages name the same place.
+    pub origin: Origin,
+    /// Whether it is known to take no changes. [`Host::check_protection`] has the last word.
+    pub is_protected: bool,
+    pub host: Arc<dyn Host>,
+    /// Only a cluster in this process has them.
+    pub nodes: Option<Arc<dyn Nodes>>,
+}
+
+/// What the program around the console decides. The calls may block.
+pub trait Host: Debug + Send + Sync {
+    /// Asked before each change of these brokers or workers.
+    ///
+    /// # Errors
+    /// Why the change is refused.
+    fn check_protection(&self, brokers: Option<&ConnectConfig>, workers: Option<&Workers>) -> Result<(), String>;
+
+    /// What turns the records of a cluster into text.
+    ///
+    /// # Errors
+    /// The settings for its registry are invalid.
+    fn decoders(&self, cluster: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String>;
+}
+
+/// The nodes of an embedded cluster.
+pub trait Nodes: Debug + Send + Sync {
+    /// Runs a command of `kt broker-ctl`, and returns the answer of its HTTP endpoint.
+    fn run<'a>(&'a self, command: &'a str) -> BoxFuture<'a, Result<Value, String>>;
+}
+
+#[derive(Debug)]
+pub struct Opened {
+    pub given: Cluster,
+    pub watch: Watch,
+    /// The reassignment that was last started here.
+    pub run: Mutex<Option<Arc<Run>>>,
+    is_read_only: bool,
+    admin: OnceCell<Admin>,
+    /// A broker answers the requests of a connection in turn, so a slow one must not stand before this one's.
+    probe: OnceCell<Admin>,
+}
+
+impl Opened {
+    pub fn new(given: Cluster, is_read_only: bool) -> Arc<Self> {
+        Arc::new(Self {
+            given,
+            watch: Watch::default(),
+            run: Mutex::default(),
+            is_read_only,
+            admin: OnceCell::new(),
+            probe: OnceCell::new(),
+        })
+    }
+
+    pub async fn admin(&self) -> Result<Admin, ApiError> {
+        let admin = self
+            .admin
+            .get_or_try_init(|| Admin::connect(&self.given.connect))
+            .await?;
+        let admin = admin
+            .with_timeout(QUESTION_LIMIT)
+            .with_unknown_topic_limit(Duration::from_millis(300));
+        Ok(if self.is_read_only { admin.read_only() } else { admin })
+    }
+
+    /// Returns the cluster's id. A login that takes longer than the limit goes on, for the next page.
+    pub async fn check_presence(self: &Arc<Self>) -> Result<Option<String>, Failure> {
+        let cluster = self.clone();
+        let asked = tokio::spawn(async move {
+            let probe = cluster
+                .probe
+                .get_or_try_init(|| Admin::connect(&cluster.given.connect))
+                .await?;
+            probe
+                .with_timeout(QUESTION_LIMIT * 2)
+                .describe_cluster(DescribeClusterOptions::default())
+                .await
+        });
+        let servers = &self.given.origin.servers;
+        match tokio::time::timeout(PRESENCE_LIMIT, asked).await {
+            Ok(Ok(Ok(described))) => Ok(described.cluster_id),
+            Ok(Ok(Err(e))) => Err(Failure::away(
+                "The cluster cannot be used",
+                format!("{servers}: {}", reason(&e)),
+            )),
+            _ => Err(Failure::away(
+                "The cluster does not answer",
+                format!(
+                    "No broker has answered at {servers}. Check that one runs, and that this machine can reach it."
+                ),
+            )),
+        }
+    }
+
+    /// `None` if the properties name none.
+    pub fn workers(&self) -> Result<Option<Workers>, connect::Error> {
+        let props = &self.given.connect.props;
+        let workers = props
+            .contains_key(connect::URL)
+            .then(|| Workers::from_properties(props));
+        Ok(workers.transpose()?.map(|workers| workers.limited_to(QUESTION_LIMIT)))
+    }
+
+    /// `None` if the properties name none.
+    #[cfg(feature = "schemas")]
+    pub fn registry(&self) -> Result<Option<kt_schemas::client::Client>, kt_schemas::client::ClientError> {
+        let props = &self.given.connect.props;
+        props
+            .contains_key("schema.registry.url")
+            .then(|| kt_schemas::client::Client::from_properties(props))
+            .transpose()
+    }
+}

@@ -1,0 +1,85 @@
+//! The `kt` command that does what a page does.
+
+use std::fmt::{self, Display};
+
+use kt_ops::journal::Origin;
+use kt_ops::words::shell_word;
+
+/// Every word that comes from outside is quoted for a shell.
+#[derive(Clone, Debug, Default)]
+pub struct Command(String);
+
+impl Command {
+    /// `words` come after `kt`.
+    pub fn new(words: &str) -> Self {
+        Self(format!("kt {words}"))
+    }
+
+    /// A command whose input is this line.
+    pub fn fed(input: &str, words: &str) -> Self {
+        Self(format!("printf '%s\\n' {} | kt {words}", shell_word(input)))
+    }
+
+    pub fn word(mut self, word: impl Display) -> Self {
+        self.0 = format!("{} {}", self.0, shell_word(&word.to_string()));
+        self
+    }
+
+    /// A value that begins with a dash must not look like an option.
+    pub fn option(mut self, name: &str, value: impl Display) -> Self {
+        let value = value.to_string();
+        let joint = if value.starts_with('-') { '=' } else { ' ' };
+        self.0 = format!("{} --{name}{joint}{}", self.0, shell_word(&value));
+        self
+    }
+
+    pub fn options(self, name: &str, values: impl IntoIterator<Item = impl Display>) -> Self {
+        values
+            .into_iter()
+            .fold(self, |command, value| command.option(name, value))
+    }
+
+    /// Adds what names the brokers.
+    pub fn at(self, origin: &Origin) -> Self {
+        let servers = origin.context.is_none().then_some(&origin.servers);
+        self.with_properties_of(origin).options("bootstrap-server", servers)
+    }
+
+    /// Adds what names a registry or workers. A context names them itself.
+    pub fn at_service(self, origin: &Origin, option: &str, url: &str) -> Self {
+        self.with_properties_of(origin)
+            .options(option, origin.context.is_none().then_some(url))
+    }
+
+    fn with_properties_of(self, origin: &Origin) -> Self {
+        let file = origin.command_config.as_ref().map(|file| file.display());
+        self.options("context", &origin.context).options("command-config", file)
+    }
+
+    pub fn then(self, joint: &str, next: &Self) -> Self {
+        Self(if self.0.is_empty() {
+            next.0.clone()
+        } else {
+            format!("{self} {joint} {next}")
+        })
+    }
+}
+
+impl Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+#[test]
+fn names_stay_text_in_a_shell() {
+    let origin = Origin {
+        context: Some("my prod".to_owned()),
+        ..Origin::default()
+    };
+    let command = Command::new("lag").word("$(id)'").option("shift-by", -5).at(&origin);
+    assert_eq!(
+        command.to_string(),
+        r"kt lag '$(id)'\''' --shift-by=-5 --context 'my prod'"
+    );
+}

@@ -1,0 +1,177 @@
+//! The pieces that pages are made of.
+
+pub mod bytes;
+pub mod chart;
+pub mod edits;
+pub mod form;
+pub mod list;
+pub mod replicas;
+
+use kt_ops::lag::Verdict;
+use kt_ops::time::short_duration;
+use maud::{Markup, Render, html};
+
+use crate::watch::Seen;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tone {
+    Good,
+    Warn,
+    Bad,
+    Plain,
+}
+
+impl Tone {
+    fn class(self) -> &'static str {
+        match self {
+            Self::Good => "good",
+            Self::Warn => "warn",
+            Self::Bad => "bad",
+            Self::Plain => "plain",
+        }
+    }
+}
+
+pub fn badge(tone: Tone, text: impl Render) -> Markup {
+    html! { span class={ "badge " (tone.class()) } { (text) } }
+}
+
+pub fn notice(tone: Tone, text: impl Render) -> Markup {
+    html! { p class={ "notice " (tone.class()) } role=(if tone == Tone::Bad { "alert" } else { "status" }) { (text) } }
+}
+
+pub fn verdict(verdict: Verdict) -> Markup {
+    let tone = match verdict {
+        Verdict::Ok => Tone::Good,
+        Verdict::Warn | Verdict::Unknown => Tone::Warn,
+        _ => Tone::Bad,
+    };
+    badge(tone, verdict.name())
+}
+
+/// `1,234,567`
+pub fn digits(number: i64) -> String {
+    let plain = number.unsigned_abs().to_string();
+    let groups = plain.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
+    format!(
+        "{}{}",
+        if number < 0 { "-" } else { "" },
+        Vec::from_iter(groups).join(",")
+    )
+}
+
+/// What is not known is never shown as 0.
+pub fn known(value: Option<impl Render>) -> Markup {
+    html! { @if let Some(value) = value { (value) } @else { span.dim title="Not known" { "–" } } }
+}
+
+pub fn number(value: Option<i64>) -> Markup {
+    known(value.map(digits))
+}
+
+pub fn amount(count: usize) -> String {
+    digits(count.try_into().unwrap_or(i64::MAX))
+}
+
+pub fn size(bytes: Option<i64>) -> Markup {
+    known(
+        bytes.map(
+            |bytes| html! { data value=(bytes) title={ (digits(bytes)) " bytes" } { (kt_ops::words::size(bytes)) } },
+        ),
+    )
+}
+
+/// From a second on, in whole seconds.
+pub fn duration(ms: Option<i64>) -> Markup {
+    known(ms.map(|ms| match ms {
+        0 => "0".to_owned(),
+        ..1000 => short_duration(ms),
+        _ => short_duration(ms - ms % 1000),
+    }))
+}
+
+pub fn rate(per_second: Option<f64>) -> Markup {
+    let text = |rate: f64| {
+        if rate > 0.0 && rate < 9.95 {
+            format!("{rate:.1}")
+        } else {
+            digits(rate.round() as i64)
+        }
+    };
+    known(per_second.map(|rate| text(rate) + "/s"))
+}
+
+/// In UTC, like the times in commands.
+pub fn time(ms: Option<i64>) -> Markup {
+    let shown = |ms| match chrono::DateTime::from_timestamp_millis(ms) {
+        Some(time) => time.format("%Y-%m-%d %H:%M:%S%.3f").to_string(),
+        None => ms.to_string(),
+    };
+    known(ms.filter(|ms| *ms != -1).map(shown))
+}
+
+pub fn ids(ids: &[i32]) -> String {
+    Vec::from_iter(ids.iter().map(i32::to_string)).join(", ")
+}
+
+/// A bar that is filled to a share from 0 to 1. The text beside it has to say the same.
+pub fn meter(share: f64, tone: Tone) -> Markup {
+    let width = format!("{:.1}%", share.clamp(0.0, 1.0) * 100.0);
+    html! { svg class={ "meter " (tone.class()) } aria-hidden="true" { rect width=(width) height="100%" {} } }
+}
+
+pub fn figures(all: &[(&str, Markup)]) -> Markup {
+    html! { dl.figures { @for (name, value) in all { div { dt { (name) } dd { (value) } } } } }
+}
+
+pub fn section(title: &str, body: Markup) -> Markup {
+    html! { section { h2 { (title) } (body) } }
+}
+
+/// Headings that begin with `#` are those of numbers.
+pub fn table(name: &str, headings: &[&str], rows: Markup) -> Markup {
+    let heading =
+        |text: &str| html! { th.number[text.starts_with('#')] scope="col" { (text.trim_start_matches('#')) } };
+    table_with(name, html! { @for text in headings { (heading(text)) } }, rows)
+}
+
+/// A table that is wider than the screen scrolls by itself, also by keyboard.
+pub fn table_with(name: &str, headings: Markup, rows: Markup) -> Markup {
+    html! {
+        div.scroll tabindex="0" role="group" aria-label=(name) {
+            table aria-label=(name) { thead { tr { (headings) } } tbody { (rows) } }
+        }
+    }
+}
+
+pub fn empty(title: &str, advice: impl Render) -> Markup {
+    html! { div.state { p.title { (title) } p { (advice) } } }
+}
+
+pub fn loading(what: &str) -> Markup {
+    html! { div.state role="status" { p.waiting { (what) } } }
+}
+
+/// Says what the figures of the watch lack.
+pub fn caveats(seen: &Seen) -> Markup {
+    html! {
+        div.notices {
+            @if let Some(why) = seen.troubles.iter().flatten().next() {
+                (notice(Tone::Warn, format!("These figures may be out of date: {why}")))
+            }
+            @for gap in seen.report.iter().flat_map(|report| &report.gaps) { (notice(Tone::Warn, gap)) }
+        }
+    }
+}
+
+#[test]
+fn numbers_are_grouped() {
+    assert_eq!(
+        [0, 999, 1000, -1_234_567].map(digits),
+        ["0", "999", "1,000", "-1,234,567"]
+    );
+    assert_eq!(
+        [0.0, 0.26, 1234.5].map(|n| rate(Some(n)).into_string()),
+        ["0/s", "0.3/s", "1,235/s"]
+    );
+}

@@ -1,0 +1,68 @@
+//! Access control lists.
+
+use kt_client::admin::{AclBinding, AclPermission, PatternType};
+use kt_formats::wire::ErrorCode;
+use kt_ops::plan::acls::all_acls;
+use kt_ops::rows;
+use maud::html;
+
+use crate::command::Command;
+use crate::page::{Failure, Page};
+use crate::parts::list::{self, Column};
+use crate::parts::{self, Tone, form};
+use crate::visit::Visit;
+
+pub async fn page(visit: &Visit) -> Result<Page, Failure> {
+    let command = visit.here(Command::new("acls list"));
+    let all = match all_acls(&visit.cluster.admin().await?).await {
+        Err(e) if e.code == ErrorCode::SECURITY_DISABLED && !visit.wants_json() => {
+            let advice =
+                html! { "Everybody may do everything until the brokers have an " code { "authorizer.class.name" } "." };
+            return Ok(Page::new("ACLs", parts::empty("This cluster has no authorizer", advice)).command(command));
+        }
+        all => all?,
+    };
+    let columns: [Column<&AclBinding>; 7] = [
+        ("Principal", Some(|a, b| a.entry.cmp(&b.entry))),
+        ("Permission", Some(|a, b| a.entry.permission.cmp(&b.entry.permission))),
+        (
+            "Operation",
+            Some(|a, b| a.entry.operation.name().cmp(b.entry.operation.name())),
+        ),
+        ("Type", Some(|a, b| a.pattern.cmp(&b.pattern))),
+        ("Resource", Some(|a, b| a.pattern.name.cmp(&b.pattern.name))),
+        ("Host", None),
+        ("Action", None),
+    ];
+    let cells = |acl: &&AclBinding| {
+        let AclBinding { pattern, entry } = acl;
+        let label =
+            html! { "Remove" span.unseen { " " (entry.operation) " of " (entry.principal) " on " (pattern.name) } };
+        html! {
+            th.wrap scope="row" { (entry.principal) }
+            td { (parts::badge(if entry.permission == AclPermission::Allow { Tone::Good } else { Tone::Bad }, entry.permission.name())) }
+            td { (entry.operation) }
+            td { (pattern.resource_type) }
+            td.wrap { @if pattern.pattern_type == PatternType::Prefixed { span.tag { "prefix" } } code { (pattern.name) } }
+            td { code { (entry.host) } }
+            td { (form::button(visit, "acls/remove", &[("acl", &serde_json::json!(acl))], "quiet", label)) }
+        }
+    };
+    let matches = list::matcher(visit);
+    let shown = all
+        .iter()
+        .filter(|acl| matches(&format!("{} {}", acl.entry.principal, acl.pattern.name)))
+        .collect();
+    let nothing = parts::empty(
+        "No ACLs yet",
+        "Only super users have access, unless the brokers allow everyone where no ACL is found.",
+    );
+    let body = html! {
+        (list::filter(visit, "Filter by principal or resource", html! {}))
+        (list::table(visit, ("ACLs", nothing), &columns, shown, cells))
+    };
+    Ok(Page::new("ACLs", body)
+        .actions(form::link(visit, visit.url("acls/add", &[]), "primary", "Add an ACL"))
+        .command(command)
+        .json(visit, || all.iter().map(rows::acl).collect()))
+}

@@ -1,0 +1,119 @@
+//! The changes that were made to this cluster from this machine, in the console or by commands.
+
+use kt_ops::journal::{Entry, Journal, Status};
+use kt_ops::plan::{Outcome, wording};
+use kt_ops::rows;
+use maud::{Markup, html};
+
+use crate::command::Command;
+use crate::page::{Failure, Page};
+use crate::parts::list::{self, Column};
+use crate::parts::{self, Tone, form};
+use crate::visit::Visit;
+
+fn journal(visit: &Visit) -> Result<&Journal, Failure> {
+    visit
+        .shared
+        .journal
+        .as_ref()
+        .ok_or_else(|| Failure::missing("There is no journal, because KT_JOURNAL is off."))
+}
+
+/// Tells the entries of this cluster, its workers and its registry from others. An address may have had another cluster
+/// before, so the id decides where there is one.
+async fn belonging(visit: &Visit) -> Result<impl Fn(&Entry) -> bool + use<>, Failure> {
+    let id = visit.cluster.check_presence().await?;
+    let workers = visit.cluster.workers().ok().flatten().map(|workers| workers.urls());
+    #[cfg(feature = "schemas")]
+    let registry = visit
+        .cluster
+        .registry()
+        .ok()
+        .flatten()
+        .map(|registry| registry.url().to_owned());
+    #[cfg(not(feature = "schemas"))]
+    let registry = None;
+    Ok(move |entry: &Entry| {
+        let (theirs, servers) = (&entry.origin.cluster_id, Some(&entry.origin.servers));
+        (theirs.is_some() && *theirs == id)
+            || (theirs.is_none() && [&workers, &registry].iter().any(|own| own.as_ref() == servers))
+    })
+}
+
+/// The entry that the visit names.
+pub async fn entry(visit: &Visit) -> Result<Entry, Failure> {
+    let id = visit.params.number("id")?.unwrap_or(0);
+    let found = journal(visit)?.entry(id)?.filter(belonging(visit).await?);
+    found.ok_or_else(|| Failure::missing(format!("The journal has no change {id} of this cluster.")))
+}
+
+fn status(status: Status) -> Markup {
+    let tone = match status {
+        Status::Done => Tone::Good,
+        Status::Unconfirmed => Tone::Warn,
+        Status::Undone | Status::Final => Tone::Plain,
+    };
+    parts::badge(tone, status.name())
+}
+
+pub async fn list(visit: &Visit) -> Result<Page, Failure> {
+    let (journal, belongs, mut damaged) = (journal(visit)?, belonging(visit).await?, Vec::new());
+    let entries = journal
+        .ids()?
+        .into_iter()
+        .rev()
+        .filter_map(|id| journal.entry(id).map_err(|e| damaged.push(e)).ok()?);
+    let (mut all, mut json) = (Vec::new(), Vec::new());
+    for mut entry in entries.filter(&belongs) {
+        json.push(rows::entry(&entry));
+        let count = entry.edits.len();
+        // All of them together may be large.
+        entry.edits = entry.edits.drain(..1).collect();
+        all.push((entry, count));
+    }
+    let columns: [Column<(Entry, usize)>; 5] = [
+        ("Change", None),
+        ("Time (UTC)", None),
+        ("Command", None),
+        ("Status", None),
+        ("Summary", None),
+    ];
+    let cells = |(entry, count): &(Entry, usize)| {
+        html! {
+            th scope="row" { a href=(visit.url("entry", &[("id", &entry.id)])) { "Change " (entry.id) } }
+            td.time { (parts::time(Some(entry.time_ms))) }
+            td { (entry.command()) }
+            td { (status(entry.status)) }
+            td.wrap.long { code { (wording::line(&entry.edits[0])) } @if *count > 1 { span.dim { " and " (parts::amount(count - 1)) " more" } } }
+        }
+    };
+    let nothing = parts::empty(
+        "No changes yet",
+        "What you change here or with kt's commands is noted, and can be undone.",
+    );
+    let body = html! {
+        @for e in &damaged { (parts::notice(Tone::Warn, format!("A change is missing: {e}"))) }
+        (list::table(visit, ("Changes", nothing), &columns, all, cells))
+    };
+    Ok(Page::new("Journal", body)
+        .command(Command::new("log"))
+        .json(visit, || json.into()))
+}
+
+pub async fn one(visit: &Visit) -> Result<Page, Failure> {
+    let entry = entry(visit).await?;
+    let outcomes = Vec::from_iter(entry.edits.iter().map(|edit| Outcome {
+        edit: edit.clone(),
+        error: None,
+    }));
+    let body = html! {
+        p.lead { (status(entry.status)) " " code { (entry.command()) } " at " (parts::time(Some(entry.time_ms))) " UTC" }
+        (parts::edits::edits("Changes", &outcomes))
+    };
+    let may_come_back = entry.status != Status::Undone && entry.edits.iter().any(|edit| edit.loss().is_none());
+    Ok(Page::new(format!("Change {}", entry.id), body)
+        .below("Journal", visit.url("journal", &[]))
+        .actions(html! { @if may_come_back { (form::button(visit, "entry/undo", &[("id", &entry.id)], "primary", html! { "Undo" })) } })
+        .command(Command::new("log").word(entry.id))
+        .json(visit, || outcomes.iter().map(rows::outcome).collect()))
+}

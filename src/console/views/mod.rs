@@ -1,0 +1,37 @@
+//! The pages that only show. Each names the command that prints the same.
+
+pub mod acls;
+pub mod connectors;
+pub mod groups;
+pub mod journal;
+pub mod nodes;
+pub mod overview;
+pub mod reassignments;
+pub mod record;
+pub mod records;
+#[cfg(feature = "schemas")]
+pub mod schemas;
+pub mod topic;
+pub mod topics;
+
+use std::time::Duration;
+
+use crate::page::Failure;
+use crate::visit::Visit;
+use crate::watch::Seen;
+
+/// What the watch knows. A page may show that figures are on their way, but JSON is whole and new, as a command's is.
+async fn seen(visit: &Visit, is_enough: impl Fn(&Seen) -> bool) -> Result<Seen, Failure> {
+    let (watch, asked) = (&visit.cluster.watch, tokio::time::Instant::now());
+    if visit.wants_json() {
+        watch.refresh(Duration::from_secs(30)).await;
+    }
+    let seen = watch.seen(is_enough).await;
+    match visit.wants_json() && seen.round < Some(asked) {
+        true => Err(Failure::away(
+            "The cluster does not answer",
+            "the cluster has not been described in time",
+        )),
+        false => Ok(seen),
+    }
+}

@@ -1,0 +1,145 @@
+//! The nodes of an embedded cluster: break them, and watch leaders and in-sync replicas change.
+
+use axum::response::{IntoResponse, Redirect, Response};
+use maud::{Markup, html};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::command::Command;
+use crate::page::{Failure, Page};
+use crate::parts::replicas::{self, Replicas};
+use crate::parts::{self, Tone, badge, form, list, section};
+use crate::visit::Visit;
+
+#[derive(Debug, Deserialize)]
+struct Node {
+    node: i32,
+    running: bool,
+    controller: bool,
+    leaders: usize,
+}
+
+#[derive(Debug, Deserialize)]
+struct Partition {
+    topic: String,
+    partition: i32,
+    leader: Option<i32>,
+    leader_epoch: i32,
+    replicas: Vec<i32>,
+    isr: Vec<i32>,
+    high_watermark: Option<i64>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Fault {
+    command: String,
+}
+
+async fn run(visit: &Visit, command: &str) -> Result<Value, Failure> {
+    let nodes = visit.cluster.given.nodes.as_ref();
+    let nodes = nodes.ok_or_else(|| Failure::missing("Only the cluster of kt broker --ui has this page."))?;
+    nodes.run(command).await.map_err(Failure::invalid)
+}
+
+async fn show<T: DeserializeOwned>(visit: &Visit, what: &str) -> Result<T, Failure> {
+    serde_json::from_value(run(visit, &format!("show {what}")).await?[what].take())
+        .map_err(|e| Failure::invalid(e.to_string()))
+}
+
+pub async fn page(visit: &Visit) -> Result<Page, Failure> {
+    let (nodes, faults): (Vec<Node>, Vec<Fault>) = (show(visit, "nodes").await?, show(visit, "faults").await?);
+    // Only a running node knows them.
+    let mut partitions: Vec<Partition> = show(visit, "partitions").await.unwrap_or_default();
+    partitions.retain(|p| !p.topic.starts_with('_'));
+    let body = html! {
+        p.lead { "Break a node, and watch the others take over. The controller notices a silent node after a few seconds." }
+        ul.nodes { @for node in &nodes { (card(visit, node, &faults, nodes.len())) } }
+        (section("Partitions", picture(visit, &nodes, &partitions)))
+    };
+    let json: Value = if visit.wants_json() {
+        show(visit, "nodes").await?
+    } else {
+        Value::Null
+    };
+    Ok(Page::new("Nodes", body)
+        .command(visit.here(Command::new("broker-ctl show nodes")))
+        .json(visit, || json)
+        .every(500))
+}
+
+fn card(visit: &Visit, node: &Node, faults: &[Fault], count: usize) -> Markup {
+    let id = node.node;
+    let is_cut = |fault: &Fault| fault.command.starts_with(&format!("cut {id} "));
+    let is_isolated = faults.iter().any(|fault| fault.command == format!("isolate {id}"))
+        || (count > 1 && faults.iter().filter(|fault| is_cut(fault)).count() >= count - 1);
+    let button = |verb: &str, class: &str, text: &str| {
+        form::button(
+            visit,
+            "nodes",
+            &[("verb", &verb), ("node", &id)],
+            class,
+            html! { (text) span.unseen { " node " (id) } },
+        )
+    };
+    html! {
+        li.node.down[!node.running].isolated[is_isolated] {
+            h2 { "Node " (id) }
+            p {
+                @if !node.running { (badge(Tone::Bad, "Down")) }
+                @else if is_isolated { (badge(Tone::Warn, "Isolated")) }
+                @else { (badge(Tone::Good, "Running")) }
+                @if node.controller { " " (badge(Tone::Plain, "Controller")) }
+            }
+            p.hint { "Leads " (kt_ops::words::count(node.leaders, "partition")) }
+            div.actions data-in-place {
+                @if node.running { (button("kill", "danger", "Kill")) } @else { (button("restart", "primary", "Restart")) }
+                @if is_isolated { (button("heal", "", "Reconnect")) } @else if count > 1 { (button("isolate", "", "Isolate")) }
+            }
+        }
+    }
+}
+
+fn picture(visit: &Visit, nodes: &[Node], partitions: &[Partition]) -> Markup {
+    if partitions.is_empty() {
+        return parts::empty(
+            "No partitions",
+            "Create a topic with several replicas, on nodes that run.",
+        );
+    }
+    let ids = Vec::from_iter(nodes.iter().map(|node| node.node));
+    let down = Vec::from_iter(nodes.iter().filter(|node| !node.running).map(|node| node.node));
+    let (shown, links) = list::paged(visit, "partitions", partitions);
+    let headings = html! {
+        th scope="col" { "Partition" }
+        (replicas::headings("Node", &ids))
+        @for text in ["Leader epoch", "High watermark"] { th.number scope="col" { (text) } }
+    };
+    let rows = html! {
+        @for p in shown {
+            tr {
+                th.wrap scope="row" {
+                    a href=(visit.topic_url(&p.topic)) { (p.topic) "-" (p.partition) }
+                    @if p.leader.is_none() { " " (badge(Tone::Bad, "No leader")) }
+                }
+                (Replicas { leader: p.leader, all: &p.replicas, in_sync: &p.isr, down: &down }.cells(&ids))
+                td.number { (p.leader_epoch) }
+                td.number { (parts::number(p.high_watermark)) }
+            }
+        }
+    };
+    html! { (parts::table_with("Partitions", headings, rows)) (links) }
+}
+
+/// A fault is no change of the cluster's data, so it has no plan and no entry in the journal, as with `kt broker-ctl`.
+pub async fn act(visit: &Visit) -> Result<Response, Failure> {
+    let verb = visit
+        .params
+        .get("verb")
+        .filter(|verb| ["kill", "restart", "isolate", "heal"].contains(verb));
+    let (verb, node) = verb
+        .zip(visit.params.number::<i32>("node")?)
+        .ok_or_else(|| Failure::invalid("That is no action on a node."))?;
+    run(visit, &format!("{verb} {node}")).await?;
+    Ok(Redirect::to(&visit.url("nodes", &[])).into_response())
+}

@@ -1,0 +1,160 @@
+//! What `kt status` finds, the brokers, and traffic and lag over time.
+
+use std::collections::BTreeMap;
+
+use kt_ops::lag::{Report, Verdict};
+use kt_ops::status::report::{as_json, problems};
+use kt_ops::status::{self, Status};
+use maud::{Markup, html};
+
+use crate::command::Command;
+use crate::page::{Failure, Page};
+use crate::parts::chart::chart;
+use crate::parts::{self, Tone, amount, badge, known, number, section, size};
+use crate::visit::Visit;
+use crate::watch::Point;
+
+pub async fn page(visit: &Visit) -> Result<Page, Failure> {
+    let command = visit.here(Command::new("status"));
+    if visit.wants_json() {
+        let status = whole_status(visit).await?;
+        return Ok(Page::new("Overview", html! {}).json(visit, || as_json(&status, &problems(&status))));
+    }
+    let seen = super::seen(visit, |seen| seen.status.is_some()).await?;
+    let report = seen.report.as_deref();
+    let series = |pick: fn(&Point) -> Option<f64>| Vec::from_iter(seen.history.iter().map(|p| (p.time_ms, pick(p))));
+    let partitions = report.map(|r| r.topics.iter().map(|topic| topic.partitions.len()).sum());
+    let body = html! {
+        (parts::caveats(&seen))
+        @match &seen.status { Some(status) => (health(status)), None => (parts::loading("Asking the brokers")) }
+        (parts::figures(&[
+            ("Brokers", known(report.map(|r| amount(r.brokers.len())))),
+            ("Topics", known(report.map(|r| amount(r.topics.len())))),
+            ("Partitions", known(partitions.map(amount))),
+            ("Groups", known(seen.whole().map(|r| amount(r.groups.len())))),
+        ]))
+        div.charts {
+            (chart("Records written", &series(|p| p.traffic), parts::rate))
+            (chart("Lag of all groups", &series(|p| p.lag), |lag| number(lag.map(|lag| lag as i64))))
+        }
+        @if let Some((status, report)) = seen.status.as_deref().zip(report) { (brokers(status, report)) }
+        @if let Some(report) = seen.whole() { (behind(visit, report)) }
+    };
+    Ok(Page::new("Overview", body)
+        .command(command)
+        .json(visit, Default::default)
+        .live())
+}
+
+async fn whole_status(visit: &Visit) -> Result<Status, Failure> {
+    let origin = &visit.cluster.given.origin;
+    Ok(Status {
+        connect: visit.cluster.workers()?.map(|workers| workers.health()),
+        servers: origin.servers.clone(),
+        chosen_by: origin
+            .context
+            .as_ref()
+            .map_or("the command line".to_owned(), |name| format!("context '{name}'")),
+        ..status::status(&visit.cluster.admin().await?, None).await?
+    })
+}
+
+fn health(status: &Status) -> Markup {
+    let problems = problems(status);
+    html! {
+        section.health.sick[!problems.is_empty()] aria-label="Health" {
+            @if problems.is_empty() {
+                p.title { "All is well" }
+                p { "Every partition has a leader, and every replica is in sync." }
+            } @else {
+                p.title { (kt_ops::words::count(problems.len(), "problem")) }
+                ul {
+                    @for problem in &problems {
+                        li { p { (problem.what) } p.hint { @if problem.next.starts_with("kt ") { code { (problem.next) } } @else { (problem.next) } } }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn brokers(status: &Status, report: &Report) -> Markup {
+    let mut leaders: BTreeMap<i32, usize> = status
+        .brokers
+        .iter()
+        .map(|b| b.id)
+        .chain(status.missing_brokers.clone())
+        .map(|id| (id, 0))
+        .collect();
+    for leader in report
+        .topics
+        .iter()
+        .flat_map(|topic| &topic.partitions)
+        .filter_map(|p| p.leader)
+    {
+        *leaders.entry(leader).or_default() += 1;
+    }
+    let rows = html! {
+        @for (id, led) in &leaders {
+            @let broker = status.brokers.iter().find(|broker| broker.id == *id);
+            @let disks = Vec::from_iter(status.disks.all.iter().filter(|disk| disk.broker == *id));
+            tr {
+                th scope="row" { (id) }
+                td {
+                    @if broker.is_none() { (badge(Tone::Bad, "Down")) }
+                    @else if status.silent_brokers.iter().any(|(node, _)| node.id == *id) { (badge(Tone::Bad, "Silent")) }
+                    @else { (badge(Tone::Good, "Running")) }
+                    @if status.controller == Some(*id) { " " (badge(Tone::Plain, "Controller")) }
+                }
+                td { (known(broker.map(|broker| html! { code { (broker.address()) } }))) }
+                td { (known(broker.and_then(|broker| broker.rack.as_ref()))) }
+                td.number { (amount(*led)) }
+                td.number { (size(disks.iter().map(|disk| disk.used_bytes).reduce(|a, b| a + b))) }
+                td {
+                    @for disk in &disks {
+                        div title=(disk.log_dir) {
+                            @match disk.percent_full() {
+                                _ if disk.is_offline => (badge(Tone::Bad, "Offline")),
+                                Some(percent) => {
+                                    (parts::meter(percent as f64 / 100.0, if disk.is_nearly_full() { Tone::Bad } else { Tone::Plain }))
+                                    (percent) "% full, " (size(disk.usable_bytes)) " free"
+                                }
+                                None => span.dim { "Kafka tells this from 3.3 on" },
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    };
+    section(
+        "Brokers",
+        parts::table(
+            "Brokers",
+            &["Id", "State", "Address", "Rack", "#Leaders", "#Data", "Disks"],
+            rows,
+        ),
+    )
+}
+
+fn behind(visit: &Visit, report: &Report) -> Markup {
+    let mut groups = Vec::from_iter(
+        report
+            .groups
+            .iter()
+            .filter(|g| g.lag() > Some(0) || g.verdict() != Verdict::Ok),
+    );
+    groups.sort_by_cached_key(|group| std::cmp::Reverse((group.lag_ms(), group.lag())));
+    let rows = html! {
+        @for group in groups.iter().take(5) {
+            tr {
+                th.wrap scope="row" { a href=(visit.group_url(&group.name)) { (group.name) } }
+                td { (parts::verdict(group.verdict())) }
+                td.number { (number(group.lag())) }
+                td.number { (parts::duration(group.lag_ms())) }
+            }
+        }
+    };
+    let title = "Groups furthest behind";
+    html! { @if !groups.is_empty() { (section(title, parts::table(title, &["Group", "Verdict", "#Lag", "#Lag in time"], rows))) } }
+}

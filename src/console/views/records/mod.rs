@@ -1,0 +1,107 @@
+//! The search for records. The page has the form, and its script gets the rows as events.
+
+pub mod query;
+pub mod stream;
+
+use std::cell::Cell;
+
+use kt_ops::records::search::{Found, Order};
+use kt_ops::records::{Gap, Received, Record, json};
+use maud::html;
+
+use crate::page::{Failure, Page};
+use crate::parts::{self, Tone, form};
+use crate::visit::Visit;
+use query::Query;
+
+/// Searches, tails and exports at a time. Each has a thread and buffers.
+pub const MAX_SEARCHES: usize = 8;
+/// The JSON of a page is made in memory. Matches that wait to be merged count, too.
+const MAX_JSON_BYTES: usize = 32 << 20;
+
+pub async fn page(visit: &Visit) -> Result<Page, Failure> {
+    let (topic, query) = (visit.params.required("topic")?, Query::of(visit));
+    if visit.wants_json() {
+        return Ok(Page {
+            json: Some(as_json(visit, &query?).await?),
+            ..Page::new(topic, html! {})
+        });
+    }
+    let address = |page: &str| visit.url(page, &[]) + &visit.params.query();
+    let orders = [("newest", "Newest first"), ("oldest", "Oldest first"), ("live", "Live")];
+    let body = html! {
+        (super::topic::tabs(visit, topic, "records"))
+        form.search role="search" aria-label="Records" {
+            (form::hidden(visit, &["topic"]))
+            div.wide { (form::short(visit, "filter", "Filter", "a word, or value.total>=10")) }
+            (form::short(visit, "key", "Key", "any"))
+            (form::short(visit, "from", "From time", "e.g. 2h ago"))
+            (form::short(visit, "until", "Until time", "now"))
+            (form::short(visit, "partition", "Partition", "all"))
+            (form::short(visit, "offset", "From offset", "first"))
+            (form::select(visit, "order", "Order", &orders))
+            (form::short(visit, "limit", "Limit", "50"))
+            button.primary { "Search" }
+        }
+        @match &query {
+            Err(failure) => (parts::notice(Tone::Bad, &failure.text)),
+            Ok(query) => div #results data-events=(address("records/events")) data-live[query.is_live] {
+                div.progress {
+                    progress aria-label="Searched" {}
+                    p role="status" { "Reading" }
+                    button type="button" { "Stop" }
+                }
+                div.notices {}
+                (parts::table("Records", &["Time (UTC)", "#Partition", "#Offset", "Key", "Value"], html! {}))
+                div.nothing hidden { (parts::empty("No records", "The topic has none that fit this search.")) }
+                noscript { (parts::notice(Tone::Warn, "The search needs JavaScript.")) }
+            },
+        }
+    };
+    let actions = html! {
+        @if query.is_ok() { a.button href=(address("records/export")) download { "Export" } }
+        (form::link(visit, visit.url("records/produce", &[("topic", &topic)]), "primary", "Produce"))
+    };
+    let page = Page::new(topic, body)
+        .below("Topics", visit.url("topics", &[]))
+        .actions(actions);
+    Ok(match query {
+        Ok(query) => page.command(visit.here(query.command())).json(visit, Default::default),
+        Err(failure) => Page {
+            status: failure.status,
+            ..page
+        },
+    })
+}
+
+pub fn json_line(raw: &Record<'_>, decoded: &Received<'_>) -> Vec<u8> {
+    let mut line = Vec::new();
+    json::write(raw, decoded, &mut line);
+    line
+}
+
+/// The matches up to the limit, the oldest first.
+async fn as_json(visit: &Visit, query: &Query) -> Result<String, Failure> {
+    let mut opened = query.open(visit).await?;
+    let missing = |gap: Gap| Failure::away("Records are missing", gap.to_string());
+    opened.gaps.pop().map_or(Ok(()), |gap| Err(missing(gap)))?;
+    let (mut search, mut lines, bytes) = (opened.search(query), Vec::new(), Cell::new(0));
+    let keep = |raw: &Record<'_>, decoded: &Received<'_>| {
+        let line = (bytes.get() <= MAX_JSON_BYTES).then(|| json_line(raw, decoded))?;
+        bytes.set(bytes.get() + line.len());
+        Some(line)
+    };
+    let too_much = || Failure::invalid("these records are too large for one answer; lower the limit, or export them");
+    while lines.len() < query.limit {
+        match search.next(&opened.selection, &keep).await? {
+            Found::Match(line) => lines.push(line.ok_or_else(too_much)?),
+            Found::Missing(gap) => return Err(missing(gap)),
+            Found::Progress => {}
+            Found::End => break,
+        }
+    }
+    if query.order == Order::NewestFirst {
+        lines.reverse();
+    }
+    Ok(format!("[{}]", String::from_utf8_lossy(&lines.join(&b','))))
+}

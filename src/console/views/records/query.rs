@@ -1,0 +1,253 @@
+//! Which records an address asks for.
+
+use kt_formats::TopicPartition;
+use kt_ops::connect::stored::HideSecrets;
+use kt_ops::records::search::{Order, Search};
+use kt_ops::records::{Filter, Gap, Partitions, Patience, Selection, Span, Times, Topics, scan};
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::MAX_SEARCHES;
+use crate::cluster::QUESTION_LIMIT;
+use crate::command::Command;
+use crate::page::Failure;
+use crate::visit::Visit;
+
+const MAX_LIMIT: usize = 1000;
+
+#[derive(Debug)]
+pub struct Query {
+    pub topic: String,
+    pub partition: Option<i32>,
+    pub offset: Option<i64>,
+    pub times: Times,
+    filters: Vec<String>,
+    pub order: Order,
+    pub is_live: bool,
+    /// Counts matches.
+    pub limit: usize,
+    /// What an earlier search has left: see [`cursor`].
+    rest: Option<Vec<Span>>,
+}
+
+/// A topic, ready to be read.
+#[derive(Debug)]
+pub struct Opened {
+    pub partitions: Partitions,
+    pub spans: Vec<Span>,
+    pub gaps: Vec<Gap>,
+    pub selection: Selection,
+    _turn: OwnedSemaphorePermit,
+}
+
+/// A text without an operator is looked for in the values.
+fn as_filter(text: &str) -> String {
+    if text.contains(['=', '~'])
+        || text.starts_with(['.', '('])
+        || (text.contains(['<', '>']) && Filter::parse(text).is_ok())
+    {
+        return text.to_owned();
+    }
+    let escaped = text
+        .chars()
+        .flat_map(|c| r"\.+*?()|[]{}^$".contains(c).then_some('\\').into_iter().chain([c]));
+    format!("value~{}", String::from_iter(escaped))
+}
+
+/// `0:5-9,2:0-3`: partitions with their offsets.
+pub fn cursor(spans: &[Span]) -> String {
+    let text = |span: &Span| {
+        format!(
+            "{}:{}-{}",
+            span.partition.partition,
+            span.start,
+            span.end.unwrap_or(span.start)
+        )
+    };
+    Vec::from_iter(spans.iter().map(text)).join(",")
+}
+
+fn parse_cursor(topic: &str, text: &str) -> Option<Vec<Span>> {
+    let span = |part: &str| {
+        let (partition, offsets) = part.split_once(':')?;
+        let (start, end) = offsets.split_once('-')?;
+        let partition = TopicPartition::new(topic, partition.parse().ok()?);
+        Some(Span {
+            partition,
+            start: start.parse().ok()?,
+            end: Some(end.parse().ok().filter(|end| *end >= 0)?),
+        })
+    };
+    text.split(',').map(span).collect()
+}
+
+impl Query {
+    pub fn of(visit: &Visit) -> Result<Self, Failure> {
+        let params = &visit.params;
+        let (topic, partition, offset) = (
+            params.required("topic")?,
+            params.number("partition")?,
+            params.number("offset")?,
+        );
+        if offset.is_some() && partition.is_none() {
+            return Err(Failure::invalid(
+                "Each partition has its own offsets, so name a partition, too.",
+            ));
+        }
+        let key = params
+            .exact("key")
+            .filter(|key| !key.is_empty())
+            .map(|key| format!("key={key}"));
+        let filters = Vec::from_iter(key.into_iter().chain(params.get("filter").map(as_filter)));
+        filters
+            .iter()
+            .try_for_each(|filter| Filter::parse(filter).map(drop))
+            .map_err(Failure::invalid)?;
+        let limit = params.number("limit")?.unwrap_or(50);
+        if !(1..=MAX_LIMIT).contains(&limit) {
+            return Err(Failure::invalid(format!(
+                "The limit is from 1 to {MAX_LIMIT}. An export has all matches."
+            )));
+        }
+        let rest =
+            |text| parse_cursor(topic, text).ok_or_else(|| Failure::invalid("The place to go on from is damaged."));
+        let is_forward = offset.is_some() || params.get("order") == Some("oldest");
+        Ok(Self {
+            topic: topic.to_owned(),
+            partition,
+            offset,
+            times: Times {
+                from: params.time_ms("from")?,
+                until: params.time_ms("until")?,
+            },
+            filters,
+            order: if is_forward {
+                Order::OldestFirst
+            } else {
+                Order::NewestFirst
+            },
+            is_live: params.get("order") == Some("live"),
+            limit,
+            rest: params.get("rest").map(rest).transpose()?,
+        })
+    }
+
+    pub fn command(&self) -> Command {
+        let command = Command::new("consume")
+            .word(&self.topic)
+            .options("partition", self.partition);
+        let time = |ms: Option<i64>| {
+            Some(chrono::DateTime::from_timestamp_millis(ms?)?.to_rfc3339_opts(chrono::SecondsFormat::AutoSi, true))
+        };
+        let command = command
+            .options("filter", &self.filters)
+            .options("from-time", time(self.times.from))
+            .options("until-time", time(self.times.until));
+        match self.order {
+            _ if self.is_live => command.option("offset", "end"),
+            Order::NewestFirst => command.option("last", self.limit),
+            Order::OldestFirst => command.options("offset", self.offset).option("count", self.limit),
+        }
+    }
+
+    pub async fn open(&self, visit: &Visit) -> Result<Opened, Failure> {
+        let turn = tokio::time::timeout(QUESTION_LIMIT, visit.shared.searches.clone().acquire_owned()).await;
+        let busy = || {
+            Failure::away(
+                "The console is busy",
+                format!("{MAX_SEARCHES} searches are running. Stop one of them."),
+            )
+        };
+        let turn = turn.ok().and_then(Result::ok).ok_or_else(busy)?;
+        let cluster = &visit.cluster.given;
+        let mut props = cluster.connect.props.clone();
+        props.set("bootstrap.servers", &cluster.origin.servers);
+        props.set_default("fetch.max.bytes", "2097152");
+        props.set("allow.auto.create.topics", "false");
+        // The reader's own client would wait a minute for a topic that does not exist.
+        visit
+            .cluster
+            .admin()
+            .await?
+            .describe_topics(std::slice::from_ref(&self.topic), false)
+            .await
+            .remove(0)
+            .1?;
+        let patience = Patience {
+            silent: QUESTION_LIMIT,
+            ..Patience::default()
+        };
+        let mut partitions =
+            Partitions::find(&props, &Topics::Named(self.topic.clone()), self.partition, patience).await?;
+        let (mut spans, gaps) = scan::extents(&mut partitions, self.times).await?;
+        if let Some(partition) = self.partition.filter(|_| spans.is_empty() && gaps.is_empty()) {
+            return Err(Failure::missing(format!(
+                "Topic {} has no partition {partition}.",
+                self.topic
+            )));
+        }
+        for span in &mut spans {
+            let end = span.end.unwrap_or(span.start);
+            span.start = if self.is_live {
+                end
+            } else {
+                span.start.max(self.offset.unwrap_or(0)).min(end)
+            };
+        }
+        if let Some(rest) = &self.rest {
+            spans.retain_mut(|span| {
+                rest.iter()
+                    .find(|left| left.partition == span.partition)
+                    .map(|left| *span = left.clone())
+                    .is_some()
+            });
+        }
+        let filters = self
+            .filters
+            .iter()
+            .map(|filter| Filter::parse(filter))
+            .collect::<Result<_, _>>();
+        let mut selection = Selection {
+            decoders: cluster.host.decoders(&cluster.connect).map_err(Failure::invalid)?,
+            filters: filters.map_err(Failure::invalid)?,
+        };
+        selection.decoders.push(Box::new(HideSecrets));
+        Ok(Opened {
+            partitions,
+            spans,
+            gaps,
+            selection,
+            _turn: turn,
+        })
+    }
+}
+
+impl Opened {
+    pub fn search<T>(&self, query: &Query) -> Search<T> {
+        Search::new(
+            self.partitions.clone(),
+            self.spans.clone(),
+            query.order,
+            query.times,
+            query.limit,
+        )
+    }
+
+    /// What the decoders have to say.
+    pub fn warnings(&self) -> impl Iterator<Item = String> {
+        self.selection
+            .decoders
+            .iter()
+            .filter_map(|decoder| decoder.take_warning())
+    }
+}
+
+#[test]
+fn a_plain_text_is_looked_for_as_it_is() {
+    let filters = ["a.b (c)", "<b>", "value.n>1", "key=a", ".paid"].map(as_filter);
+    assert_eq!(
+        filters,
+        [r"value~a\.b \(c\)", "value~<b>", "value.n>1", "key=a", ".paid"]
+    );
+    assert_eq!(cursor(&parse_cursor("t", "0:5-9,2:0-3").unwrap()), "0:5-9,2:0-3");
+    assert_eq!(parse_cursor("t", "0:-5-9"), None);
+}

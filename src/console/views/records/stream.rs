@@ -1,0 +1,217 @@
+//! Records on their way to the browser: as server-sent events for the page, or as a file.
+
+use std::collections::VecDeque;
+use std::convert::Infallible;
+use std::io;
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::http::header;
+use axum::response::{IntoResponse, Response, Sse, sse};
+use futures_util::{Stream, StreamExt};
+use kt_ops::records::search::Found;
+use kt_ops::records::{Event, Reader, Received, Record, Span, scan};
+use maud::html;
+use serde::Serialize;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout_at};
+
+use super::query::{Query, cursor};
+use crate::page::Failure;
+use crate::parts::{self, bytes};
+use crate::visit::Visit;
+
+/// The time between two events.
+const INTERVAL: Duration = Duration::from_millis(200);
+/// The rows in an event of a tail. Of a faster topic, it shows the newest.
+const MAX_TAIL_ROWS: usize = 50;
+
+/// An event. Its rows and its `rest` belong together, so a search that is stopped goes on without a gap or a repeat.
+#[derive(Debug, Default, Serialize)]
+struct Update {
+    rows: VecDeque<String>,
+    /// Offsets that were looked at since the last event, and that are left.
+    read: i64,
+    left: i64,
+    /// Matches of a tail that are not among the rows.
+    skipped: usize,
+    /// Empty if nothing is left.
+    rest: Option<String>,
+    notes: Vec<String>,
+    error: Option<String>,
+    done: bool,
+}
+
+fn received<T: Send>(mut channel: mpsc::Receiver<T>) -> impl Stream<Item = T> + Send {
+    futures_util::stream::poll_fn(move |context| channel.poll_recv(context))
+}
+
+fn row(visit: &Visit, r: &Received<'_>) -> String {
+    let url = visit.url(
+        "record",
+        &[("topic", &r.topic), ("partition", &r.partition), ("offset", &r.offset)],
+    );
+    let row = html! {
+        tr {
+            td.time { (parts::time(r.timestamp.ms())) }
+            td.number { (r.partition) }
+            th.number scope="row" { a href=(url) { (r.offset) } }
+            td.key { code { (bytes::brief(r.key)) } }
+            td.value { code { @if let Some(id) = r.value_decoded.schema { span.tag { "schema " (id.to_string()) } } (bytes::brief(r.value)) } }
+        }
+    };
+    row.into_string()
+}
+
+/// Reads until the limit is reached, or the browser leaves.
+pub fn events(visit: &Visit) -> Response {
+    let ((out, updates), own) = (mpsc::channel(2), visit.clone());
+    visit.shared.jobs.spawn(async move || {
+        let mut update = Update::default();
+        let read = async {
+            match Query::of(&own)? {
+                query if query.is_live => tail(&own, &query, &mut update, &out).await,
+                query => search(&own, &query, &mut update, &out).await,
+            }
+        };
+        let end = tokio::select! {
+            end = read => end,
+            () = out.closed() => return,
+        };
+        (update.error, update.done) = (end.err().map(|failure| failure.text), true);
+        send(&out, &mut update).await;
+    });
+    let event = |update: Update| Ok::<_, Infallible>(sse::Event::default().data(serde_json::json!(update).to_string()));
+    Sse::new(received(updates).map(event)).into_response()
+}
+
+async fn send(out: &mpsc::Sender<Update>, update: &mut Update) {
+    // If the browser has left, the job ends by itself.
+    let _ = out.send(std::mem::take(update)).await;
+}
+
+async fn search(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sender<Update>) -> Result<(), Failure> {
+    let opened = query.open(visit).await?;
+    update.notes.extend(opened.gaps.iter().map(ToString::to_string));
+    let (mut search, keep) = (opened.search(query), |_: &Record<'_>, decoded: &Received<'_>| {
+        row(visit, decoded)
+    });
+    let (mut count, mut left, mut due) = (0, search.unread(), Instant::now() + INTERVAL);
+    loop {
+        let found = timeout_at(due, search.next(&opened.selection, &keep))
+            .await
+            .unwrap_or(Ok(Found::Progress));
+        let end = match found {
+            Ok(Found::Match(row)) => {
+                update.rows.push_back(row);
+                count += 1;
+                (count == query.limit).then_some(Ok(()))
+            }
+            Ok(Found::Missing(gap)) => {
+                update.notes.push(gap.to_string());
+                None
+            }
+            Ok(Found::Progress) => None,
+            Ok(Found::End) => Some(Ok(())),
+            Err(e) => Some(Err(e.into())),
+        };
+        if end.is_some() || Instant::now() >= due {
+            (update.left, update.rest) = (search.unread(), Some(cursor(&search.rest())));
+            update.read = std::mem::replace(&mut left, update.left) - update.left;
+            update.notes.extend(opened.warnings());
+            match end {
+                Some(end) => return end,
+                None => send(out, update).await,
+            }
+            due = Instant::now() + INTERVAL;
+        }
+    }
+}
+
+async fn tail(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sender<Update>) -> Result<(), Failure> {
+    let mut opened = query.open(visit).await?;
+    update.notes.extend(opened.gaps.iter().map(ToString::to_string));
+    opened.spans.iter_mut().for_each(|span| span.end = None);
+    let mut reader = Reader::of_spans(opened.partitions.clone(), opened.spans.clone(), false)?;
+    let mut due = Instant::now();
+    loop {
+        if Instant::now() >= due {
+            update.rest = Some(cursor(&opened.spans));
+            update.notes.extend(opened.warnings());
+            send(out, update).await;
+            due = Instant::now() + INTERVAL;
+        }
+        let Ok(event) = timeout_at(due, reader.next()).await else {
+            continue;
+        };
+        match event? {
+            Event::Records(chunk) => {
+                scan::matches(&chunk, (&opened.selection, query.times), &mut |_, decoded| {
+                    update.rows.push_back(row(visit, decoded));
+                    if update.rows.len() > MAX_TAIL_ROWS {
+                        update.rows.pop_front();
+                        update.skipped += 1;
+                    }
+                    ControlFlow::Continue(())
+                })?;
+                let own = opened
+                    .spans
+                    .iter_mut()
+                    .filter(|span| span.partition == *chunk.partition());
+                own.for_each(|span: &mut Span| span.start = chunk.offsets().end);
+            }
+            Event::Missing(gap) => update.notes.push(gap.to_string()),
+            Event::End => return Ok(()),
+        }
+    }
+}
+
+/// All matches as JSON lines. If some cannot be read or decoded, the download fails: a file is never short in silence.
+pub async fn export(visit: &Visit) -> Result<Response, Failure> {
+    let mut query = Query::of(visit)?;
+    query.is_live = false;
+    let opened = query.open(visit).await?;
+    if let Some(gap) = opened.gaps.first() {
+        return Err(Failure::away("Records are missing", gap.to_string()));
+    }
+    let mut reader = Reader::of_spans(opened.partitions.clone(), opened.spans.clone(), true)?;
+    let name = format!("attachment; filename=\"{}.jsonl\"", query.topic);
+    let (out, pieces) = mpsc::channel::<io::Result<Vec<u8>>>(1);
+    visit.shared.jobs.spawn_to_the_end({
+        let stopping = visit.shared.jobs.stopping();
+        async move || {
+            let write = async {
+                loop {
+                    let mut lines = Vec::new();
+                    match reader.next().await.map_err(|e| e.text().to_owned())? {
+                        Event::End => return Ok(()),
+                        Event::Missing(gap) => return Err(gap.to_string()),
+                        Event::Records(chunk) => {
+                            scan::matches(&chunk, (&opened.selection, query.times), &mut |raw, decoded| {
+                                lines.extend(super::json_line(raw, decoded).into_iter().chain(*b"\n"));
+                                ControlFlow::Continue(())
+                            })
+                            .map_err(|e| e.text().to_owned())?
+                        }
+                    }
+                    opened.warnings().next().map_or(Ok(()), Err)?;
+                    out.send(Ok(lines)).await.map_err(|_| "the browser has left")?;
+                }
+            };
+            let end: Result<(), String> = tokio::select! {
+                end = write => end,
+                () = stopping => Err("the console has stopped".to_owned()),
+            };
+            if let Err(why) = end {
+                // The server closes the connection when it stops, so this ends.
+                let _ = out.send(Err(io::Error::other(why))).await;
+            }
+        }
+    });
+    let headers = [
+        (header::CONTENT_TYPE, "application/jsonl".to_owned()),
+        (header::CONTENT_DISPOSITION, name),
+    ];
+    Ok((headers, Body::from_stream(received(pieces))).into_response())
+}

@@ -1,0 +1,152 @@
+//! The subjects of a schema registry, and how their versions differ.
+
+use kt_ops::rows;
+use kt_schemas::client::{Client, Setting, Version};
+use maud::{Markup, html};
+use similar::{ChangeTag, TextDiff};
+
+use crate::command::Command;
+use crate::page::{Failure, Page};
+use crate::parts::list::{self, Column};
+use crate::parts::{self, bytes, form, known, section};
+use crate::visit::Visit;
+
+fn command(visit: &Visit, registry: &Client, command: Command) -> Command {
+    command.at_service(&visit.cluster.given.origin, "schema-registry", registry.url())
+}
+
+pub fn list(visit: &Visit) -> Result<Page, Failure> {
+    let Some(registry) = visit.cluster.registry()? else {
+        let advice = html! { "Name one with the property " code { "schema.registry.url" } ", or start " code { "kt broker --schema-registry" } "." };
+        return Ok(Page::new(
+            "Schemas",
+            parts::empty("This cluster has no schema registry", advice),
+        ));
+    };
+    let (all, matches) = (registry.latest(false)?, list::matcher(visit));
+    let columns: [Column<&Version>; 4] = [
+        ("Subject", Some(|a, b| a.subject.cmp(&b.subject))),
+        ("Type", None),
+        ("#Latest version", Some(|a, b| a.version.cmp(&b.version))),
+        ("#Id", Some(|a, b| a.id.cmp(&b.id))),
+    ];
+    let cells = |latest: &&Version| {
+        html! {
+            th.wrap scope="row" { a href=(visit.url("subject", &[("subject", &latest.subject)])) { (latest.subject) } }
+            td { (latest.schema.kind) }
+            td.number { (latest.version) }
+            td.number { (latest.id) }
+        }
+    };
+    let nothing = parts::empty(
+        "No schemas yet",
+        html! { "Producers register them, and so does " code { "kt schema register" } "." },
+    );
+    let shown = all.iter().filter(|latest| matches(&latest.subject)).collect();
+    let body = html! {
+        (list::filter(visit, "Filter subjects", html! {}))
+        (list::table(visit, ("Subjects", nothing), &columns, shown, cells))
+    };
+    Ok(Page::new("Schemas", body)
+        .command(command(visit, &registry, Command::new("schema list")))
+        .json(visit, || all.iter().map(rows::subject).collect()))
+}
+
+pub fn one(visit: &Visit) -> Result<Page, Failure> {
+    let registry = visit
+        .cluster
+        .registry()?
+        .ok_or_else(|| Failure::missing("This cluster has no schema registry."))?;
+    let subject = visit.params.required("subject")?;
+    let shown = registry.version(subject, visit.params.get("version").unwrap_or("latest"))?;
+    let numbers = registry.versions(subject)?;
+    let previous = numbers.iter().copied().rfind(|number| *number < shown.version);
+    let against = visit
+        .params
+        .number::<i64>("against")?
+        .or(previous)
+        .filter(|number| *number != shown.version);
+    let other = against
+        .map(|number| registry.version(subject, &number.to_string()))
+        .transpose()?;
+    let choice = |name: &str, label: &str, chosen: i64| {
+        html! {
+            div.field {
+                label for=(name) { (label) }
+                select id=(name) name=(name) { @for number in numbers.iter().rev() { option selected[*number == chosen] { (number) } } }
+            }
+        }
+    };
+    let references = html! {
+        @for r in &shown.schema.references {
+            tr {
+                th.wrap scope="row" { code { (r.name) } }
+                td.wrap { a href=(visit.url("subject", &[("subject", &r.subject), ("version", &r.version)])) { (r.subject) } }
+                td.number { (r.version) }
+            }
+        }
+    };
+    let body = html! {
+        (parts::figures(&[
+            ("Version", html! { (shown.version) }),
+            ("Id", html! { (shown.id) }),
+            ("Type", html! { (shown.schema.kind) }),
+            ("Compatibility", known(registry.setting(Setting::Compatibility, Some(subject)).ok())),
+        ]))
+        @if numbers.len() > 1 {
+            form.inline {
+                (form::hidden(visit, &["subject"]))
+                (choice("version", "Show version", shown.version))
+                (choice("against", "Compare with", against.unwrap_or(shown.version)))
+                button { "Compare" }
+            }
+        }
+        @if let Some(other) = &other { (section(&format!("Changes from version {} to {}", other.version, shown.version), diff(other, &shown))) }
+        (section("Schema", html! { pre.block tabindex="0" role="group" aria-label="Schema" { code { (text(&shown)) } } }))
+        @if !shown.schema.references.is_empty() {
+            (section("References", parts::table("References", &["Name", "Subject", "#Version"], references)))
+        }
+    };
+    Ok(Page::new(subject, body)
+        .below("Schemas", visit.url("schemas", &[]))
+        .command(command(
+            visit,
+            &registry,
+            Command::new("schema get")
+                .word(subject)
+                .option("version", shown.version),
+        ))
+        .json(visit, || {
+            vec![rows::schema(Some(&shown), shown.id, &shown.schema)].into()
+        }))
+}
+
+fn text(version: &Version) -> String {
+    let text = &version.schema.text;
+    bytes::indented(text).unwrap_or_else(|| text.trim_end().to_owned()) + "\n"
+}
+
+fn diff(old: &Version, new: &Version) -> Markup {
+    let (old, new) = (text(old), text(new));
+    let diff = TextDiff::configure()
+        .timeout(std::time::Duration::from_secs(1))
+        .diff_lines(&old, &new);
+    let hunks = diff.grouped_ops(4);
+    if hunks.is_empty() {
+        return parts::empty("The texts are equal", "Only references or metadata may differ.");
+    }
+    html! {
+        pre.block.diff tabindex="0" role="group" aria-label="Changes" {
+            @for (n, hunk) in hunks.iter().enumerate() {
+                @if n > 0 { span.dim { "  …\n" } }
+                @for change in hunk.iter().flat_map(|op| diff.iter_changes(op)) {
+                    @match change.tag() {
+                        ChangeTag::Delete => del { "- " (change.value()) },
+                        ChangeTag::Insert => ins { "+ " (change.value()) },
+                        ChangeTag::Equal => span { "  " (change.value()) },
+                    }
+                }
+            }
+        }
+    }
+}

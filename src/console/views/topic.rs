@@ -1,0 +1,151 @@
+//! A topic: its partitions, its configs, and who consumes it.
+
+use std::collections::BTreeSet;
+
+use kt_client::admin::{ConfigSource, NodeInfo};
+use kt_ops::lag::{self, Report};
+use kt_ops::rows;
+use kt_ops::topics::Topic;
+use maud::{Markup, html};
+
+use crate::command::Command;
+use crate::page::{Failure, Page, reason};
+use crate::parts::replicas::{self, Replicas};
+use crate::parts::{self, Tone, amount, form, known, list, number, section};
+use crate::visit::Visit;
+
+/// Links between a topic's own pages.
+pub fn tabs(visit: &Visit, topic: &str, current: &str) -> Markup {
+    html! {
+        nav.tabs aria-label="This topic" {
+            @for (page, text) in [("topic", "Partitions and configs"), ("records", "Records")] {
+                a href=(visit.url(page, &[("topic", &topic)])) aria-current=[(page == current).then_some("page")] { (text) }
+            }
+        }
+    }
+}
+
+pub async fn page(visit: &Visit) -> Result<Page, Failure> {
+    let name = visit.params.required("topic")?;
+    let (topic, errors) = Topic::describe(&visit.cluster.admin().await?, name).await?;
+    if let Some(e) = errors.first().filter(|_| visit.wants_json()) {
+        return Err(e.clone().into());
+    }
+    let seen = visit.cluster.watch.seen(|seen| seen.round.is_some()).await;
+    let place = seen
+        .whole()
+        .and_then(|report| report.topics.iter().position(|topic| *topic.name == *name));
+    let watched = seen.whole().zip(place).map(|(report, n)| &report.topics[n]);
+    let all = &topic.description.partitions;
+    let body = html! {
+        (tabs(visit, name, "topic"))
+        (parts::caveats(&seen))
+        div.notices {
+            @for e in &errors { (parts::notice(Tone::Warn, format!("Its configs or its moves are not known: {}", reason(e)))) }
+        }
+        (parts::figures(&[
+            ("Partitions", html! { (amount(all.len())) }),
+            ("Replicas", known(all.first().map(|first| topic.replication_factor(first)))),
+            ("Records", number(watched.and_then(lag::Topic::offsets))),
+            ("Size", parts::size(seen.sizes.get(name).copied())),
+            ("Rate", parts::rate(place.and_then(|n| *seen.rates.get(n)?))),
+        ]))
+        (section("Partitions", partitions(visit, &topic, watched)))
+        div.pair {
+            (section("Configs that differ from the defaults", configs(&topic)))
+            (section("Consumers", seen.whole().map_or_else(|| parts::loading("Asking for the groups"), |r| consumers(visit, r, name))))
+        }
+        p.hint { (super::topics::ABOUT_RECORDS) }
+    };
+    let link = |page, class, text| form::link(visit, visit.url(page, &[("topic", &name)]), class, text);
+    let actions = html! {
+        (link("records/produce", "", "Produce"))
+        (link("topic/change", "", "Change"))
+        (form::button(visit, "topic/delete", &[("topic", &name)], "danger", html! { "Delete" }))
+    };
+    Ok(Page::new(name, body)
+        .below("Topics", visit.url("topics", &[]))
+        .actions(actions)
+        .command(visit.here(Command::new("topics describe").word(name)))
+        .json(visit, || all.iter().map(|p| rows::partition(&topic, p)).collect())
+        .live())
+}
+
+fn partitions(visit: &Visit, topic: &Topic, watched: Option<&lag::Topic>) -> Markup {
+    let (name, all) = (&topic.description.name, &topic.description.partitions);
+    let ids = |nodes: &[NodeInfo]| Vec::from_iter(nodes.iter().map(|node| node.id));
+    let brokers = Vec::from_iter(BTreeSet::from_iter(all.iter().flat_map(|p| ids(&p.replicas))));
+    let (shown, links) = list::paged(visit, "partitions", all);
+    let headings = html! {
+        th scope="col" { "Partition" }
+        (replicas::headings("Broker", &brokers))
+        @for text in ["First offset", "End offset"] { th.number scope="col" { (text) } }
+    };
+    let rows = html! {
+        @for p in shown {
+            @let offsets = watched.and_then(|topic| topic.partitions.get(usize::try_from(p.partition).ok()?));
+            @let (all, in_sync) = (ids(&p.replicas), ids(&p.isr));
+            tr {
+                th scope="row" {
+                    a href=(visit.url("records", &[("topic", name), ("partition", &p.partition)])) { (p.partition) }
+                    @if p.leader.is_none() { " " (parts::badge(Tone::Bad, "No leader")) }
+                    @if topic.reassignments.contains_key(&p.partition) { " " (parts::badge(Tone::Warn, "Moving")) }
+                }
+                (Replicas { leader: p.leader.as_ref().map(|node| node.id), all: &all, in_sync: &in_sync, down: &p.offline_replicas }.cells(&brokers))
+                td.number { (number(offsets.and_then(|p| p.start))) }
+                td.number { (number(offsets.and_then(|p| p.end))) }
+            }
+        }
+    };
+    html! { (parts::table_with("Partitions", headings, rows)) (links) }
+}
+
+fn configs(topic: &Topic) -> Markup {
+    let mut all = Vec::from_iter(topic.overrides());
+    all.sort_by_key(|config| &config.name);
+    let rows = html! {
+        @for config in &all {
+            tr {
+                th.wrap scope="row" { code { (config.name) } }
+                td.wrap { @if config.is_sensitive { span.dim { "secret" } } @else { code { (known(config.value.as_ref())) } } }
+                td { @if config.source == ConfigSource::DynamicTopicConfig { "Topic" } @else { "Broker" } }
+            }
+        }
+    };
+    match (topic.configs.is_empty(), all.is_empty()) {
+        (true, _) => parts::empty("Not known", "The cluster did not tell them."),
+        (_, true) => parts::empty("None", "Everything is as Kafka has it by default."),
+        _ => parts::table("Configs", &["Name", "Value", "Set on"], rows),
+    }
+}
+
+fn consumers(visit: &Visit, report: &Report, topic: &str) -> Markup {
+    const MAX_GROUPS: usize = 100;
+    let reads = |group: &&lag::Group| {
+        let assigned = group.members.iter().flat_map(|member| &member.assignment);
+        group
+            .partitions
+            .iter()
+            .map(|p| &p.partition)
+            .chain(assigned)
+            .any(|tp| *tp.topic == *topic)
+    };
+    let groups = Vec::from_iter(report.groups.iter().filter(reads));
+    if groups.is_empty() {
+        return parts::empty("Nobody", "No group reads this topic or has offsets in it.");
+    }
+    let rows = html! {
+        @for group in groups.iter().take(MAX_GROUPS) {
+            @let own = Vec::from_iter(group.partitions.iter().filter(|p| *p.partition.topic == *topic));
+            tr {
+                th.wrap scope="row" { a href=(visit.group_url(&group.name)) { (group.name) } }
+                td { (parts::verdict(lag::Verdict::of_all(own.iter().map(|p| p.verdict)))) }
+                td.number { (number(own.iter().map(|p| p.lag).sum::<Option<i64>>().filter(|_| !own.is_empty()))) }
+            }
+        }
+    };
+    html! {
+        (parts::table("Consumers", &["Group", "Verdict", "#Lag here"], rows))
+        @if groups.len() > MAX_GROUPS { p.hint { "And " (amount(groups.len() - MAX_GROUPS)) " more." } }
+    }
+}

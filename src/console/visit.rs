@@ -1,0 +1,131 @@
+//! A request for a page of a cluster.
+
+use std::fmt::Display;
+use std::str::FromStr;
+use std::sync::Arc;
+
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+use crate::Shared;
+use crate::cluster::Opened;
+use crate::command::Command;
+use crate::page::Failure;
+
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
+
+/// The fields of a query or a form, in their order.
+#[derive(Clone, Debug, Default)]
+pub struct Params(Vec<(String, String)>);
+
+impl Params {
+    pub fn parse(bytes: &[u8]) -> Self {
+        Self(form_urlencoded::parse(bytes).into_owned().collect())
+    }
+
+    /// As it was sent, even if it is empty.
+    pub fn exact(&self, name: &str) -> Option<&str> {
+        self.0
+            .iter()
+            .find(|(key, _)| key == name)
+            .map(|(_, value)| value.as_str())
+    }
+
+    /// Trimmed. `None` if nothing is left.
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.exact(name).map(str::trim).filter(|value| !value.is_empty())
+    }
+
+    pub fn required(&self, name: &str) -> Result<&str, Failure> {
+        self.exact(name)
+            .ok_or_else(|| Failure::invalid(format!("The address lacks the field '{name}'.")))
+    }
+
+    pub fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, Failure> {
+        let parse = |text: &str| {
+            let refuse = |_| Failure::invalid(format!("'{text}' is not a whole number that fits the field '{name}'."));
+            text.parse().map_err(refuse)
+        };
+        self.get(name).map(parse).transpose()
+    }
+
+    pub fn time_ms(&self, name: &str) -> Result<Option<i64>, Failure> {
+        let parse = |text| kt_ops::time::parse_time(text, chrono::Utc::now()).map_err(Failure::invalid);
+        self.get(name).map(parse).transpose()
+    }
+
+    pub fn remove(&mut self, name: &str) -> Option<String> {
+        let found = self.exact(name).map(str::to_owned);
+        self.0.retain(|(key, _)| key != name);
+        found
+    }
+
+    pub fn with(mut self, name: &str, value: impl Display) -> Self {
+        self.remove(name);
+        self.0.push((name.to_owned(), value.to_string()));
+        self
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &(String, String)> {
+        self.0.iter()
+    }
+
+    /// With its `?`, unless it is empty.
+    pub fn query(&self) -> String {
+        let query = form_urlencoded::Serializer::new(String::new())
+            .extend_pairs(&self.0)
+            .finish();
+        if query.is_empty() { query } else { format!("?{query}") }
+    }
+}
+
+#[derive(Clone)]
+pub struct Visit {
+    pub shared: Arc<Shared>,
+    pub cluster: Arc<Opened>,
+    pub path: String,
+    /// From the query, or from the form that was posted. Names are never a part of the path, because they may be `..`.
+    pub params: Params,
+    /// `light` or `dark`, if the user has chosen.
+    pub theme: Option<&'static str>,
+}
+
+pub fn root_of(cluster: &Opened) -> String {
+    format!("/c/{}", utf8_percent_encode(&cluster.given.name, ESCAPED))
+}
+
+impl Visit {
+    /// The address of a page of this cluster.
+    pub fn url(&self, page: &str, params: &[(&str, &dyn Display)]) -> String {
+        let params = params
+            .iter()
+            .fold(Params::default(), |all, (name, value)| all.with(name, value));
+        format!("{}/{page}{}", root_of(&self.cluster), params.query())
+    }
+
+    pub fn topic_url(&self, topic: &str) -> String {
+        self.url("topic", &[("topic", &topic)])
+    }
+
+    pub fn group_url(&self, group: &str) -> String {
+        self.url("group", &[("group", &group)])
+    }
+
+    /// This page, with another value of one field.
+    pub fn url_with(&self, name: &str, value: impl Display) -> String {
+        format!("{}{}", self.path, self.params.clone().with(name, value).query())
+    }
+
+    pub fn wants_json(&self) -> bool {
+        self.params.get("format") == Some("json")
+    }
+
+    /// Whether pages offer changes. The server checks again when one is asked for.
+    pub fn offers_changes(&self) -> bool {
+        !self.shared.is_read_only
+    }
+
+    /// The command, for this cluster.
+    pub fn here(&self, command: Command) -> Command {
+        command.at(&self.cluster.given.origin)
+    }
+}

@@ -1,0 +1,242 @@
+//! Asks a cluster in rounds, so that lists need not wait for it and charts have a past. A cluster that takes long to
+//! describe, or that nobody looks at, is asked less often.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use kt_client::admin::Admin;
+use kt_ops::lag::{self, Group, Report, Tracker};
+use kt_ops::status::{self, Status};
+use parking_lot::Mutex;
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, timeout};
+
+use crate::cluster::{Opened, QUESTION_LIMIT};
+use crate::jobs::Jobs;
+use crate::page::reason;
+
+const INTERVAL: Duration = Duration::from_secs(2);
+/// Once no page has been asked for in this time.
+const IDLE_INTERVAL: Duration = Duration::from_secs(30);
+/// The longest pause that slow answers cause.
+const MAX_PAUSE: Duration = Duration::from_secs(15);
+/// How long a page waits for figures before it says that they are on their way.
+const PAGE_WAIT: Duration = Duration::from_millis(800);
+/// Beyond this, points are merged.
+const MAX_POINTS: usize = 600;
+
+/// `None` where the cluster did not tell.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Point {
+    pub time_ms: i64,
+    /// Records in a second, without Kafka's own topics.
+    pub traffic: Option<f64>,
+    pub lag: Option<f64>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Seen {
+    /// Before the first round has ended, it has only brokers and topics.
+    pub report: Option<Arc<Report>>,
+    /// When the round of the report began.
+    pub round: Option<Instant>,
+    /// For each topic of the report.
+    pub rates: Arc<Vec<Option<f64>>>,
+    /// Without groups.
+    pub status: Option<Arc<Status>>,
+    pub sizes: Arc<HashMap<String, i64>>,
+    pub history: Arc<Vec<Point>>,
+    /// Why the last round, and the last status, have failed.
+    pub troubles: [Option<String>; 2],
+}
+
+#[derive(Debug, Default)]
+pub struct Watch {
+    seen: watch::Sender<Seen>,
+    is_started: AtomicBool,
+    visited: Mutex<Option<Instant>>,
+    /// For the rounds, and for the status.
+    wake: [Notify; 2],
+}
+
+impl Watch {
+    /// What is known, once it `is_enough` or a page has waited long enough.
+    pub async fn seen(&self, is_enough: impl Fn(&Seen) -> bool) -> Seen {
+        let was_idle = self.is_idle();
+        *self.visited.lock() = Some(Instant::now());
+        if was_idle && self.seen.borrow().round.is_some() {
+            self.refresh(PAGE_WAIT).await;
+        }
+        let _ = timeout(PAGE_WAIT, self.seen.subscribe().wait_for(is_enough)).await;
+        self.seen.borrow().clone()
+    }
+
+    /// Waits for a round that begins from now on.
+    pub async fn refresh(&self, limit: Duration) {
+        let now = Some(Instant::now());
+        self.wake.iter().for_each(Notify::notify_one);
+        let _ = timeout(limit, self.seen.subscribe().wait_for(|seen| seen.round >= now)).await;
+    }
+
+    fn is_idle(&self) -> bool {
+        self.visited
+            .lock()
+            .is_none_or(|visited| visited.elapsed() > IDLE_INTERVAL)
+    }
+
+    async fn pause(&self, which: usize, began: Instant) {
+        let pause = if self.is_idle() {
+            IDLE_INTERVAL
+        } else {
+            (began.elapsed() * 4).clamp(INTERVAL, MAX_PAUSE)
+        };
+        let _ = timeout(pause, self.wake[which].notified()).await;
+    }
+}
+
+/// Does nothing the second time.
+pub fn start(cluster: &Arc<Opened>, jobs: &Jobs) {
+    if cluster.watch.is_started.swap(true, Ordering::AcqRel) {
+        return;
+    }
+    *cluster.watch.visited.lock() = Some(Instant::now());
+    let (cluster, for_status) = (cluster.clone(), jobs.clone());
+    jobs.spawn(async move || {
+        let admin = loop {
+            match Admin::connect(&cluster.given.connect).await {
+                Ok(admin) => break admin.read_only().with_timeout(QUESTION_LIMIT),
+                Err(e) => cluster
+                    .watch
+                    .seen
+                    .send_modify(|seen| seen.troubles[0] = Some(e.text().to_owned())),
+            }
+            cluster.watch.pause(0, Instant::now()).await;
+        };
+        tokio::join!(rounds(&cluster, &admin), statuses(&cluster, &for_status));
+    });
+}
+
+async fn rounds(cluster: &Opened, admin: &Admin) {
+    let watch = &cluster.watch;
+    if let Ok(report) = lag::metadata(admin).await {
+        watch.seen.send_modify(|seen| seen.report = Some(Arc::new(report)));
+    }
+    let options = lag::Options {
+        is_monitor: true,
+        ..lag::Options::default()
+    };
+    let mut tracker = Tracker::new(admin, &cluster.given.connect, options);
+    loop {
+        let began = Instant::now();
+        let round = tracker.round().await;
+        watch.seen.send_modify(|seen| {
+            seen.troubles[0] = round.as_ref().err().map(reason);
+            let point = match round {
+                Ok(report) => seen.take(report, began),
+                Err(_) => Point {
+                    time_ms: chrono::Utc::now().timestamp_millis(),
+                    traffic: None,
+                    lag: None,
+                },
+            };
+            add(Arc::make_mut(&mut seen.history), point);
+        });
+        watch.pause(0, began).await;
+    }
+}
+
+async fn statuses(cluster: &Arc<Opened>, jobs: &Jobs) {
+    let watch = &cluster.watch;
+    // The lists come first.
+    let _ = watch.seen.subscribe().wait_for(|seen| !seen.history.is_empty()).await;
+    // Its own connections: it asks nodes that may never answer.
+    let Ok(admin) = Admin::connect(&cluster.given.connect).await else {
+        return;
+    };
+    let admin = admin.read_only().with_timeout(QUESTION_LIMIT * 2);
+    loop {
+        let (began, asked) = (Instant::now(), cluster.clone());
+        let connect = jobs.spawn(async move || Some(asked.workers().ok()??.health()));
+        let found = status::without_groups(&admin, None).await;
+        let connect = connect.await.ok().flatten().flatten();
+        watch.seen.send_modify(|seen| {
+            seen.troubles[1] = found.as_ref().err().map(reason);
+            if let Ok(mut status) = found {
+                let sizes = std::mem::take(&mut status.disks.topic_sizes);
+                // A sum that lacks a broker would look like the size.
+                let is_whole = status.disks.error.is_none() && status.silent_brokers.is_empty();
+                seen.sizes = Arc::new(sizes.into_iter().filter(|_| is_whole).collect());
+                seen.status = Some(Arc::new(Status { connect, ..status }));
+            }
+        });
+        watch.pause(1, began).await;
+    }
+}
+
+impl Seen {
+    fn take(&mut self, report: Report, began: Instant) -> Point {
+        let earlier = self.report.take().filter(|_| self.round.is_some());
+        let rates = earlier
+            .as_ref()
+            .map(|earlier| report.rates_since(earlier))
+            .unwrap_or_default();
+        let own = report
+            .topics
+            .iter()
+            .zip(&rates)
+            .filter(|(topic, _)| !topic.name.starts_with("__"));
+        let lag: Option<i64> = report.groups.iter().map(Group::lag).sum();
+        let point = Point {
+            time_ms: report.time_ms,
+            traffic: earlier.map(|_| own.filter_map(|(_, rate)| *rate).fold(0.0, |sum, rate| sum + rate)),
+            lag: lag.map(|lag| lag as f64),
+        };
+        (self.report, self.rates, self.round) = (Some(Arc::new(report)), Arc::new(rates), Some(began));
+        point
+    }
+
+    /// The report, once it has offsets and groups.
+    pub fn whole(&self) -> Option<&Report> {
+        self.report.as_deref().filter(|_| self.round.is_some())
+    }
+}
+
+/// Keeps the whole past in bounded memory: it gets coarser, and keeps its peaks.
+fn add(history: &mut Vec<Point>, point: Point) {
+    history.push(point);
+    if history.len() > MAX_POINTS {
+        let peak = |a: Option<f64>, b: Option<f64>| a.into_iter().chain(b).reduce(f64::max);
+        let merge = |two: &[Point]| Point {
+            time_ms: two[0].time_ms,
+            traffic: peak(two[0].traffic, two[1].traffic),
+            lag: peak(two[0].lag, two[1].lag),
+        };
+        // Those that are closest in time, so that the points stay evenly spread.
+        let closest = (0..history.len() - 2)
+            .min_by_key(|n| history[n + 2].time_ms - history[*n].time_ms)
+            .unwrap_or(0);
+        history[closest] = merge(&history[closest..]);
+        history.remove(closest + 1);
+    }
+}
+
+#[test]
+fn a_long_history_keeps_its_start_and_its_peak() {
+    let mut history = Vec::new();
+    for n in 0..5000 {
+        let value = Some(if n == 777 { 99.0 } else { 1.0 });
+        add(
+            &mut history,
+            Point {
+                time_ms: n * 2000,
+                traffic: value,
+                lag: None,
+            },
+        );
+    }
+    assert_eq!((history.len(), history[0].time_ms), (MAX_POINTS, 0));
+    assert_eq!(history.iter().filter(|point| point.traffic == Some(99.0)).count(), 1);
+    assert!(history.windows(2).all(|two| two[1].time_ms - two[0].time_ms <= 40_000));
+}
