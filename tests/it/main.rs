@@ -11,6 +11,7 @@ mod changes;
 mod cli;
 mod cluster;
 mod connectors;
+mod console;
 mod copy;
 mod every_tool;
 mod golden;

@@ -1,0 +1,376 @@
+// Journeys through every page. Elements are found by role and label, as people and screen readers find them.
+// With SHOTS=DIR, each page that is audited is saved as a picture.
+
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, afterEach, before, test } from "node:test";
+import axe from "axe-core";
+import { commandsFor, home, launch, start } from "./support.mjs";
+
+const HTML = `<img src=x onerror=alert(1)><script>alert("2")</script>'&amp;`;
+let browser, broker, kt, page;
+const complaints = [];
+
+before(async () => {
+  const settings = [
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users=User:ANONYMOUS",
+    "offsets.topic.num.partitions=3",
+  ];
+  const words = "broker --port 0 --nodes 3 --until-eof --ui=0 --schema-registry=0 --connect=0 --topic orders:3:3".split(" ");
+  broker = await start([...words, ...settings.flatMap((setting) => ["--override", setting])], "ui.url");
+  kt = commandsFor(broker);
+  const order = (n) => `customer-${n % 7}:{"id":${n},"total":${n * 3},"status":"${n % 40 ? "paid" : "failed"}"}\n`;
+  kt("produce orders -K :", Array.from({ length: 120 }, (_, n) => order(n)).join(""));
+  kt("consumer-groups reset-offsets billing --topic orders --to-offset 5 --execute");
+  browser = await launch();
+  page = await (await browser.newContext({ viewport: { width: 1280, height: 800 } })).newPage();
+  page.setDefaultTimeout(60_000);
+  page.on("dialog", (dialog) => complaints.push(`a dialog: ${dialog.message()}`) && dialog.dismiss());
+  page.on("pageerror", (error) => complaints.push(error.message));
+  page.on("console", (message) => message.text().includes("Content Security Policy") && complaints.push(message.text()));
+  page.on("request", (request) => new URL(request.url()).hostname !== "127.0.0.1" && complaints.push(request.url()));
+  await page.goto(broker["ui.url"]);
+});
+
+afterEach(() => assert.deepEqual(complaints.splice(0), []));
+
+after(async () => {
+  await browser?.close();
+  await broker?.stop();
+});
+
+const link = (name) => page.getByRole("link", { name, exact: true }).first();
+const button = (name) => page.getByRole("button", { name, exact: true });
+const field = (name) => page.getByLabel(name, { exact: true }).and(page.locator("input, textarea, select"));
+const heading = (name) => page.getByRole("heading", { level: 1, name, exact: true }).waitFor();
+const table = (name) => page.getByRole("table", { name, exact: true });
+const row = (name, text) => table(name).getByRole("row").filter({ hasText: text });
+const says = (text) => page.getByText(text).first().waitFor();
+
+async function go(section) {
+  await page.getByRole("navigation", { name: "Sections" }).getByRole("link", { name: section }).click();
+  await heading(section);
+}
+
+async function fill(fields) {
+  for (const [name, value] of Object.entries(fields)) await field(name).fill(value);
+}
+
+async function apply() {
+  await button("Apply").click();
+  await says("Done.");
+  await link("Continue").click();
+}
+
+/** No violations in the light on a desktop, nor in the dark on a phone, where the page must not be wider than the screen. */
+async function audit(name) {
+  await page.waitForLoadState();
+  await page.evaluate(axe.source);
+  for (const [colorScheme, width] of [["dark", 390], ["light", 1280]]) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 800 });
+    const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
+    assert.deepEqual(violations.map(({ id, nodes }) => `${name}, ${colorScheme}: ${id}: ${nodes[0].html}`), []);
+    assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= width, `${name} is too wide for ${width}`);
+    if (process.env.SHOTS) await page.screenshot({ path: join(process.env.SHOTS, `${name}-${width}.png`) });
+  }
+}
+
+test("the overview, by keyboard", async () => {
+  await says("All is well");
+  assert.ok(!page.url().includes("token"));
+  await row("Groups furthest behind", "billing").getByRole("cell", { name: "105", exact: true }).waitFor();
+  assert.equal(await row("Brokers", "Running").count(), 3);
+  await audit("overview");
+  await page.keyboard.press("Tab");
+  assert.equal(await page.evaluate(() => document.activeElement.textContent), "Skip to the page");
+  await link("Topics").press("Enter");
+  await heading("Topics");
+  await page.waitForLoadState();
+  await page.keyboard.press("/");
+  await page.keyboard.type("nothing");
+  await says("Nothing matches");
+  assert.ok(page.url().endsWith("?q=nothing"));
+  await button("Light or dark").press("Enter");
+  await page.reload();
+  assert.equal(await page.evaluate(() => getComputedStyle(document.documentElement).colorScheme), "dark");
+  await page.context().clearCookies({ name: "kt_theme" });
+});
+
+test("a topic is created, changed, changed back and deleted", async () => {
+  await go("Topics");
+  await row("Topics", "orders").getByRole("cell", { name: "120", exact: true }).waitFor();
+  await audit("topics");
+  await link("Create a topic").click();
+  await fill({ Name: "returns", Partitions: "2", "Replication factor": "9", Configs: "retention.ms=86400000" });
+  await button("Show the plan").click();
+  await page.getByRole("alert").filter({ hasText: "has not accepted" }).waitFor();
+  await audit("form");
+  await fill({ "Replication factor": "2" });
+  await button("Show the plan").click();
+  await row("Plan", "2 partitions, 2 replicas, retention.ms=86400000").waitFor();
+  assert.ok(!kt("topics list").includes("returns"));
+  await apply();
+  await heading("returns");
+  await link("Change").click();
+  await fill({ Configs: "retention.ms=5000000" });
+  await button("Show the plan").click();
+  await row("Plan", /86400000.*5000000/).waitFor();
+  await audit("plan");
+  await apply();
+  await row("Configs", "5000000").waitFor();
+
+  await go("Journal");
+  await audit("journal");
+  await row("Changes", "configs alter").getByRole("link").click();
+  await button("Undo").waitFor();
+  await audit("entry");
+  await button("Undo").click();
+  await apply();
+  await row("Changes", "configs alter").getByText("undone").waitFor();
+  assert.match(kt("topics describe returns"), /retention.ms=86400000/);
+
+  await go("Topics");
+  await link("returns").click();
+  await button("Delete").click();
+  await says("An undo cannot bring back the records");
+  await apply();
+  await heading("Topics");
+  assert.ok(!kt("topics list").includes("returns"));
+});
+
+test("records are searched, continued, exported, followed, produced and sent again", async () => {
+  await go("Topics");
+  await link("orders").click();
+  await row("Consumers", "billing").waitFor();
+  assert.equal(await table("Partitions").getByRole("cell", { name: "Leader" }).count(), 3);
+  await audit("topic");
+  await link("Records").click();
+  await says("50 records so far");
+  await audit("records");
+  await button("Continue").click();
+  await says("100 records so far");
+  await button("Continue").click();
+  await says("120 records, and there are no more");
+  assert.equal(new Set(await row("Records", "customer").allTextContents()).size, 120);
+
+  await fill({ Filter: "failed" });
+  await button("Search").click();
+  await says("3 records, and there are no more");
+  const [download] = await Promise.all([page.waitForEvent("download"), link("Export").click()]);
+  const exported = readFileSync(await download.path(), "utf8").trim().split("\n");
+  assert.deepEqual(exported.map((line) => JSON.parse(JSON.parse(line).value).id).sort(), [0, 40, 80]);
+
+  await row("Records", '"id":40').getByRole("link").click();
+  await says('"status": "failed"');
+  await audit("record");
+  await button("Send again").click();
+  await apply();
+  await link("Produce").click();
+  await fill({ Key: "zoe", Value: "two\nlines", Headers: "trace=7" });
+  await button("Show the plan").click();
+  await apply();
+  const written = JSON.parse(kt("consume orders --filter key=zoe -o jsonl"));
+  assert.deepEqual([written.value, written.headers], ["two\nlines", [{ key: "trace", value: "7" }]]);
+  assert.equal(kt("consume orders --filter value.id=40").trim().split("\n").length, 2);
+
+  await field("Order").selectOption("Live");
+  await button("Search").click();
+  await says("Live: 0 records");
+  kt("produce orders", "just now\n");
+  await row("Records", "just now").waitFor();
+  await button("Stop").click();
+  kt("produce orders", "in the pause\n");
+  await button("Continue").click();
+  await says("Live: 2 records");
+});
+
+test("large and binary values", async () => {
+  kt("topics create blobs --config max.message.bytes=20000000");
+  const lines = [{ value: "x".repeat(10 << 20) }, { value_base64: "AP8Q" }].map((record) => JSON.stringify(record) + "\n");
+  kt("produce blobs --input-format jsonl -X max.request.size=20000000", lines.join(""));
+  await page.goto(new URL("records?topic=blobs", page.url()).href);
+  await row("Records", "00 ff 10").waitFor();
+  await row("Records", "10.0 MiB").getByRole("link").click();
+  await says("This is the first 64.0 KiB of 10.0 MiB");
+  const [download] = await Promise.all([page.waitForEvent("download"), link("Download the value (10.0 MiB)").click()]);
+  assert.equal(readFileSync(await download.path()).length, 10 << 20);
+  kt("topics delete blobs");
+});
+
+test("a group is reset", async () => {
+  await go("Groups");
+  await link("billing").waitFor();
+  await audit("groups");
+  await link("billing").click();
+  await says("No members");
+  await audit("group");
+  await link("Reset offsets").click();
+  await field("Reset to").selectOption("Its offsets plus a number");
+  await fill({ "Time, offset or number": "-2" });
+  await button("Show the plan").click();
+  await row("Plan", "orders-1").getByRole("cell", { name: "3 reads 2 again" }).waitFor();
+  await apply();
+  await row("Offsets", "orders").nth(2).getByRole("link", { name: "3", exact: true }).waitFor();
+});
+
+test("schemas have a diff, and decode and encode records", async () => {
+  await go("Schemas");
+  await says("No schemas yet");
+  await audit("empty");
+  const fields = [{ name: "name", type: "string" }, { name: "age", type: ["null", "int"], default: null }];
+  for (const count of [1, 2]) {
+    writeFileSync(join(home, "person.avsc"), JSON.stringify({ type: "record", name: "Person", fields: fields.slice(0, count) }));
+    kt("schema register people-value person.avsc");
+  }
+  await page.reload();
+  await link("people-value").click();
+  await page.getByRole("insertion").filter({ hasText: '"age"' }).waitFor();
+  await audit("subject");
+
+  kt("topics create people");
+  await page.goto(new URL("records/produce?topic=people", page.url()).href);
+  await fill({ Value: '{"name":"Ada","age":36}' });
+  await page.getByRole("checkbox", { name: "Encode the value" }).check();
+  await button("Show the plan").click();
+  await apply();
+  await row("Records", 'schema 2{"name":"Ada","age":36}').waitFor();
+});
+
+test("a connector is created, paused and deleted, and its secret stays on the server", async () => {
+  await go("Connectors");
+  await link("Create a connector").click();
+  const settings = ["connector.class=FileStreamSink", "topics=people", `file=${join(home, "out")}`, "db.password=hunter2"];
+  await fill({ Name: "archive", Settings: settings.join("\n") });
+  await button("Show the plan").click();
+  await button("Apply").waitFor();
+  assert.ok(!(await page.content()).includes("hunter2"));
+  await apply();
+  await row("Tasks", "FAILED").waitFor();
+  await row("Config", "db.password").getByText("[hidden]").waitFor();
+  assert.ok(!(await page.content()).includes("hunter2"));
+  await audit("connector");
+  await button("Pause").click();
+  await apply();
+  await button("Resume").waitFor();
+  await go("Connectors");
+  await audit("connectors");
+  await link("archive").click();
+  await button("Delete").click();
+  await apply();
+  await says("No connectors yet");
+  await page.goto(new URL("records?topic=connect-configs&filter=db.password", page.url()).href);
+  await row("Records", "connector-archive").getByRole("link").click();
+  await says('"db.password": "[hidden]"');
+  const download = await page.request.get(new URL(await page.getByRole("link", { name: "Download the value" }).getAttribute("href"), page.url()).href);
+  assert.equal(download.status(), 403);
+});
+
+test("an ACL is added and removed", async () => {
+  await go("ACLs");
+  await link("Add an ACL").click();
+  await fill({ Principal: "User:alice", "Resource name": "ord" });
+  await field("Operation").selectOption("READ");
+  await field("The name is a prefix").check();
+  await button("Show the plan").click();
+  await apply();
+  await row("ACLs", /User:alice.*READ.*prefix/).waitFor();
+  await audit("acls");
+  await button("Remove READ of User:alice on ord").click();
+  await apply();
+  await says("No ACLs yet");
+});
+
+test("names and records that are full of HTML stay text", async () => {
+  const shows = async (name) => {
+    await row(name, HTML).first().waitFor();
+    assert.equal(await page.locator("main img, main script").count(), 0);
+  };
+  kt("topics create hostile");
+  kt("produce hostile --input-format jsonl", JSON.stringify({ key: HTML, value: HTML, headers: [{ key: HTML, value: HTML }] }));
+  kt(["consumer-groups", "reset-offsets", "--group", `../${HTML}`, "--topic", "hostile", "--to-earliest", "--execute"]);
+  kt(["acls", "add", "--allow-principal", `User:${HTML}`, "--operation", "read", "--group", HTML]);
+  writeFileSync(join(home, "doc.avsc"), JSON.stringify({ type: "enum", name: "E", symbols: ["A"], doc: HTML }));
+  kt(["schema", "register", HTML, "doc.avsc"]);
+
+  await go("Groups");
+  await shows("Groups");
+  await field("Filter groups").fill(HTML);
+  await link("billing").waitFor({ state: "detached" });
+  await link(`../${HTML}`).click();
+  await heading(`../${HTML}`);
+  await audit("hostile");
+  await row("Offsets", "hostile").getByRole("link", { name: "0", exact: true }).click();
+  await shows("Records");
+  await row("Records", HTML).getByRole("link").click();
+  await shows("Headers");
+  await button("Send again").click();
+  await shows("Record");
+  for (const [section, name] of [["ACLs", "ACLs"], ["Journal", "Changes"], ["Schemas", "Subjects"]]) {
+    await go(section);
+    await shows(name);
+  }
+  await link(HTML).click();
+  await heading(HTML);
+  await page.goto(new URL(`group?group=${encodeURIComponent(HTML)}`, page.url()).href);
+  await page.getByRole("alert").filter({ hasText: HTML }).waitFor();
+});
+
+test("partitions are reassigned by a plan", async () => {
+  kt("topics create lopsided --replica-assignment 1,1,1");
+  kt("produce lopsided", "a\nb\nc\n");
+  await go("Reassignments");
+  await says("Nothing is moving");
+  await link("Plan a reassignment").click();
+  await field("Goal").selectOption("Drain brokers");
+  await fill({ Brokers: "1", Topic: "lopsided" });
+  await button("Plan").click();
+  await says("3 partitions to change");
+  await audit("planner");
+  await button("Review the moves").click();
+  await button("Apply").click();
+  await says("Done: 3 of 3 partitions moved");
+  await audit("reassignments");
+  assert.ok(JSON.parse(kt("topics describe lopsided -o json")).every(({ replicas }) => !replicas.includes(1)));
+});
+
+test("nodes are killed, restarted and isolated", async () => {
+  const orders = (text) => row("Partitions", "orders-").getByRole("cell", { name: text, exact: true });
+  await go("Nodes");
+  await button("Kill node 2").click();
+  await orders("Down").nth(2).waitFor();
+  await orders("Leader").nth(2).waitFor();
+  await audit("nodes");
+  await button("Restart node 2").click();
+  await orders("In sync").nth(5).waitFor();
+  await button("Isolate node 3").click();
+  await orders("Out of sync").nth(2).waitFor();
+  await button("Reconnect node 3").click();
+  await orders("In sync").nth(5).waitFor();
+});
+
+test("a cluster that is away says so, and the others go on", async () => {
+  const other = await start("broker --port 0 --until-eof".split(" "), "bootstrap.servers");
+  kt(`context add away --bootstrap-server ${other["bootstrap.servers"]}`);
+  kt(`context add shop --bootstrap-server ${broker["bootstrap.servers"]}`);
+  const own = await start("ui --port 0 --read-only".split(" "), "ui.url");
+  const address = new URL(own["ui.url"]);
+  await page.goto(`${address.origin}/c/away/topics`);
+  await heading("This console needs its token");
+  await audit("login");
+  await field("Token").fill(address.searchParams.get("token"));
+  await button("Open the console").click();
+  await says("No topics yet");
+  await other.stop();
+  await heading("The cluster does not answer");
+  await audit("away");
+  await page.getByText("Cluster:").click({ force: true });
+  await link("shop").click();
+  await go("Topics");
+  await link("orders").waitFor();
+  assert.equal(await link("Create a topic").count(), 0);
+  await own.stop();
+  await says("this page is out of date");
+});

@@ -1,0 +1,161 @@
+//! The pages say what the commands say.
+
+use super::*;
+use crate::support::kafka::{self, Kafka};
+use crate::support::wait_until;
+
+/// Without what moves with the clock.
+fn steady(json: &Value) -> String {
+    let moving = Regex::new(r#""(lag_ms|rate|usable_bytes|chosen_by|verdict|reason)":("[^"]*"|[^,}]*)"#).unwrap();
+    moving.replace_all(&json.to_string(), "").into_owned()
+}
+
+#[test]
+fn the_json_of_each_view_is_that_of_its_command() {
+    let mut user = User::of("");
+    let acls = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer --override super.users=User:ANONYMOUS";
+    let line = format!("kt broker --port 0 --ui=0 --schema-registry=0 --connect=0 --topic t:2 --override {acls}");
+    let (console, lines) = Console::start(&user, &line, "embedded");
+    let printed = |key: &str| {
+        lines
+            .iter()
+            .find_map(|line| line.strip_prefix(key)?.strip_prefix('='))
+            .unwrap()
+    };
+    user.servers = printed("bootstrap.servers").to_owned();
+    user.write("s.avsc", "\"string\"");
+    user.succeed(&format!(
+        "set -e; seq 9 | kt produce t -p 1; kt consumer-groups reset-offsets g --topic t --to-earliest --execute; \
+         kt acls add t --allow-principal User:a --producer; kt schema register s s.avsc --schema-registry {}; touch in; \
+         kt connect create --name c --config connector.class=FileStreamSource --config file=$PWD/in --config topic=t \
+         --wait-running --connect-url {}",
+        printed("schema.registry.url"),
+        printed("connect.url"),
+    ));
+    for page in [
+        "nodes",
+        "topics",
+        "topic?topic=t",
+        "records?topic=t&limit=3",
+        "records?topic=t&order=oldest&filter=7",
+        "record?topic=t&partition=1&offset=4",
+        "groups",
+        "group?group=g",
+        "schemas",
+        "subject?subject=s",
+        "connectors",
+        "connector?connector=c",
+        "acls",
+        "reassignments",
+        "reassignments/plan?goal=leaders",
+        "journal",
+        "entry?id=1",
+    ] {
+        let json = console.json(page);
+        // `kt lag` exits with 1 here, because the group has stopped.
+        let printed = user.run(&format!("{} -o json", command(&console.page(page)))).out();
+        assert_eq!(
+            steady(&json),
+            steady(&serde_json::from_str(&printed).unwrap()),
+            "{page}"
+        );
+    }
+    let fields = |json: Value| Vec::from_iter(json.as_object().unwrap().keys().cloned());
+    let printed = user
+        .run(&format!("{} -o json", command(&console.page("overview"))))
+        .out();
+    assert_eq!(
+        fields(console.json("overview")),
+        fields(serde_json::from_str(&printed).unwrap())
+    );
+}
+
+/// The cells of each row of a table, without their markup.
+fn rows(page: &str, table: &str) -> Vec<Vec<String>> {
+    let body = all(
+        &format!(r#"(?s)<table aria-label="{table}">.*?<tbody>(.*?)</tbody>"#),
+        page,
+    )
+    .concat();
+    let (sizes, tags) = (
+        Regex::new(r#"<data value="(\d+)".*?</data>"#).unwrap(),
+        Regex::new("<[^>]*>|,").unwrap(),
+    );
+    let cells = |row: &str| all(r"<t[hd][^>]*>(.*?)</t[hd]>", &sizes.replace_all(row, "$1"));
+    let plain = |row: &String| {
+        cells(row)
+            .iter()
+            .map(|cell| tags.replace_all(cell, "").into_owned())
+            .collect()
+    };
+    all("<tr>(.*?)</tr>", &body).iter().map(plain).collect()
+}
+
+#[kt_needs::java]
+#[test]
+fn the_numbers_are_those_of_kafkas_scripts() {
+    let kafka = Kafka::start(
+        1,
+        &["replication.factor", "num.partitions"].map(|key| format!("offsets.topic.{key}=1")),
+    );
+    let user = User::of(&kafka.brokers[0]);
+    user.succeed(
+        "set -e; kt ready --timeout 120s; kt topics create t -p 3 -r 1 --config retention.ms=99999999; seq 5000 | sed 's/.*/&:x/' | kt produce t -K :; \
+         kt delete-records t --before-offset 100; kt consumer-groups reset-offsets g --topic t --to-offset 400 --execute \
+         --wait 2m",
+    );
+    let script = |class: &str, options: &str| {
+        let mut command = kafka::command();
+        command.args([
+            "run",
+            &format!("org.apache.kafka.tools.{class}"),
+            "--bootstrap-server",
+            &user.servers,
+        ]);
+        String::from_utf8(command.args(options.split(' ')).output().unwrap().stdout).unwrap()
+    };
+    let starts = all(r"t:\d:(\d+)", &script("GetOffsetShell", "--topic t --time earliest"));
+    let mut lags = all(
+        r"(?m)^g +t +(\d +\d+ +\d+ +\d+)",
+        &script("consumer.group.ConsumerGroupCommand", "--describe --group g"),
+    );
+    lags.sort();
+    let lags = Vec::from_iter(lags.iter().map(|line| Vec::from_iter(line.split_whitespace())));
+    let sum = |numbers: Vec<&str>| numbers.iter().map(|n| n.parse::<i64>().unwrap()).sum::<i64>();
+    let sizes = all(
+        r#""size":(\d+)"#,
+        &script("LogDirsCommand", "--describe --topic-list t"),
+    );
+    let records = sum(lags.iter().map(|lag| lag[2]).collect()) - sum(starts.iter().map(String::as_str).collect());
+    let bytes = sum(sizes.iter().map(String::as_str).collect());
+    assert!(
+        lags.len() == 3 && records == 4700 && bytes > 5000,
+        "{lags:?} {records} {bytes}"
+    );
+
+    let console = Console::of(&user, "");
+    wait_until(LIMIT, "the sizes are known", || {
+        rows(&console.page("topics"), "Topics").iter().any(|row| row[5] != "–")
+    });
+    assert_eq!(
+        rows(&console.page("topics"), "Topics")[0][..6],
+        ["t", "In sync", "3", "1", "4700", &bytes.to_string()]
+    );
+    let (topic, group) = (console.page("topic?topic=t"), console.page("group?group=g"));
+    for (n, lag) in lags.iter().enumerate() {
+        assert_eq!(rows(&topic, "Partitions")[n], [lag[0], "Leader", &starts[n], lag[2]]);
+        assert_eq!(rows(&group, "Offsets")[n][3..6], lag[1..]);
+    }
+    assert_eq!(
+        rows(&console.page("groups"), "Groups")[0][4],
+        sum(lags.iter().map(|lag| lag[3]).collect()).to_string()
+    );
+    let configs = Vec::from_iter(
+        rows(&topic, "Configs")
+            .iter()
+            .map(|row| format!("{}={}", row[0], row[1])),
+    );
+    let mut described = all(r"[ ,]([\w.]+=\w+)", &script("TopicCommand", "--describe --topic t"));
+    described.sort();
+    assert_eq!(configs, described);
+}
