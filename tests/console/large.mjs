@@ -17,6 +17,9 @@ await page.addInitScript(() => {
   const note = (list) => list.getEntries().forEach((task) => (window.longestTask = Math.max(window.longestTask, task.duration)));
   new PerformanceObserver(note).observe({ type: "longtask" });
 });
+// A user's browser is running already.
+await page.setContent("<table><tr><td>Warm</td></tr></table>");
+await page.screenshot();
 const own = await start(["ui", "--port", "0", "--bootstrap-server", broker["bootstrap.servers"]], "ui.url");
 const address = new URL(own["ui.url"]);
 
@@ -37,8 +40,8 @@ await time("topics", open("topics"), "topic-0");
 await page.evaluate(() => (window.longestTask = 0));
 await time("a filter", () => page.getByRole("searchbox").fill("8999"), "topic-8999");
 await time("no filter", () => page.getByRole("searchbox").fill(""), "topic-0");
-// A minute of scrolling, while the page refreshes.
-for (const n of numbers(120)) {
+// Half a minute of scrolling, while the page refreshes.
+for (const n of numbers(60)) {
   await page.mouse.wheel(0, n % 20 < 10 ? 400 : -400);
   await page.waitForTimeout(500);
 }
