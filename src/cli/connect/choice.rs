@@ -119,8 +119,7 @@ impl Choice {
         }
         found = found.or(by_variable);
         if let Some(file) = default_file {
-            let unreadable =
-                |e: ApiError| CliError::failed(format!("{CONFIG_VARIABLE}: cannot read {file}: {}", e.text()));
+            let unreadable = |e: ApiError| CliError::failed(format!("{CONFIG_VARIABLE}: cannot read {}", e.text()));
             let defaults = properties_file::effective(load(&file).map_err(unreadable)?);
             if found.as_ref().is_none_or(|(chosen, _)| is_meant_for(&defaults, chosen)) {
                 let source = Source::Variable(CONFIG_VARIABLE);

@@ -17,7 +17,15 @@ pub fn load(rules: &Rules, path: impl AsRef<Path>) -> Result<Properties, ApiErro
         true => Encoding::Latin1,
         false => Encoding::Detected,
     };
-    let props = Properties::load_as(&path, encoding)?;
+    // Java's texts have only the path, or only the reason.
+    let explain = |e: ApiError| match e.exception() {
+        _ if rules.reads_like_java => e,
+        "NoSuchFileException" => ApiError::config(format!("{}: no such file", e.text())),
+        "AccessDeniedException" => ApiError::config(format!("{}: permission denied", e.text())),
+        _ if path.as_ref().is_dir() => ApiError::config(format!("{}: it is a directory", path.as_ref().display())),
+        _ => e,
+    };
+    let props = Properties::load_as(&path, encoding).map_err(explain)?;
     let mistake = props.iter().find_map(|(key, value)| Some((key, mistake(key, value)?)));
     match mistake.filter(|_| !rules.reads_like_java) {
         Some((key, why)) => Err(ApiError::config(format!("{}: {key} {why}", path.as_ref().display()))),

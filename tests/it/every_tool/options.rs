@@ -163,7 +163,7 @@ fn the_file_in_kt_client_config_applies_only_to_its_own_cluster() {
     home.set("KT_CLIENT_CONFIG", "missing.properties");
     let (code, printed) = home.run("topics list");
     assert!(
-        code == 1 && printed.contains("KT_CLIENT_CONFIG: cannot read missing.properties"),
+        code == 1 && printed.contains("KT_CLIENT_CONFIG: cannot read missing.properties: no such file"),
         "{printed}"
     );
 }
