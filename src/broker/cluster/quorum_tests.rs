@@ -10,6 +10,7 @@ use uuid::Uuid;
 
 use super::Cluster;
 use super::testing::{TIMEOUT, client, format, peer_of, start, start_first_controller, wait_until};
+use crate::metadata::MetadataRecord;
 use crate::node::Node;
 
 fn voters(node: &Node) -> Vec<i32> {
@@ -103,4 +104,23 @@ async fn a_static_quorum_becomes_dynamic() {
         assert!(voters.len() == 3 && voters.iter().all(|v| !v.directory_id.is_nil()));
     }
     cluster.stop().await;
+}
+
+/// Followers dial the leader where its answers say. After a start with new ports, its registration has the old one.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_names_the_port_that_it_has_now() {
+    let cluster = Cluster::builder().nodes(3).start().await.unwrap();
+    let leader = cluster.active_controller();
+    let (id, port) = (leader.id(), leader.controller_endpoint().unwrap().port);
+    wait_until(&leader, "its registration", |node| {
+        node.image().controllers.contains_key(&id)
+    })
+    .await;
+    let outdate = |image: &crate::metadata::Image| {
+        let mut earlier = image.controllers[&id].clone();
+        earlier.end_points[0].port = 1;
+        Ok((vec![MetadataRecord::RegisterController(earlier)], ()))
+    };
+    leader.controller().change(outdate).await.unwrap();
+    assert_eq!(leader.controller_peer(id).unwrap().port, port);
 }

@@ -257,9 +257,13 @@ impl Node {
         checkpoints::write(&self.replicas, checkpoints::CheckpointKind::LogStart);
     }
 
-    /// Where a controller listens.
+    /// Where a controller listens. A registration comes last, because it may be that of an earlier start.
     pub(crate) fn controller_peer(&self, id: i32) -> Option<Peer> {
-        let (host, port) = self.quorum.address(id).or_else(|| {
+        let own = self.controller_endpoint.as_ref().filter(|_| id == self.id);
+        let known = own
+            .map(|e| (e.host.clone(), e.port))
+            .or_else(|| self.quorum.address(id));
+        let (host, port) = known.or_else(|| {
             let registered = self.image().controllers.get(&id)?.end_points.first()?.clone();
             Some((registered.host, registered.port))
         })?;
