@@ -5,9 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use kt_client::admin::{Admin, DescribeClusterOptions};
+use kt_client::admin::Admin;
+use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig};
 use kt_ops::connect::{self, Workers};
+use kt_ops::health;
 use kt_ops::journal::Origin;
 use kt_ops::records::Decoder;
 use parking_lot::Mutex;
@@ -102,14 +104,11 @@ impl Opened {
                 .probe
                 .get_or_try_init(|| Admin::connect(&cluster.given.connect))
                 .await?;
-            probe
-                .with_timeout(QUESTION_LIMIT * 2)
-                .describe_cluster(DescribeClusterOptions::default())
-                .await
+            health::presence(&probe.with_timeout(QUESTION_LIMIT * 2)).await
         });
         let servers = &self.given.origin.servers;
         match tokio::time::timeout(PRESENCE_LIMIT, asked).await {
-            Ok(Ok(Ok(described))) => Ok(described.cluster_id),
+            Ok(Ok(Ok(id))) => Ok(id),
             Ok(Ok(Err(e))) => Err(Failure::away(
                 "The cluster cannot be used",
                 format!("{servers}: {}", reason(&e)),
@@ -121,6 +120,13 @@ impl Opened {
                 ),
             )),
         }
+    }
+
+    pub fn consumer_props(&self) -> Properties {
+        let mut props = self.given.connect.props.clone();
+        props.set("bootstrap.servers", &self.given.origin.servers);
+        props.set("allow.auto.create.topics", "false");
+        props
     }
 
     /// `None` if the properties name none.

@@ -38,7 +38,7 @@ const MAX_FORM_BYTES: usize = 4 << 20;
 pub struct Options {
     pub host: String,
     pub port: u16,
-    /// The first is watched from the start, the others once somebody opens them.
+    /// The first page is that of the first.
     pub clusters: Vec<Cluster>,
     pub is_read_only: bool,
     pub journal: Option<Journal>,
@@ -108,8 +108,8 @@ impl Console {
             proposals: change::Proposals::default(),
             searches: Arc::new(tokio::sync::Semaphore::new(views::records::MAX_SEARCHES)),
         });
-        if let Some(first) = shared.clusters.first() {
-            watch::start(first, &shared.jobs);
+        for cluster in &shared.clusters {
+            watch::start(cluster, &shared.jobs);
         }
         let host = if bound.ip().is_unspecified() {
             "localhost".to_owned()
@@ -139,12 +139,22 @@ impl Console {
         format!("{}?token={}", self.root, self.shared.login.ticket())
     }
 
-    /// Ends searches, and lets a running reassignment clean up.
-    pub async fn stop(mut self) {
+    /// Ends searches, and lets running reassignments clean up. Returns lines about those that it has cut short.
+    pub async fn stop(mut self) -> Vec<String> {
+        let running = |cluster: &Arc<Opened>| {
+            let run = cluster.run.lock().clone().filter(|run| !run.state.lock().has_ended)?;
+            Some((cluster.given.name.clone(), run))
+        };
+        let runs = Vec::from_iter(self.shared.clusters.iter().filter_map(running));
         self.shared.jobs.stop();
         // It ends by itself, and a panic has been reported.
         let _ = (&mut self.server).await;
         self.shared.jobs.ended().await;
+        let lines = runs.iter().flat_map(|(name, run)| {
+            let lines = run.state.lock().troubles.clone();
+            lines.into_iter().map(move |line| format!("{name}: {line}"))
+        });
+        lines.collect()
     }
 }
 

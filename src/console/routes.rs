@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::page::{Answer, Failure, Page};
 use crate::views::{acls, connectors, groups, journal, nodes, overview, reassignments, record, records, topic, topics};
 use crate::visit::{Params, Visit, root_of};
-use crate::{Shared, assets, change, layout, login, watch};
+use crate::{Shared, assets, change, layout, login};
 
 /// Nothing from other hosts, nothing inline, and no frames.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -69,7 +69,6 @@ async fn visit(
     else {
         return not_found(&format!("This console has no cluster '{name}'."));
     };
-    watch::start(&cluster, &shared.jobs);
     let (head, body) = request.into_parts();
     let is_post = head.method == Method::POST;
     let form = match is_post {
@@ -112,7 +111,7 @@ fn section(page: &str) -> &str {
 }
 
 async fn view(visit: &Visit, page: &str) -> Result<Answer, Failure> {
-    if ["overview", "topics", "groups", "acls", "reassignments"].contains(&section(page)) {
+    if ["overview", "topics", "groups", "query", "acls", "reassignments"].contains(&section(page)) {
         visit.cluster.check_presence().await?;
     }
     Ok(Answer::from(match page {
@@ -131,6 +130,8 @@ async fn view(visit: &Visit, page: &str) -> Result<Answer, Failure> {
         "schemas" => crate::views::schemas::list(visit)?,
         #[cfg(feature = "schemas")]
         "subject" => crate::views::schemas::one(visit)?,
+        #[cfg(feature = "sql")]
+        "query" => crate::views::query::page(visit).await?,
         "connectors" => connectors::list(visit)?,
         "connector" => connectors::one(visit)?,
         "acls" => acls::page(visit).await?,
@@ -153,7 +154,6 @@ async fn post(visit: &Visit, page: &str) -> Result<Answer, Failure> {
         visit.cluster.check_presence().await?;
     }
     match page {
-        "nodes" => Ok(nodes::act(visit).await?.into()),
         "reassignments/stop" => Ok(change::moves::stop(visit).into()),
         _ if visit.params.exact("plan").is_some() => change::apply(visit).await,
         _ => Ok(change::propose(visit, page).await?.into()),

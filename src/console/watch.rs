@@ -3,7 +3,6 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use kt_client::admin::Admin;
@@ -55,7 +54,6 @@ pub struct Seen {
 #[derive(Debug, Default)]
 pub struct Watch {
     seen: watch::Sender<Seen>,
-    is_started: AtomicBool,
     visited: Mutex<Option<Instant>>,
     /// For the rounds, and for the status.
     wake: [Notify; 2],
@@ -96,11 +94,7 @@ impl Watch {
     }
 }
 
-/// Does nothing the second time.
 pub fn start(cluster: &Arc<Opened>, jobs: &Jobs) {
-    if cluster.watch.is_started.swap(true, Ordering::AcqRel) {
-        return;
-    }
     *cluster.watch.visited.lock() = Some(Instant::now());
     let (cluster, for_status) = (cluster.clone(), jobs.clone());
     jobs.spawn(async move || {

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use kt_client::admin::{Admin, NodeInfo, QuorumInfo};
-use kt_client::waits;
+use kt_client::admin::{Admin, DescribeClusterOptions, NodeInfo, QuorumInfo};
+use kt_client::{ApiError, waits};
 
 /// How long a healthy node needs at most to answer these questions.
 pub const ANSWER_LIMIT: Duration = Duration::from_secs(3);
@@ -61,4 +61,15 @@ pub async fn silent_brokers(admin: &Admin, brokers: &[NodeInfo]) -> Vec<(NodeInf
         }
     };
     join_all(brokers.iter().map(ask)).await.into_iter().flatten().collect()
+}
+
+/// The id of a cluster. It is asked for each time, so an answer shows that a broker is there.
+///
+/// # Errors
+/// No broker answers.
+pub async fn presence(admin: &Admin) -> Result<Option<String>, ApiError> {
+    Ok(admin
+        .describe_cluster(DescribeClusterOptions::default())
+        .await?
+        .cluster_id)
 }

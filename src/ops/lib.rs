@@ -15,6 +15,8 @@ pub mod records;
 pub mod rows;
 pub mod status;
 pub mod storage;
+#[cfg(feature = "schemas")]
+pub mod subjects;
 pub mod time;
 pub mod topics;
 pub mod words;

@@ -58,6 +58,22 @@ impl Topic {
     }
 }
 
+/// The partitions of a topic, in their order.
+///
+/// # Errors
+/// It does not exist, or cannot be described.
+pub async fn partitions(admin: &Admin, topic: &str) -> Result<Vec<TopicPartition>, ApiError> {
+    let described = admin.describe_topics(&[topic.to_owned()], false).await.remove(0).1?;
+    let mut all = Vec::from_iter(
+        described
+            .partitions
+            .iter()
+            .map(|p| TopicPartition::new(topic, p.partition)),
+    );
+    all.sort();
+    Ok(all)
+}
+
 /// Whether any of the replicas being added or removed is still present. If not, the reassignment completed between the
 /// two requests.
 fn is_in_progress(partition: &TopicPartitionInfo, r: &PartitionReassignment) -> bool {

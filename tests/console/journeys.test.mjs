@@ -338,16 +338,20 @@ test("partitions are reassigned by a plan", async () => {
 
 test("nodes are killed, restarted and isolated", async () => {
   const orders = (text) => row("Partitions", "orders-").getByRole("cell", { name: text, exact: true });
+  const act = async (name) => {
+    await button(name).click();
+    await button("Apply").click();
+  };
   await go("Nodes");
-  await button("Kill node 2").click();
+  await act("Kill node 2");
   await orders("Down").nth(2).waitFor();
   await orders("Leader").nth(2).waitFor();
   await audit("nodes");
-  await button("Restart node 2").click();
+  await act("Restart node 2");
   await orders("In sync").nth(5).waitFor();
-  await button("Isolate node 3").click();
+  await act("Isolate node 3");
   await orders("Out of sync").nth(2).waitFor();
-  await button("Reconnect node 3").click();
+  await act("Reconnect node 3");
   await orders("In sync").nth(5).waitFor();
 });
 

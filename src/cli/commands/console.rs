@@ -201,7 +201,10 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     stop_condition.wait().await;
     // A second signal does not wait for a reassignment to clean up.
     tokio::select! {
-        () = console.stop() => Ok(()),
-        () = stop_condition.wait() => crate::process::ending::end(crate::process::ending::End::Signal(libc::SIGINT)),
-    }
+            troubles = console.stop() => match troubles.is_empty() {
+     true => Ok(()),
+     false => Err(CliError::failed(troubles.join("\n") + "\nplan the same reassignment again to go on")),
+    },
+            () = stop_condition.wait() => crate::process::ending::end(crate::process::ending::End::Signal(libc::SIGINT)),
+        }
 }

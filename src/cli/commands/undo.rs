@@ -5,13 +5,14 @@ use kt_client::rest;
 use kt_client::waits::brief;
 use kt_ops::connect;
 use kt_ops::journal::{Entry, Journal, Status};
+use kt_ops::plan::stages::{self, Stage};
 use kt_ops::plan::undo::Undo;
 use kt_ops::plan::{Edit, Outcome, Thing};
 use kt_ops::reassign::mover::Pace;
 use kt_ops::reassign::survey;
 
 use super::log;
-use crate::connect::workers::{self, Connect, Phase};
+use crate::connect::workers::{self, Connect};
 use crate::connect::{Access, ServerArgs, Source};
 use crate::shared::moving;
 use crate::ui::{OutputArgs, edits};
@@ -220,18 +221,19 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     } else if !args.server.has_yes() && !ui.confirm("Undo it?")? {
         return Err(CliError::failed("nothing was undone"));
     }
-    let mut done: Vec<Outcome> = Vec::new();
-    for (connect, back) in &connectors {
-        done.extend(connect.apply(ui, admin.as_ref(), &back.steps, Phase::Before).await?);
-    }
-    if let Some(admin) = admin.as_ref().filter(|_| edits::failures(&done).is_empty()) {
-        done.extend(undo.plans.apply(admin).await);
-    }
-    for (connect, back) in &connectors {
-        if edits::failures(&done).is_empty() {
-            done.extend(connect.apply(ui, admin.as_ref(), &back.steps, Phase::After).await?);
+    let mut done = stages::in_order(async |stage| -> CliResult<Vec<Outcome>> {
+        let mut done = match (stage, &admin) {
+            (Stage::Cluster, Some(admin)) => undo.plans.apply(admin).await,
+            _ => Vec::new(),
+        };
+        for (connect, back) in &connectors {
+            if !stages::has_failed(&done) {
+                done.extend(connect.apply(ui, admin.as_ref(), &back.steps, stage).await?);
+            }
         }
-    }
+        Ok(done)
+    })
+    .await?;
     let end = edits::fail_with(
         edits::failures(&done),
         "the rest was not undone; run the same command again to go on",

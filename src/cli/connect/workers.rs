@@ -6,6 +6,7 @@ use kt_client::admin::Admin;
 use kt_client::rest;
 use kt_ops::connect::{self, PREFIX, Step, URL, Workers};
 use kt_ops::journal::Origin;
+use kt_ops::plan::stages::Stage;
 use kt_ops::plan::{Gate, Outcome};
 
 use super::contexts_file::{Context, Contexts};
@@ -58,14 +59,6 @@ pub fn check_protection(workers: &Workers) -> CliResult {
         }
         false => Ok(()),
     }
-}
-
-/// When connectors change, if their cluster does, too. They need their topics and users as long as they exist.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Phase {
-    /// Deletions.
-    Before,
-    After,
 }
 
 /// The workers that a command means. Nothing has been connected yet.
@@ -129,16 +122,12 @@ impl Connect {
         check_protection(&self.workers)
     }
 
-    /// Makes the changes of a phase until one fails. With a cluster, they are in its entry of the journal.
+    /// Makes the changes of a stage until one fails. With a cluster, they are in its entry of the journal.
     ///
     /// # Errors
     /// The workers do not answer before the first.
-    pub async fn apply(&self, ui: &Ui, admin: Option<&Admin>, steps: &[Step], phase: Phase) -> CliResult<Vec<Outcome>> {
-        let steps = Vec::from_iter(
-            steps
-                .iter()
-                .filter(|step| step.is_deletion() == (phase == Phase::Before)),
-        );
+    pub async fn apply(&self, ui: &Ui, admin: Option<&Admin>, steps: &[Step], stage: Stage) -> CliResult<Vec<Outcome>> {
+        let steps = Vec::from_iter(steps.iter().filter(|step| stage.has(step)));
         if steps.is_empty() {
             return Ok(Vec::new());
         }

@@ -147,15 +147,7 @@ pub async fn run(ui: &mut Ui, admin: &Admin, moves: Vec<Move>, pace: Pace) -> Cl
         }
         Some(_) => "run the same command again to go on",
     };
-    let mut lines = Vec::from_iter(report.stop.iter().map(ToString::to_string));
-    let is_clean = report.left_over.is_empty();
-    let rest = if is_clean {
-        "; the others are where they were, and the throttles are as before"
-    } else {
-        ""
-    };
-    lines.push(format!("moved {done} of {all}{rest}"));
-    lines.extend(report.left_over);
+    let mut lines = report.troubles();
     lines.push(way_on.to_owned());
     ui.print_err(&lines.join("\n"))?;
     match report.stop {

@@ -41,16 +41,12 @@ function tell(text) {
   if (banner && banner.textContent !== text) banner.textContent = text;
 }
 
-/**
- * @param {string} url
- * @param {RequestInit} request
- */
-async function refresh(url = location.href, request = {}) {
+async function refresh() {
   clearTimeout(timer);
   asking.abort();
   const { signal } = (asking = new AbortController());
   try {
-    const response = await fetch(url, { ...request, signal });
+    const response = await fetch(location.href, { signal });
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
     const fresh = page.querySelector("main");
     if (response.status === 401 || fresh?.querySelector("#results")) return location.reload();
@@ -84,12 +80,6 @@ export function keepFresh() {
     asking.abort();
     clearTimeout(timer);
     timer = window.setTimeout(() => void refresh(), 80);
-  });
-  document.addEventListener("submit", (event) => {
-    const form = event.target;
-    if (!(form instanceof HTMLFormElement) || !form.closest("[data-in-place]")) return;
-    event.preventDefault();
-    void refresh(form.action, { method: "POST", body: fields(form) });
   });
   schedule();
 }

@@ -1,6 +1,5 @@
 //! Resets the offsets of a group, or deletes it.
 
-use kt_formats::TopicPartition;
 use kt_ops::groups::reset::{Missed, ResetError, To, new_offsets};
 use kt_ops::groups::{Kind, committed};
 use kt_ops::plan::groups::{DeleteGroup, SetOffsets};
@@ -44,21 +43,10 @@ pub(super) async fn reset(visit: &Visit) -> Result<Proposal, Failure> {
         (None, Some(_)) => return Err(Failure::invalid("A partition needs its topic.")),
         (None, None) => (Vec::from_iter(old.keys().cloned()), command.word("--all-topics")),
         (Some(topic), only) => {
-            let all = admin
-                .describe_topics(&[topic.to_owned()], false)
-                .await
-                .remove(0)
-                .1?
-                .partitions;
-            let chosen = all
-                .iter()
-                .map(|p| p.partition)
-                .filter(|n| only.is_none_or(|only| only == *n));
+            let mut chosen = kt_ops::topics::partitions(&admin, topic).await?;
+            chosen.retain(|tp| only.is_none_or(|only| only == tp.partition));
             let named = only.map_or(topic.to_owned(), |n| format!("{topic}:{n}"));
-            (
-                chosen.map(|n| TopicPartition::new(topic, n)).collect(),
-                command.option("topic", named),
-            )
+            (chosen, command.option("topic", named))
         }
     };
     if partitions.is_empty() {

@@ -4,6 +4,7 @@ mod acls;
 mod connectors;
 mod groups;
 pub mod moves;
+mod nodes;
 mod records;
 mod topics;
 mod undo;
@@ -13,6 +14,7 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use axum::http::StatusCode;
+use axum::response::{IntoResponse, Redirect};
 use kt_client::waits::brief;
 use kt_ops::plan::{Edit, Outcome};
 use maud::{Markup, html};
@@ -112,6 +114,7 @@ async fn proposal(visit: &Visit, page: &str) -> Result<Proposal, Failure> {
         "connectors/create" | "connector/change" => connectors::define(visit, page == "connector/change"),
         "connector/act" => connectors::act(visit),
         "reassignments/start" => moves::propose(visit).await,
+        "nodes" => nodes::propose(visit).await,
         "entry/undo" => undo::propose(visit).await,
         _ => Err(Failure::missing("There is no such change.")),
     }
@@ -198,9 +201,8 @@ pub async fn apply(visit: &Visit) -> Result<Answer, Failure> {
         .ok_or_else(gone)?;
     proposal.work.check_protection(visit)?;
     let done = proposal.work.apply(visit, proposal.name).await?;
-    if done.is_moving {
-        let moves = axum::response::Redirect::to(&visit.url("reassignments", &[]));
-        return Ok(axum::response::IntoResponse::into_response(moves).into());
+    if let Some(page) = done.watch_at {
+        return Ok(Redirect::to(&visit.url(page, &[])).into_response().into());
     }
     // So that the next page shows it.
     visit.cluster.watch.refresh(Duration::from_secs(2)).await;

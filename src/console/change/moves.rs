@@ -172,12 +172,7 @@ impl Turn {
             let (_, warnings) = ending.end(report.stop.is_none());
             let mut state = run.state.lock();
             state.notes.extend(warnings);
-            state.troubles = report
-                .stop
-                .iter()
-                .map(ToString::to_string)
-                .chain(report.left_over)
-                .collect();
+            state.troubles = report.troubles();
             state.progress = report.progress;
         });
     }

@@ -47,22 +47,15 @@ fn encode(
     #[cfg(feature = "schemas")]
     if let Some(registry) = visit.cluster.registry()? {
         use kt_schemas::SchemaType;
-        use kt_schemas::record::{Dialect, Encoder};
         let subject = format!("{topic}-{part}");
-        let latest = registry.version(&subject, "latest")?;
-        let misfit = |e: &dyn std::fmt::Display| Failure::invalid(format!("The {part} does not fit {subject}: {e}"));
-        let encoder =
-            Encoder::new(registry.parse(&subject, &latest.schema)?, Some(latest.id), None).map_err(|e| misfit(&e))?;
-        let encoder = encoder
-            .with_dialect(Dialect::Readable)
-            .validating()
-            .map_err(|e| misfit(&e))?;
-        let format = match latest.schema.kind {
+        let encoder = kt_ops::subjects::encoder(&registry, &subject)?;
+        let misfit = |e| Failure::invalid(format!("The {part} does not fit {subject}: {e}"));
+        let format = match encoder.schema().schema_type() {
             SchemaType::Avro => "avro",
             SchemaType::Protobuf => "protobuf",
             SchemaType::Json => "json-schema",
         };
-        return Ok((Some(encoder.encode_line(text).map_err(|e| misfit(&e))?), Some(format)));
+        return Ok((Some(encoder.encode_line(text).map_err(misfit)?), Some(format)));
     }
     Err(Failure::invalid(format!(
         "No schema registry is known, so {} bytes cannot be encoded for {topic}.",

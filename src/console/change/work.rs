@@ -1,10 +1,11 @@
-//! What a plan consists of, and the order in which its parts are carried out.
+//! What a plan consists of, and how it is tried and carried out.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use kt_ops::connect::{Step, Workers};
 use kt_ops::journal::{Draft, Entry, Origin};
+use kt_ops::plan::stages::{self, Stage};
 use kt_ops::plan::{Change, Edit, Gate, Outcome, Plans};
 use kt_ops::reassign::mover::Pace;
 use kt_ops::reassign::planner::Move;
@@ -12,6 +13,7 @@ use kt_ops::reassign::survey;
 use parking_lot::Mutex;
 
 use super::moves;
+use super::nodes::Fault;
 use crate::page::Failure;
 use crate::visit::Visit;
 
@@ -26,6 +28,7 @@ pub struct Work {
     pub moves: Vec<Move>,
     pub pace: Pace,
     pub undoes: Option<Entry>,
+    pub fault: Option<Fault>,
 }
 
 #[derive(Debug, Default)]
@@ -34,7 +37,8 @@ pub struct Done {
     pub warnings: Vec<String>,
     /// Its number in the journal.
     pub entry: Option<u64>,
-    pub is_moving: bool,
+    /// The page on which its effects can be watched.
+    pub watch_at: Option<&'static str>,
 }
 
 impl Work {
@@ -82,6 +86,7 @@ impl Work {
             all.extend(plans.rehearse(&admin).await);
         }
         all.extend(self.moves.iter().map(Move::edit).map(planned));
+        all.extend(self.fault.iter().map(|fault| planned(fault.edit.clone())));
         Ok(all)
     }
 
@@ -120,23 +125,20 @@ impl Work {
                 gate.identify(&admin).await;
             }
         }
-        // Connectors need their topics as long as they exist.
-        let steps = |are_deletions: bool| match &self.connectors {
-            Some((workers, steps)) => Step::apply_all(
-                steps.iter().filter(|step| step.is_deletion() == are_deletions),
-                workers,
-                gate.as_deref(),
-            ),
-            None => Vec::new(),
-        };
-        let is_well = |outcomes: &[Outcome]| outcomes.iter().all(|outcome| outcome.error.is_none());
-        let mut outcomes = steps(true);
-        if let Some(plans) = self.plans.as_ref().filter(|_| is_well(&outcomes)) {
-            outcomes.extend(plans.apply(&admin).await);
+        let mut outcomes = stages::in_order(async |stage| {
+            Ok::<_, Failure>(match (stage, &self.plans, &self.connectors) {
+                (Stage::Cluster, Some(plans), _) => plans.apply(&admin).await,
+                (_, _, Some((workers, steps))) => {
+                    Step::apply_all(steps.iter().filter(|step| stage.has(step)), workers, gate.as_deref())
+                }
+                _ => Vec::new(),
+            })
+        })
+        .await?;
+        if let Some(fault) = &self.fault {
+            outcomes.push(fault.apply(visit, gate.as_deref()).await?);
         }
-        if is_well(&outcomes) {
-            outcomes.extend(steps(false));
-        }
+        let is_well = |outcomes: &[Outcome]| !stages::has_failed(outcomes);
         let ending = Ending {
             gate,
             undone: visit.shared.journal.clone().zip(self.undoes.take()),
@@ -145,16 +147,17 @@ impl Work {
         if let Some(turn) = turn.filter(|_| is_well(&outcomes)) {
             turn.start(visit, admin, (std::mem::take(&mut self.moves), self.pace), ending);
             return Ok(Done {
-                is_moving: true,
+                watch_at: Some("reassignments"),
                 ..Done::default()
             });
         }
         let (entry, warnings) = ending.end(is_well(&outcomes));
+        let is_calm = warnings.is_empty();
         Ok(Done {
             outcomes,
             warnings,
             entry,
-            is_moving: false,
+            watch_at: self.fault.as_ref().filter(|_| is_calm).map(|_| "nodes"),
         })
     }
 

@@ -1,6 +1,5 @@
 //! The nodes of an embedded cluster: break them, and watch leaders and in-sync replicas change.
 
-use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -13,11 +12,23 @@ use crate::parts::{self, Tone, badge, form, list, section};
 use crate::visit::Visit;
 
 #[derive(Debug, Deserialize)]
-struct Node {
-    node: i32,
+pub struct Node {
+    pub node: i32,
     running: bool,
-    controller: bool,
-    leaders: usize,
+    pub controller: bool,
+    pub leaders: usize,
+    #[serde(skip)]
+    is_isolated: bool,
+}
+
+impl Node {
+    pub fn state(&self) -> &'static str {
+        match (self.running, self.is_isolated) {
+            (false, _) => "down",
+            (true, true) => "isolated",
+            (true, false) => "running",
+        }
+    }
 }
 
 #[derive(Debug, Deserialize)]
@@ -36,7 +47,7 @@ struct Fault {
     command: String,
 }
 
-async fn run(visit: &Visit, command: &str) -> Result<Value, Failure> {
+pub async fn run(visit: &Visit, command: &str) -> Result<Value, Failure> {
     let nodes = visit.cluster.given.nodes.as_ref();
     let nodes = nodes.ok_or_else(|| Failure::missing("Only the cluster of kt broker --ui has this page."))?;
     nodes.run(command).await.map_err(Failure::invalid)
@@ -47,14 +58,25 @@ async fn show<T: DeserializeOwned>(visit: &Visit, what: &str) -> Result<T, Failu
         .map_err(|e| Failure::invalid(e.to_string()))
 }
 
+pub async fn all(visit: &Visit) -> Result<Vec<Node>, Failure> {
+    let (mut nodes, faults): (Vec<Node>, Vec<Fault>) = (show(visit, "nodes").await?, show(visit, "faults").await?);
+    let others = nodes.len().saturating_sub(1);
+    for node in &mut nodes {
+        let (isolate, cut) = (format!("isolate {}", node.node), format!("cut {} ", node.node));
+        node.is_isolated = faults.iter().any(|fault| fault.command == isolate)
+            || (others > 0 && faults.iter().filter(|fault| fault.command.starts_with(&cut)).count() >= others);
+    }
+    Ok(nodes)
+}
+
 pub async fn page(visit: &Visit) -> Result<Page, Failure> {
-    let (nodes, faults): (Vec<Node>, Vec<Fault>) = (show(visit, "nodes").await?, show(visit, "faults").await?);
+    let nodes = all(visit).await?;
     // Only a running node knows them.
     let mut partitions: Vec<Partition> = show(visit, "partitions").await.unwrap_or_default();
     partitions.retain(|p| !p.topic.starts_with('_'));
     let body = html! {
         p.lead { "Break a node, and watch the others take over. The controller notices a silent node after a few seconds." }
-        ul.nodes { @for node in &nodes { (card(visit, node, &faults, nodes.len())) } }
+        ul.nodes { @for node in &nodes { (card(visit, node, nodes.len())) } }
         (section("Partitions", picture(visit, &nodes, &partitions)))
     };
     let json: Value = if visit.wants_json() {
@@ -68,11 +90,8 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         .every(500))
 }
 
-fn card(visit: &Visit, node: &Node, faults: &[Fault], count: usize) -> Markup {
-    let id = node.node;
-    let is_cut = |fault: &Fault| fault.command.starts_with(&format!("cut {id} "));
-    let is_isolated = faults.iter().any(|fault| fault.command == format!("isolate {id}"))
-        || (count > 1 && faults.iter().filter(|fault| is_cut(fault)).count() >= count - 1);
+fn card(visit: &Visit, node: &Node, count: usize) -> Markup {
+    let (id, is_isolated) = (node.node, node.is_isolated);
     let button = |verb: &str, class: &str, text: &str| {
         form::button(
             visit,
@@ -92,7 +111,7 @@ fn card(visit: &Visit, node: &Node, faults: &[Fault], count: usize) -> Markup {
                 @if node.controller { " " (badge(Tone::Plain, "Controller")) }
             }
             p.hint { "Leads " (kt_ops::words::count(node.leaders, "partition")) }
-            div.actions data-in-place {
+            div.actions {
                 @if node.running { (button("kill", "danger", "Kill")) } @else { (button("restart", "primary", "Restart")) }
                 @if is_isolated { (button("heal", "", "Reconnect")) } @else if count > 1 { (button("isolate", "", "Isolate")) }
             }
@@ -129,17 +148,4 @@ fn picture(visit: &Visit, nodes: &[Node], partitions: &[Partition]) -> Markup {
         }
     };
     html! { (parts::table_with("Partitions", headings, rows)) (links) }
-}
-
-/// A fault is no change of the cluster's data, so it has no plan and no entry in the journal, as with `kt broker-ctl`.
-pub async fn act(visit: &Visit) -> Result<Response, Failure> {
-    let verb = visit
-        .params
-        .get("verb")
-        .filter(|verb| ["kill", "restart", "isolate", "heal"].contains(verb));
-    let (verb, node) = verb
-        .zip(visit.params.number::<i32>("node")?)
-        .ok_or_else(|| Failure::invalid("That is no action on a node."))?;
-    run(visit, &format!("{verb} {node}")).await?;
-    Ok(Redirect::to(&visit.url("nodes", &[])).into_response())
 }

@@ -13,8 +13,7 @@ use crate::visit::Visit;
 
 pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let admin = visit.cluster.admin().await?;
-    let mut moving = admin.list_partition_reassignments(None).await?;
-    moving.sort_by(|a, b| a.0.cmp(&b.0));
+    let moving = survey::moving(&admin).await?;
     let copied = survey::progress(&admin, &moving).await;
     let (shown, links) = list::paged(visit, "moves", &moving);
     let rows = html! {

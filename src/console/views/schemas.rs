@@ -1,7 +1,8 @@
 //! The subjects of a schema registry, and how their versions differ.
 
 use kt_ops::rows;
-use kt_schemas::client::{Client, Setting, Version};
+use kt_ops::subjects::{self, Subject};
+use kt_schemas::client::{Client, Version};
 use maud::{Markup, html};
 use similar::{ChangeTag, TextDiff};
 
@@ -23,7 +24,7 @@ pub fn list(visit: &Visit) -> Result<Page, Failure> {
             parts::empty("This cluster has no schema registry", advice),
         ));
     };
-    let (all, matches) = (registry.latest(false)?, list::matcher(visit));
+    let (all, matches) = (subjects::list(&registry)?, list::matcher(visit));
     let columns: [Column<&Version>; 4] = [
         ("Subject", Some(|a, b| a.subject.cmp(&b.subject))),
         ("Type", None),
@@ -58,17 +59,16 @@ pub fn one(visit: &Visit) -> Result<Page, Failure> {
         .registry()?
         .ok_or_else(|| Failure::missing("This cluster has no schema registry."))?;
     let subject = visit.params.required("subject")?;
-    let shown = registry.version(subject, visit.params.get("version").unwrap_or("latest"))?;
-    let numbers = registry.versions(subject)?;
-    let previous = numbers.iter().copied().rfind(|number| *number < shown.version);
-    let against = visit
-        .params
-        .number::<i64>("against")?
-        .or(previous)
-        .filter(|number| *number != shown.version);
-    let other = against
-        .map(|number| registry.version(subject, &number.to_string()))
-        .transpose()?;
+    let (version, against) = (
+        visit.params.get("version").unwrap_or("latest"),
+        visit.params.number("against")?,
+    );
+    let Subject {
+        shown,
+        other,
+        numbers,
+        compatibility,
+    } = Subject::describe(&registry, subject, version, against)?;
     let choice = |name: &str, label: &str, chosen: i64| {
         html! {
             div.field {
@@ -91,13 +91,13 @@ pub fn one(visit: &Visit) -> Result<Page, Failure> {
             ("Version", html! { (shown.version) }),
             ("Id", html! { (shown.id) }),
             ("Type", html! { (shown.schema.kind) }),
-            ("Compatibility", known(registry.setting(Setting::Compatibility, Some(subject)).ok())),
+            ("Compatibility", known(compatibility)),
         ]))
         @if numbers.len() > 1 {
             form.inline {
                 (form::hidden(visit, &["subject"]))
                 (choice("version", "Show version", shown.version))
-                (choice("against", "Compare with", against.unwrap_or(shown.version)))
+                (choice("against", "Compare with", other.as_ref().unwrap_or(&shown).version))
                 button { "Compare" }
             }
         }

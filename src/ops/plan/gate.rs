@@ -115,6 +115,25 @@ impl Gate {
         made.map(Some)
     }
 
+    /// Like [`Gate::around`], for one edit that takes a while.
+    ///
+    /// # Errors
+    /// Those of `make`.
+    pub async fn around_async<T, E>(
+        &self,
+        edit: Edit,
+        make: impl Future<Output = Result<T, E>>,
+    ) -> Result<Option<T>, E> {
+        if let Mode::DryRun(seen) = &self.0 {
+            seen.lock().push(Outcome { edit, error: None });
+            return Ok(None);
+        }
+        self.announce(&[edit]);
+        let made = make.await;
+        self.conclude(&[made.is_err()]);
+        made.map(Some)
+    }
+
     pub(super) async fn pass<C: Change>(&self, admin: &Admin, plan: &Plan<C>) -> Each<C::Done> {
         let reader = admin.with_timeout(admin.timeout().min(READ_LIMIT));
         let plan = match plan.present.is_empty() {

@@ -29,6 +29,7 @@ pub mod records;
 pub mod replicas;
 pub mod scram;
 pub mod send;
+pub mod stages;
 pub mod throttles;
 pub mod topics;
 pub mod undo;

@@ -165,6 +165,16 @@ impl Copied {
     }
 }
 
+/// The partitions that are moving, in their order.
+///
+/// # Errors
+/// The controller does not tell.
+pub async fn moving(admin: &Admin) -> Result<Vec<(TopicPartition, PartitionReassignment)>, ApiError> {
+    let mut all = admin.list_partition_reassignments(None).await?;
+    all.sort_by(|a, b| a.0.cmp(&b.0));
+    Ok(all)
+}
+
 /// The progress of those moves whose brokers answer soon.
 pub async fn progress(
     admin: &Admin,

@@ -11,12 +11,12 @@ use kt_client::admin::Admin;
 use kt_ops::apply::drift::{self, Drift, Factors};
 use kt_ops::apply::files::{self, Reading};
 use kt_ops::apply::wanted::Wanted;
+use kt_ops::plan::stages::{self, Stage, has_failed};
 use kt_ops::plan::{Gate, Outcome};
 use kt_ops::reassign::mover::Pace;
 use kt_ops::reassign::planner::Move;
 
 use crate::args::opts;
-use crate::connect::workers::Phase;
 use crate::connect::{Access, ServerArgs, Source};
 use crate::process::shutdown;
 use crate::shared::moving;
@@ -182,16 +182,12 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         throttle: args.throttle,
         ..Pace::default()
     };
-    let mut done = Vec::new();
-    if let Some(Connectors { connect, steps }) = &connectors {
-        done.extend(connect.apply(ui, admin, steps, Phase::Before).await?);
-    }
-    if let Some(admin) = admin.filter(|_| !has_failed(&done)) {
-        done.extend(change(ui, admin, &drift, schemas.as_ref(), pace).await?);
-    }
-    if let Some(Connectors { connect, steps }) = connectors.as_ref().filter(|_| !has_failed(&done)) {
-        done.extend(connect.apply(ui, admin, steps, Phase::After).await?);
-    }
+    let done = stages::in_order(async |stage| match (stage, admin, &connectors) {
+        (Stage::Cluster, Some(admin), _) => change(ui, admin, &drift, schemas.as_ref(), pace).await,
+        (_, _, Some(Connectors { connect, steps })) => connect.apply(ui, admin, steps, stage).await,
+        _ => Ok(Vec::new()),
+    })
+    .await?;
     if ui.wants_data() {
         ui.announce(|ui| edits::print(ui, &done))?;
     }
@@ -202,10 +198,6 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     )?;
     ui.print_err(&format!("made {}", count(made, "change")))?;
     wait(ui)
-}
-
-fn has_failed(done: &[Outcome]) -> bool {
-    done.iter().any(|outcome| outcome.error.is_some())
 }
 
 /// Everything that would change, with what the cluster would refuse.

@@ -184,7 +184,11 @@ impl Services {
     /// To be called while the cluster still runs: both commit offsets.
     pub async fn stop(self) {
         if let Some(console) = self.console {
-            console.stop().await;
+            console
+                .stop()
+                .await
+                .iter()
+                .for_each(|line| crate::ui::progress::tell(line));
         }
         if let Some(proxy) = self.rest_proxy {
             proxy.stop().await;

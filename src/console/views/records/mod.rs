@@ -8,7 +8,9 @@ use std::cell::Cell;
 use kt_ops::records::search::{Found, Order};
 use kt_ops::records::{Gap, Received, Record, json};
 use maud::html;
+use tokio::sync::OwnedSemaphorePermit;
 
+use crate::cluster::QUESTION_LIMIT;
 use crate::page::{Failure, Page};
 use crate::parts::{self, Tone, form};
 use crate::visit::Visit;
@@ -18,6 +20,18 @@ use query::Query;
 pub const MAX_SEARCHES: usize = 8;
 /// The JSON of a page is made in memory. Matches that wait to be merged count, too.
 const MAX_JSON_BYTES: usize = 32 << 20;
+
+/// The right to read records. It ends when this is dropped.
+pub async fn turn(visit: &Visit) -> Result<OwnedSemaphorePermit, Failure> {
+    let turn = tokio::time::timeout(QUESTION_LIMIT, visit.shared.searches.clone().acquire_owned()).await;
+    let busy = || {
+        Failure::away(
+            "The console is busy",
+            format!("{MAX_SEARCHES} searches are running. Stop one of them."),
+        )
+    };
+    turn.ok().and_then(Result::ok).ok_or_else(busy)
+}
 
 pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let (topic, query) = (visit.params.required("topic")?, Query::of(visit));
@@ -99,6 +113,9 @@ async fn as_json(visit: &Visit, query: &Query) -> Result<String, Failure> {
             Found::Progress => {}
             Found::End => break,
         }
+    }
+    if let Some(warning) = opened.warnings().next() {
+        return Err(Failure::away("Records cannot be decoded", warning));
     }
     if query.order == Order::NewestFirst {
         lines.reverse();

@@ -6,7 +6,6 @@ use kt_ops::records::search::{Order, Search};
 use kt_ops::records::{Filter, Gap, Partitions, Patience, Selection, Span, Times, Topics, scan};
 use tokio::sync::OwnedSemaphorePermit;
 
-use super::MAX_SEARCHES;
 use crate::cluster::QUESTION_LIMIT;
 use crate::command::Command;
 use crate::page::Failure;
@@ -150,28 +149,14 @@ impl Query {
     }
 
     pub async fn open(&self, visit: &Visit) -> Result<Opened, Failure> {
-        let turn = tokio::time::timeout(QUESTION_LIMIT, visit.shared.searches.clone().acquire_owned()).await;
-        let busy = || {
-            Failure::away(
-                "The console is busy",
-                format!("{MAX_SEARCHES} searches are running. Stop one of them."),
-            )
-        };
-        let turn = turn.ok().and_then(Result::ok).ok_or_else(busy)?;
-        let cluster = &visit.cluster.given;
-        let mut props = cluster.connect.props.clone();
-        props.set("bootstrap.servers", &cluster.origin.servers);
+        let (turn, cluster, mut props) = (
+            super::turn(visit).await?,
+            &visit.cluster.given,
+            visit.cluster.consumer_props(),
+        );
         props.set_default("fetch.max.bytes", "2097152");
-        props.set("allow.auto.create.topics", "false");
         // The reader's own client would wait a minute for a topic that does not exist.
-        visit
-            .cluster
-            .admin()
-            .await?
-            .describe_topics(std::slice::from_ref(&self.topic), false)
-            .await
-            .remove(0)
-            .1?;
+        kt_ops::topics::partitions(&visit.cluster.admin().await?, &self.topic).await?;
         let patience = Patience {
             silent: QUESTION_LIMIT,
             ..Patience::default()

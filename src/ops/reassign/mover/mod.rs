@@ -357,3 +357,22 @@ impl Mover<'_> {
         Ok(())
     }
 }
+
+impl Report {
+    /// Why it has ended early, how far it has come, and what it has left behind. Empty if all went well.
+    pub fn troubles(&self) -> Vec<String> {
+        let rest = match (&self.stop, self.left_over.is_empty()) {
+            (None, true) => return Vec::new(),
+            (_, true) => "; the others are where they were, and the throttles are as before",
+            (_, false) => "",
+        };
+        let (done, all) = (
+            self.progress.partitions_done,
+            crate::words::count(self.progress.partitions, "partition"),
+        );
+        let why = self.stop.iter().map(ToString::to_string);
+        why.chain([format!("moved {done} of {all}{rest}")])
+            .chain(self.left_over.iter().cloned())
+            .collect()
+    }
+}
