@@ -21,6 +21,8 @@ const SECTIONS: &[(&str, &str, &str)] = &[
         "Groups",
         "M6 7.5a2.3 2.3 0 1 0-.01 0M1.5 13.5c.5-4.7 8.5-4.7 9 0M11 3c2.5.7 2.5 3.8 0 4.5M12.5 10c1.2.6 1.8 1.8 2 3.5",
     ),
+    #[cfg(feature = "sql")]
+    ("query", "Query", "M7 2.5a4.5 4.5 0 1 0 .01 0M10.3 10.3 14 14"),
     #[cfg(feature = "schemas")]
     (
         "schemas",

@@ -6,6 +6,7 @@
 //! - [`avro`], [`json`], [`protobuf`]: the schemas of each type, and the data in records
 //! - `registry` (feature `registry`): a server that stores schemas
 //! - [`framing`]: which schema a record was written with
+//! - [`kind`]: what records hold, whatever the type of their schema
 //! - [`value`]: JSON as Java's tools read and print it
 #![warn(unused_crate_dependencies)]
 
@@ -17,6 +18,7 @@ mod depth;
 mod fault;
 pub mod framing;
 pub mod json;
+pub mod kind;
 pub mod protobuf;
 pub mod record;
 #[cfg(feature = "registry")]

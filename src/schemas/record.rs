@@ -91,6 +91,16 @@ impl<'a> Framed<'a> {
         self.data.is_some()
     }
 
+    /// The data of an Avro record, or of a JSON Schema.
+    pub fn data(&self) -> &'a [u8] {
+        self.data.unwrap_or(self.after_id)
+    }
+
+    /// The bytes that name the record's message, if its schema turns out to be Protobuf's.
+    pub fn indexes(&self) -> &'a [u8] {
+        read_indexes(self.after_id).map_or(&[], |(_, rest)| &self.after_id[..self.after_id.len() - rest.len()])
+    }
+
     /// Converts the data with the schema that it was written with.
     ///
     /// # Errors

@@ -32,6 +32,7 @@ const REFUSED: &[&str] = &[
     "monitor",
     "schema-registry",
     "server-start",
+    "sql",
     "tour",
     "ui",
     "undo",

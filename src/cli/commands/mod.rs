@@ -24,6 +24,7 @@ pub mod rest_proxy;
 pub mod schema;
 #[cfg(feature = "schemas")]
 pub mod schema_registry;
+pub mod sql;
 pub mod status;
 pub mod tour;
 pub mod undo;

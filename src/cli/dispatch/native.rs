@@ -8,7 +8,7 @@ use super::tool::Purpose;
 use super::{completions, generate, manual, multicall};
 use crate::commands::{
     apply, batch, broker, broker_ctl, connect, console, container, context, copy, dev, export, install_links, lag, log,
-    monitor, ready, rest_proxy, status, tour, undo,
+    monitor, ready, rest_proxy, sql, status, tour, undo,
 };
 #[cfg(feature = "schemas")]
 use crate::commands::{schema, schema_registry};
@@ -84,6 +84,14 @@ enum Native {
     /// Keys, values, headers, timestamps and partitions arrive unchanged, and aborted records never do. The same command
     /// goes on where it has stopped, and writes nothing twice.
     Copy(Box<copy::Args>),
+    /// Ask topics with SQL, follow them, and write the results to other topics
+    ///
+    /// Every topic is a table. Its columns come from its schemas in the registry, or from a sample of its JSON or CSV values,
+    /// and _key, _partition, _offset, _timestamp and _headers are columns, too. Without a statement, this is a prompt.
+    ///
+    /// Only a kt that was built with the feature 'sql' runs statements: cargo install --locked --path . --features sql
+    #[command(after_help = sql::STATEMENTS_HELP)]
+    Sql(sql::Args),
     /// Look at the connectors of any Kafka Connect cluster, and change them
     ///
     /// The workers and the login can be in a context: connect.url, connect.basic.auth.user.info=NAME:PASSWORD, and
@@ -236,7 +244,7 @@ pub static SHAPES: &[(&str, &Shape)] = &[
 pub fn purpose(name: &str) -> Purpose {
     match name {
         "batch" | "context" | "log" | "ready" | "status" | "ui" | "undo" => Purpose::Cluster,
-        "connect" | "copy" => Purpose::Records,
+        "connect" | "copy" | "sql" => Purpose::Records,
         "lag" | "monitor" => Purpose::Groups,
         "apply" | "export" => Purpose::Topics,
         "schema" => Purpose::Schemas,
@@ -299,6 +307,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
         Native::Lag(a) => runtime::block_on(interruptible(lag::run(ui, a)))?,
         Native::Monitor(a) => runtime::block_on_all(monitor::run(ui, a))?,
         Native::Ui(a) => runtime::block_on_all(console::run(ui, a))?,
+        Native::Sql(a) => sql::run(ui, a),
         Native::Batch(a) => batch::run(ui, &a),
         Native::Log(a) => log::run(ui, &a),
         Native::Undo(a) => runtime::block_on(interruptible(undo::run(ui, a)))?,

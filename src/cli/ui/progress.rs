@@ -34,7 +34,8 @@ pub fn hide() {
 
 /// Prints a line to stderr from anywhere. There is no better place to report that stderr is closed.
 pub fn tell(line: &str) {
-    let _ = suspend(|| writeln!(super::terminal::stderr(), "{line}"));
+    // In one piece, because another thread may be writing to the same terminal.
+    let _ = suspend(|| super::terminal::stderr().write_all(format!("{line}\n").as_bytes()));
 }
 
 /// What is counted.
@@ -73,6 +74,14 @@ impl Progress {
         self.bar.set_message(text);
     }
 
+    /// Takes the bar off the screen for good.
+    pub fn hide(&self) {
+        let mut timer = self.timer.lock();
+        if timer.take().is_some() {
+            self.bar.finish_and_clear();
+        }
+    }
+
     fn show_later(&self) {
         let (stop, stopped) = mpsc::channel();
         *self.timer.lock() = Some(stop);
@@ -93,10 +102,7 @@ impl Progress {
 
 impl Drop for Progress {
     fn drop(&mut self) {
-        let mut timer = self.timer.lock();
-        if timer.take().is_some() {
-            self.bar.finish_and_clear();
-        }
+        self.hide();
     }
 }
 

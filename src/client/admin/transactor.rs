@@ -4,7 +4,13 @@
 use futures_util::FutureExt;
 use kt_formats::TopicPartition;
 use kt_formats::wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
-use kt_formats::wire::messages::{AddPartitionsToTxnRequest, EndTxnRequest, ProducerId, TransactionalId};
+use kt_formats::wire::messages::txn_offset_commit_request::{
+    TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
+};
+use kt_formats::wire::messages::{
+    AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, EndTxnRequest, GroupId, ProducerId, TransactionalId,
+    TxnOffsetCommitRequest,
+};
 use kt_formats::wire::protocol::VersionRange;
 
 use super::driver::{CallNames, Outcome};
@@ -47,6 +53,66 @@ impl Admin {
         .await
     }
 
+    /// Makes offsets of a group part of the open transaction, or begins one with them. The group's members are not asked, so
+    /// the transactional id has to keep other owners of the partitions out.
+    ///
+    /// # Errors
+    /// The producer is fenced, may not use the group, or gets no answer.
+    pub async fn add_offsets_to_transaction(
+        &self,
+        producer: Transactor<'_>,
+        group: &str,
+        offsets: &[(TopicPartition, i64)],
+    ) -> Result<(), ApiError> {
+        let request = AddOffsetsToTxnRequest::default()
+            .with_transactional_id(TransactionalId(text(producer.transactional_id)))
+            .with_producer_id(ProducerId(producer.producer_id))
+            .with_producer_epoch(producer.epoch)
+            .with_group_id(GroupId(text(group)));
+        self.tell_coordinator(producer, "addOffsetsToTransaction", request, 3, |response| {
+            response.error_code
+        })
+        .await?;
+
+        let partition = |(tp, offset): &(TopicPartition, i64)| {
+            TxnOffsetCommitRequestPartition::default()
+                .with_partition_index(tp.partition)
+                .with_committed_offset(*offset)
+        };
+        let topic = |all: &[(TopicPartition, i64)]| {
+            TxnOffsetCommitRequestTopic::default()
+                .with_name(topic_name(&all[0].0.topic))
+                .with_partitions(all.iter().map(partition).collect())
+        };
+        let request = &TxnOffsetCommitRequest::default()
+            .with_transactional_id(TransactionalId(text(producer.transactional_id)))
+            .with_producer_id(ProducerId(producer.producer_id))
+            .with_producer_epoch(producer.epoch)
+            .with_group_id(GroupId(text(group)))
+            .with_topics(offsets.chunk_by(|a, b| a.0.topic == b.0.topic).map(topic).collect());
+        let names = CallNames {
+            lookup: "txnOffsetCommit(api=FIND_COORDINATOR)",
+            fulfil: "txnOffsetCommit",
+        };
+        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+            async move {
+                let spec = CallSpec {
+                    versions: VersionRange { min: 0, max: 3 },
+                    ..spec
+                };
+                let response = admin.router.call(spec, |_| request.clone(), |_| Verdict::Done).await?;
+                let results = response.topics.iter().flat_map(|topic| &topic.partitions);
+                let code = results
+                    .map(|partition| partition.error_code)
+                    .find(|code| *code != 0)
+                    .unwrap_or(0);
+                Ok(keys.into_iter().map(|key| (key, outcome(code))).collect())
+            }
+            .boxed()
+        };
+        self.drive_groups(names, &[group.to_owned()], fulfil).await.remove(0).1
+    }
+
     /// Commits the open transaction.
     ///
     /// # Errors
@@ -84,11 +150,7 @@ impl Admin {
                 };
                 let spec = CallSpec { versions, ..spec };
                 let response = admin.router.call(spec, |_| request.clone(), |_| Verdict::Done).await?;
-                let outcome = || match ErrorCode::from(code_of(&response)) {
-                    code @ ErrorCode::CONCURRENT_TRANSACTIONS => Outcome::Retry(code.into()),
-                    code => Outcome::from_coordinator_code(code.code(), None, || ()),
-                };
-                Ok(keys.into_iter().map(|key| (key, outcome())).collect())
+                Ok(keys.into_iter().map(|key| (key, outcome(code_of(&response)))).collect())
             }
             .boxed()
         };
@@ -97,5 +159,12 @@ impl Admin {
             .await
             .remove(0)
             .1
+    }
+}
+
+fn outcome(code: i16) -> Outcome<()> {
+    match ErrorCode::from(code) {
+        code @ ErrorCode::CONCURRENT_TRANSACTIONS => Outcome::Retry(code.into()),
+        code => Outcome::from_coordinator_code(code.code(), None, || ()),
     }
 }

@@ -1,4 +1,4 @@
-// What every page has: the theme, the copy button, and the key for the filter.
+// What every page has: the theme, the copy button, and the keys.
 
 import { keepFresh } from "./live.mjs";
 import { search } from "./search.mjs";
@@ -37,6 +37,17 @@ document.addEventListener("keydown", (event) => {
     event.preventDefault();
     filter.focus();
   }
+  const form = event.target instanceof Element && event.target.closest("[data-submit-keys]");
+  if (event.key === "Enter" && (event.ctrlKey || event.metaKey) && form instanceof HTMLFormElement) form.requestSubmit();
+});
+
+// An answer that takes a while. Going back shows the button as it was.
+document.addEventListener("submit", ({ target }) => {
+  const button = target instanceof Element && target.querySelector("[data-busy]");
+  if (!button) return;
+  const text = button.textContent;
+  button.textContent = button.getAttribute("data-busy");
+  addEventListener("pagehide", () => (button.textContent = text), { once: true });
 });
 
 // Empty fields would clutter the address.

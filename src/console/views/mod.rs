@@ -6,6 +6,8 @@ pub mod groups;
 pub mod journal;
 pub mod nodes;
 pub mod overview;
+#[cfg(feature = "sql")]
+pub mod query;
 pub mod reassignments;
 pub mod record;
 pub mod records;

@@ -52,6 +52,11 @@ impl Chunk {
         self.fetched.topic_id()
     }
 
+    /// Whether the partition had more records when these were fetched.
+    pub fn has_more(&self) -> bool {
+        self.fetched.next_offset < self.fetched.high_watermark
+    }
+
     pub fn offsets(&self) -> std::ops::Range<i64> {
         self.fetched.from..self.fetched.next_offset.min(self.end).max(self.fetched.from)
     }

@@ -76,6 +76,24 @@ impl Partitions {
         Self::describe(admin, props, names, None, patience).await
     }
 
+    /// Finds all partitions of a topic with a client that is there already.
+    ///
+    /// # Errors
+    /// See [`Partitions::find`].
+    pub async fn with(admin: &Admin, props: &Properties, topic: &str, patience: Patience) -> Result<Self, ApiError> {
+        Self::describe(admin.clone().read_only(), props, &[topic.to_owned()], None, patience).await
+    }
+
+    /// Keeps the partitions whose numbers are wanted.
+    pub fn retain(&mut self, is_wanted: impl Fn(i32) -> bool) {
+        self.all.retain(|partition| is_wanted(partition.partition));
+    }
+
+    /// Sets a property of the readers.
+    pub fn set(&mut self, key: &str, value: &str) {
+        self.props.set(key, value);
+    }
+
     async fn describe(
         admin: Admin,
         props: &Properties,

@@ -131,6 +131,23 @@ impl Producer {
         Ok(())
     }
 
+    /// Commits the open transaction together with offsets of a group.
+    pub async fn commit_with_offsets(&mut self, group: &str, offsets: &[(TopicPartition, i64)]) -> Result {
+        let transactor = self
+            .transactor()
+            .ok_or_else(|| ApiError::config("offsets need a transactional id"))?;
+        let added = self
+            .lane
+            .admin
+            .add_offsets_to_transaction(transactor, group, offsets)
+            .await;
+        added.map_err(|e| about(format_args!("cannot commit offsets of group {group}"), &e))?;
+        let ended = self.lane.admin.commit_transaction(transactor).await;
+        ended.map_err(|e| about("cannot commit a transaction", &e))?;
+        self.joined.clear();
+        Ok(())
+    }
+
     async fn join(&mut self, batches: &[(TopicPartition, Bytes)]) -> Result {
         let Some(transactor) = self.transactor() else {
             return Ok(());

@@ -5,6 +5,7 @@ mod compatibility;
 mod documents;
 mod files;
 mod keywords;
+mod kind;
 mod loader;
 mod model;
 mod pattern;

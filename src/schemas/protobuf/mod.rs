@@ -23,6 +23,7 @@ mod features;
 mod forms;
 mod groups;
 mod indexes;
+mod kind;
 mod known;
 mod lexer;
 mod options;

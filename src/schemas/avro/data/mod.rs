@@ -3,6 +3,7 @@
 //! In Avro's own JSON, a value of a union is `{"type": value}` unless it is null, and bytes are a string with a character
 //! for each byte. [`Dialect::Readable`] has no such wrappers, and spells out logical types.
 
+mod fields;
 mod reader;
 mod resolution;
 #[cfg(test)]
@@ -14,6 +15,7 @@ use super::Schema;
 use crate::InvalidData;
 use crate::fault::{Fault, Result};
 use crate::record::{Decoded, Dialect};
+pub use fields::Datum;
 use reader::Reader;
 pub use resolution::Resolution;
 use writer::Syntax;

@@ -18,8 +18,8 @@ const EXTRA_VALUES: usize = 100_000;
 
 /// Writes JSON while it reads a record, without building values in memory.
 pub struct Reader<'a> {
-    schema: &'a Schema,
-    bytes: &'a [u8],
+    pub(super) schema: &'a Schema,
+    pub(super) bytes: &'a [u8],
     pub(super) json: String,
     is_readable: bool,
     /// The first thing that Java's reader lets pass, although no writer makes it.
@@ -30,10 +30,15 @@ pub struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     pub fn new(schema: &'a Schema, bytes: &'a [u8], dialect: Dialect) -> Self {
+        Self::with_capacity(schema, bytes, dialect, 2 * bytes.len())
+    }
+
+    /// `capacity` is the size that the JSON is expected to have.
+    pub fn with_capacity(schema: &'a Schema, bytes: &'a [u8], dialect: Dialect, capacity: usize) -> Self {
         Self {
             schema,
             bytes,
-            json: String::with_capacity(2 * bytes.len()),
+            json: String::with_capacity(capacity),
             is_readable: dialect == Dialect::Readable,
             flaw: None,
             depth: 0,
@@ -214,7 +219,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn take(&mut self, length: usize) -> Result<&'a [u8]> {
+    pub(super) fn take(&mut self, length: usize) -> Result<&'a [u8]> {
         let (taken, rest) = self
             .bytes
             .split_at_checked(length)
@@ -223,7 +228,7 @@ impl<'a> Reader<'a> {
         Ok(taken)
     }
 
-    fn array<const N: usize>(&mut self) -> Result<[u8; N]> {
+    pub(super) fn array<const N: usize>(&mut self) -> Result<[u8; N]> {
         let (taken, rest) = self
             .bytes
             .split_first_chunk()
@@ -232,13 +237,13 @@ impl<'a> Reader<'a> {
         Ok(*taken)
     }
 
-    fn length_prefixed(&mut self) -> Result<&'a [u8]> {
+    pub(super) fn length_prefixed(&mut self) -> Result<&'a [u8]> {
         let length = self.long()?;
         let length = usize::try_from(length).map_err(|_| Fault::new(format_args!("a length is negative: {length}")))?;
         self.take(length)
     }
 
-    fn long(&mut self) -> Result<i64> {
+    pub(super) fn long(&mut self) -> Result<i64> {
         let Some((number, rest)) = varint::read(self.bytes) else {
             return Err(Fault::new(match self.bytes.len() >= 10 {
                 true => "a number has more than 64 bits",

@@ -1,0 +1,92 @@
+//! `kt sql`: SQL over topics. Every build has its options, so that help and completions are the same.
+
+#[cfg(feature = "sql")]
+mod print;
+#[cfg(feature = "sql")]
+mod prompt;
+#[cfg(feature = "sql")]
+mod shell;
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+
+use bytesize::ByteSize;
+
+#[cfg(feature = "sql")]
+pub use self::shell::run;
+use crate::connect::ServerArgs;
+use crate::ui::OutputArgs;
+
+/// DataFusion reserves 10 MiB for each sort.
+const MIN_MEMORY: ByteSize = ByteSize::mib(64);
+
+pub const STATEMENTS_HELP: &str = "\
+Statements, each ended by ';':
+  SHOW TOPICS, DESCRIBE orders            what there is
+  SELECT ... FROM orders                  up to the end of the topic
+  SELECT ... FROM latest(users)           the last value of each key
+  SELECT ... FROM raw(orders)             values as they are
+  SELECT ... FROM 'rates.csv'             a file: Parquet, CSV or JSON
+  COPY (SELECT ...) TO 'orders.parquet'   writes a file
+  SELECT ... EMIT CHANGES                 follows a topic
+  CREATE STREAM|TABLE name (...) WITH (KAFKA_TOPIC='...')
+                                          names the columns of a topic
+  CREATE STREAM|TABLE name AS SELECT ...  a job that writes a topic
+  INSERT INTO name SELECT ...             the same, for an existing one
+  SHOW QUERIES, TERMINATE id              the jobs of this session";
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Statements, separated by ';'. By default, those of standard input.
+    #[arg(value_name = "SQL")]
+    statements: Option<String>,
+    /// Run the statements in a file.
+    #[arg(short, long, value_name = "FILE", conflicts_with = "statements", value_hint = clap::ValueHint::FilePath)]
+    file: Option<PathBuf>,
+    /// Count the records that cannot be decoded, and go on without them.
+    #[arg(long)]
+    skip_bad: bool,
+    /// From how many of a topic's oldest and newest records its columns are inferred, or 'all'.
+    #[arg(long, value_name = "N", default_value = "1000", value_parser = parse_sample)]
+    sample: Sample,
+    /// For sorting, grouping and joining. Beyond it, a query spills to $TMPDIR, and a job fails.
+    #[arg(long, value_name = "SIZE", default_value = "512MiB", value_parser = parse_memory)]
+    memory: usize,
+    /// End jobs and EMIT CHANGES with the records that are there when they start.
+    #[arg(long)]
+    stop_at_end: bool,
+    /// Run nothing, but print the tables and the queries for Apache Flink's SQL client.
+    #[arg(long)]
+    to_flink: bool,
+    /// The default is schema.registry.url in the properties file or the context, then `SCHEMA_REGISTRY_URL`.
+    #[arg(long, value_name = "URL")]
+    schema_registry: Option<String>,
+    #[command(flatten)]
+    server: ServerArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+/// `None` for all records.
+type Sample = Option<NonZeroUsize>;
+
+fn parse_sample(text: &str) -> Result<Sample, String> {
+    let count = (text != "all").then(|| text.parse()).transpose();
+    count.map_err(|_| "give a number above 0, or 'all'".to_owned())
+}
+
+fn parse_memory(text: &str) -> Result<usize, String> {
+    let size = text.parse::<ByteSize>().ok().filter(|size| *size >= MIN_MEMORY);
+    size.and_then(|size| usize::try_from(size.0).ok())
+        .ok_or_else(|| format!("give at least {MIN_MEMORY}, such as 256MiB or 4GB"))
+}
+
+/// # Errors
+/// Always.
+#[cfg(not(feature = "sql"))]
+pub fn run(_: &mut crate::Ui, _: Args) -> crate::CliResult {
+    Err(crate::CliError::failed(
+        "this kt was built without SQL, which is large. In kt's source directory, with Rust 1.95, this installs one that has it:\n  \
+         cargo install --locked --path . --features sql",
+    ))
+}

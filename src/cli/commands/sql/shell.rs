@@ -1,0 +1,184 @@
+//! Runs the statements of a script, or of the prompt.
+
+use std::io::{self, IsTerminal};
+use std::time::Duration;
+
+use kt_client::ConnectConfig;
+use kt_formats::text;
+use kt_sql::{Answer, Options, Session, Statement};
+
+use super::{Args, print, prompt};
+use crate::args::{argv, opts};
+use crate::commands::schema::registry;
+use crate::connect::{Access, protection};
+use crate::process::runtime;
+use crate::process::shutdown::{ShutdownSignal, interruptible};
+use crate::ui::progress::{self, Work};
+use crate::{CliError, CliResult, Ui};
+
+impl From<kt_sql::Error> for CliError {
+    fn from(e: kt_sql::Error) -> Self {
+        Self::failed(e.to_string())
+    }
+}
+
+pub struct Shell {
+    pub session: Session,
+    connect: ConnectConfig,
+    to_flink: bool,
+}
+
+/// # Errors
+/// A statement or a job fails. The statements after it do not run.
+pub fn run(ui: &mut Ui, args: Args) -> CliResult {
+    argv::hide_secrets(|option, value| (option == "schema-registry" && value.contains('@')).then_some(0));
+    args.output.apply(ui)?;
+    let script = match (&args.statements, &args.file) {
+        (Some(statements), _) => Some(statements.clone()),
+        (_, Some(file)) if file.as_os_str() != "-" => Some(text::read_file(file)?),
+        (_, None) if io::stdin().is_terminal() => None,
+        _ => {
+            let bytes = text::read_to_limit(io::stdin().lock(), text::MAX_FILE_BYTES)?;
+            Some(text::decode(&bytes).map_err(|problem| problem.in_file("standard input"))?)
+        }
+    };
+    match script {
+        Some(script) => runtime::block_on_all(interruptible(run_script(ui, &args, &script)))?,
+        None => runtime::block_on_all(async { prompt::run(Shell::open(ui, &args, true)?, ui).await })?,
+    }
+}
+
+async fn run_script(ui: &mut Ui, args: &Args, script: &str) -> CliResult {
+    let statements = kt_sql::parse(script)?;
+    if statements.is_empty() {
+        return Err(CliError::usage("there is no statement; try 'kt sql \"SHOW TOPICS\"'"));
+    }
+    let (mut shell, mut signal) = (Shell::open(ui, args, false)?, ShutdownSignal::listen()?);
+    // Before the first one runs.
+    shell.check_protection(ui, &statements)?;
+    let has_several = statements.len() > 1;
+    let mut end = Ok(());
+    for statement in statements {
+        let line = statement.line;
+        end = shell.run(ui, statement, signal.requested()).await.map_err(|e| match e {
+            CliError::Failed { message, .. } if has_several => {
+                CliError::failed(format!("the statement in line {line}: {message}"))
+            }
+            other => other,
+        });
+        if end.is_err() {
+            break;
+        }
+    }
+    if end.is_ok() {
+        end = tokio::select! {
+            ended = shell.session.wait() => ended.map_err(Into::into),
+            stopped = signal.requested() => Err(stopped),
+        };
+    }
+    let stopped = shell.session.stop().await;
+    end.and(stopped.map_err(Into::into))
+}
+
+impl Shell {
+    fn open(ui: &mut Ui, args: &Args, is_prompt: bool) -> CliResult<Self> {
+        let mut choice = args.server.choose(ui)?;
+        if is_prompt {
+            // A cluster that is away fails a statement, and not the session.
+            choice = choice.waiting_by_itself();
+        }
+        let target = choice.open(ui, Access::Read)?;
+        let mut props = target.connect.props.clone();
+        props.set("bootstrap.servers", target.bootstrap_servers());
+        if let Some(url) = args.schema_registry.clone().or_else(|| registry::known_url(&props)) {
+            props.set(registry::URL, url);
+        }
+        if is_prompt && !props.contains_key("request.timeout.ms") {
+            props.set("request.timeout.ms", "10000");
+            props.set_default("default.api.timeout.ms", "10000");
+        }
+        let options = Options {
+            memory_bytes: args.memory,
+            sample: args.sample.map(usize::from),
+            skips_bad: args.skip_bad,
+            stops_at_end: args.stop_at_end,
+            ..Options::new(props.clone(), progress::tell)
+        };
+        Ok(Self {
+            session: Session::new(options)?,
+            connect: ConnectConfig {
+                props,
+                ..target.connect
+            },
+            to_flink: args.to_flink,
+        })
+    }
+
+    pub fn check_protection(&self, ui: &Ui, statements: &[Statement]) -> CliResult {
+        if self.to_flink || ui.common.has(opts::YES) || !statements.iter().any(Statement::writes) {
+            return Ok(());
+        }
+        protection::check(&self.connect)?;
+        let urls = self
+            .connect
+            .props
+            .get(registry::URL)
+            .into_iter()
+            .flat_map(|urls| urls.split(','));
+        urls.into_iter()
+            .try_for_each(|url| registry::check_protection(url.trim()))
+    }
+
+    /// Runs a statement and prints its answer, unless it is cancelled first.
+    pub async fn run(
+        &mut self,
+        ui: &mut Ui,
+        statement: Statement,
+        cancel: impl Future<Output = CliError>,
+    ) -> CliResult {
+        let (bar, counted, closed) = (
+            ui.progress(Work::Described(1)),
+            self.session.progress(),
+            ui.out_closed(),
+        );
+        let update = async {
+            loop {
+                match counted.get() {
+                    (_, 0) => bar.describe(0, 1, "looking at the topics".to_owned()),
+                    (read, total) => bar.describe(read, total, format!("{read} of {total} offsets")),
+                }
+                tokio::time::sleep(Duration::from_millis(100)).await;
+            }
+        };
+        let mut stop = std::pin::pin!(async {
+            tokio::select! {
+                stopped = cancel => stopped,
+                never = update => never,
+            }
+        });
+        if self.to_flink {
+            let text = tokio::select! {
+                text = self.session.to_flink(statement) => text?,
+                stopped = stop => return Err(stopped),
+            };
+            bar.hide();
+            return Ok(ui.out().write_all(text.as_bytes())?);
+        }
+        let answer = tokio::select! {
+            answer = self.session.run(statement) => answer?,
+            stopped = &mut stop => return Err(stopped),
+        };
+        match answer {
+            Answer::Done(line) => line.iter().try_for_each(|line| ui.print_err(line)),
+            Answer::Rows(rows) => {
+                let stop = async {
+                    tokio::select! {
+                        stopped = stop => stopped,
+                        () = closed => io::Error::from(io::ErrorKind::BrokenPipe).into(),
+                    }
+                };
+                print::rows(ui, rows, stop, &bar).await
+            }
+        }
+    }
+}

@@ -1,0 +1,172 @@
+//! A query in SQL, and its first rows. It only reads, and sees no file of this machine.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use kt_ops::connect::stored::HideSecrets;
+use kt_ops::words::count;
+use kt_sql::{Answer, Heading, Options, Session};
+use maud::{Markup, html};
+use parking_lot::Mutex;
+
+use crate::command::Command;
+use crate::page::{Failure, Page};
+use crate::parts::{self, Tone, bytes, form};
+use crate::visit::Visit;
+
+const MAX_ROWS: usize = 1000;
+const MAX_JSON_BYTES: usize = 32 << 20;
+const MEMORY_BYTES: usize = 64 << 20;
+/// A query goes on if the browser leaves.
+const TIME_LIMIT: Duration = Duration::from_secs(30);
+const EXAMPLE: &str = "select * from orders where _timestamp > now() - interval '1 hour' limit 20";
+
+#[derive(Debug, Default)]
+struct Found {
+    headings: Vec<Heading>,
+    rows: Vec<Markup>,
+    json: Vec<String>,
+    has_more: bool,
+    warnings: Vec<String>,
+}
+
+impl From<kt_sql::Error> for Failure {
+    fn from(e: kt_sql::Error) -> Self {
+        // Not as a cluster that is away, because that page would run the query again each second.
+        Self::invalid(e.to_string())
+    }
+}
+
+pub async fn page(visit: &Visit) -> Result<Page, Failure> {
+    let (sql, began) = (visit.params.get("sql"), Instant::now());
+    let too_long = |_| {
+        Err(Failure::invalid(format!(
+            "The query has not ended within {TIME_LIMIT:?}. The command below has no limit."
+        )))
+    };
+    let found = match sql {
+        Some(sql) => Some(
+            tokio::time::timeout(TIME_LIMIT, ask(visit, sql))
+                .await
+                .unwrap_or_else(too_long),
+        ),
+        None => None,
+    };
+    if visit.wants_json() {
+        let found = found.ok_or_else(|| Failure::invalid("The address lacks the field 'sql'."))??;
+        return Ok(Page {
+            json: Some(format!("[{}]", found.json.join(","))),
+            ..Page::new("Query", html! {})
+        });
+    }
+    let body = html! {
+        form.query data-submit-keys {
+            (form::area("sql", "SQL", "Every topic is a table. Ctrl and Enter runs it.", visit.params.exact("sql")))
+            div.actions {
+                button.primary data-busy="Running" { "Run" }
+                (form::check(visit, "skip_bad", "Skip records that cannot be decoded"))
+            }
+        }
+        @match &found {
+            None => (parts::empty("Ask a topic", html! {
+                a href=(visit.url("query", &[("sql", &"show topics")])) { "List the topics" } ", or try " code { (EXAMPLE) } "."
+            })),
+            Some(Err(failure)) => (parts::notice(Tone::Bad, &failure.text)),
+            Some(Ok(found)) => (table(found, began.elapsed())),
+        }
+    };
+    let mut page = Page::new("Query", body);
+    if let (Some(sql), Some(found)) = (sql, found) {
+        let command = Command::new(if visit.params.get("skip_bad").is_some() {
+            "sql --skip-bad"
+        } else {
+            "sql"
+        });
+        // A comment at the start would look like an option.
+        page = page.command(visit.here(command.word(if sql.starts_with('-') {
+            format!(" {sql}")
+        } else {
+            sql.to_owned()
+        })));
+        (page.status, page.has_json) = (
+            found.as_ref().map_or_else(|failure| failure.status, |_| page.status),
+            found.is_ok(),
+        );
+    }
+    Ok(page)
+}
+
+async fn ask(visit: &Visit, sql: &str) -> Result<Found, Failure> {
+    let Ok([statement]) = <[_; 1]>::try_from(kt_sql::parse(sql)?) else {
+        return Err(Failure::invalid("This page takes one statement."));
+    };
+    if !statement.only_asks() {
+        return Err(Failure::invalid(
+            "This page only asks. The command below also follows topics, and writes topics and files.",
+        ));
+    }
+    let _turn = super::records::turn(visit).await?;
+    let (mut props, told) = (visit.cluster.consumer_props(), Arc::new(Mutex::new(Vec::new())));
+    props.set_default("fetch.max.bytes", "4194304");
+    let warnings = told.clone();
+    let mut session = Session::new(Options {
+        memory_bytes: MEMORY_BYTES,
+        skips_bad: visit.params.get("skip_bad").is_some(),
+        uses_files: false,
+        mask: Some(Arc::new(HideSecrets)),
+        ..Options::new(props, move |line| {
+            warnings.lock().push(line.trim_start_matches("warning: ").to_owned())
+        })
+    })?;
+    let mut found = Found::default();
+    if let Answer::Rows(mut rows) = session.run(statement).await? {
+        found.headings = rows.headings().to_vec();
+        while !found.has_more
+            && let Some(page) = rows.next().await?
+        {
+            found.add(page, visit.wants_json())?;
+        }
+    }
+    found.warnings = std::mem::take(&mut told.lock());
+    Ok(found)
+}
+
+impl Found {
+    /// The page shows the first rows, but JSON is whole or fails.
+    fn add(&mut self, page: kt_sql::Page, as_json: bool) -> Result<(), Failure> {
+        if as_json {
+            self.json.extend(page.json()?);
+            let fits = self.json.iter().map(String::len).sum::<usize>() <= MAX_JSON_BYTES;
+            return fits.then_some(()).ok_or_else(|| {
+                Failure::invalid("these rows are too large for one answer; add a LIMIT, or use kt sql")
+            });
+        }
+        for row in page.first(MAX_ROWS + 1 - self.rows.len()).cells()? {
+            self.has_more = self.rows.len() == MAX_ROWS;
+            let cells = row.iter().zip(&self.headings);
+            self.rows.extend((!self.has_more).then(|| html! {
+                tr { @for (text, heading) in cells {
+                    td.number[heading.is_number].cell {
+                        @if let Some(text) = text { (bytes::brief(Some(text.as_bytes()))) } @else { span.dim { "NULL" } }
+                    }
+                } }
+            }));
+        }
+        Ok(())
+    }
+}
+
+fn table(found: &Found, took: Duration) -> Markup {
+    let headings =
+        html! { @for heading in &found.headings { th.number[heading.is_number] scope="col" { (heading.name) } } };
+    html! {
+        @for warning in &found.warnings { (parts::notice(Tone::Warn, warning)) }
+        @if found.rows.is_empty() { (parts::empty("No rows", "The query has found nothing.")) } @else {
+            p.hint role="status" {
+                @if found.has_more { "The first " (parts::amount(MAX_ROWS)) " rows. The command below prints all." }
+                @else { (count(found.rows.len(), "row")) " in " (took.as_millis()) " ms" }
+            }
+            div.result { (parts::table_with("Rows", headings, html! { @for row in &found.rows { (row) } })) }
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! The clients of a session. Nothing connects before a statement needs it.
+
+use std::sync::Arc;
+
+use kt_client::ConnectConfig;
+use kt_client::admin::Admin;
+use kt_client::props::Properties;
+use kt_ops::records::{Decoder, Partitions, Patience, Span, Times, scan};
+use kt_schemas::client::Client;
+use tokio::sync::OnceCell;
+
+use crate::error::{Error, Result};
+use crate::run::Run;
+
+#[derive(Debug)]
+pub struct Cluster {
+    /// Those of a consumer, with `bootstrap.servers`.
+    pub props: Properties,
+    /// Gets each record first.
+    pub mask: Option<Arc<dyn Decoder>>,
+    registry: Option<Arc<Client>>,
+    admin: OnceCell<Admin>,
+}
+
+impl Cluster {
+    pub fn new(mut props: Properties, mask: Option<Arc<dyn Decoder>>) -> Result<Arc<Self>> {
+        props.set_default("isolation.level", "read_committed");
+        props.set("allow.auto.create.topics", "false");
+        let registry = props
+            .contains_key("schema.registry.url")
+            .then(|| Client::from_properties(&props));
+        Ok(Arc::new(Self {
+            registry: registry.transpose()?.map(Arc::new),
+            props,
+            mask,
+            admin: OnceCell::new(),
+        }))
+    }
+
+    pub async fn admin(&self) -> Result<&Admin> {
+        let connect = async || Admin::connect(&ConnectConfig::of_client(&self.props)).await;
+        Ok(self.admin.get_or_try_init(connect).await?)
+    }
+
+    pub fn has_registry(&self) -> bool {
+        self.registry.is_some()
+    }
+
+    /// Its calls block.
+    pub fn registry(&self) -> Result<&Arc<Client>> {
+        let none = || Error::Other("no schema registry is known; name one with --schema-registry".to_owned());
+        self.registry.as_ref().ok_or_else(none)
+    }
+
+    pub async fn topics(&self) -> Result<Vec<String>> {
+        let mut names = Vec::from_iter(
+            self.admin()
+                .await?
+                .list_topics(true)
+                .await?
+                .into_iter()
+                .map(|topic| topic.name),
+        );
+        names.sort();
+        Ok(names)
+    }
+
+    /// The partitions of a topic that `is_wanted`, with the offsets that they have from `from_ms` on.
+    pub async fn extents(
+        &self,
+        run: &Run,
+        topic: &str,
+        from_ms: Option<i64>,
+        is_wanted: impl Fn(i32) -> bool,
+    ) -> Result<(Partitions, Vec<Span>)> {
+        let (partitions, spans, gaps) = self.answering(topic, from_ms, is_wanted).await?;
+        gaps.iter().try_for_each(|gap| run.missing(gap))?;
+        Ok((partitions, spans))
+    }
+
+    /// Like [`Cluster::extents`], but goes on without the partitions that do not answer.
+    pub async fn answering(
+        &self,
+        topic: &str,
+        from_ms: Option<i64>,
+        is_wanted: impl Fn(i32) -> bool,
+    ) -> Result<(Partitions, Vec<Span>, Vec<kt_ops::records::Gap>)> {
+        let mut partitions = Partitions::with(self.admin().await?, &self.props, topic, Patience::default()).await?;
+        partitions.retain(is_wanted);
+        let (spans, gaps) = scan::extents(
+            &mut partitions,
+            Times {
+                from: from_ms,
+                until: None,
+            },
+        )
+        .await?;
+        Ok((partitions, spans, gaps))
+    }
+}
+
+/// Runs work that blocks, such as decoding, which may ask the registry.
+pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
+    tokio::task::spawn_blocking(work).await?
+}

@@ -1,0 +1,287 @@
+//! From records to batches of rows. Only the columns that a query uses are decoded.
+
+mod column;
+pub mod delimited;
+pub mod json;
+mod part;
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use datafusion::arrow::array::{ArrayRef, RecordBatch, RecordBatchOptions};
+use datafusion::arrow::datatypes::SchemaRef;
+use kt_ops::records::{Chunk, Received};
+use kt_schemas::kind::Kind;
+
+use self::column::{Column, Values};
+pub use self::part::Side;
+use self::part::{Fault, PartReader};
+use crate::cluster::Cluster;
+use crate::error::Result;
+use crate::run::Run;
+use crate::topic::bounds::Bounds;
+use crate::topic::layout::{Layout, Source};
+
+/// A compressed chunk can hold far more than a batch should.
+const MAX_BATCH_ROWS: usize = 8192;
+const MAX_BATCH_BYTES: usize = 4 << 20;
+
+/// What to make of the records of a topic.
+#[derive(Debug)]
+pub struct Decoding {
+    pub cluster: Arc<Cluster>,
+    pub run: Arc<Run>,
+    pub layout: Arc<Layout>,
+    pub sources: Vec<Source>,
+    pub schema: SchemaRef,
+    pub bounds: Bounds,
+}
+
+impl Decoding {
+    /// It may ask the registry, so it blocks.
+    pub fn batches(&self, chunk: &Chunk) -> Result<Vec<RecordBatch>> {
+        let (mut rows, mut batches, mut end) = (Rows::new(self), Vec::new(), Ok(()));
+        let mut add = |record: &Received<'_>| {
+            match rows.add(record) {
+                Ok(()) => {}
+                Err(Fault::Record(why)) => self.run.bad(chunk.partition(), record.offset, &why)?,
+                Err(Fault::Statement(e)) => return Err(e),
+            }
+            if rows.count == MAX_BATCH_ROWS || rows.bytes > MAX_BATCH_BYTES {
+                batches.push(std::mem::replace(&mut rows, Rows::new(self)).finish()?);
+            }
+            Ok(())
+        };
+        chunk.visit(&mut |record| {
+            let record = &record.received;
+            match &self.cluster.mask {
+                _ if !self.bounds.has_time(record.timestamp.ms()) => {}
+                None => end = add(record),
+                Some(mask) => {
+                    if let Err(why) = mask.decode(record, &mut |masked| end = add(masked)) {
+                        end = self.run.bad(chunk.partition(), record.offset, &why);
+                    }
+                }
+            }
+            if end.is_ok() {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
+            }
+        })?;
+        end?;
+        if rows.count > 0 {
+            batches.push(rows.finish()?);
+        }
+        Ok(batches)
+    }
+}
+
+/// One batch in the making.
+struct Rows<'k> {
+    of: &'k Decoding,
+    key: Option<PartReader<'k>>,
+    value: Option<PartReader<'k>>,
+    /// The columns that come from neither.
+    others: Vec<(Source, Column<'k>)>,
+    /// The field with the time of a row, if the query uses that.
+    time_field: Option<usize>,
+    count: usize,
+    bytes: usize,
+}
+
+impl<'k> Rows<'k> {
+    fn new(of: &'k Decoding) -> Self {
+        let (layout, uses) = (&*of.layout, |source| of.sources.contains(&source));
+        let time_field = layout
+            .time_field
+            .filter(|_| of.sources.iter().any(|source| source.needs_row_time()));
+        let is_used = |field| uses(Source::Field(field)) || time_field == Some(field);
+        let has_value = time_field.is_some()
+            || of
+                .sources
+                .iter()
+                .any(|source| matches!(source, Source::Field(_) | Source::Value));
+        let others = of
+            .sources
+            .iter()
+            .filter(|source| !matches!(source, Source::Key | Source::Value | Source::Field(_)));
+        Self {
+            of,
+            key: uses(Source::Key).then(|| PartReader::new(&of.cluster, layout, Side::Key, |_| true)),
+            value: has_value.then(|| PartReader::new(&of.cluster, layout, Side::Value, is_used)),
+            others: others
+                .map(|source| (*source, Column::new(layout.kind(*source))))
+                .collect(),
+            time_field,
+            count: 0,
+            bytes: 0,
+        }
+    }
+
+    /// Adds a row, or nothing.
+    fn add(&mut self, record: &Received<'_>) -> std::result::Result<(), Fault> {
+        let added = self.try_add(record);
+        match added {
+            Ok(()) => self.count += 1,
+            Err(_) => {
+                let parts = self.key.iter_mut().chain(&mut self.value).map(|part| &mut part.column);
+                parts
+                    .chain(self.others.iter_mut().map(|(_, column)| column))
+                    .for_each(|column| column.force_size(self.count));
+            }
+        }
+        self.bytes += record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
+        added
+    }
+
+    fn try_add(&mut self, record: &Received<'_>) -> std::result::Result<(), Fault> {
+        let (run, layout) = (&self.of.run, &self.of.layout);
+        for (part, own, name) in [
+            (&mut self.key, &layout.key, "its key: "),
+            (&mut self.value, &layout.value, ""),
+        ] {
+            let Some(part) = part else { continue };
+            part.read(record).map_err(|fault| match fault {
+                Fault::Record(why) if own.is_sampled && why.contains(" is no ") => Fault::Record(format!(
+                    "{name}{why} (the types are those of a sample; try --sample all)"
+                )),
+                Fault::Record(why) => Fault::Record(format!("{name}{why}")),
+                other => other,
+            })?;
+            for field in &part.reading.missed {
+                let text =
+                    || format!("the field {field}, which the sample lacks, so it has no column; try --sample all");
+                if run.needs_all_fields {
+                    return Err(format!("it has {}", text()).into());
+                }
+                run.warn(&format!("field {} {field}", record.topic), || {
+                    format!(
+                        "offset {} of partition {}-{} has {}",
+                        record.offset,
+                        record.topic,
+                        record.partition,
+                        text()
+                    )
+                });
+            }
+        }
+        if layout.is_table && record.key.is_none() {
+            run.warn(&format!("no key {}", record.topic), || {
+                format!("{} has records without a key, which a table leaves out", record.topic)
+            });
+        }
+        let timestamp = record.timestamp.ms().filter(|ms| *ms != -1);
+        let row_time = self.field_time().unwrap_or(timestamp);
+        for (source, column) in &mut self.others {
+            let window = |size: i64| row_time.map(|ms| ms.saturating_sub(ms.rem_euclid(size)));
+            let number = match *source {
+                Source::Partition => Some(record.partition.into()),
+                Source::Offset => Some(record.offset),
+                Source::Timestamp => timestamp,
+                Source::RowTime => row_time,
+                Source::WindowStart(size) => window(size),
+                Source::WindowEnd(size) => window(size).map(|start| start.saturating_add(size)),
+                Source::IsTombstone => Some(record.value.is_none().into()),
+                Source::KeyBytes | Source::ValueBytes => {
+                    if let Some(bytes) = if *source == Source::KeyBytes {
+                        record.key
+                    } else {
+                        record.value
+                    } {
+                        column.push_bytes(bytes)?;
+                    }
+                    None
+                }
+                Source::Headers | Source::HeaderBytes => add_headers(record, column).map(|()| None)?,
+                Source::Key | Source::Value | Source::Field(_) => None,
+            };
+            number.into_iter().for_each(|number| column.push_stored(number));
+            column.resize(self.count + 1);
+        }
+        Ok(())
+    }
+
+    /// The time in the record that was just read, if a field has that.
+    fn field_time(&self) -> Option<Option<i64>> {
+        let Values::Struct(fields) = &self.value.as_ref()?.column.values else {
+            return None;
+        };
+        let column = fields.columns[self.time_field?].as_ref()?;
+        let unit = match column.kind {
+            Kind::Timestamp { digits, .. } => 10_i64.pow(digits - 3),
+            _ => 1,
+        };
+        Some(column.last_integer().map(|units| units.div_euclid(unit)))
+    }
+
+    fn finish(self) -> Result<RecordBatch> {
+        for warning in self.key.iter().chain(&self.value).flat_map(PartReader::warnings) {
+            self.of.run.warn(&warning, || warning.clone());
+        }
+        let mut arrays: Vec<(Source, ArrayRef)> = Vec::new();
+        let (mut columns, key) = (self.others, self.key.map(|key| (Source::Key, key.column)));
+        columns.extend(key);
+        match self.value.map(|value| value.column) {
+            Some(Column {
+                values: Values::Struct(fields),
+                ..
+            }) => {
+                columns.extend(
+                    (0..)
+                        .zip(fields.columns)
+                        .filter_map(|(n, column)| Some((Source::Field(n), column?))),
+                );
+            }
+            value => columns.extend(value.map(|column| (Source::Value, column))),
+        }
+        for (source, column) in columns {
+            arrays.push((source, column.finish()?));
+        }
+        let array = |source: &Source| {
+            arrays
+                .iter()
+                .find(|(own, _)| own == source)
+                .map(|(_, array)| array.clone())
+        };
+        let options = RecordBatchOptions::new().with_row_count(Some(self.count));
+        Ok(RecordBatch::try_new_with_options(
+            self.of.schema.clone(),
+            self.of.sources.iter().filter_map(array).collect(),
+            &options,
+        )?)
+    }
+}
+
+/// To a map of text, in which the last of a name counts, or to a list of all with their bytes.
+fn add_headers(record: &Received<'_>, column: &mut Column<'_>) -> column::Fit {
+    for (n, (name, value)) in record.headers.iter().enumerate() {
+        match &mut column.values {
+            Values::Map(_, both) if !record.headers[n + 1..].iter().any(|(later, _)| later == name) => {
+                both[0].push_text(name)?;
+                value.iter().try_for_each(|value| both[1].push_text(&as_text(value)))?;
+                let entries = both[0].len();
+                both[1].resize(entries);
+            }
+            Values::List(_, items) => {
+                if let Values::Struct(fields) = &mut items.values
+                    && let [Some(names), Some(values)] = &mut fields.columns[..]
+                {
+                    names.push_text(name)?;
+                    value.iter().try_for_each(|value| values.push_bytes(value))?;
+                }
+                items.close()?;
+            }
+            _ => {}
+        }
+    }
+    column.close()
+}
+
+/// Bytes that are not UTF-8 become `\xNN`.
+fn as_text(bytes: &[u8]) -> String {
+    bytes
+        .utf8_chunks()
+        .map(|chunk| format!("{}{}", chunk.valid(), chunk.invalid().escape_ascii()))
+        .collect()
+}

@@ -1,0 +1,190 @@
+//! Local files as tables. DataFusion reads them, but only UTF-8, and it does not guess how a CSV file was saved.
+
+use std::io::{Read, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use datafusion::arrow::datatypes::Schema;
+use datafusion::catalog::TableProvider;
+use datafusion::prelude::{CsvReadOptions, JsonReadOptions, ParquetReadOptions, SessionContext};
+use kt_formats::text;
+use kt_schemas::kind::Kind;
+use tempfile::TempPath;
+
+use crate::cluster::blocking;
+use crate::decode::delimited;
+use crate::error::{Error, Result, refuse};
+use crate::types;
+
+const DELIMITERS: [u8; 4] = [b'|', b'\t', b';', b','];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FileFormat {
+    Parquet,
+    Csv,
+    Json,
+}
+
+impl FileFormat {
+    pub fn of(path: &str) -> Option<Self> {
+        match Path::new(path).extension()?.to_str()?.to_ascii_lowercase().as_str() {
+            "parquet" => Some(Self::Parquet),
+            "csv" | "tsv" | "txt" => Some(Self::Csv),
+            "json" | "jsonl" | "ndjson" => Some(Self::Json),
+            _ => None,
+        }
+    }
+}
+
+/// With the copy in UTF-8 that it reads, if it needs one.
+pub async fn open(context: &SessionContext, path: &str) -> Result<(Arc<dyn TableProvider>, Option<TempPath>)> {
+    let about = |e: Error| Error::Other(format!("{path}: {e}"));
+    read(context, path).await.map_err(about)
+}
+
+fn failed(e: impl ToString) -> Error {
+    Error::Other(e.to_string())
+}
+
+/// DataFusion would take the brackets in a path for a pattern.
+pub fn url(path: &Path) -> Result<String> {
+    let url = url::Url::from_file_path(std::path::absolute(path).map_err(failed)?);
+    Ok(url.map_err(|()| failed("it is no path"))?.into())
+}
+
+async fn read(context: &SessionContext, path: &str) -> Result<(Arc<dyn TableProvider>, Option<TempPath>)> {
+    let Some(format) = FileFormat::of(path) else {
+        refuse!(
+            "a file's name must end in .parquet, .csv, .tsv, .json or .jsonl; the name of a topic takes double quotes"
+        );
+    };
+    if format == FileFormat::Parquet {
+        let is_pattern = path.contains('*');
+        let place = if is_pattern {
+            path.to_owned()
+        } else {
+            std::fs::metadata(path)
+                .map_err(failed)
+                .and_then(|_| url(path.as_ref()))?
+        };
+        let options = ParquetReadOptions::new().file_extension("");
+        return Ok((context.read_parquet(place, options).await?.into_view(), None));
+    }
+    let own = PathBuf::from(path);
+    let file = blocking(move || TextFile::open(own)).await?;
+    let (place, start) = (url(&file.path)?, file.start.trim_ascii_start());
+    let frame = if format == FileFormat::Json {
+        let options = JsonReadOptions::default()
+            .file_extension("")
+            .schema_infer_max_records(usize::MAX);
+        context
+            .read_json(place, options.newline_delimited(!start.starts_with(b"[")))
+            .await?
+    } else {
+        let (delimiter, own) = (file.delimiter.unwrap_or_else(|| delimiter_of(start)), file.path.clone());
+        let schema = blocking(move || csv_schema(&own, delimiter)).await?;
+        let options = CsvReadOptions::new()
+            .file_extension("")
+            .delimiter(delimiter)
+            .newlines_in_values(true)
+            .schema(&schema);
+        context.read_csv(place, options).await?
+    };
+    Ok((frame.into_view(), file.copy))
+}
+
+struct TextFile {
+    path: PathBuf,
+    copy: Option<TempPath>,
+    start: Vec<u8>,
+    /// From Excel's first line `sep=;`.
+    delimiter: Option<u8>,
+}
+
+impl TextFile {
+    /// A file beyond [`text::MAX_FILE_BYTES`] has to be UTF-8.
+    fn open(path: PathBuf) -> Result<Self> {
+        const START_BYTES: usize = 64 << 10;
+        let file = std::fs::File::open(&path).map_err(failed)?;
+        let (about, mut bytes) = (file.metadata().map_err(failed)?, Vec::new());
+        if about.len() > text::MAX_FILE_BYTES as u64 {
+            file.take(START_BYTES as u64).read_to_end(&mut bytes).map_err(failed)?;
+            return Ok(Self {
+                path,
+                copy: None,
+                start: bytes,
+                delimiter: None,
+            });
+        }
+        let bytes = text::read_to_limit(file, text::MAX_FILE_BYTES).map_err(failed)?;
+        let decoded = text::decode_or_windows_1252(&bytes).map_err(failed)?;
+        let (delimiter, whole) = match decoded.as_bytes() {
+            [b's', b'e', b'p', b'=', delimiter, b'\r' | b'\n', rest @ ..] => (Some(*delimiter), rest),
+            whole => (None, whole),
+        };
+        // Blank lines, and a spreadsheet's rows of empty cells.
+        let is_blank = |line: &[u8]| line.iter().all(|b| b.is_ascii_whitespace() || DELIMITERS.contains(b));
+        let lines = || whole.split_inclusive(|b| matches!(b, b'\n' | b'\r'));
+        let before: usize = lines().take_while(|line| is_blank(line)).map(<[u8]>::len).sum();
+        let after: usize = lines().rev().take_while(|line| is_blank(line)).map(<[u8]>::len).sum();
+        let Some(whole) = whole.get(before..whole.len() - after).filter(|whole| !whole.is_empty()) else {
+            refuse!("it is empty");
+        };
+        let start = whole[..whole.len().min(START_BYTES)].to_vec();
+        if about.is_file() && whole.trim_ascii_end() == bytes.trim_ascii_end() && after < 2 {
+            return Ok(Self {
+                path,
+                copy: None,
+                start,
+                delimiter,
+            });
+        }
+        let mut copy = tempfile::Builder::new().prefix("kt-sql-").tempfile().map_err(failed)?;
+        copy.write_all(whole).map_err(failed)?;
+        Ok(Self {
+            path: copy.path().to_owned(),
+            copy: Some(copy.into_temp_path()),
+            start,
+            delimiter,
+        })
+    }
+}
+
+/// The one that splits the first line most. A comma wins a tie.
+fn delimiter_of(start: &[u8]) -> u8 {
+    let cells = |delimiter: &u8| {
+        csv::ReaderBuilder::new()
+            .delimiter(*delimiter)
+            .from_reader(start)
+            .byte_headers()
+            .map_or(0, csv::ByteRecord::len)
+    };
+    DELIMITERS.into_iter().max_by_key(cells).unwrap_or(b',')
+}
+
+/// From all lines, so that a late cell cannot fail a query. The first has the names.
+fn csv_schema(path: &Path, delimiter: u8) -> Result<Schema> {
+    let mut reader = csv::ReaderBuilder::new()
+        .delimiter(delimiter)
+        .from_path(path)
+        .map_err(failed)?;
+    let mut names = Vec::<String>::new();
+    for (n, heading) in (1..).zip(reader.headers().map_err(failed)?) {
+        let mut name = Some(heading.trim())
+            .filter(|name| !name.is_empty())
+            .map_or_else(|| format!("c{n}"), str::to_owned);
+        while names.contains(&name) {
+            name.push('_');
+        }
+        names.push(name);
+    }
+    let (mut kinds, mut line) = (vec![Kind::Null; names.len()], csv::ByteRecord::new());
+    while reader.read_byte_record(&mut line).map_err(failed)? {
+        for (kind, cell) in kinds.iter_mut().zip(&line) {
+            *kind = std::mem::replace(kind, Kind::Null).merge(delimited::kind_of(cell));
+        }
+    }
+    Ok(Schema::new(Vec::from_iter(
+        names.iter().zip(&kinds).map(|(name, kind)| types::field(name, kind)),
+    )))
+}

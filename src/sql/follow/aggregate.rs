@@ -1,0 +1,422 @@
+//! Running aggregates, and those of tumbling windows. DataFusion's accumulators do the arithmetic. Between steps, each group
+//! is the JSON that a job also stores, so a job goes on after a restart exactly as it would have without one.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+use datafusion::arrow::array::{Array, ArrayRef, AsArray, BooleanArray, RecordBatch, UInt32Array};
+use datafusion::arrow::compute::{filter, max};
+use datafusion::arrow::datatypes::{DataType, Field, Schema, SchemaRef, TimestampMillisecondType};
+use datafusion::arrow::json::ReaderBuilder;
+use datafusion::arrow::row::{RowConverter, SortField};
+use datafusion::common::ScalarValue;
+use datafusion::logical_expr::physical_planning_context::PhysicalPlanningContext;
+use datafusion::logical_expr::{self, Accumulator, Expr};
+use datafusion::physical_expr::aggregate::{LoweredAggregate, LoweredAggregateBuilder};
+use indexmap::IndexMap;
+
+use super::Following;
+use super::pipeline::{Flow, Formula, Origin, Output, compile, evaluate, take_all};
+use super::state::Group;
+use crate::encode::{self, Bytes};
+use crate::error::{Error, Result, refuse};
+use crate::rows::batch;
+use crate::run::{LeftOut, Run};
+use crate::topic::layout::WINDOW_END;
+
+/// What the maps take for each group, beyond its JSON.
+const GROUP_OVERHEAD: usize = 200;
+/// The rows of an output.
+const MAX_ROWS: usize = 8192;
+
+struct Function {
+    lowered: LoweredAggregate,
+    /// Its arguments, and then what it orders them by.
+    inputs: Vec<Formula>,
+    /// Its columns in the state of a group.
+    state: std::ops::Range<usize>,
+    result: DataType,
+}
+
+struct Windows {
+    /// Which key is the end of the window.
+    column: usize,
+    grace_ms: i64,
+    is_final: bool,
+    /// The latest time in each partition.
+    times: HashMap<i32, i64>,
+    open: BTreeSet<(i64, Arc<str>)>,
+}
+
+/// A group that this step has changed.
+struct Changed {
+    accumulators: Vec<Box<dyn Accumulator>>,
+    window_end: Option<i64>,
+}
+
+pub struct Aggregate {
+    keys: Vec<Formula>,
+    functions: Vec<Function>,
+    key_schema: SchemaRef,
+    state_schema: SchemaRef,
+    windows: Option<Windows>,
+    /// The time that all partitions have reached. It never goes back.
+    pub watermark: Option<i64>,
+    /// By the JSON of their keys.
+    groups: HashMap<Arc<str>, Group>,
+    changed: IndexMap<Arc<str>, Changed>,
+    /// The groups that the last step has changed or closed.
+    pub touched: BTreeSet<Arc<str>>,
+    bytes: usize,
+    max_bytes: usize,
+    run: Arc<Run>,
+}
+
+fn numbered(prefix: char, types: impl Iterator<Item = DataType>) -> SchemaRef {
+    Arc::new(Schema::new(Vec::from_iter(
+        types
+            .enumerate()
+            .map(|(n, of)| Field::new(format!("{prefix}{n}"), of, true)),
+    )))
+}
+
+fn to_json(schema: &Schema, columns: Vec<ArrayRef>, rows: usize) -> Result<Vec<String>> {
+    let objects = encode::objects(schema.fields().iter().map(|field| field.name()).zip(columns), rows)?;
+    Ok(encode::json(&objects, Bytes::Hex)?.into_iter().flatten().collect())
+}
+
+fn from_json<'j>(schema: &SchemaRef, objects: impl ExactSizeIterator<Item = &'j str>) -> Result<Vec<ArrayRef>> {
+    if schema.fields().is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut decoder = ReaderBuilder::new(schema.clone())
+        .with_batch_size(objects.len().max(1))
+        .build_decoder()?;
+    for object in objects {
+        decoder.decode(object.as_bytes())?;
+    }
+    Ok(decoder
+        .flush()?
+        .unwrap_or_else(|| RecordBatch::new_empty(schema.clone()))
+        .columns()
+        .to_vec())
+}
+
+impl Function {
+    /// With the state in a row of these columns, or empty.
+    fn accumulator(&self, stored: Option<(&[ArrayRef], usize)>) -> Result<Box<dyn Accumulator>> {
+        let mut accumulator = self.lowered.aggregate.create_accumulator()?;
+        if let Some((columns, row)) = stored {
+            accumulator.merge_batch(&Vec::from_iter(
+                columns[self.state.clone()].iter().map(|column| column.slice(row, 1)),
+            ))?;
+        }
+        Ok(accumulator)
+    }
+}
+
+impl Aggregate {
+    pub fn new(of: &Following, plan: &logical_expr::Aggregate) -> Result<Self> {
+        if plan.group_expr.iter().any(|expr| matches!(expr, Expr::GroupingSet(_))) {
+            refuse!("a query that follows a topic cannot have ROLLUP, CUBE or GROUPING SETS");
+        }
+        let (input, context) = (plan.input.schema(), PhysicalPlanningContext::default());
+        let (key_fields, results) = plan.schema.fields().split_at(plan.group_expr.len());
+        let (mut functions, mut state) = (Vec::new(), Vec::new());
+        for (expr, result) in plan.aggr_expr.iter().zip(results) {
+            let lowered =
+                LoweredAggregateBuilder::new(expr, input, input.as_arrow(), of.state.execution_props(), &context)
+                    .build()?;
+            let order = lowered.aggregate.order_bys().iter().map(|sort| sort.expr.clone());
+            let (inputs, first) = (
+                lowered.aggregate.expressions().into_iter().chain(order).collect(),
+                state.len(),
+            );
+            state.extend(
+                lowered
+                    .aggregate
+                    .state_fields()?
+                    .iter()
+                    .map(|field| field.data_type().clone()),
+            );
+            functions.push(Function {
+                lowered,
+                inputs,
+                state: first..state.len(),
+                result: result.data_type().clone(),
+            });
+        }
+        let column = key_fields.iter().position(|field| field.name() == WINDOW_END);
+        let windows = of.grace_ms.zip(column).map(|(grace_ms, column)| Windows {
+            column,
+            grace_ms,
+            is_final: of.is_final,
+            times: HashMap::new(),
+            open: BTreeSet::new(),
+        });
+        if of.grace_ms.is_some() && windows.is_none() {
+            refuse!("a WINDOW needs its aggregate in the outermost SELECT");
+        }
+        Ok(Self {
+            keys: compile(of, &plan.group_expr, input)?,
+            functions,
+            key_schema: numbered('k', key_fields.iter().map(|field| field.data_type().clone())),
+            state_schema: numbered('s', state.into_iter()),
+            windows,
+            watermark: None,
+            groups: HashMap::new(),
+            changed: IndexMap::new(),
+            touched: BTreeSet::new(),
+            bytes: 0,
+            max_bytes: of.memory_bytes,
+            run: of.run.clone(),
+        })
+    }
+
+    /// Stored groups fit only a query that has the same.
+    pub fn types(&self) -> Vec<String> {
+        let all = self.key_schema.fields().iter().chain(self.state_schema.fields());
+        all.map(|field| crate::types::name(&crate::types::kind(field.data_type())))
+            .collect()
+    }
+
+    pub fn group(&self, key: &str) -> Option<&Group> {
+        self.groups.get(key)
+    }
+
+    /// Replaces or removes a group.
+    pub fn set(&mut self, key: Arc<str>, group: Option<Group>) -> Result {
+        let size = |group: &Group| key.len() + group.state.get().len() + GROUP_OVERHEAD;
+        if let Some(old) = self.groups.remove(&key) {
+            self.bytes -= size(&old);
+            if let (Some(windows), Some(end)) = (&mut self.windows, old.window_end) {
+                windows.open.remove(&(end, key.clone()));
+            }
+        }
+        if let Some(group) = group {
+            self.bytes += size(&group);
+            if let (Some(windows), Some(end)) = (&mut self.windows, group.window_end) {
+                windows.open.insert((end, key.clone()));
+            }
+            self.groups.insert(key, group);
+        }
+        match self.bytes > self.max_bytes {
+            true => Err(Error::for_flink(
+                "the groups need more than --memory; raise that, or if no machine has enough",
+            )),
+            false => Ok(()),
+        }
+    }
+
+    /// `times` are those of all records of the batch, also of those that have no row.
+    pub fn add(&mut self, partition: i32, times: &ArrayRef, mut flow: Flow) -> Result {
+        if let Some(windows) = &mut self.windows {
+            if let Some(latest) = max(times.as_primitive::<TimestampMillisecondType>()) {
+                windows
+                    .times
+                    .entry(partition)
+                    .and_modify(|own| *own = latest.max(*own))
+                    .or_insert(latest);
+            }
+            let ends = evaluate(&self.keys[windows.column..=windows.column], &flow.rows)?.remove(0);
+            let is_open = |end: i64| Some(end.saturating_add(windows.grace_ms)) > self.watermark;
+            let is_kept = BooleanArray::from_iter(
+                ends.as_primitive::<TimestampMillisecondType>()
+                    .iter()
+                    .map(|end| Some(end.is_some_and(is_open))),
+            );
+            let late = is_kept.false_count();
+            if late > 0 {
+                self.run.warn("late", || {
+                    "skipping records without a time, or whose window has closed; a GRACE PERIOD keeps it open"
+                        .to_owned()
+                });
+                self.run.leave_out(LeftOut::Late, late);
+            }
+            flow = flow.keep(&is_kept)?;
+        }
+        let keys = evaluate(&self.keys, &flow.rows)?;
+        let members = partition_rows(&keys, flow.rows.num_rows())?;
+        let firsts = take_all(&keys, &members.iter().map(|rows| rows.value(0)).collect())?;
+        let names = Vec::from_iter(
+            to_json(&self.key_schema, firsts.clone(), members.len())?
+                .into_iter()
+                .map(Arc::<str>::from),
+        );
+        self.open(
+            &names,
+            self.windows.as_ref().map(|windows| firsts[windows.column].clone()),
+        )?;
+
+        for (n, function) in self.functions.iter().enumerate() {
+            let (inputs, condition) = (
+                evaluate(&function.inputs, &flow.rows)?,
+                evaluate(function.lowered.filter.as_slice(), &flow.rows)?,
+            );
+            for (name, rows) in names.iter().zip(&members) {
+                let rows = match take_all(&condition, rows)?.first() {
+                    Some(passes) => filter(rows, passes.as_boolean())?.as_primitive().clone(),
+                    None => rows.clone(),
+                };
+                if let Some(group) = self.changed.get_mut(name).filter(|_| !rows.is_empty()) {
+                    group.accumulators[n].update_batch(&take_all(&inputs, &rows)?)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives each of these groups its accumulators.
+    fn open(&mut self, names: &[Arc<str>], window_ends: Option<ArrayRef>) -> Result {
+        let closed = Vec::from_iter(
+            names
+                .iter()
+                .enumerate()
+                .filter(|(_, name)| !self.changed.contains_key(*name)),
+        );
+        let known = Vec::from_iter(
+            closed
+                .iter()
+                .filter_map(|(_, name)| Some(self.groups.get(*name)?.state.get())),
+        );
+        let (states, mut rows) = (from_json(&self.state_schema, known.into_iter())?, 0..);
+        for (n, name) in closed {
+            let stored = self
+                .groups
+                .get(name)
+                .and_then(|_| rows.next())
+                .map(|row| (&states[..], row));
+            let accumulators = self
+                .functions
+                .iter()
+                .map(|function| function.accumulator(stored))
+                .collect::<Result<_>>()?;
+            let window_end = window_ends
+                .as_ref()
+                .map(|ends| ends.as_primitive::<TimestampMillisecondType>().value(n));
+            self.changed.insert(
+                name.clone(),
+                Changed {
+                    accumulators,
+                    window_end,
+                },
+            );
+        }
+        Ok(())
+    }
+
+    /// Ends a step. `finish` makes the query's rows of those of the groups.
+    pub fn emit(
+        &mut self,
+        behind: impl Iterator<Item = i32>,
+        finish: impl Fn(RecordBatch) -> Result<Flow>,
+    ) -> Result<Vec<Output>> {
+        let changed = self.store()?;
+        let closed = self.close(behind);
+        let due = if self.windows.as_ref().is_some_and(|windows| windows.is_final) {
+            &closed
+        } else {
+            &changed
+        };
+        let outputs = due
+            .chunks(MAX_ROWS)
+            .map(|names| self.output(names, &finish))
+            .collect::<Result<_>>()?;
+        closed.iter().try_for_each(|name| self.set(name.clone(), None))?;
+        self.touched = changed.into_iter().chain(closed).collect();
+        Ok(outputs)
+    }
+
+    /// Returns the groups that have changed.
+    fn store(&mut self) -> Result<Vec<Arc<str>>> {
+        let (mut changed, mut columns) = (
+            std::mem::take(&mut self.changed),
+            vec![Vec::new(); self.state_schema.fields().len()],
+        );
+        if changed.is_empty() {
+            return Ok(Vec::new());
+        }
+        for group in changed.values_mut() {
+            for (function, accumulator) in self.functions.iter().zip(&mut group.accumulators) {
+                columns[function.state.clone()]
+                    .iter_mut()
+                    .zip(accumulator.state()?)
+                    .for_each(|(column, value)| column.push(value));
+            }
+        }
+        let columns = columns
+            .into_iter()
+            .map(ScalarValue::iter_to_array)
+            .collect::<datafusion::error::Result<_>>()?;
+        for ((name, group), state) in changed.iter().zip(to_json(&self.state_schema, columns, changed.len())?) {
+            let is_shown = self.groups.get(name).is_some_and(|old| old.is_shown);
+            self.set(name.clone(), Some(Group::new(state, group.window_end, is_shown)?))?;
+        }
+        Ok(changed.into_keys().collect())
+    }
+
+    /// Moves the watermark, and returns the groups of the windows that it has passed. While the past is read, partitions
+    /// are at different times, and the slowest counts. One record from the future must not close every window.
+    fn close(&mut self, behind: impl Iterator<Item = i32>) -> Vec<Arc<str>> {
+        let Some(windows) = &self.windows else {
+            return Vec::new();
+        };
+        let slowest = behind.map(|partition| windows.times.get(&partition).copied()).min();
+        let reached = slowest.unwrap_or_else(|| windows.times.values().copied().max());
+        self.watermark = self
+            .watermark
+            .max(reached.min(Some(chrono::Utc::now().timestamp_millis())));
+        let passed = windows
+            .open
+            .iter()
+            .take_while(|(end, _)| Some(end.saturating_add(windows.grace_ms)) <= self.watermark);
+        passed.map(|(_, name)| name.clone()).collect()
+    }
+
+    fn output(&mut self, names: &[Arc<str>], finish: impl Fn(RecordBatch) -> Result<Flow>) -> Result<Output> {
+        let keys = from_json(&self.key_schema, names.iter().map(|name| &**name))?;
+        let (states, mut columns) = (
+            from_json(
+                &self.state_schema,
+                names.iter().map(|name| self.groups[name].state.get()),
+            )?,
+            keys.clone(),
+        );
+        for function in &self.functions {
+            let value = |row| Ok(function.accumulator(Some((&states, row)))?.evaluate()?);
+            let values = ScalarValue::iter_to_array((0..names.len()).map(value).collect::<Result<Vec<_>>>()?)?;
+            columns.push(datafusion::arrow::compute::cast(&values, &function.result)?);
+        }
+        let flow = finish(batch(columns, names.len())?)?;
+        let mut gone = Vec::new();
+        for (place, name) in (0..).zip(names) {
+            let is_shown = flow.origins.values().binary_search(&place).is_ok();
+            if let Some(group) = self.groups.get_mut(name) {
+                gone.extend((std::mem::replace(&mut group.is_shown, is_shown) && !is_shown).then_some(place));
+            }
+        }
+        let keys_of = |places: &UInt32Array| batch(take_all(&keys, places)?, places.len());
+        Ok(Output {
+            origin: Origin::Groups {
+                keys: keys_of(&flow.origins)?,
+                gone: keys_of(&gone.into())?,
+            },
+            rows: flow.rows,
+        })
+    }
+}
+
+/// The rows of each distinct key, in the order in which the keys first appear.
+fn partition_rows(keys: &[ArrayRef], count: usize) -> Result<Vec<UInt32Array>> {
+    if keys.is_empty() {
+        return Ok(Vec::from_iter(
+            (count > 0).then(|| UInt32Array::from_iter_values((0..).take(count))),
+        ));
+    }
+    let converter = RowConverter::new(keys.iter().map(|key| SortField::new(key.data_type().clone())).collect())?;
+    let (rows, mut members) = (converter.convert_columns(keys)?, IndexMap::<_, Vec<u32>>::new());
+    (0..)
+        .zip(&rows)
+        .for_each(|(place, row)| members.entry(row).or_default().push(place));
+    Ok(members.into_values().map(UInt32Array::from).collect())
+}

@@ -1,0 +1,296 @@
+//! A query that writes its rows to a topic, each once.
+//!
+//! The job's consumer group hands out the partitions, but does not guard them: a member that was thrown out may not know
+//! yet. So each partition has a transactional id. Its new owner first fences that id, which ends the open transaction, and
+//! only then asks where to go on. Output and offsets are committed together. This needs no more than Kafka 0.11.
+//!
+//! A job with state has one id for all partitions. The member that gets partition 0 does the work, and the others stand by.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::{join_all, try_join_all};
+use kt_client::admin::Admin;
+use kt_client::fetch::Start;
+use kt_client::fetch::membership::{Change, Member};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+use kt_ops::records::Chunk;
+use kt_ops::storage::producer::Producer;
+
+use super::feed::Feed;
+use super::pipeline::{Origin, Pipeline};
+use super::sink::{Outbox, Sink};
+use super::{Following, state};
+use crate::error::{Error, Result, refuse};
+
+/// After a failure that passes.
+const RETRY: Duration = Duration::from_millis(500);
+/// How often a job that is to end looks whether the other members are through. Kafka has no event for that.
+const POLL: Duration = Duration::from_millis(200);
+
+pub struct Job {
+    pub id: String,
+    pub group: String,
+    pub following: Following,
+    pub sink: Sink,
+    pub has_state: bool,
+    pub fingerprint: String,
+}
+
+/// The work on one assignment.
+struct Shift {
+    pipeline: Pipeline,
+    feed: Feed,
+    /// By partition, or only that of partition 0 for all.
+    producers: BTreeMap<i32, Producer>,
+    /// The offsets that the group is known to have.
+    committed: BTreeMap<i32, i64>,
+}
+
+impl Job {
+    fn topic(&self) -> &str {
+        &self.following.source.layout.topic
+    }
+
+    async fn admin(&self) -> Result<&Admin> {
+        self.following.source.cluster.admin().await
+    }
+
+    fn join(&self) -> Result<Member> {
+        let mut props = self.following.source.cluster.props.clone();
+        props.set("group.id", &self.group);
+        props.set("enable.auto.commit", "false");
+        // The member itself reads nothing, and must not wait for the transaction of the one that it replaces.
+        props.set("isolation.level", "read_uncommitted");
+        if props
+            .get("group.protocol")
+            .is_none_or(|protocol| protocol.eq_ignore_ascii_case("classic"))
+        {
+            props.set_default("session.timeout.ms", "10000");
+            props.set_default("heartbeat.interval.ms", "1000");
+        }
+        Ok(Member::join(&props, &[self.topic()], Some(Start::Offset(0)))?)
+    }
+
+    /// Runs until `stop`, or a failure that does not pass. It stops only between transactions.
+    pub async fn run(&self, stop: impl Future<Output = ()>) -> Result {
+        let (mut member, mut stop) = (self.join()?, std::pin::pin!(stop));
+        let (mut own, mut shift, mut trouble) = (None, None, None::<String>);
+        loop {
+            let next = tokio::select! {
+                biased;
+                () = &mut stop => return Ok(()),
+                change = member.changed() => match change {
+                    Some(Change::Assigned(starts)) => {
+                        (own, shift) = (Some(BTreeSet::from_iter(starts.iter().map(|(tp, _)| tp.partition))), None);
+                        continue;
+                    }
+                    Some(Change::Failed(e)) => return Err(e.into()),
+                    None => refuse!("the group's thread has stopped"),
+                },
+                next = self.next(own.as_ref(), &mut shift, trouble.is_some()) => next,
+            };
+            let done = match (next, &mut shift) {
+                (Ok(Some(chunks)), Some(shift)) => self.step(shift, &chunks).await,
+                (Ok(_), _) => return Ok(()),
+                (Err(e), _) => Err(e),
+            };
+            match done {
+                Ok(()) if trouble.take().is_some() => self.following.run.tell(&format!("job {} goes on", self.id)),
+                Ok(()) => {}
+                Err(Error::Passing(why)) => {
+                    if trouble.as_ref() != Some(&why) {
+                        self.following
+                            .run
+                            .tell(&format!("warning: job {} keeps trying: {why}", self.id));
+                    }
+                    (trouble, shift) = (Some(why), None);
+                }
+                Err(e) => {
+                    if let Some(shift) = shift {
+                        // An open transaction would hold up the readers of the output. If this fails, it times out.
+                        let _ = self.fence(shift.producers.into_keys()).await;
+                    }
+                    return Err(e);
+                }
+            }
+        }
+    }
+
+    /// The records for the next step: none when a shift begins. `None` at the end.
+    async fn next(
+        &self,
+        own: Option<&BTreeSet<i32>>,
+        shift: &mut Option<Shift>,
+        has_failed: bool,
+    ) -> Result<Option<Vec<Chunk>>> {
+        let Some(own) = own else {
+            return std::future::pending().await;
+        };
+        let has_work = if self.has_state {
+            own.contains(&0)
+        } else {
+            !own.is_empty()
+        };
+        if let Some(shift) = shift {
+            if let Some(chunks) = shift.feed.next().await? {
+                shift.pipeline.catch_up().await?;
+                return Ok(Some(chunks));
+            }
+        } else {
+            if has_failed {
+                tokio::time::sleep(RETRY).await;
+            }
+            if has_work {
+                *shift = Some(self.begin(own).await?);
+                return Ok(Some(Vec::new()));
+            }
+        }
+        match self.following.stops_at_end {
+            true => self.wait_for_others().await.map(|()| None),
+            false => std::future::pending().await,
+        }
+    }
+
+    async fn fence(&self, partitions: impl Iterator<Item = i32>) -> Result<BTreeMap<i32, Producer>> {
+        let admin = self.admin().await?;
+        let fence = async |n: i32| {
+            Ok((
+                n,
+                Producer::new(admin.clone(), Some(format!("{}-{n}", self.group))).await?,
+            ))
+        };
+        try_join_all(partitions.map(fence)).await.map(BTreeMap::from_iter)
+    }
+
+    async fn committed(&self, partitions: Vec<TopicPartition>, is_stable: bool) -> Result<BTreeMap<i32, i64>> {
+        let (admin, asked) = (self.admin().await?, [(self.group.clone(), Some(partitions))]);
+        let mut offsets = admin.list_group_offsets(&asked, is_stable).await.remove(0).1;
+        // Before Kafka 2.5. The fencing has ended the transactions there, too.
+        if offsets
+            .as_ref()
+            .is_err_and(|e| e.code == ErrorCode::UNSUPPORTED_VERSION)
+        {
+            offsets = admin.list_group_offsets(&asked, false).await.remove(0).1;
+        }
+        let known = offsets?
+            .into_iter()
+            .filter_map(|(tp, offset)| Some((tp.partition, offset?.offset)));
+        Ok(known.filter(|(_, offset)| *offset >= 0).collect())
+    }
+
+    async fn begin(&self, own: &BTreeSet<i32>) -> Result<Shift> {
+        let of = &self.following;
+        let producers = self
+            .fence(own.iter().copied().filter(|n| !self.has_state || *n == 0))
+            .await?;
+        let mut pipeline = of.pipeline().await?;
+        let (mut partitions, all) = of.source.cluster.extents(&of.run, self.topic(), None, |_| true).await?;
+        let is_own = |n: i32| self.has_state || own.contains(&n);
+        let mut spans = Vec::from_iter(all.iter().filter(|span| is_own(span.partition.partition)).cloned());
+        partitions.retain(is_own);
+        let (starts, committed) = match &mut pipeline.aggregate {
+            Some(aggregate) => (state::load(self, aggregate).await?, BTreeMap::new()),
+            None => {
+                let committed = self
+                    .committed(spans.iter().map(|span| span.partition.clone()).collect(), true)
+                    .await?;
+                (committed.clone(), committed)
+            }
+        };
+        // A partition that is added later is read from its start.
+        let is_new = of.starts_at_end()
+            && starts.is_empty()
+            && (self.has_state
+                || self
+                    .committed(all.into_iter().map(|span| span.partition).collect(), false)
+                    .await?
+                    .is_empty());
+        for span in &mut spans {
+            let end = span.end.unwrap_or(span.start);
+            span.start =
+                starts
+                    .get(&span.partition.partition)
+                    .copied()
+                    .unwrap_or(if is_new { end } else { span.start });
+            if span.start > end {
+                refuse!(
+                    "it has read partition {} up to offset {}, but that ends at {end}; if the topic was created again, give the job another QUERY_ID",
+                    span.partition,
+                    span.start
+                );
+            }
+        }
+        Ok(Shift {
+            pipeline,
+            feed: Feed::new(&of.run, partitions, spans, of.stops_at_end)?,
+            producers,
+            committed,
+        })
+    }
+
+    async fn step(&self, shift: &mut Shift, chunks: &[Chunk]) -> Result {
+        let owner = |partition: i32| if self.has_state { 0 } else { partition };
+        let mut work = BTreeMap::<i32, (Outbox, Vec<(TopicPartition, i64)>)>::new();
+        for output in shift.pipeline.step(chunks, shift.feed.behind())? {
+            let partition = if let Origin::Records { partition, .. } = output.origin {
+                partition
+            } else {
+                0
+            };
+            self.sink
+                .add(&output, &mut work.entry(owner(partition)).or_default().0)?;
+        }
+        let positions = BTreeMap::from_iter(shift.feed.positions.iter().map(|(n, (next, _))| (*n, *next)));
+        for (n, next) in positions
+            .iter()
+            .filter(|(n, next)| shift.committed.get(n) != Some(next))
+        {
+            work.entry(owner(*n))
+                .or_default()
+                .1
+                .push((TopicPartition::new(self.topic(), *n), *next));
+        }
+        if let (Some(aggregate), Some((outbox, _))) = (&shift.pipeline.aggregate, work.get_mut(&0)) {
+            state::save(self, aggregate, positions.clone(), outbox)?;
+        }
+        let commits = shift.producers.iter_mut().filter_map(|(n, producer)| {
+            let (outbox, offsets) = work.remove(n)?;
+            Some(async move {
+                outbox.send(producer).await?;
+                match offsets.is_empty() {
+                    true => Ok(producer.commit().await?),
+                    false => Ok(producer.commit_with_offsets(&self.group, &offsets).await?),
+                }
+            })
+        });
+        // Each to its end, so that none is left open because another has failed.
+        join_all(commits).await.into_iter().collect::<Result>()?;
+        shift.committed = positions;
+        Ok(())
+    }
+
+    /// Waits until the group has committed the ends that the partitions had when this member started.
+    async fn wait_for_others(&self) -> Result {
+        let of = &self.following;
+        let (_, spans) = of.source.cluster.extents(&of.run, self.topic(), None, |_| true).await?;
+        let ends = Vec::from_iter(spans.iter().map(|span| {
+            (
+                span.partition.partition,
+                of.run.end(&span.partition, span.end.unwrap_or(0)),
+            )
+        }));
+        let mut pause = Duration::from_millis(5);
+        loop {
+            let committed = self
+                .committed(spans.iter().map(|span| span.partition.clone()).collect(), false)
+                .await?;
+            if ends.iter().all(|(n, end)| committed.get(n) >= Some(end)) {
+                return Ok(());
+            }
+            tokio::time::sleep(pause).await;
+            pause = (pause * 2).min(POLL);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! `SELECT ... EMIT CHANGES`: rows as they come about. It has no group, and stores nothing.
+
+use datafusion::arrow::array::RecordBatch;
+use futures_util::StreamExt;
+use futures_util::stream::{self, BoxStream};
+use tokio::sync::mpsc;
+
+use super::Following;
+use super::feed::Feed;
+use super::jobs::on_own_thread;
+use crate::error::Result;
+
+pub fn start(following: Following) -> BoxStream<'static, Result<RecordBatch>> {
+    let (out, mut batches) = mpsc::channel(2);
+    on_own_thread(async move || {
+        tokio::select! {
+            () = out.closed() => {}
+            end = follow(&following, &out) => {
+                if let Err(e) = end {
+                    // It fails only if nobody reads on.
+                    let _ = out.send(Err(e)).await;
+                }
+            }
+        }
+    });
+    stream::poll_fn(move |context| batches.poll_recv(context)).boxed()
+}
+
+async fn follow(of: &Following, out: &mpsc::Sender<Result<RecordBatch>>) -> Result {
+    let (mut pipeline, source) = (of.pipeline().await?, &of.source);
+    let bounds = &pipeline.decoding.bounds;
+    let (partitions, mut spans) = source
+        .cluster
+        .extents(&of.run, &source.layout.topic, bounds.from_ms(), |n| {
+            bounds.has_partition(n)
+        })
+        .await?;
+    for span in &mut spans {
+        let mut narrow = span.clone();
+        bounds.narrow(&mut narrow);
+        let end = span.end.unwrap_or(span.start);
+        span.start = if of.starts_at_end() { end } else { narrow.start.min(end) };
+    }
+    let (mut feed, mut left) = (
+        Feed::new(&of.run, partitions, spans, of.stops_at_end)?,
+        pipeline.limit.unwrap_or(usize::MAX),
+    );
+    while left > 0
+        && let Some(chunks) = feed.next().await?
+    {
+        pipeline.catch_up().await?;
+        for output in pipeline.step(&chunks, feed.behind())? {
+            let rows = output.rows.slice(0, output.rows.num_rows().min(left));
+            left -= rows.num_rows();
+            // If nobody reads on, the caller ends this.
+            let _ = out.send(Ok(rows)).await;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,343 @@
+//! From rows to records, and from those to their topic.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use datafusion::arrow::array::{Array, ArrayRef, AsArray, RecordBatch, new_null_array};
+use datafusion::arrow::compute::{CastOptions, cast_with_options};
+use datafusion::arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMillisecondType};
+use kt_formats::TopicPartition;
+use kt_formats::record::{BatchOptions, RecordBatchBuilder};
+use kt_ops::storage::producer::{Producer, partition_of};
+use kt_ops::subjects;
+use kt_schemas::SchemaType;
+use kt_schemas::client::{ClientError, SchemaText};
+use kt_schemas::kind::Kind;
+use kt_schemas::record::Encoder;
+
+use super::mapping::{From, Mapping};
+use super::pipeline::{Origin, Output};
+use super::schema;
+use crate::cluster::Cluster;
+use crate::decode::Side;
+use crate::error::{Error, Result, refuse};
+use crate::topic::layout::{Format, Layout, Part};
+use crate::{encode, types};
+
+/// Well below what brokers take by default.
+const BATCH_BYTES: usize = 256 << 10;
+
+type Encoded = Vec<Option<Vec<u8>>>;
+
+/// Writes keys or values.
+struct Writer {
+    side: Side,
+    from: From,
+    part: Part,
+    encoder: Option<Encoder>,
+}
+
+impl Writer {
+    fn new(cluster: &Cluster, target: &Layout, side: Side, from: From) -> Result<Self> {
+        let (part, subject) = (
+            if side == Side::Key { &target.key } else { &target.value },
+            side.subject(&target.topic),
+        );
+        let encoder = match (part.format, &from) {
+            (Format::Registry(kind), From::Column(_) | From::Fields(_)) => {
+                let registry = cluster.registry()?;
+                let latest = ClientError::if_found(subjects::encoder(registry, &subject))?;
+                let name = if side == Side::Key { "KtKey" } else { "KtValue" };
+                // A schema that somebody else has made stays the latest.
+                let is_own =
+                    |encoder: &Encoder| kt_schemas::record::name(encoder.schema(), &[]).as_deref() == Some(name);
+                match latest.filter(|encoder| !is_own(encoder)) {
+                    Some(encoder) => Some(encoder),
+                    None if kind == SchemaType::Avro => {
+                        let text = SchemaText {
+                            kind,
+                            text: schema::avro(&part.kind, name).to_string(),
+                            references: Vec::new(),
+                        };
+                        let id = registry.register(&subject, &text, false)?;
+                        let encoder = Encoder::new(registry.parse(&subject, &text)?, Some(id), None)
+                            .map_err(|e| Error::Other(e.0))?;
+                        Some(encoder.with_dialect(kt_schemas::record::Dialect::Readable))
+                    }
+                    None => refuse!(
+                        "kt makes only Avro schemas; register one for {subject} with 'kt schema register', or use another format"
+                    ),
+                }
+            }
+            _ => None,
+        };
+        Ok(Self {
+            side,
+            from,
+            part: part.clone(),
+            encoder,
+        })
+    }
+
+    /// `None` if the bytes of the source stay.
+    fn encode(&self, rows: &RecordBatch) -> Result<Option<Encoded>> {
+        let as_kind = |name: &str, column: &ArrayRef, kind: &Kind| {
+            let strict = CastOptions {
+                safe: false,
+                ..CastOptions::default()
+            };
+            let cast = cast_with_options(column, &types::arrow(kind), &strict);
+            cast.map_err(|e| Error::Other(format!("{name} does not fit {}: {}", types::name(kind), Error::from(e))))
+        };
+        let array = match (&self.from, &self.part.kind) {
+            (From::Source, _) => return Ok(None),
+            (From::Bytes(place), _) => return plain(rows.column(*place)).map(Some),
+            (From::Column(place), kind) => as_kind(
+                if self.side == Side::Key { "the key" } else { "the value" },
+                rows.column(*place),
+                kind,
+            )?,
+            (From::Fields(places), Kind::Struct(fields)) => {
+                let column = |((name, place), (_, kind)): (&(String, Option<usize>), &(String, Kind))| {
+                    let absent = || Ok(new_null_array(&types::arrow(kind), rows.num_rows()));
+                    Ok((
+                        name.clone(),
+                        place.map_or_else(absent, |place| as_kind(name, rows.column(place), kind))?,
+                    ))
+                };
+                encode::objects(
+                    places.iter().zip(fields).map(column).collect::<Result<Vec<_>>>()?,
+                    rows.num_rows(),
+                )?
+            }
+            (From::Fields(_), kind) => refuse!("a key of several columns does not fit {}", types::name(kind)),
+        };
+        Ok(Some(match (self.part.format, &self.encoder) {
+            (_, Some(encoder)) => {
+                let is_avro = encoder.schema().schema_type() == SchemaType::Avro;
+                let texts = encode::json(
+                    &array,
+                    if is_avro {
+                        encode::Bytes::Characters
+                    } else {
+                        encode::Bytes::Base64
+                    },
+                )?;
+                let one = |json: String| {
+                    encoder
+                        .encode(&json)
+                        .map_err(|e| Error::Other(format!("a row does not fit the schema of its topic: {e}")))
+                };
+                texts
+                    .into_iter()
+                    .map(|json| json.map(one).transpose())
+                    .collect::<Result<_>>()?
+            }
+            (Format::Json, _) => encode::json(&array, encode::Bytes::Base64)?
+                .into_iter()
+                .map(|json| json.map(String::into_bytes))
+                .collect(),
+            (Format::Delimited(delimiter), _) => delimited(&array, delimiter)?,
+            _ => plain(&array)?,
+        }))
+    }
+}
+
+/// As Kafka's own serializers write text, bytes and numbers.
+fn plain(array: &ArrayRef) -> Result<Encoded> {
+    Ok(match array.data_type() {
+        DataType::Int32 => array
+            .as_primitive::<Int32Type>()
+            .iter()
+            .map(|n| Some(n?.to_be_bytes().into()))
+            .collect(),
+        DataType::Int64 => array
+            .as_primitive::<Int64Type>()
+            .iter()
+            .map(|n| Some(n?.to_be_bytes().into()))
+            .collect(),
+        DataType::Float64 => array
+            .as_primitive::<Float64Type>()
+            .iter()
+            .map(|n| Some(n?.to_be_bytes().into()))
+            .collect(),
+        DataType::Binary => array
+            .as_binary::<i32>()
+            .iter()
+            .map(|bytes| bytes.map(Into::into))
+            .collect(),
+        DataType::Struct(fields) if fields.len() == 1 => plain(array.as_struct().column(0))?,
+        _ => encode::texts(array)?
+            .into_iter()
+            .map(|text| text.map(String::into_bytes))
+            .collect(),
+    })
+}
+
+fn delimited(array: &ArrayRef, delimiter: u8) -> Result<Encoded> {
+    let columns = array
+        .as_struct_opt()
+        .map_or(std::slice::from_ref(array), |all| all.columns());
+    let columns = columns
+        .iter()
+        .map(|column| encode::texts(column))
+        .collect::<Result<Vec<_>>>()?;
+    let line = |row: usize| {
+        let mut writer = csv::WriterBuilder::new()
+            .delimiter(delimiter)
+            .buffer_capacity(256)
+            .from_writer(Vec::new());
+        writer
+            .write_record(columns.iter().map(|cells| cells[row].as_deref().unwrap_or_default()))
+            .ok()?;
+        let mut line = writer.into_inner().ok()?;
+        line.pop().map(|_| line)
+    };
+    Ok((0..array.len()).map(line).collect())
+}
+
+pub struct Sink {
+    pub topic: std::sync::Arc<str>,
+    pub partitions: usize,
+    key: Writer,
+    value: Writer,
+}
+
+impl Sink {
+    /// It may register schemas, so it blocks.
+    pub fn new(cluster: &Cluster, target: &Layout, mapping: Mapping) -> Result<Self> {
+        Ok(Self {
+            topic: target.topic.as_str().into(),
+            partitions: 1,
+            key: Writer::new(cluster, target, Side::Key, mapping.key)?,
+            value: Writer::new(cluster, target, Side::Value, mapping.value)?,
+        })
+    }
+
+    pub fn add(&self, output: &Output, outbox: &mut Outbox) -> Result {
+        let (carried, source) = match &output.origin {
+            Origin::Records { partition, carried } => (Some(carried), usize::try_from(*partition).unwrap_or(0)),
+            _ => (None, 0),
+        };
+        let mut post = |message: Message<'_>| {
+            let partition = message
+                .key
+                .map_or(source % self.partitions, |key| partition_of(key, self.partitions));
+            outbox.add(
+                &TopicPartition::new(self.topic.clone(), i32::try_from(partition).unwrap_or(0)),
+                &message,
+            );
+        };
+        let keys = match &output.origin {
+            Origin::Groups { keys, gone } => {
+                // A compacted topic takes no record without a key.
+                let named = |rows| {
+                    Result::Ok(
+                        self.key
+                            .encode(rows)?
+                            .map(|all| Vec::from_iter(all.into_iter().map(|key| key.or(Some(Vec::new()))))),
+                    )
+                };
+                named(gone)?
+                    .iter()
+                    .flatten()
+                    .for_each(|key| post(Message::new(key.as_deref(), None)));
+                named(keys)?
+            }
+            _ => self.key.encode(&output.rows)?,
+        };
+        // The header that names a schema belongs to the bytes that it came with.
+        let stale = [&self.key, &self.value]
+            .map(|writer| (!matches!(writer.from, From::Source | From::Bytes(_))).then(|| writer.side.header()));
+        for (row, value) in self.value.encode(&output.rows)?.iter().flatten().enumerate() {
+            let mut message = Message::new(keys.as_ref().and_then(|keys| keys[row].as_deref()), value.as_deref());
+            if let Some(carried) = carried {
+                let (old, times, lists) = (
+                    carried.keys.as_binary::<i32>(),
+                    carried.times.as_primitive::<TimestampMillisecondType>(),
+                    carried.headers.as_list::<i32>(),
+                );
+                if keys.is_none() {
+                    message.key = old.is_valid(row).then(|| old.value(row));
+                }
+                message.timestamp = times.is_valid(row).then(|| times.value(row)).filter(|ms| *ms >= 0);
+                let (all, ends) = (lists.values().as_struct(), lists.value_offsets());
+                let (names, values) = (all.column(0).as_string::<i32>(), all.column(1).as_binary::<i32>());
+                let own = (ends[row]..ends[row + 1]).map(|n| n.cast_unsigned() as usize);
+                let own = own.map(|n| (names.value(n), values.is_valid(n).then(|| values.value(n))));
+                message
+                    .headers
+                    .extend(own.filter(|(name, _)| !stale.contains(&Some(name))));
+            }
+            post(message);
+        }
+        Ok(())
+    }
+}
+
+#[derive(Debug)]
+pub struct Message<'a> {
+    key: Option<&'a [u8]>,
+    value: Option<&'a [u8]>,
+    /// By default, now.
+    timestamp: Option<i64>,
+    headers: Vec<(&'a str, Option<&'a [u8]>)>,
+}
+
+impl<'a> Message<'a> {
+    pub fn new(key: Option<&'a [u8]>, value: Option<&'a [u8]>) -> Self {
+        Self {
+            key,
+            value,
+            timestamp: None,
+            headers: Vec::new(),
+        }
+    }
+}
+
+/// The records of one transaction, in batches for each partition.
+#[derive(Default)]
+pub struct Outbox(BTreeMap<TopicPartition, Vec<RecordBatchBuilder>>);
+
+impl Outbox {
+    pub fn add(&mut self, partition: &TopicPartition, message: &Message<'_>) {
+        let (batches, size) = (
+            self.0.entry(partition.clone()).or_default(),
+            message.value.map_or(0, <[u8]>::len),
+        );
+        if batches
+            .last()
+            .is_none_or(|last| last.estimated_size() + size > BATCH_BYTES)
+        {
+            batches.push(RecordBatchBuilder::new(BatchOptions::default()));
+        }
+        let timestamp = message
+            .timestamp
+            .unwrap_or_else(|| chrono::Utc::now().timestamp_millis());
+        batches
+            .last_mut()
+            .into_iter()
+            .for_each(|last| last.append_with_headers(timestamp, message.key, message.value, &message.headers));
+    }
+
+    /// Each partition has one batch under way at a time.
+    pub async fn send(self, producer: &mut Producer) -> Result {
+        let mut queues = Vec::from_iter(
+            self.0
+                .into_iter()
+                .map(|(partition, batches)| (partition, batches.into_iter())),
+        );
+        loop {
+            let round: Vec<(_, Bytes)> = queues
+                .iter_mut()
+                .filter_map(|(partition, rest)| Some((partition.clone(), rest.next()?.build())))
+                .collect();
+            if round.is_empty() {
+                return Ok(());
+            }
+            for written in producer.send(&round).await {
+                written?;
+            }
+        }
+    }
+}

@@ -1,0 +1,345 @@
+//! From a query to DataFusion's plan: finds the topics and files that it names, and their columns.
+
+pub mod functions;
+pub mod rewrite;
+
+use std::sync::Arc;
+
+use datafusion::catalog::TableProvider;
+use datafusion::common::TableReference;
+use datafusion::logical_expr::LogicalPlan;
+use datafusion::sql::parser::{DFParserBuilder, Statement};
+use datafusion::sql::sqlparser::ast::{Expr, GroupByExpr, Ident, SelectItem, TableFactor};
+use datafusion::sql::sqlparser::tokenizer::{Token, TokenWithSpan};
+use indexmap::IndexMap;
+use kt_schemas::kind::Kind;
+
+use self::rewrite::{Calls, Relation, Relations, Spelling, outermost, quoted, walk};
+use crate::error::{Error, Result, refuse, similar};
+use crate::files::{self, FileFormat};
+use crate::run::Run;
+use crate::session::Session;
+use crate::syntax::cursor::{Tokens, is_word, long_name};
+use crate::syntax::query::Query;
+use crate::topic::TopicTable;
+use crate::topic::layout::{self, Format, Layout, Part, Source};
+use crate::topic::sample::{self, Wanted};
+use crate::types;
+
+/// The columns with the key and the unchanged value of the record that a job writes.
+pub const NEW_KEY: &str = "__kt_new_key";
+pub const SAME_VALUE: &str = "__kt_same_value";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mode {
+    /// Up to the ends of the topics.
+    Ask,
+    Follow,
+    /// With `may_copy`, `SELECT *` passes values on as they are.
+    Job {
+        may_copy: bool,
+    },
+}
+
+#[derive(Debug)]
+pub struct Planned {
+    pub plan: LogicalPlan,
+    /// With ksqlDB's functions, and with the names of `topics`.
+    pub tree: Statement,
+    pub topics: IndexMap<String, TopicTable>,
+    pub has_wildcard: bool,
+}
+
+/// For one statement.
+pub struct Planner<'s> {
+    session: &'s mut Session,
+    run: Arc<Run>,
+    topics: Option<Vec<String>>,
+}
+
+impl<'s> Planner<'s> {
+    pub fn new(session: &'s mut Session) -> Self {
+        Self {
+            run: session.new_run(false),
+            session,
+            topics: None,
+        }
+    }
+
+    async fn topics(&mut self) -> Result<&[String]> {
+        if self.topics.is_none() {
+            self.topics = Some(self.session.cluster.topics().await?);
+        }
+        Ok(self.topics.as_deref().unwrap_or_default())
+    }
+
+    /// The topic of that name, or the only one that differs from it in case.
+    pub async fn find_topic(&mut self, name: &str) -> Result<Option<String>> {
+        let alike = Vec::from_iter(
+            self.topics()
+                .await?
+                .iter()
+                .filter(|topic| topic.eq_ignore_ascii_case(name)),
+        );
+        Ok(alike
+            .iter()
+            .find(|topic| **topic == name)
+            .or(alike.first().filter(|_| alike.len() == 1))
+            .map(|topic| (*topic).clone()))
+    }
+
+    pub async fn topic(&mut self, name: &str) -> Result<String> {
+        if let Some(topic) = self.find_topic(name).await? {
+            return Ok(topic);
+        }
+        match similar(name, self.topics().await?.iter().map(String::as_str)) {
+            Some(other) => refuse!("there is no topic {name}; did you mean {other}?"),
+            None if FileFormat::of(name).is_some() => {
+                refuse!("there is no topic {name}; the name of a file takes single quotes")
+            }
+            None => refuse!("there is no topic {name}; SHOW TOPICS lists them"),
+        }
+    }
+
+    pub async fn sample(&self, topic: &str, key: Option<Format>, value: Option<Format>) -> Result<Layout> {
+        let wanted = Wanted {
+            records: self.session.options.sample,
+            key,
+            value,
+        };
+        sample::layout(&self.session.cluster, &self.run, topic, wanted).await
+    }
+
+    /// That of a stream or table of this session, or else of a topic.
+    pub async fn layout(&mut self, name: &str) -> Result<Layout> {
+        match self.session.defined(name) {
+            Some(layout) => Ok(layout.clone()),
+            None => {
+                let topic = self.topic(name).await?;
+                self.sample(&topic, None, None).await
+            }
+        }
+    }
+
+    /// Puts quotes around `my-topic` and `shop.orders` where a table is expected, and such a topic exists.
+    async fn with_long_names(&mut self, mut tokens: Tokens) -> Result<Tokens> {
+        let mut at = 1;
+        while at < tokens.len() {
+            let is_after = |back: usize, words: &[&str]| {
+                at >= back && words.iter().any(|word| is_word(&tokens[at - back].token, word))
+            };
+            let is_argument = tokens[at - 1].token == Token::LParen && is_after(2, &["LATEST", "RAW"]);
+            // `extract(year FROM o.time)` has no table.
+            let is_in_call =
+                at >= 4 && tokens[at - 3].token == Token::LParen && is_after(4, &["EXTRACT", "SUBSTRING", "TRIM"]);
+            if (is_argument || is_after(1, &["FROM", "JOIN"]))
+                && !is_in_call
+                && !is_after(2, &["DISTINCT"])
+                && let Some((length @ 2.., name)) = long_name(&tokens[at..])
+                && !name.starts_with("information_schema.")
+                && (name.contains('-') || length == 3 || self.find_topic(&name).await?.is_some())
+            {
+                let word = TokenWithSpan::new(Token::make_word(&name, Some('"')), tokens[at].span);
+                tokens.splice(at..at + length, [word]);
+            }
+            at += 1;
+        }
+        Ok(tokens)
+    }
+
+    pub async fn plan(&mut self, query: &Query, mode: Mode) -> Result<Planned> {
+        let tokens = self.with_long_names(query.tokens.clone()).await?;
+        let mut parser = DFParserBuilder::new(tokens).build()?;
+        let mut tree = parser
+            .parse_statements()?
+            .pop_front()
+            .ok_or_else(|| Error::Other("there is no query".to_owned()))?;
+        if !matches!(mode, Mode::Job { .. }) {
+            outermost(&mut tree).into_iter().for_each(rewrite::name_columns);
+        }
+        let mut relations = Relations::default();
+        walk(&mut tree, &mut relations)?;
+        let (first, copies) = add_clauses(&mut tree, query, mode)?;
+
+        let context = self.session.context.clone();
+        let (mut tables, mut topics, mut spelling) = (Vec::new(), IndexMap::new(), Spelling::default());
+        for reference in context.state().resolve_table_references(&tree)? {
+            let TableReference::Bare { table: name } = &reference else {
+                continue;
+            };
+            let provider = match relations.all.get(&**name) {
+                None => continue,
+                Some(_) if context.table_exist(reference.clone())? => context.table_provider(reference.clone()).await?,
+                Some(relation) => {
+                    let more = more_columns(query, first.as_deref() == Some(name), copies);
+                    let (provider, topic) = self.load(relation, mode, &more).await?;
+                    topics.extend(topic.map(|topic| (name.to_string(), topic)));
+                    tables.push((reference.clone(), provider.clone()));
+                    provider
+                }
+            };
+            let mut names = vec![name.to_string()];
+            provider
+                .schema()
+                .fields()
+                .iter()
+                .for_each(|field| types::add_names(field, &mut names));
+            names.iter().for_each(|name| spelling.add(name));
+            self.session.names.extend(names);
+        }
+        relations.aliases.iter().for_each(|alias| spelling.add_alias(alias));
+        walk(&mut tree, &mut spelling)?;
+
+        let mut own = tree.clone();
+        walk(&mut own, &mut Calls(mode != Mode::Ask))?;
+        if let Statement::CopyTo(copy) = &mut own {
+            name_format(copy)?;
+        }
+        // Only for this statement: the next one looks at the topics again.
+        for (name, provider) in &tables {
+            context.register_table(name.clone(), provider.clone())?;
+        }
+        let plan = context.state().statement_to_plan(own).await;
+        for (name, _) in tables {
+            context.deregister_table(name)?;
+        }
+        Ok(Planned {
+            plan: plan?,
+            tree,
+            topics,
+            has_wildcard: relations.has_wildcard && !copies,
+        })
+    }
+
+    async fn load(
+        &mut self,
+        relation: &Relation,
+        mode: Mode,
+        more: &[(&str, Source)],
+    ) -> Result<(Arc<dyn TableProvider>, Option<TopicTable>)> {
+        let layout = match relation {
+            Relation::File(_) if !self.session.options.uses_files => {
+                refuse!("only 'kt sql' reads files; the name of a topic takes double quotes")
+            }
+            Relation::File(path) => {
+                let (provider, copy) = files::open(&self.session.context, path).await?;
+                self.session.copies.extend(copy);
+                return Ok((provider, None));
+            }
+            Relation::Named(name) => self.layout(name).await?,
+            Relation::Latest(name) => Layout {
+                is_table: true,
+                ..self.layout(name).await?
+            },
+            Relation::Raw(name) => {
+                let topic = match self.session.defined(name) {
+                    Some(layout) => layout.topic.clone(),
+                    None => self.topic(name).await?,
+                };
+                let text = Part::declared(Format::Escaped, Kind::Text);
+                Layout {
+                    key: text.clone(),
+                    value: text,
+                    ..Layout::of_text(topic)
+                }
+            }
+        };
+        let table = TopicTable::new(self.session.cluster.clone(), Arc::new(layout), more);
+        let provider = match mode == Mode::Ask && table.layout.is_table {
+            true => table.clone().latest()?,
+            false => Arc::new(table.clone()),
+        };
+        Ok((provider, Some(table)))
+    }
+}
+
+/// The columns that a topic has only in this query. `is_first` for the one after the outermost `FROM`.
+fn more_columns(query: &Query, is_first: bool, copies: bool) -> Vec<(&'static str, Source)> {
+    let mut more = Vec::from_iter(layout::PSEUDO.into_iter().filter(|(name, _)| query.mentions(name)));
+    if let Some(window) = query.window.filter(|_| is_first) {
+        more.extend([
+            (layout::WINDOW_START, Source::WindowStart(window.size_ms)),
+            (layout::WINDOW_END, Source::WindowEnd(window.size_ms)),
+        ]);
+    }
+    more.extend((is_first && copies).then_some((SAME_VALUE, Source::ValueBytes)));
+    more
+}
+
+/// Turns `WINDOW` and `PARTITION BY` into plain SQL. Returns the first table, and whether its values are passed on unchanged.
+fn add_clauses(tree: &mut Statement, query: &Query, mode: Mode) -> Result<(Option<String>, bool)> {
+    let has_with = query.tokens.first().is_some_and(|first| is_word(&first.token, "WITH"));
+    let Some(select) = outermost(tree) else {
+        if query.window.is_some() || query.partition_by.is_some() {
+            refuse!("WINDOW and PARTITION BY need a plain SELECT");
+        }
+        return Ok((None, false));
+    };
+    let first = match select.from.first().map(|from| &from.relation) {
+        Some(TableFactor::Table { name, .. }) if !has_with => {
+            name.0.last().and_then(|part| part.as_ident()).map(rewrite::normal)
+        }
+        _ => None,
+    };
+    let is_plain_star = matches!(&select.projection[..], [star @ SelectItem::Wildcard(_)] if star.to_string() == "*");
+    let is_one_table = first.is_some() && matches!(&select.from[..], [from] if from.joins.is_empty());
+    let copies = mode == (Mode::Job { may_copy: true }) && is_plain_star && is_one_table && query.window.is_none();
+    if copies {
+        select.projection = vec![SelectItem::UnnamedExpr(Expr::Identifier(quoted(SAME_VALUE)))];
+    }
+    if query.window.is_some() {
+        let (GroupByExpr::Expressions(all, _), Some(_)) = (&mut select.group_by, &first) else {
+            refuse!("a WINDOW needs a topic or a stream after FROM, and the columns after GROUP BY");
+        };
+        for name in [layout::WINDOW_START, layout::WINDOW_END] {
+            if !all.iter().any(|expr| expr.to_string().eq_ignore_ascii_case(name)) {
+                all.push(Expr::Identifier(Ident::new(name)));
+            }
+        }
+    }
+    if let Mode::Job { .. } = mode {
+        for item in &mut select.projection {
+            if let SelectItem::ExprWithAlias { alias, .. } = item
+                && rewrite::normal(alias) == layout::KEY
+            {
+                *alias = quoted(NEW_KEY);
+            }
+        }
+    }
+    if let Some(key) = &query.partition_by {
+        if !matches!(mode, Mode::Job { .. }) {
+            refuse!(
+                "PARTITION BY gives the records of a job their keys, so it needs CREATE STREAM ... AS or INSERT INTO"
+            );
+        }
+        if key.iter().any(|next| next.token == Token::Comma) && !key.iter().any(|next| next.token == Token::LParen) {
+            refuse!(
+                "PARTITION BY takes one expression; for a key with several fields, use named_struct('a', a, 'b', b)"
+            );
+        }
+        let expr = DFParserBuilder::new(key.clone()).build()?.parse_into_expr()?.expr;
+        select.projection.push(SelectItem::ExprWithAlias {
+            expr,
+            alias: quoted(NEW_KEY),
+        });
+    }
+    Ok((first, copies))
+}
+
+/// DataFusion knows fewer endings of names.
+fn name_format(copy: &mut datafusion::sql::parser::CopyToStatement) -> Result {
+    if copy.stored_as.is_none() {
+        let unknown = || {
+            Error::Other(format!(
+                "{}: the name must end in .parquet, .csv, .tsv, .json or .jsonl",
+                copy.target
+            ))
+        };
+        copy.stored_as = Some(format!("{:?}", FileFormat::of(&copy.target).ok_or_else(unknown)?).to_uppercase());
+    }
+    if copy.target.to_lowercase().ends_with(".tsv") && copy.options.is_empty() {
+        let tab = datafusion::sql::sqlparser::ast::Value::SingleQuotedString("\t".to_owned());
+        copy.options.push(("format.delimiter".to_owned(), tab));
+    }
+    Ok(())
+}

@@ -1,0 +1,159 @@
+//! What the parts of one running statement share: how far it is, and what the user has to know.
+
+use std::collections::{HashMap, HashSet};
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use kt_formats::TopicPartition;
+use kt_ops::records::Gap;
+use kt_ops::words::count;
+use parking_lot::Mutex;
+
+use crate::error::{Error, Result};
+
+/// Takes a line for the user.
+pub type Tell = Arc<dyn Fn(&str) + Send + Sync>;
+
+/// Records can have any number of different fields.
+const MAX_WARNINGS: usize = 20;
+
+/// How many offsets the running statement has read, and has to read.
+#[derive(Clone, Debug, Default)]
+pub struct Progress(Arc<[AtomicU64; 2]>);
+
+impl Progress {
+    pub fn get(&self) -> (u64, u64) {
+        (self.0[0].load(Relaxed), self.0[1].load(Relaxed))
+    }
+
+    pub(crate) fn add(&self, read: u64, total: u64) {
+        self.0[0].fetch_add(read, Relaxed);
+        self.0[1].fetch_add(total, Relaxed);
+    }
+
+    pub(crate) fn reset(&self) {
+        self.0.iter().for_each(|number| number.store(0, Relaxed));
+    }
+}
+
+/// Why records were left out.
+#[derive(Clone, Copy, Debug)]
+pub enum LeftOut {
+    Bad,
+    Late,
+}
+
+pub struct Run {
+    pub progress: Progress,
+    skips_bad: bool,
+    /// Whether a field without a column makes a record bad, because the statement means to write all fields.
+    pub needs_all_fields: bool,
+    tell: Tell,
+    told: Mutex<HashSet<String>>,
+    left_out: [AtomicU64; 2],
+    ends: Mutex<HashMap<TopicPartition, i64>>,
+}
+
+impl fmt::Debug for Run {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Run").finish_non_exhaustive()
+    }
+}
+
+impl Run {
+    pub fn new(tell: Tell, progress: Progress, skips_bad: bool, needs_all_fields: bool) -> Arc<Self> {
+        Arc::new(Self {
+            progress,
+            skips_bad,
+            needs_all_fields,
+            tell,
+            told: Mutex::default(),
+            left_out: Default::default(),
+            ends: Mutex::default(),
+        })
+    }
+
+    pub fn tell(&self, line: &str) {
+        (self.tell)(line);
+    }
+
+    /// Warns once about a subject.
+    pub fn warn(&self, subject: &str, text: impl FnOnce() -> String) {
+        let mut told = self.told.lock();
+        if told.len() > MAX_WARNINGS || told.contains(subject) {
+            return;
+        }
+        told.insert(subject.to_owned());
+        match told.len() > MAX_WARNINGS {
+            true => self.tell("warning: there are more warnings, which are not shown"),
+            false => self.tell(&format!("warning: {}", text())),
+        }
+    }
+
+    pub fn leave_out(&self, why: LeftOut, records: usize) {
+        self.left_out[why as usize].fetch_add(records as u64, Relaxed);
+    }
+
+    /// Fails the statement, or counts the record.
+    pub fn bad(&self, partition: &TopicPartition, offset: i64, why: &str) -> Result {
+        let text = || format!("offset {offset} of partition {partition} cannot be decoded: {why}");
+        if !self.skips_bad {
+            return Err(Error::Other(format!(
+                "{}\n--skip-bad leaves such records out, and raw(\"{}\") shows them as they are",
+                text(),
+                partition.topic
+            )));
+        }
+        self.warn(&format!("bad {}", partition.topic), text);
+        self.leave_out(LeftOut::Bad, 1);
+        Ok(())
+    }
+
+    /// Records that have expired are gone for everybody. After any other gap, the result would be wrong.
+    pub fn missing(&self, gap: &Gap) -> Result {
+        use kt_ops::records::Cause::{Deleted, Unavailable};
+        match gap {
+            Gap::Offsets { cause: Deleted, .. } => {
+                self.tell(&format!("warning: {gap}"));
+                Ok(())
+            }
+            Gap::Partitions { all, why } => Err(Error::Passing(format!(
+                "cannot read {}: {why}",
+                kt_client::waits::list("partition", all)
+            ))),
+            Gap::Offsets {
+                partition,
+                cause: Unavailable(why),
+                ..
+            } => Err(Error::Passing(format!("cannot read partition {partition}: {why}"))),
+            _ => Err(Error::Other(format!(
+                "the topic has changed under the query, which would mean {gap}"
+            ))),
+        }
+    }
+
+    /// The end of a partition for this statement: the first that it has seen, so that two scans of a topic agree.
+    pub fn end(&self, partition: &TopicPartition, now: i64) -> i64 {
+        *self.ends.lock().entry(partition.clone()).or_insert(now)
+    }
+
+    /// Forgets what an attempt has counted.
+    pub fn start_over(&self) {
+        self.progress.reset();
+        self.left_out.iter().for_each(|number| number.store(0, Relaxed));
+    }
+
+    /// Says how many records were left out.
+    pub fn sum_up(&self) {
+        for (number, why) in self
+            .left_out
+            .iter()
+            .zip(["that cannot be decoded", "whose window had closed"])
+        {
+            if let Ok(number @ 1..) = usize::try_from(number.swap(0, Relaxed)) {
+                self.tell(&format!("skipped {} {why}", count(number, "record")));
+            }
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! Queries: those that DataFusion runs up to the ends of their topics, and those that follow one.
+
+use std::sync::Arc;
+
+use datafusion::arrow::array::RecordBatch;
+use datafusion::common::tree_node::TreeNodeRecursion;
+use datafusion::execution::SessionState;
+use datafusion::logical_expr::{DdlStatement, LogicalPlan};
+use datafusion::physical_plan::execute_stream;
+use datafusion::prelude::SQLOptions;
+use futures_util::stream::{self, BoxStream};
+use futures_util::{StreamExt, TryStreamExt};
+
+use super::{Answer, Session};
+use crate::error::{Error, Result, refuse};
+use crate::follow::{self, Following};
+use crate::planner::{Mode, Planner};
+use crate::rows::Rows;
+use crate::run::Run;
+use crate::syntax::query::Query;
+
+type Batches = BoxStream<'static, Result<RecordBatch>>;
+
+impl Session {
+    pub(super) async fn ask(&mut self, query: &Query) -> Result<Answer> {
+        let planned = Planner::new(self).plan(query, Mode::Ask).await?;
+        if !self.options.uses_files {
+            let only_queries = SQLOptions::new()
+                .with_allow_ddl(false)
+                .with_allow_dml(false)
+                .with_allow_copy(false)
+                .with_allow_statements(false);
+            only_queries
+                .verify_plan(&planned.plan)
+                .map_err(|_| Error::Other("only 'kt sql' runs this statement".to_owned()))?;
+        }
+        match planned.plan {
+            LogicalPlan::Copy(copy) => self.copy(copy, planned.has_wildcard).await,
+            LogicalPlan::Dml(_) => {
+                refuse!("a topic only grows; a new record replaces or deletes that of its key in latest(topic)")
+            }
+            LogicalPlan::Ddl(DdlStatement::CreateMemoryTable(_)) => refuse!("use CREATE VIEW, or COPY ... TO a file"),
+            plan @ (LogicalPlan::Ddl(_) | LogicalPlan::Statement(_)) => {
+                // That of EXECUTE has rows.
+                let plan = self.context.execute_logical_plan(plan).await?.into_unoptimized_plan();
+                Ok(if plan.schema().fields().is_empty() {
+                    Answer::Done(None)
+                } else {
+                    self.rows(plan)
+                })
+            }
+            plan => Ok(self.rows(plan)),
+        }
+    }
+
+    fn rows(&self, plan: LogicalPlan) -> Answer {
+        let (schema, run) = (plan.schema().clone(), self.new_run(false));
+        Answer::Rows(Rows::new(&schema, self.batches(plan, &run), run))
+    }
+
+    pub(super) fn batches(&self, plan: LogicalPlan, run: &Arc<Run>) -> Batches {
+        let (mut state, run) = (self.state_for(run), run.clone());
+        let reorders = |node: &LogicalPlan| {
+            matches!(
+                node,
+                LogicalPlan::Aggregate(_) | LogicalPlan::Join(_) | LogicalPlan::Sort(_) | LogicalPlan::Window(_)
+            )
+        };
+        // Spreading rows over threads would mix those of a partition.
+        state
+            .config_mut()
+            .options_mut()
+            .optimizer
+            .enable_round_robin_repartition = has(&plan, reorders);
+        let begin = async move {
+            match start(&state, &plan).await {
+                // A hash join cannot spill, and has no rows before it has all of one side.
+                Err(Error::Memory)
+                    if state
+                        .optimize(&plan)
+                        .is_ok_and(|plan| has(&plan, |node| matches!(node, LogicalPlan::Join(_)))) =>
+                {
+                    run.start_over();
+                    state.config_mut().options_mut().optimizer.prefer_hash_join = false;
+                    start(&state, &plan).await
+                }
+                started => started,
+            }
+        };
+        stream::once(begin).try_flatten().boxed()
+    }
+
+    pub(super) async fn follow(&mut self, query: &Query) -> Result<Answer> {
+        let plan = Planner::new(self).plan(query, Mode::Follow).await?.plan;
+        let (schema, following) = (
+            plan.schema().clone(),
+            self.following(&plan, query, self.new_run(false))?,
+        );
+        let run = following.run.clone();
+        let mut rows = Rows::new(&schema, follow::push::start(following), run);
+        rows.follows = true;
+        Ok(Answer::Rows(rows))
+    }
+
+    pub(super) fn following(&self, plan: &LogicalPlan, query: &Query, run: Arc<Run>) -> Result<Following> {
+        Following::new(self.state_for(&run), plan, query, &self.options, run)
+    }
+}
+
+/// Waits for the first rows.
+async fn start(state: &SessionState, plan: &LogicalPlan) -> Result<Batches> {
+    let mut batches = execute_stream(state.create_physical_plan(plan).await?, state.task_ctx())?;
+    let first = batches.next().await.transpose()?;
+    Ok(stream::iter(first.map(Ok)).chain(batches.map_err(Error::from)).boxed())
+}
+
+fn has(plan: &LogicalPlan, is_it: impl Fn(&LogicalPlan) -> bool) -> bool {
+    let found = plan.apply_with_subqueries(|node| {
+        Ok(if is_it(node) {
+            TreeNodeRecursion::Stop
+        } else {
+            TreeNodeRecursion::Continue
+        })
+    });
+    found.is_ok_and(|end| end == TreeNodeRecursion::Stop)
+}

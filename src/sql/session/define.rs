@@ -1,0 +1,103 @@
+//! `CREATE STREAM` and `CREATE TABLE` over a topic.
+
+use kt_ops::storage::Topic;
+use kt_schemas::kind::Kind;
+
+use super::Session;
+use crate::error::{Result, refuse};
+use crate::planner::Planner;
+use crate::syntax::Head;
+use crate::syntax::create::Columns;
+use crate::topic::layout::{Format, Layout, Part};
+
+impl Session {
+    /// Whether the name is to be defined.
+    pub(super) fn claims(&self, head: &Head) -> Result<bool> {
+        match self.defined(&head.name) {
+            Some(_) if head.if_not_exists => Ok(false),
+            Some(_) if !head.replaces => refuse!("{} is defined already; use CREATE OR REPLACE", head.name),
+            _ => Ok(true),
+        }
+    }
+
+    pub(crate) fn name(&mut self, name: String, layout: Layout) {
+        self.definitions.insert(name.to_lowercase(), (name, layout));
+    }
+
+    /// What the statement does not say is inferred. Returns a line if a topic was created.
+    pub(crate) async fn define(&mut self, head: Head, columns: Columns, may_create: bool) -> Result<Option<String>> {
+        if !self.claims(&head)? {
+            return Ok(None);
+        }
+        let (with, mut done) = (&head.with, None);
+        let name = with.topic.clone().unwrap_or_default();
+        if let Some(partitions) = with.partitions.filter(|_| may_create) {
+            let topic = new_topic(&name, partitions, with.replicas.unwrap_or(-1), head.is_table);
+            done = self.ensure(&topic).await?.0.then(|| format!("created topic {name}"));
+        }
+        let mut planner = Planner::new(self);
+        let declared_key = with.key_format.or(columns.key.as_ref().map(|_| Format::Kafka));
+        let mut layout = match planner.find_topic(&name).await? {
+            None if with.partitions.is_some() => Layout::of_text(name),
+            _ => {
+                let topic = planner.topic(&name).await?;
+                planner.sample(&topic, declared_key, with.value_format).await?
+            }
+        };
+        layout.is_table = head.is_table;
+        if let Some((name, kind)) = columns.key {
+            (layout.key_name, layout.key) = (name, Part::declared(declared_key.unwrap_or(Format::Kafka), kind));
+        }
+        if !columns.value.is_empty() {
+            let format = with
+                .value_format
+                .or(Some(layout.value.format).filter(|format| *format != Format::Kafka));
+            layout.value = Part::declared(format.unwrap_or(Format::Json), Kind::Struct(columns.value));
+        }
+        for (part, wanted) in [(&layout.key, declared_key), (&layout.value, with.value_format)] {
+            if let Some(format) = wanted.filter(|format| part.format.name() != format.name()) {
+                refuse!(
+                    "no columns of {} can be inferred as {}; name them, as in CREATE STREAM s (id BIGINT, ...)",
+                    layout.topic,
+                    format.name()
+                );
+            }
+        }
+        let is_plain = |kind: &Kind| matches!(kind, Kind::Int | Kind::Long | Kind::Double | Kind::Text | Kind::Bytes);
+        if layout.key.format == Format::Kafka && !is_plain(&layout.key.kind) {
+            refuse!("KEY_FORMAT='KAFKA' has only INT, BIGINT, DOUBLE, VARCHAR and BYTES; name another");
+        }
+        if layout.value.format == Format::Kafka
+            && !matches!(layout.fields(), [] | [_] if layout.fields().iter().all(|(_, kind)| is_plain(kind)))
+        {
+            refuse!("VALUE_FORMAT='KAFKA' has one column of INT, BIGINT, DOUBLE, VARCHAR or BYTES");
+        }
+        if let Some(name) = &with.timestamp {
+            let is_it = |(own, kind): &(String, Kind)| {
+                own.eq_ignore_ascii_case(name) && matches!(kind, Kind::Long | Kind::Timestamp { .. })
+            };
+            match layout.fields().iter().position(is_it) {
+                None => refuse!("TIMESTAMP='{name}' needs such a column, a TIMESTAMP or a BIGINT of milliseconds"),
+                found => layout.time_field = found,
+            }
+        }
+        self.name(head.name, layout);
+        Ok(done)
+    }
+
+    /// Returns whether it was missing, and how many partitions it has.
+    pub(super) async fn ensure(&self, topic: &Topic) -> Result<(bool, usize)> {
+        let admin = self.cluster.admin().await?;
+        Ok((topic.ensure(admin).await?, topic.count_partitions(admin).await?))
+    }
+}
+
+pub fn new_topic(name: &str, partitions: i32, replication_factor: i16, is_table: bool) -> Topic {
+    Topic {
+        name: name.to_owned(),
+        partitions,
+        replication_factor,
+        factor_key: "REPLICAS".to_owned(),
+        configs: Vec::from_iter(is_table.then(|| ("cleanup.policy".to_owned(), "compact".to_owned()))),
+    }
+}

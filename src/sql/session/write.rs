@@ -1,0 +1,249 @@
+//! The statements that write to a topic: `CREATE ... AS SELECT` and `INSERT INTO`.
+
+use std::sync::Arc;
+
+use datafusion::logical_expr::LogicalPlan;
+use futures_util::TryStreamExt;
+use kt_ops::storage::describe_new;
+use kt_ops::storage::producer::Producer;
+use kt_ops::words::count;
+use kt_schemas::kind::Kind;
+
+use super::define::new_topic;
+use super::{Answer, Session};
+use crate::cluster::blocking;
+use crate::error::{Error, Result, refuse};
+use crate::follow::job::Job;
+use crate::follow::mapping::{Mapping, Selected};
+use crate::follow::pipeline::{Origin, Output};
+use crate::follow::sink::{Outbox, Sink};
+use crate::follow::{self, state};
+use crate::planner::{Mode, Planned, Planner};
+use crate::run::{Progress, Run};
+use crate::syntax::create::With;
+use crate::syntax::query::Query;
+use crate::syntax::{Head, Insert};
+use crate::topic::layout::{Format, Layout};
+
+/// A job that has been planned. Nothing has been created yet.
+#[derive(Debug)]
+pub struct Writing {
+    id: String,
+    pub planned: Planned,
+    pub query: Query,
+    pub target: Layout,
+    pub mapping: Mapping,
+    with: With,
+}
+
+impl Session {
+    /// `None` if the name exists, and the statement allows for that.
+    pub(crate) async fn derive(&mut self, head: &Head, query: &Query) -> Result<Option<Writing>> {
+        if !self.claims(head)? {
+            return Ok(None);
+        }
+        let with = head.with.clone();
+        let mode = Mode::Job {
+            may_copy: with.value_format.is_none(),
+        };
+        let planned = Planner::new(self).plan(query, mode).await?;
+        let (source, selected) = (follow::source(&planned.plan)?, Selected::of(&planned, None)?);
+        match (head.is_table, selected.has_groups()) {
+            (true, false) => refuse!(
+                "CREATE TABLE ... AS needs GROUP BY; use CREATE STREAM ... AS for a topic, or CREATE VIEW for a name"
+            ),
+            (false, true) => refuse!("the result of GROUP BY is a table; use CREATE TABLE ... AS"),
+            _ => {}
+        }
+        let mut target = Layout {
+            is_table: head.is_table,
+            ..Layout::of_text(with.topic.clone().unwrap_or_else(|| head.name.clone()))
+        };
+        let mapping = selected.shape(&mut target, Some(&source.layout), with.key_format, with.value_format)?;
+        Ok(Some(Writing {
+            id: with.query_id.clone().unwrap_or_else(|| head.name.to_lowercase()),
+            planned,
+            query: query.clone(),
+            target,
+            mapping,
+            with,
+        }))
+    }
+
+    pub(crate) async fn insert(&mut self, insert: &Insert) -> Result<Writing> {
+        let is_defined = self.defined(&insert.target).is_some();
+        let mut planner = Planner::new(self);
+        let mut target = planner.layout(&insert.target).await?;
+        let planned = planner
+            .plan(
+                &insert.query,
+                Mode::Job {
+                    may_copy: !is_defined && insert.columns.is_none(),
+                },
+            )
+            .await?;
+        let source = follow::source(&planned.plan)?;
+        let mapping = fit(
+            Selected::of(&planned, insert.columns.as_deref())?,
+            &mut target,
+            Some(&source.layout),
+            is_defined,
+        )?;
+        let id = insert
+            .query_id
+            .clone()
+            .unwrap_or_else(|| format!("{}-from-{}", target.topic, source.layout.topic));
+        Ok(Writing {
+            id,
+            planned,
+            query: insert.query.clone(),
+            target,
+            mapping,
+            with: With::default(),
+        })
+    }
+
+    /// `name` is that of the job's result.
+    pub(super) async fn start(&mut self, writing: Writing, name: Option<String>) -> Result<Answer> {
+        let Writing {
+            id,
+            planned,
+            query,
+            target,
+            mapping,
+            with,
+        } = writing;
+        let run = Run::new(
+            self.options.tell.clone(),
+            Progress::default(),
+            self.options.skips_bad,
+            planned.has_wildcard,
+        );
+        let following = self.following(&planned.plan, &query, run)?;
+        following.check_for_job(&planned.plan)?;
+        let source = following.source.layout.topic.clone();
+        if source == target.topic {
+            refuse!("the job would read what it writes to {source}, and never end");
+        }
+        if id.is_empty() || !id.bytes().all(|b| b.is_ascii_alphanumeric() || b"._-".contains(&b)) {
+            refuse!(
+                "'{id}' cannot be the id of a job; give it one of letters, digits, '.', '_' and '-' with QUERY_ID='...'"
+            );
+        }
+        self.jobs.check_free(&id)?;
+        // What is wrong with the query shows before anything is created.
+        let has_state = following.pipeline().await?.aggregate.is_some();
+
+        let described = describe_new(self.cluster.admin().await?, std::slice::from_ref(&source))
+            .await?
+            .remove(0)
+            .partitions;
+        let replicas = with
+            .replicas
+            .or_else(|| i16::try_from(described.first()?.replicas.len()).ok())
+            .unwrap_or(-1);
+        let partitions = with
+            .partitions
+            .or_else(|| i32::try_from(described.len()).ok())
+            .unwrap_or(1);
+        let group = format!("kt-sql-{id}");
+        let mut sink = self.sink(&target, mapping).await?;
+        sink.partitions = self
+            .ensure(&new_topic(&target.topic, partitions, replicas, target.is_table))
+            .await?
+            .1;
+        if has_state {
+            self.ensure(&new_topic(&state::topic(&group), 1, replicas, true))
+                .await?;
+        }
+        let line = format!("job {id} reads {source} and writes {}, as group {group}", target.topic);
+        (self.options.tell)(&line);
+        self.jobs.start(Job {
+            id,
+            group,
+            following,
+            sink,
+            has_state,
+            fingerprint: query.fingerprint(),
+        });
+        if let Some(name) = name {
+            self.name(name, target);
+        }
+        Ok(Answer::Done(None))
+    }
+
+    async fn sink(&self, target: &Layout, mapping: Mapping) -> Result<Sink> {
+        let (cluster, target) = (self.cluster.clone(), Arc::new(target.clone()));
+        blocking(move || Sink::new(&cluster, &target, mapping)).await
+    }
+
+    pub(super) async fn insert_values(&mut self, insert: &Insert) -> Result<Answer> {
+        let is_defined = self.defined(&insert.target).is_some();
+        let mut planner = Planner::new(self);
+        let mut target = planner.layout(&insert.target).await?;
+        let planned = planner.plan(&insert.query, Mode::Ask).await?;
+        let LogicalPlan::Values(_) = planned.plan else {
+            refuse!("INSERT ... VALUES takes only rows of values")
+        };
+        let own = || {
+            let key = (target.key_name != crate::topic::layout::KEY).then(|| target.key_name.clone());
+            is_defined.then(|| {
+                Vec::from_iter(
+                    key.into_iter()
+                        .chain(target.fields().iter().map(|(name, _)| name.clone())),
+                )
+            })
+        };
+        let names = insert.columns.clone().or_else(own);
+        let names = names.ok_or_else(|| {
+            Error::Other(format!(
+                "name the columns: INSERT INTO {} (_key, ...) VALUES ...",
+                insert.target
+            ))
+        })?;
+        let mapping = fit(Selected::of(&planned, Some(&names))?, &mut target, None, is_defined)?;
+
+        let (admin, mut sink) = (self.cluster.admin().await?, self.sink(&target, mapping).await?);
+        sink.partitions = describe_new(admin, std::slice::from_ref(&target.topic)).await?[0]
+            .partitions
+            .len();
+        let (mut outbox, mut written) = (Outbox::default(), 0);
+        for rows in self
+            .batches(planned.plan, &self.new_run(false))
+            .try_collect::<Vec<_>>()
+            .await?
+        {
+            written += rows.num_rows();
+            sink.add(
+                &Output {
+                    rows,
+                    origin: Origin::Values,
+                },
+                &mut outbox,
+            )?;
+        }
+        outbox.send(&mut Producer::new(admin.clone(), None).await?).await?;
+        Ok(Answer::Done(Some(format!(
+            "wrote {} to {}",
+            count(written, "record"),
+            target.topic
+        ))))
+    }
+}
+
+/// A stream or table has its columns. A topic has only a format, unless it has no records that tell it.
+fn fit(selected: Selected, target: &mut Layout, source: Option<&Layout>, is_defined: bool) -> Result<Mapping> {
+    if is_defined {
+        return selected.fit(target, source.is_none());
+    }
+    let is_told = |format: Format| (format != Format::Kafka).then_some(format);
+    let (key, value) = (is_told(target.key.format), is_told(target.value.format));
+    if let (Some(Format::Delimited(_)), Kind::Struct(cells)) = (value, &target.value.kind) {
+        refuse!(
+            "{} has {} cells of CSV, whose order only CREATE STREAM can tell",
+            target.topic,
+            cells.len()
+        );
+    }
+    selected.shape(target, source, key, value)
+}
