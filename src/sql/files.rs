@@ -71,7 +71,7 @@ async fn read(context: &SessionContext, path: &str) -> Result<(Arc<dyn TableProv
         return Ok((context.read_parquet(place, options).await?.into_view(), None));
     }
     let own = PathBuf::from(path);
-    let file = blocking(move || TextFile::open(own)).await?;
+    let file = blocking(move || TextFile::open(own, format)).await?;
     let (place, start) = (url(&file.path)?, file.start.trim_ascii_start());
     let frame = if format == FileFormat::Json {
         let options = JsonReadOptions::default()
@@ -103,7 +103,7 @@ struct TextFile {
 
 impl TextFile {
     /// A file beyond [`text::MAX_FILE_BYTES`] has to be UTF-8.
-    fn open(path: PathBuf) -> Result<Self> {
+    fn open(path: PathBuf, format: FileFormat) -> Result<Self> {
         const START_BYTES: usize = 64 << 10;
         let file = std::fs::File::open(&path).map_err(failed)?;
         let (about, mut bytes) = (file.metadata().map_err(failed)?, Vec::new());
@@ -117,7 +117,10 @@ impl TextFile {
             });
         }
         let bytes = text::read_to_limit(file, text::MAX_FILE_BYTES).map_err(failed)?;
-        let decoded = text::decode_or_windows_1252(&bytes).map_err(failed)?;
+        let mut decoded = text::decode_or_windows_1252(&bytes).map_err(failed)?;
+        if format == FileFormat::Json {
+            decoded = decoded.replace('\r', "\n");
+        }
         let (delimiter, whole) = match decoded.as_bytes() {
             [b's', b'e', b'p', b'=', delimiter, b'\r' | b'\n', rest @ ..] => (Some(*delimiter), rest),
             whole => (None, whole),

@@ -14,7 +14,7 @@
 //! # Ok(()) }
 //! ```
 //!
-//! It needs a runtime with several threads. No type of DataFusion is part of its interface.
+//! It needs a runtime with several threads, whose stacks have [`STACK_BYTES`]. No type of DataFusion is part of its interface.
 
 #![warn(unused_crate_dependencies)]
 
@@ -38,3 +38,6 @@ pub use rows::{Heading, Page, Rows};
 pub use run::Progress;
 pub use session::{Answer, Options, Session};
 pub use syntax::{Statement, is_complete, parse};
+
+/// For the deepest statement that [`parse`] takes, in a build without optimization.
+pub const STACK_BYTES: usize = 64 << 20;

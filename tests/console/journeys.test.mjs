@@ -239,6 +239,25 @@ test("schemas have a diff, and decode and encode records", async () => {
   await row("Records", 'schema 2{"name":"Ada","age":36}').waitFor();
 });
 
+test("a topic is asked with SQL", async (t) => {
+  if (!(await link("Query").count())) {
+    assert.ok(!process.env.KT_NEEDS_SQL, "this kt has no SQL");
+    return t.skip("this kt has no SQL");
+  }
+  await go("Query");
+  await audit("query, empty");
+  await fill({ SQL: "select nope from orders" });
+  await button("Run").click();
+  await page.getByRole("alert").filter({ hasText: "there is no column nope" }).waitFor();
+  const [text, name] = [HTML.replaceAll("'", "''"), HTML.replaceAll('"', '""')];
+  await fill({ SQL: `select status, count(*), sum(total), '${text}' as "${name}"\nfrom orders where id < 120 group by 1 order by 1` });
+  await field("SQL").press("Control+Enter");
+  await row("Rows", "failed").getByRole("cell", { name: "360", exact: true }).waitFor();
+  await row("Rows", "paid").getByRole("cell", { name: HTML }).waitFor();
+  await table("Rows").getByRole("columnheader", { name: HTML }).waitFor();
+  await audit("query");
+});
+
 test("a connector is created, paused and deleted, and its secret stays on the server", async () => {
   await go("Connectors");
   await link("Create a connector").click();

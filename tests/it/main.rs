@@ -27,6 +27,7 @@ mod records;
 mod registry;
 mod rest;
 mod settings;
+mod sql;
 mod support;
 mod worker;
 

@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::Cluster;
 use super::testing::{TIMEOUT, client, format, peer_of, start, start_first_controller, wait_until};
-use crate::metadata::MetadataRecord;
+use crate::metadata::{MetadataImage, MetadataRecord};
 use crate::node::Node;
 
 fn voters(node: &Node) -> Vec<i32> {
@@ -116,7 +116,7 @@ async fn a_leader_names_the_port_that_it_has_now() {
         node.image().controllers.contains_key(&id)
     })
     .await;
-    let outdate = |image: &crate::metadata::Image| {
+    let outdate = |image: &MetadataImage| {
         let mut earlier = image.controllers[&id].clone();
         earlier.end_points[0].port = 1;
         Ok((vec![MetadataRecord::RegisterController(earlier)], ()))

@@ -9,7 +9,10 @@ use std::sync::{Mutex, PoisonError};
 use super::system;
 
 /// As large as that of a main thread on Linux. Parsers recurse as deep as their input is nested.
+#[cfg(not(feature = "sql"))]
 const STACK_BYTES: usize = 8 << 20;
+#[cfg(feature = "sql")]
+const STACK_BYTES: usize = kt_sql::STACK_BYTES;
 /// Rust's exit code after a panic.
 const PANICKED: u8 = 101;
 

@@ -37,5 +37,9 @@ pub fn sharing<T>(work: impl FnOnce() -> T) -> io::Result<T> {
 /// # Errors
 /// The system has no resources left.
 pub fn block_on_all<T>(future: impl Future<Output = T>) -> io::Result<T> {
-    Ok(Builder::new_multi_thread().enable_all().build()?.block_on(future))
+    let mut builder = Builder::new_multi_thread();
+    // Only what a thread uses of it takes memory.
+    #[cfg(feature = "sql")]
+    builder.thread_stack_size(kt_sql::STACK_BYTES);
+    Ok(builder.enable_all().build()?.block_on(future))
 }

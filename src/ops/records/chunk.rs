@@ -52,9 +52,9 @@ impl Chunk {
         self.fetched.topic_id()
     }
 
-    /// Whether the partition had more records when these were fetched.
-    pub fn has_more(&self) -> bool {
-        self.fetched.next_offset < self.fetched.high_watermark
+    /// That of the partition when these were fetched. -1 if the chunk [`Chunk::is_empty`].
+    pub fn high_watermark(&self) -> i64 {
+        self.fetched.high_watermark
     }
 
     pub fn offsets(&self) -> std::ops::Range<i64> {

@@ -44,7 +44,9 @@ pub enum Values<'k> {
 /// The fields of objects. Those that no query uses have no column.
 #[derive(Debug)]
 pub struct Fields<'k> {
-    all: &'k [(String, Kind)],
+    pub all: &'k [(String, Kind)],
+    /// Whether JSON spells each name as it is.
+    pub has_plain_names: bool,
     pub columns: Vec<Option<Column<'k>>>,
     /// Made when the first name comes out of order.
     places: HashMap<&'k str, usize>,
@@ -58,6 +60,9 @@ impl<'k> Fields<'k> {
             .map(|(n, (_, kind))| is_used(n).then(|| Column::new(kind)));
         Self {
             all,
+            has_plain_names: all
+                .iter()
+                .all(|(name, _)| !name.contains(|c: char| c < ' ' || c == '"' || c == '\\')),
             columns: columns.collect(),
             places: HashMap::new(),
         }

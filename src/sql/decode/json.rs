@@ -37,6 +37,15 @@ impl Reading {
 
     /// Adds the fields of an object as row number `row`. The caller adds the nulls of those that it lacks.
     pub fn whole_object(&mut self, bytes: &[u8], fields: &mut Fields<'_>, row: usize) -> Fit {
+        if fields.has_plain_names && self.usual_object(bytes, fields).is_some() {
+            return Ok(());
+        }
+        self.missed.clear();
+        fields
+            .columns
+            .iter_mut()
+            .flatten()
+            .for_each(|column| column.force_size(row));
         let mut json = parser(bytes);
         match json.peek().map_err(invalid)? {
             Peek::Object => self.object(&mut json, fields, row)?,
@@ -44,6 +53,30 @@ impl Reading {
             _ => return Err("it is no JSON object".to_owned()),
         }
         json.finish().map_err(invalid)
+    }
+
+    /// Most records have their fields in the order of the table. Comparing their names in place is much faster than
+    /// parsing them. `None` for any other record, and for one that has something to report.
+    fn usual_object(&mut self, bytes: &[u8], fields: &mut Fields<'_>) -> Option<()> {
+        let mut rest = bytes.strip_prefix(b"{")?;
+        for (column, (name, _)) in fields.columns.iter_mut().zip(fields.all) {
+            let after_name = rest
+                .strip_prefix(b"\"")
+                .and_then(|text| text.strip_prefix(name.as_bytes())?.strip_prefix(b"\":"));
+            let Some(value) = after_name else { continue };
+            let mut json = Jiter::new(value).with_allow_inf_nan();
+            let next = json.peek().ok()?;
+            match column {
+                Some(column) => self.value(&mut json, next, column).ok()?,
+                None => json.known_skip(next).ok()?,
+            }
+            rest = match &value[json.current_index()..] {
+                [b',', b' ', rest @ ..] | [b',', rest @ ..] => rest,
+                b"}" if self.missed.is_empty() => return Some(()),
+                _ => return None,
+            };
+        }
+        None
     }
 
     fn object(&mut self, json: &mut Jiter<'_>, fields: &mut Fields<'_>, row: usize) -> Fit {
@@ -130,5 +163,32 @@ impl Reading {
             true => text.chars().map(|c| u8::try_from(c).ok()).collect(),
             false => BASE64_STANDARD.decode(text).ok(),
         }
+    }
+}
+
+#[test]
+fn the_usual_order_reads_like_any_other() {
+    let kind = Kind::Struct(vec![
+        ("a".to_owned(), Kind::Long),
+        ("b".to_owned(), Kind::List(Box::new(Kind::Text))),
+        ("c".to_owned(), Kind::Text),
+    ]);
+    let read = |text: &[u8], is_fast: bool| {
+        let (mut column, mut reading) = (Column::new(&kind), Reading::default());
+        let Values::Struct(fields) = &mut column.values else {
+            panic!()
+        };
+        fields.has_plain_names = is_fast;
+        reading.whole_object(text, fields, 0).and_then(|()| column.close())?;
+        Ok::<_, String>((crate::encode::texts(&column.finish().unwrap()).unwrap(), reading.missed))
+    };
+    let text = br#"{"a":12, "b":["x",null],"c":{"a":1},"a":3}"#;
+    assert_eq!(
+        read(br#"{"a":1,"c":"x"}"#, true).unwrap().0,
+        [Some(r#"{"a":1,"b":null,"c":"x"}"#.to_owned())]
+    );
+    for (start, end) in (0..text.len()).flat_map(|start| (start..text.len()).map(move |end| (start, end))) {
+        let cut = [&text[..start], &text[end..]].concat();
+        assert_eq!(read(&cut, true), read(&cut, false), "{}", cut.escape_ascii());
     }
 }

@@ -23,7 +23,7 @@ use crate::topic::bounds::Bounds;
 use crate::topic::layout::{Layout, Source};
 
 /// A compressed chunk can hold far more than a batch should.
-const MAX_BATCH_ROWS: usize = 8192;
+pub const BATCH_ROWS: usize = 8192;
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
 /// What to make of the records of a topic.
@@ -35,6 +35,7 @@ pub struct Decoding {
     pub sources: Vec<Source>,
     pub schema: SchemaRef,
     pub bounds: Bounds,
+    pub batch_rows: usize,
 }
 
 impl Decoding {
@@ -47,7 +48,7 @@ impl Decoding {
                 Err(Fault::Record(why)) => self.run.bad(chunk.partition(), record.offset, &why)?,
                 Err(Fault::Statement(e)) => return Err(e),
             }
-            if rows.count == MAX_BATCH_ROWS || rows.bytes > MAX_BATCH_BYTES {
+            if rows.count == self.batch_rows || rows.bytes > MAX_BATCH_BYTES {
                 batches.push(std::mem::replace(&mut rows, Rows::new(self)).finish()?);
             }
             Ok(())

@@ -16,17 +16,28 @@ const MAX_CHUNKS: usize = 1000;
 pub struct Feed {
     reader: Reader,
     run: Arc<Run>,
-    /// The next offset of each partition, and whether it is known to have more.
-    pub positions: BTreeMap<i32, (i64, bool)>,
+    positions: BTreeMap<i32, Position>,
+}
+
+struct Position {
+    next: i64,
+    /// The end that the partition is known to have.
+    end: i64,
 }
 
 impl Feed {
     /// Each span has the end that its partition has now. Without `stops`, reading goes on beyond it.
     pub fn new(run: &Arc<Run>, partitions: Partitions, mut spans: Vec<Span>, stops: bool) -> Result<Self> {
-        let positions = spans
-            .iter()
-            .map(|span| (span.partition.partition, (span.start, span.end > Some(span.start))))
-            .collect();
+        let position = |span: &Span| {
+            (
+                span.partition.partition,
+                Position {
+                    next: span.start,
+                    end: span.end.unwrap_or(0),
+                },
+            )
+        };
+        let positions = spans.iter().map(position).collect();
         for span in &mut spans {
             span.end = span.end.filter(|_| stops).map(|end| run.end(&span.partition, end));
         }
@@ -35,6 +46,32 @@ impl Feed {
             run: run.clone(),
             positions,
         })
+    }
+
+    /// For a feed that does not stop: also reads those of these partitions that are new, from their starts.
+    pub fn widen(&mut self, partitions: Partitions, mut spans: Vec<Span>) -> Result {
+        if spans.len() > self.positions.len() {
+            for span in &mut spans {
+                span.start = self
+                    .positions
+                    .get(&span.partition.partition)
+                    .map_or(span.start, |known| known.next);
+            }
+            *self = Self::new(&self.run, partitions, spans, false)?;
+        }
+        Ok(())
+    }
+
+    /// The next offset of each partition.
+    pub fn positions(&self) -> BTreeMap<i32, i64> {
+        self.positions
+            .iter()
+            .map(|(partition, own)| (*partition, own.next))
+            .collect()
+    }
+
+    pub fn has_reached(&self, span: &Span) -> bool {
+        self.positions.get(&span.partition.partition).map(|own| own.next) >= span.end
     }
 
     /// Waits for records, and returns all that have arrived. `None` at the end. Cancel safe.
@@ -49,10 +86,8 @@ impl Feed {
             chunks.push(chunk);
         }
         for chunk in &chunks {
-            let (next, has_more) = self.positions.entry(chunk.partition().partition).or_default();
-            *next = chunk.offsets().end;
-            if !chunk.is_empty() {
-                *has_more = chunk.has_more();
+            if let Some(own) = self.positions.get_mut(&chunk.partition().partition) {
+                (own.next, own.end) = (chunk.offsets().end, own.end.max(chunk.high_watermark()));
             }
         }
         Ok(Some(chunks))
@@ -62,7 +97,7 @@ impl Feed {
     pub fn behind(&self) -> impl Iterator<Item = i32> {
         self.positions
             .iter()
-            .filter(|(_, (_, has_more))| *has_more)
+            .filter(|(_, own)| own.next < own.end)
             .map(|(partition, _)| *partition)
     }
 }

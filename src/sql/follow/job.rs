@@ -242,7 +242,7 @@ impl Job {
             self.sink
                 .add(&output, &mut work.entry(owner(partition)).or_default().0)?;
         }
-        let positions = BTreeMap::from_iter(shift.feed.positions.iter().map(|(n, (next, _))| (*n, *next)));
+        let positions = shift.feed.positions();
         for (n, next) in positions
             .iter()
             .filter(|(n, next)| shift.committed.get(n) != Some(next))

@@ -166,25 +166,15 @@ impl Lookup {
             return Ok(());
         };
         let decoding = &pipeline.decoding;
-        let (partitions, mut spans) = decoding
+        let (partitions, spans) = decoding
             .cluster
             .extents(&decoding.run, &decoding.layout.topic, None, |_| true)
             .await?;
         let feed = match feed {
-            Some(feed) if feed.positions.len() == spans.len() => feed,
-            // The first time, and when the topic has got more partitions.
-            _ => {
-                let known = |number| Some(feed.as_ref()?.positions.get(&number)?.0);
-                spans
-                    .iter_mut()
-                    .for_each(|span| span.start = known(span.partition.partition).unwrap_or(span.start));
-                feed.insert(Feed::new(&decoding.run, partitions, spans.clone(), false)?)
-            }
+            Some(feed) => feed.widen(partitions, spans.clone()).map(|()| feed)?,
+            None => feed.insert(Feed::new(&decoding.run, partitions, spans.clone(), false)?),
         };
-        while spans
-            .iter()
-            .any(|span| feed.positions.get(&span.partition.partition).map(|(next, _)| *next) < span.end)
-        {
+        while !spans.iter().all(|span| feed.has_reached(span)) {
             for chunk in feed.next().await?.unwrap_or_default() {
                 pipeline.rows(&chunk, |carried, tombstones, flow| {
                     let is_there = tombstones.values().iter().map(|is_gone| !is_gone);

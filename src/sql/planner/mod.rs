@@ -123,17 +123,20 @@ impl<'s> Planner<'s> {
 
     /// Puts quotes around `my-topic` and `shop.orders` where a table is expected, and such a topic exists.
     async fn with_long_names(&mut self, mut tokens: Tokens) -> Result<Tokens> {
-        let mut at = 1;
+        // For each open parenthesis, whether a `FROM` in it has no table, as in `extract(year FROM o.time)`.
+        let (mut at, mut calls) = (1, Vec::new());
         while at < tokens.len() {
             let is_after = |back: usize, words: &[&str]| {
                 at >= back && words.iter().any(|word| is_word(&tokens[at - back].token, word))
             };
             let is_argument = tokens[at - 1].token == Token::LParen && is_after(2, &["LATEST", "RAW"]);
-            // `extract(year FROM o.time)` has no table.
-            let is_in_call =
-                at >= 4 && tokens[at - 3].token == Token::LParen && is_after(4, &["EXTRACT", "SUBSTRING", "TRIM"]);
+            match tokens[at - 1].token {
+                Token::LParen => calls.push(is_after(2, &["EXTRACT", "SUBSTRING", "SUBSTR", "TRIM", "OVERLAY"])),
+                Token::RParen => drop(calls.pop()),
+                _ => {}
+            }
             if (is_argument || is_after(1, &["FROM", "JOIN"]))
-                && !is_in_call
+                && calls.last() != Some(&true)
                 && !is_after(2, &["DISTINCT"])
                 && let Some((length @ 2.., name)) = long_name(&tokens[at..])
                 && !name.starts_with("information_schema.")

@@ -5,8 +5,8 @@ use std::ops::ControlFlow;
 
 use datafusion::sql::parser::{CopyToSource, Statement};
 use datafusion::sql::sqlparser::ast::{
-    self, Expr, FunctionArg, FunctionArgExpr, FunctionArguments, Ident, ObjectName, ObjectNamePart, Select, SelectItem,
-    SetExpr, TableAlias, TableFactor, VisitMut, VisitorMut,
+    self, AccessExpr, Expr, FunctionArg, FunctionArgExpr, FunctionArguments, Ident, ObjectName, ObjectNamePart, Select,
+    SelectItem, SetExpr, TableAlias, TableFactor, VisitMut, VisitorMut,
 };
 use datafusion::sql::sqlparser::dialect::GenericDialect;
 use datafusion::sql::sqlparser::parser::Parser;
@@ -122,9 +122,23 @@ impl VisitorMut for Relations {
     }
 
     fn pre_visit_table_factor(&mut self, factor: &mut TableFactor) -> ControlFlow<Error> {
-        let TableFactor::Table { name, alias, args, .. } = factor else {
+        let TableFactor::Table {
+            name,
+            alias,
+            args,
+            sample,
+            version,
+            partitions,
+            ..
+        } = factor
+        else {
             return ControlFlow::Continue(());
         };
+        // DataFusion would ignore these.
+        if sample.is_some() || version.is_some() || !partitions.is_empty() {
+            let text = "a table takes no SAMPLE, AS OF or PARTITION; use WHERE with random(), _timestamp or _partition";
+            return ControlFlow::Break(Error::Other(text.to_owned()));
+        }
         let [ObjectNamePart::Identifier(ident)] = &name.0[..] else {
             return ControlFlow::Continue(());
         };
@@ -223,7 +237,7 @@ impl VisitorMut for Spelling {
     }
 }
 
-/// Replaces calls of ksqlDB's functions. True in a query that follows a topic.
+/// Replaces calls of ksqlDB's functions, and `items[1].name`, which DataFusion lacks. True in a query that follows a topic.
 #[derive(Debug)]
 pub struct Calls(pub bool);
 
@@ -231,6 +245,16 @@ impl VisitorMut for Calls {
     type Break = Error;
 
     fn post_visit_expr(&mut self, expr: &mut Expr) -> ControlFlow<Error> {
+        if let Expr::CompoundFieldAccess { access_chain, .. } = expr {
+            for step in access_chain
+                .iter_mut()
+                .skip_while(|step| matches!(step, AccessExpr::Dot(_)))
+            {
+                if let AccessExpr::Dot(Expr::Identifier(field)) = step {
+                    *step = AccessExpr::Dot(Expr::value(ast::Value::SingleQuotedString(normal(field))));
+                }
+            }
+        }
         if let Expr::Function(call) = expr
             && let FunctionArguments::List(list) = &call.args
             && list.duplicate_treatment.is_none()

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use datafusion::arrow::array::RecordBatch;
 use datafusion::common::tree_node::TreeNodeRecursion;
+use datafusion::config::ConfigOptions;
 use datafusion::execution::SessionState;
 use datafusion::logical_expr::{DdlStatement, LogicalPlan};
 use datafusion::physical_plan::execute_stream;
@@ -18,6 +19,9 @@ use crate::planner::{Mode, Planner};
 use crate::rows::Rows;
 use crate::run::Run;
 use crate::syntax::query::Query;
+
+/// The rows in a batch for each further attempt of a query that runs out of memory before its first row.
+const SMALLER_BATCHES: [usize; 2] = [1024, 32];
 
 type Batches = BoxStream<'static, Result<RecordBatch>>;
 
@@ -72,20 +76,18 @@ impl Session {
             .options_mut()
             .optimizer
             .enable_round_robin_repartition = has(&plan, reorders);
+        // Files that have been written into a directory would be there twice.
+        let may_repeat = !matches!(&plan, LogicalPlan::Copy(copy) if !copy.output_url.starts_with("file:"));
         let begin = async move {
-            match start(&state, &plan).await {
-                // A hash join cannot spill, and has no rows before it has all of one side.
-                Err(Error::Memory)
-                    if state
-                        .optimize(&plan)
-                        .is_ok_and(|plan| has(&plan, |node| matches!(node, LogicalPlan::Join(_)))) =>
-                {
+            let mut started = start(&state, &plan).await;
+            for rows in SMALLER_BATCHES {
+                if may_repeat && matches!(started, Err(Error::Memory)) {
                     run.start_over();
-                    state.config_mut().options_mut().optimizer.prefer_hash_join = false;
-                    start(&state, &plan).await
+                    save_memory(state.config_mut().options_mut(), rows)?;
+                    started = start(&state, &plan).await;
                 }
-                started => started,
             }
+            started
         };
         stream::once(begin).try_flatten().boxed()
     }
@@ -105,6 +107,14 @@ impl Session {
     pub(super) fn following(&self, plan: &LogicalPlan, query: &Query, run: Arc<Run>) -> Result<Following> {
         Following::new(self.state_for(&run), plan, query, &self.options, run)
     }
+}
+
+/// A hash join cannot spill, and the other operators can only while a few batches fit into their share of the memory.
+fn save_memory(options: &mut ConfigOptions, batch_rows: usize) -> Result {
+    options.optimizer.prefer_hash_join = false;
+    options.optimizer.enable_round_robin_repartition = false;
+    options.execution.sort_spill_reservation_bytes = 2 << 20;
+    Ok(options.set("datafusion.execution.batch_size", &batch_rows.to_string())?)
 }
 
 /// Waits for the first rows.

@@ -2,6 +2,7 @@
 
 pub mod create;
 pub mod cursor;
+mod depth;
 pub mod query;
 
 use datafusion::sql::sqlparser::dialect::GenericDialect;
@@ -12,9 +13,6 @@ use self::create::{Columns, With};
 use self::cursor::{Cursor, Tokens, is_word, words};
 use self::query::Query;
 use crate::error::{Result, refuse};
-
-/// DataFusion and its parser recurse over long chains of operators, too.
-const MAX_TOKENS: usize = 200_000;
 
 /// One statement of a script.
 #[derive(Clone, Debug)]
@@ -135,9 +133,7 @@ pub fn parse(script: &str) -> Result<Vec<Statement>> {
 }
 
 fn statement(whole: Cursor<'_>) -> Result<Parsed> {
-    if whole.0.len() > MAX_TOKENS {
-        refuse!("a statement may have {MAX_TOKENS} words and signs; put long lists into a file, and join that");
-    }
+    depth::check(whole.0)?;
     let mut at = whole;
     let parsed = if (at.eat("SHOW") || at.eat("LIST"))
         && let Some(listing) = listing(&mut at)

@@ -21,7 +21,7 @@ use datafusion::physical_plan::ExecutionPlan;
 use self::bounds::Bounds;
 use self::layout::{Layout, Source};
 use crate::cluster::Cluster;
-use crate::decode::Decoding;
+use crate::decode::{BATCH_ROWS, Decoding};
 use crate::error::Result;
 use crate::run::Run;
 use crate::types;
@@ -70,6 +70,7 @@ impl TopicTable {
             schema: self.schema_of(columns),
             run,
             bounds,
+            batch_rows: BATCH_ROWS,
         }
     }
 
@@ -143,7 +144,8 @@ impl TableProvider for TopicTable {
             .config()
             .get_extension()
             .ok_or_else(|| internal_datafusion_err!("a scan outside of a statement"))?;
-        let decoding = self.decoding(run, projection, &[], Bounds::of(self, filters));
+        let mut decoding = self.decoding(run, projection, &[], Bounds::of(self, filters));
+        decoding.batch_rows = state.config().batch_size();
         Ok(Arc::new(scan::Scan::new(decoding, limit).await?))
     }
 }

@@ -1,6 +1,9 @@
 //! `kt ui` over HTTP. tests/console has the journeys in a browser.
 
 mod guards;
+mod moves;
+#[cfg(feature = "sql")]
+mod query;
 mod records;
 mod same;
 

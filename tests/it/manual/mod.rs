@@ -25,7 +25,7 @@ fn run_pages(is_chosen: impl Fn(&Page) -> bool) {
         pages.retain(|page| page.name() == name);
         assert!(!pages.is_empty(), "there is no page {name}");
     }
-    pages.retain(is_chosen);
+    pages.retain(|page| is_chosen(page) && (cfg!(feature = "sql") || !page.name().starts_with("sql")));
     let failures: Vec<String> = pages.iter().filter_map(|page| shell::run(page).err()).collect();
     assert!(failures.is_empty(), "{}", failures.join("\n\n"));
 }

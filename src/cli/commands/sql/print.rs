@@ -85,7 +85,9 @@ impl Printer {
                 if self.waiting.len() >= TABLE_ROWS {
                     self.table(ui)?;
                 }
-                let cell = |text: Option<String>| Some(text.map_or_else(|| "NULL".to_owned(), |text| printable(&text)));
+                let cell = |text: Option<String>| {
+                    Some(text.map_or_else(|| "NULL".to_owned(), |text| printable(&text, self.follows)))
+                };
                 self.waiting
                     .extend(page.cells()?.into_iter().map(|row| row.into_iter().map(cell).collect()));
                 if self.follows {
@@ -123,7 +125,7 @@ impl Printer {
 
     fn table(&mut self, ui: &mut Ui) -> CliResult {
         let field = |own: &Heading| Field {
-            heading: printable(&own.name),
+            heading: printable(&own.name, true),
             place: Place::Row,
             is_number: own.is_number,
         };
@@ -140,7 +142,7 @@ impl Printer {
     /// A line for each row. The headings come again whenever a column has grown.
     fn lines(&mut self, ui: &mut Ui) -> CliResult {
         let rows = std::mem::take(&mut self.waiting);
-        let names = Vec::from_iter(self.headings.iter().map(|own| Some(printable(&own.name))));
+        let names = Vec::from_iter(self.headings.iter().map(|own| Some(printable(&own.name, true))));
         let width = |n: usize| {
             rows.iter()
                 .chain([&names])
@@ -170,9 +172,8 @@ impl Printer {
     }
 }
 
-/// On one line, and without what would control a terminal.
-fn printable(text: &str) -> String {
-    kt_formats::printable::text(text)
-        .replace('\n', "\\n")
-        .replace('\t', "\\t")
+/// Without what would control a terminal.
+fn printable(text: &str, is_one_line: bool) -> String {
+    let text = kt_formats::printable::text(text).replace('\t', "\\t");
+    if is_one_line { text.replace('\n', "\\n") } else { text }
 }

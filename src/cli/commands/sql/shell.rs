@@ -58,11 +58,11 @@ async fn run_script(ui: &mut Ui, args: &Args, script: &str) -> CliResult {
     shell.check_protection(ui, &statements)?;
     let has_several = statements.len() > 1;
     let mut end = Ok(());
-    for statement in statements {
+    for (number, statement) in (1..).zip(statements) {
         let line = statement.line;
         end = shell.run(ui, statement, signal.requested()).await.map_err(|e| match e {
             CliError::Failed { message, .. } if has_several => {
-                CliError::failed(format!("the statement in line {line}: {message}"))
+                CliError::failed(format!("statement {number}, in line {line}: {message}"))
             }
             other => other,
         });
