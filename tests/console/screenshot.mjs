@@ -13,6 +13,7 @@ const page = await browser.newPage({ viewport: { width: 1280, height: 690 } });
 await page.goto(broker["ui.url"]);
 await page.getByRole("link", { name: "Nodes" }).click();
 await page.getByRole("button", { name: "Kill node 2" }).click();
+await page.getByRole("button", { name: "Apply" }).click();
 await page.getByRole("button", { name: "Restart node 2" }).blur();
 await page.getByRole("cell", { name: "Leader", exact: true }).nth(5).waitFor();
 await page.getByText("Controller", { exact: true }).waitFor();

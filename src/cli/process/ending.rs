@@ -11,6 +11,7 @@ use super::system;
 /// As large as that of a main thread on Linux. Parsers recurse as deep as their input is nested.
 #[cfg(not(feature = "sql"))]
 const STACK_BYTES: usize = 8 << 20;
+/// The planner of SQL needs more.
 #[cfg(feature = "sql")]
 const STACK_BYTES: usize = kt_sql::STACK_BYTES;
 /// Rust's exit code after a panic.

@@ -21,8 +21,7 @@ impl Schema {
     /// The record fits none of the messages that the indexes can mean. Or it fits several, and none of them is the one
     /// that the schema's text has at that place.
     pub fn indexed_to_json(&self, indexes: &[usize], record: &[u8], style: Style) -> Result<String, InvalidData> {
-        let message = self.choose(indexes, record)?;
-        Ok(self.warnings.note(data::to_json(&self.pool, message, record, style)?))
+        self.show(self.choose(indexes, record)?, record, style)
     }
 
     /// The full name of the message that [`Schema::indexed_to_json`] takes a record for.

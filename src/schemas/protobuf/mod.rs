@@ -46,6 +46,8 @@ pub struct Schema {
     file: Arc<tree::File>,
     pool: Arc<pool::Pool>,
     warnings: Arc<warnings::Warnings>,
+    /// The outermost fields that the JSON of a record lacks.
+    skipped: Arc<[String]>,
 }
 
 /// Reads a text as the registry does, or else as `protoc` does, whose syntax has more: editions, for example.
@@ -89,6 +91,7 @@ impl Schema {
             file: Arc::new(file),
             pool: Arc::new(pool),
             warnings: Arc::default(),
+            skipped: Arc::default(),
         })
     }
 
@@ -151,9 +154,26 @@ impl Schema {
 
     /// Converts a record, without the bytes before it, to JSON.
     pub fn to_json(&self, message: &[usize], record: &[u8], style: Style) -> Result<String, InvalidData> {
-        Ok(self
-            .warnings
-            .note(data::to_json(&self.pool, self.message(message)?, record, style)?))
+        self.show(self.message(message)?, record, style)
+    }
+
+    fn show(&self, message: usize, record: &[u8], style: Style) -> Result<String, InvalidData> {
+        Ok(self.warnings.note(data::to_json_without(
+            &self.pool,
+            message,
+            record,
+            style,
+            &self.skipped,
+        )?))
+    }
+
+    /// The same schema, but these outermost fields of records are not converted to JSON.
+    #[must_use]
+    pub fn skipping(&self, fields: Vec<String>) -> Self {
+        Self {
+            skipped: fields.into(),
+            ..self.clone()
+        }
     }
 
     /// What the user should know about the records that were converted to JSON: that they had fields which the schema

@@ -155,12 +155,22 @@ impl<'k> PartReader<'k> {
 
     fn look_up(&mut self, id: &SchemaId) -> Result<usize, Fault> {
         let registry = self.cluster.registry().map_err(Fault::Statement)?;
-        let schema = registry
+        let mut schema = registry
             .schema_of(id, Some(&self.side.subject(self.topic)))
             .map_err(|e| match e.is_not_found() {
                 true => Fault::Record(format!("the registry has no schema {id}")),
                 false => Fault::Statement(e.into()),
             })?;
+        if let (Schema::Protobuf(whole), Values::Struct(fields)) = (&*schema, &self.column.values) {
+            let unused = fields
+                .all
+                .iter()
+                .zip(&fields.columns)
+                .filter(|(_, column)| column.is_none());
+            schema = Arc::new(Schema::Protobuf(
+                whole.skipping(unused.map(|((name, _), _)| name.clone()).collect()),
+            ));
+        }
         let places = match (&*schema, &mut self.column.values) {
             (Schema::Avro(avro), Values::Struct(fields)) => avro.field_names().map(|names| {
                 let (mut places, mut missed) = (Vec::new(), Vec::new());

@@ -142,13 +142,14 @@ impl Pipeline {
             Source::HeaderBytes,
             Source::IsTombstone,
         ];
+        // A record of a table replaces that of its key, whether or not it passes a condition.
+        let bounds = if table.layout.is_table {
+            Bounds::ALL
+        } else {
+            Bounds::of(&table, &scan.filters)
+        };
         let mut pipeline = Self {
-            decoding: table.decoding(
-                of.run.clone(),
-                scan.projection.as_deref(),
-                &carried,
-                Bounds::of(&table, &scan.filters),
-            ),
+            decoding: table.decoding(of.run.clone(), scan.projection.as_deref(), &carried, bounds),
             keeps_tombstones: table.layout.is_table || table.columns.iter().any(|(name, _)| name == SAME_VALUE),
             before: Vec::new(),
             aggregate: None,

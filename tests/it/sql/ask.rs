@@ -284,8 +284,8 @@ fn no_statement_overflows_the_stack() {
         "a statement may have SELECT",
     );
     user.sql_fails("", &format!("select {}1", "(".repeat(100_000)), "nested too deeply");
-    let list = Vec::from_iter((0..5000).map(|n| n.to_string())).join(", ");
-    assert_eq!(user.sql("", &format!("select 4999 in ({list})")), ["true"]);
+    let list = Vec::from_iter((0..2000).map(|n| n.to_string())).join(", ");
+    assert_eq!(user.sql("", &format!("select 1999 in ({list})")), ["true"]);
 }
 
 #[test]

@@ -76,13 +76,15 @@ fn jobs_are_killed_on_the_first_kafka_with_static_members() {
 #[kt_needs::java]
 #[test]
 fn jobs_are_killed_on_apache_kafka() {
-    let kafka = Kafka::start(
-        1,
-        &[
-            "group.initial.rebalance.delay.ms=0".to_owned(),
-            "transaction.state.log.num.partitions=2".to_owned(),
-        ],
-    );
+    let settings = [
+        "group.initial.rebalance.delay.ms=0",
+        "offsets.topic.num.partitions=2",
+        "offsets.topic.replication.factor=1",
+        "transaction.state.log.num.partitions=2",
+        "transaction.state.log.replication.factor=1",
+        "transaction.state.log.min.isr=1",
+    ];
+    let kafka = Kafka::start(1, &settings.map(str::to_owned));
     let user = User::of(&kafka.brokers[0]);
     user.succeed("kt topics create orders --partitions 3");
     kill_jobs(&user, if is_nightly() { 100 } else { 3 });

@@ -12,7 +12,7 @@ use crate::args::{argv, opts};
 use crate::commands::schema::registry;
 use crate::connect::{Access, protection};
 use crate::process::runtime;
-use crate::process::shutdown::{ShutdownSignal, interruptible};
+use crate::process::shutdown::{self, ShutdownSignal, interruptible};
 use crate::ui::progress::{self, Work};
 use crate::{CliError, CliResult, Ui};
 
@@ -56,6 +56,9 @@ async fn run_script(ui: &mut Ui, args: &Args, script: &str) -> CliResult {
     let (mut shell, mut signal) = (Shell::open(ui, args, false)?, ShutdownSignal::listen()?);
     // Before the first one runs.
     shell.check_protection(ui, &statements)?;
+    if statements.iter().any(Statement::writes) {
+        shutdown::report_progress(|| "each job goes on from its last commit when it runs again".to_owned());
+    }
     let has_several = statements.len() > 1;
     let mut end = Ok(());
     for (number, statement) in (1..).zip(statements) {

@@ -34,6 +34,7 @@ impl Style {
 pub struct Decoder<'a> {
     pub pool: &'a Pool,
     pub style: Style,
+    pub skipped: &'a [String],
     pub json: String,
     pub unknown: Unknown<'a>,
 }
@@ -62,6 +63,9 @@ impl<'a> Decoder<'a> {
         for (index, field) in message.fields.iter().enumerate() {
             let (values, after) = rest.split_at(rest.partition_point(|(found, _)| *found == index));
             rest = after;
+            if depth == 0 && self.skipped.contains(&field.name) {
+                continue;
+            }
             let is_default = match values {
                 [] => true,
                 [.., (_, last)] => field.label != Some(Label::Repeated) && *last == default_of(field.kind),

@@ -39,7 +39,19 @@ pub fn to_json<'a>(
     record: &[u8],
     style: Style,
 ) -> std::result::Result<Shown<'a>, InvalidData> {
+    to_json_without(pool, message, record, style, &[])
+}
+
+/// Like [`to_json`], without the outermost fields of these names.
+pub fn to_json_without<'a>(
+    pool: &'a Pool,
+    message: usize,
+    record: &[u8],
+    style: Style,
+    skipped: &'a [String],
+) -> std::result::Result<Shown<'a>, InvalidData> {
     let mut decoder = decode::Decoder {
+        skipped,
         pool,
         style,
         json: String::new(),

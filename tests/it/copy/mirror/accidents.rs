@@ -58,13 +58,13 @@ fn wait_until_none_is_missing(sides: &Sides) {
     assert!(first_copies(&sides.to, "a.t") == want);
 }
 
-fn kill_a_hundred_times(more: &str) -> (Sides, Running) {
+fn kill_again_and_again(more: &str) -> (Sides, Running) {
     let sides = Sides::new(&source(), KEEPING);
     sides.from.fill(0..3000, "");
     sides.configure(&format!("{STATIC_MEMBER}topics = t\n{more}"));
     let mut random = StdRng::seed_from_u64(32);
     under_load(&sides, || {
-        for _ in 0..100 {
+        for _ in 0..if crate::support::is_nightly() { 100 } else { 20 } {
             let mut mirror = sides.mirror();
             mirror.wait_for("mirroring");
             // The moment is the subject here: before, during or after a commit.
@@ -78,8 +78,8 @@ fn kill_a_hundred_times(more: &str) -> (Sides, Running) {
 }
 
 #[test]
-fn a_hundred_kills_neither_lose_nor_double_a_record_with_exactly_once() {
-    let (sides, _mirror) = kill_a_hundred_times(EXACTLY_ONCE);
+fn kills_neither_lose_nor_double_a_record_with_exactly_once() {
+    let (sides, _mirror) = kill_again_and_again(EXACTLY_ONCE);
     sides.wait_until_mirrored();
     for offset in [1100, 1500, 2000] {
         sides.move_group(offset);
@@ -88,8 +88,8 @@ fn a_hundred_kills_neither_lose_nor_double_a_record_with_exactly_once() {
 }
 
 #[test]
-fn a_hundred_kills_lose_no_record() {
-    let (sides, _mirror) = kill_a_hundred_times("");
+fn kills_lose_no_record() {
+    let (sides, _mirror) = kill_again_and_again("");
     wait_until_none_is_missing(&sides);
 }
 
