@@ -27,7 +27,7 @@ test-kits *KITS:
 # Check formatting and run clippy. Warnings are errors.
 lint:
     cargo fmt --check
-    cargo clippy --all-targets -- -D warnings
+    cargo clippy --workspace --features sql --all-targets -- -D warnings
 
 # Run what CI runs.
 ci:

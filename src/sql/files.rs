@@ -9,6 +9,7 @@ use datafusion::catalog::TableProvider;
 use datafusion::prelude::{CsvReadOptions, JsonReadOptions, ParquetReadOptions, SessionContext};
 use kt_formats::text;
 use kt_schemas::kind::Kind;
+use serde_json::value::RawValue;
 use tempfile::TempPath;
 
 use crate::cluster::blocking;
@@ -119,7 +120,7 @@ impl TextFile {
         let bytes = text::read_to_limit(file, text::MAX_FILE_BYTES).map_err(failed)?;
         let mut decoded = text::decode_or_windows_1252(&bytes).map_err(failed)?;
         if format == FileFormat::Json {
-            decoded = decoded.replace('\r', "\n");
+            decoded = json_lines(&decoded).map_err(failed)?;
         }
         let (delimiter, whole) = match decoded.as_bytes() {
             [b's', b'e', b'p', b'=', delimiter, b'\r' | b'\n', rest @ ..] => (Some(*delimiter), rest),
@@ -153,6 +154,21 @@ impl TextFile {
     }
 }
 
+/// DataFusion needs each object on one line, also in an array.
+fn json_lines(text: &str) -> serde_json::Result<String> {
+    let mut lines = String::with_capacity(text.len());
+    for value in serde_json::Deserializer::from_str(text).into_iter::<&RawValue>() {
+        let value = value?;
+        let rows = if value.get().starts_with('[') {
+            serde_json::from_str(value.get())?
+        } else {
+            vec![value]
+        };
+        lines.extend(rows.iter().map(|row| row.get().replace(['\r', '\n'], " ") + "\n"));
+    }
+    Ok(lines)
+}
+
 /// The one that splits the first line most. A comma wins a tie.
 fn delimiter_of(start: &[u8]) -> u8 {
     let cells = |delimiter: &u8| {
@@ -172,6 +188,16 @@ fn csv_schema(path: &Path, delimiter: u8) -> Result<Schema> {
         .from_path(path)
         .map_err(failed)?;
     let mut names = Vec::<String>::new();
+    if reader
+        .headers()
+        .map_err(failed)?
+        .iter()
+        .filter(|name| name.trim().is_empty())
+        .count()
+        > 1
+    {
+        refuse!("its first line must have the names of the columns; remove any title above them");
+    }
     for (n, heading) in (1..).zip(reader.headers().map_err(failed)?) {
         let mut name = Some(heading.trim())
             .filter(|name| !name.is_empty())
@@ -184,7 +210,13 @@ fn csv_schema(path: &Path, delimiter: u8) -> Result<Schema> {
     let (mut kinds, mut line) = (vec![Kind::Null; names.len()], csv::ByteRecord::new());
     while reader.read_byte_record(&mut line).map_err(failed)? {
         for (kind, cell) in kinds.iter_mut().zip(&line) {
-            *kind = std::mem::replace(kind, Kind::Null).merge(delimited::kind_of(cell));
+            // Where semicolons separate cells, 4.000 is usually four thousand.
+            let is_ambiguous = delimiter == b';' && matches!(cell, [.., b'.', _, _, _]);
+            *kind = std::mem::replace(kind, Kind::Null).merge(if is_ambiguous {
+                Kind::Text
+            } else {
+                delimited::kind_of(cell)
+            });
         }
     }
     Ok(Schema::new(Vec::from_iter(

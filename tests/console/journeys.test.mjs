@@ -244,13 +244,15 @@ test("a topic is asked with SQL", async (t) => {
     assert.ok(!process.env.KT_NEEDS_SQL, "this kt has no SQL");
     return t.skip("this kt has no SQL");
   }
+  kt("topics create sales");
+  kt("produce sales", [["failed", 120], ["paid", 5], ["failed", 240]].map(([status, total]) => `${JSON.stringify({ status, total })}\n`).join(""));
   await go("Query");
   await audit("query, empty");
-  await fill({ SQL: "select nope from orders" });
+  await fill({ SQL: "select nope from sales" });
   await button("Run").click();
   await page.getByRole("alert").filter({ hasText: "there is no column nope" }).waitFor();
   const [text, name] = [HTML.replaceAll("'", "''"), HTML.replaceAll('"', '""')];
-  await fill({ SQL: `select status, count(*), sum(total), '${text}' as "${name}"\nfrom orders where id < 120 group by 1 order by 1` });
+  await fill({ SQL: `select status, count(*), sum(total), '${text}' as "${name}"\nfrom sales group by 1 order by 1` });
   await field("SQL").press("Control+Enter");
   await row("Rows", "failed").getByRole("cell", { name: "360", exact: true }).waitFor();
   await row("Rows", "paid").getByRole("cell", { name: HTML }).waitFor();

@@ -77,17 +77,15 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     };
     let mut page = Page::new("Query", body);
     if let (Some(sql), Some(found)) = (sql, found) {
+        // Browsers send every line break as CR LF.
+        let sql = sql.replace("\r\n", "\n");
         let command = Command::new(if visit.params.get("skip_bad").is_some() {
             "sql --skip-bad"
         } else {
             "sql"
         });
         // A comment at the start would look like an option.
-        page = page.command(visit.here(command.word(if sql.starts_with('-') {
-            format!(" {sql}")
-        } else {
-            sql.to_owned()
-        })));
+        page = page.command(visit.here(command.word(if sql.starts_with('-') { format!(" {sql}") } else { sql })));
         (page.status, page.has_json) = (
             found.as_ref().map_or_else(|failure| failure.status, |_| page.status),
             found.is_ok(),
@@ -146,7 +144,7 @@ impl Found {
             let cells = row.iter().zip(&self.headings);
             self.rows.extend((!self.has_more).then(|| html! {
                 tr { @for (text, heading) in cells {
-                    td.number[heading.is_number].cell {
+                    td.number[heading.is_number] {
                         @if let Some(text) = text { (bytes::brief(Some(text.as_bytes()))) } @else { span.dim { "NULL" } }
                     }
                 } }

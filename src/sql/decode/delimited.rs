@@ -56,15 +56,19 @@ pub fn read(line: &[u8], delimiter: u8, column: &mut Column<'_>) -> Fit {
     }
 }
 
-/// A number with a sign or zeros before it is text, such as a phone number or a postal code. So is one with more digits than
-/// a float keeps.
+/// A number with a sign or zeros before it is text, such as a phone number or a postal code. So is a whole one beyond 64 bits,
+/// and `1e5`, which may be hexadecimal.
 pub fn kind_of(cell: &[u8]) -> Kind {
     let digits = cell.strip_prefix(b"-").unwrap_or(cell);
     let is_number = matches!(digits, [b'0'] | [b'0', b'.', ..] | [b'1'..=b'9', ..]);
     match str::from_utf8(cell) {
         Ok("") => Kind::Null,
         Ok(text) if is_number && text.parse::<i64>().is_ok() => Kind::Long,
-        Ok(text) if is_number && text.contains('.') && text.parse::<f64>().is_ok() => Kind::Double,
+        Ok(text)
+            if is_number && (text.contains('.') || text[1..].contains(['+', '-'])) && text.parse::<f64>().is_ok() =>
+        {
+            Kind::Double
+        }
         Ok("true" | "false" | "TRUE" | "FALSE" | "True" | "False") => Kind::Bool,
         _ => Kind::Text,
     }

@@ -37,7 +37,7 @@ async fn follow(of: &Following, out: &mpsc::Sender<Result<RecordBatch>>) -> Resu
     let extents = || {
         source
             .cluster
-            .extents(&of.run, &source.layout.topic, bounds.from_ms(), |n| {
+            .extents(&of.run, &source.layout.topic, bounds.earliest_ms(), |n| {
                 bounds.has_partition(n)
             })
     };

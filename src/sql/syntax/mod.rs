@@ -134,15 +134,13 @@ pub fn parse(script: &str) -> Result<Vec<Statement>> {
 
 fn statement(whole: Cursor<'_>) -> Result<Parsed> {
     depth::check(whole.0)?;
-    let mut at = whole;
-    let parsed = if (at.eat("SHOW") || at.eat("LIST"))
-        && let Some(listing) = listing(&mut at)
+    let (mut at, mut shown) = (whole, whole);
+    let parsed = if (shown.eat("SHOW") || shown.eat("LIST"))
+        && let Some(listing) = listing(&mut shown)
     {
+        at = shown;
         Parsed::Show(listing)
-    } else if {
-        at = whole;
-        at.eat("DESCRIBE") || at.eat("DESC")
-    } {
+    } else if at.eat("DESCRIBE") || at.eat("DESC") {
         let rest = at.0.iter().filter(|next| !is_word(&next.token, "EXTENDED")).cloned();
         let is_query = is_word(at.peek(), "SELECT") || is_word(at.peek(), "WITH");
         let tokens = Vec::from_iter(words("SELECT * FROM").into_iter().filter(|_| !is_query).chain(rest));
@@ -318,7 +316,7 @@ mod tests {
             insert into t ( a ) with ( query_id = 'q' ) select * from a join b within ( 1 hour , 2 hours ) on x window hopping ( size 1 day , advance by 1 hour ) ; \
             copy t to 'f' ; drop table if exists t ; set 'a' = 'b' ; terminate all";
         let words = Vec::from_iter(text.split_whitespace());
-        let whole = (0..=words.len()).filter(|end| parse(&words[..*end].join(" ")).is_ok());
-        assert_eq!(whole.last(), Some(words.len()));
+        let are_valid = Vec::from_iter((0..=words.len()).map(|end| parse(&words[..end].join(" ")).is_ok()));
+        assert!(are_valid[words.len()] && are_valid.contains(&false));
     }
 }

@@ -126,7 +126,7 @@ impl Bounds {
     }
 
     /// Producers set timestamps in any order, so only the earliest time tells an offset.
-    pub fn from_ms(&self) -> Option<i64> {
+    pub fn earliest_ms(&self) -> Option<i64> {
         hull(self.alternatives().map(|ranges| ranges[TIME]))
             .map(|(first, _)| first)
             .filter(|ms| *ms > 0)

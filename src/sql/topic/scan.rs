@@ -45,7 +45,7 @@ impl Scan {
             ..
         } = &decoding;
         let (mut partitions, mut spans) = cluster
-            .extents(run, &layout.topic, bounds.from_ms(), |n| bounds.has_partition(n))
+            .extents(run, &layout.topic, bounds.earliest_ms(), |n| bounds.has_partition(n))
             .await?;
         for span in &mut spans {
             span.end = span.end.map(|end| run.end(&span.partition, end));

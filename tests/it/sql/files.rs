@@ -18,7 +18,7 @@ fn a_file_reads_the_same_however_it_was_saved() {
         ),
         (
             "json",
-            "[\n{\"City\":\"Köln, Süd\",\"zip\":\"01067\",\"n\":2},\n{\"City\":\"Wien\",\"zip\":\"1010\"}\n]\n",
+            "[\n{\n\"City\":\"Köln, Süd\",\n\"zip\":\"01067\",\"n\":2},\n{\"City\":\"Wien\",\"zip\":\"1010\"}\n]\n",
         ),
     ];
     let (mut script, mut count) = (String::new(), 0);
@@ -57,6 +57,13 @@ fn what_is_copied_comes_back() {
             format!("copy (select 1 as n, 'a,\"b\"' || chr(10) || 'c' as text) to '{name}'; select * from '{name}'");
         assert_eq!(user.sql("", &script), ["1|a,\"b\"\nc"], "{name}");
     }
+    user.write("numbers.csv", "a;b;c\n4.000;5E-01;1.25\n");
+    assert_eq!(
+        user.sql("", "describe 'numbers.csv'"),
+        ["a|VARCHAR", "b|DOUBLE", "c|DOUBLE"]
+    );
+    user.write("title.csv", "Report,,\na,b,c\n1,2,3\n");
+    user.sql_fails("", "select * from 'title.csv'", "remove any title");
     user.write("ragged.csv", "a,b\n1,2\n3\n");
     user.sql_fails("", "select * from 'ragged.csv'", "line: 3");
     user.sql_fails("", "select * from 'none.parquet'", "none.parquet: No such file");

@@ -36,6 +36,7 @@ Statements, each ended by ';':
   SHOW QUERIES, TERMINATE id              the jobs of this session";
 
 #[derive(Debug, clap::Args)]
+#[cfg_attr(not(feature = "sql"), allow(dead_code))]
 pub struct Args {
     /// Statements, separated by ';'. By default, those of standard input.
     #[arg(value_name = "SQL")]
