@@ -26,10 +26,11 @@ const KEYWORDS: &str = "SELECT FROM WHERE GROUP ORDER BY HAVING LIMIT JOIN LEFT 
     SHOW TOPICS STREAMS TABLES QUERIES DESCRIBE EXPLAIN COPY CREATE STREAM TABLE VIEW WITH INSERT INTO VALUES DROP TERMINATE \
     EMIT CHANGES FINAL WINDOW TUMBLING SIZE GRACE PERIOD PARTITION KAFKA_TOPIC VALUE_FORMAT latest( raw(";
 
-/// Beside the journal, and off with it.
+/// In the journal's directory, and off with it.
 fn history_file() -> Option<PathBuf> {
-    let dir = changes::journal().ok()??.dir().with_file_name("sql");
-    std::fs::create_dir_all(&dir).ok().map(|()| dir.join("history"))
+    let journal = changes::journal().ok()??;
+    kt_ops::journal::create_private_dir(journal.dir()).ok()?;
+    Some(journal.dir().join("sql-history"))
 }
 
 fn failure(e: ReadlineError) -> CliError {
