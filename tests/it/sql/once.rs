@@ -6,6 +6,7 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
+use crate::support::broker::Broker;
 use crate::support::kafka::Kafka;
 use crate::support::user::{LIMIT, User};
 use crate::support::{SetOnDrop, is_nightly, wait_until};
@@ -14,6 +15,13 @@ use crate::support::{SetOnDrop, is_nightly, wait_until};
 const JOBS: &str = "SET 'group.instance.id' = 'one';
     CREATE STREAM ids AS SELECT id FROM orders WHERE total <> 3 PARTITION BY userId;
     CREATE TABLE sums AS SELECT userId, count(*) n, sum(id) s FROM orders GROUP BY userId";
+
+/// The orders are from 2023. Kafka would delete them 30 s after its start, and `kt broker` after 5 minutes.
+const KEEP: &str = "log.retention.ms=-1";
+
+fn with_broker(options: &str) -> (User, Broker) {
+    User::with_broker(&format!("{options} --override {KEEP}"))
+}
 
 /// Runs `trouble` while orders arrive, and checks the results.
 fn check(user: &User, trouble: impl FnOnce()) {
@@ -63,13 +71,13 @@ fn kill_jobs(user: &User, times: usize) {
 
 #[test]
 fn jobs_are_killed() {
-    let (user, _broker) = User::with_broker("--topic orders:3");
+    let (user, _broker) = with_broker("--topic orders:3");
     kill_jobs(&user, if is_nightly() { 100 } else { 8 });
 }
 
 #[test]
 fn jobs_are_killed_on_the_first_kafka_with_static_members() {
-    let (user, _broker) = User::with_broker("--topic orders:3 --as-version 2.3");
+    let (user, _broker) = with_broker("--topic orders:3 --as-version 2.3");
     kill_jobs(&user, 2);
 }
 
@@ -77,6 +85,10 @@ fn jobs_are_killed_on_the_first_kafka_with_static_members() {
 #[test]
 fn jobs_are_killed_on_apache_kafka() {
     let settings = [
+        KEEP,
+        // So that a test which forgets about retention fails each time.
+        "log.initial.task.delay.ms=0",
+        "log.retention.check.interval.ms=1000",
         "group.initial.rebalance.delay.ms=0",
         "offsets.topic.num.partitions=2",
         "offsets.topic.replication.factor=1",
@@ -92,7 +104,7 @@ fn jobs_are_killed_on_apache_kafka() {
 
 #[test]
 fn brokers_are_killed() {
-    let (user, _broker) = User::with_broker("--nodes 3 --topic orders:3:3");
+    let (user, _broker) = with_broker("--nodes 3 --topic orders:3:3");
     check(&user, || {
         let mut jobs = user.start("kt sql -f jobs.sql");
         jobs.wait_for("job sums reads");
