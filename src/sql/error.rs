@@ -32,6 +32,22 @@ macro_rules! refuse {
 pub(crate) use refuse;
 
 impl Error {
+    /// `unknown` are the topics of the query that had no values to infer columns from.
+    pub(crate) fn of_plan(e: DataFusionError, unknown: &[String]) -> Self {
+        match (first_cause(&e), unknown) {
+            (DataFusionError::SchemaError(inner, _), [topic, ..])
+                if let SchemaError::FieldNotFound { field, .. } = &**inner =>
+            {
+                Self::Other(format!(
+                    "there is no column {}, and topic {topic} has no values that tell its columns\n\
+                     name them: CREATE STREAM s (id BIGINT, ...) WITH (KAFKA_TOPIC='{topic}', VALUE_FORMAT='JSON')",
+                    field.flat_name()
+                ))
+            }
+            _ => e.into(),
+        }
+    }
+
     /// For what takes more than one machine's memory.
     pub(crate) fn for_flink(what: &str) -> Self {
         Self::Other(format!(
@@ -105,13 +121,7 @@ impl From<Error> for DataFusionError {
 
 impl From<DataFusionError> for Error {
     fn from(e: DataFusionError) -> Self {
-        let mut root = e.find_root();
-        while let DataFusionError::Collection(all) = root
-            && let Some(first) = all.first()
-        {
-            root = first.find_root();
-        }
-        match root {
+        match first_cause(&e) {
             DataFusionError::External(inner) => inner
                 .downcast_ref()
                 .cloned()
@@ -122,6 +132,13 @@ impl From<DataFusionError> for Error {
             DataFusionError::NotImplemented(text) => Self::Other(format!("not supported: {text}")),
             other => Self::Other(other.message().trim_end().to_owned()),
         }
+    }
+}
+
+fn first_cause(e: &DataFusionError) -> &DataFusionError {
+    match e.find_root() {
+        DataFusionError::Collection(all) if let Some(first) = all.first() => first_cause(first),
+        root => root,
     }
 }
 

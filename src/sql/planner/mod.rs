@@ -206,8 +206,14 @@ impl<'s> Planner<'s> {
         for (name, _) in tables {
             context.deregister_table(name)?;
         }
+        let layouts = topics.values().map(|table| &table.layout);
+        let unknown = Vec::from_iter(
+            layouts
+                .filter(|layout| layout.is_unknown)
+                .map(|layout| layout.topic.clone()),
+        );
         Ok(Planned {
-            plan: plan?,
+            plan: plan.map_err(|e| Error::of_plan(e, &unknown))?,
             tree,
             topics,
             has_wildcard: relations.has_wildcard && !copies,

@@ -49,6 +49,7 @@ impl Session {
             (layout.key_name, layout.key) = (name, Part::declared(declared_key.unwrap_or(Format::Kafka), kind));
         }
         if !columns.value.is_empty() {
+            layout.is_unknown = false;
             let format = with
                 .value_format
                 .or(Some(layout.value.format).filter(|format| *format != Format::Kafka));

@@ -88,6 +88,8 @@ pub struct Layout {
     pub time_field: Option<usize>,
     /// Whether a record replaces the earlier one of its key.
     pub is_table: bool,
+    /// Whether the topic had no values to infer columns from.
+    pub is_unknown: bool,
 }
 
 /// Where the values of a column come from.
@@ -135,6 +137,7 @@ impl Layout {
             value: text,
             time_field: None,
             is_table: false,
+            is_unknown: false,
         }
     }
 

@@ -80,8 +80,10 @@ pub async fn layout(cluster: &Arc<Cluster>, run: &Arc<Run>, topic: &str, wanted:
             part.is_sampled &= wanted.records.is_some();
             Result::Ok(part)
         };
+        let is_empty = values.all == 0;
         let (key, value) = (part(keys, Side::Key)?, part(values, Side::Value)?);
         Ok(Layout {
+            is_unknown: is_empty && value.format == Format::Kafka,
             topic,
             key,
             key_name: KEY.to_owned(),

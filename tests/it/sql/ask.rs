@@ -224,6 +224,15 @@ fn bad_records_and_missed_fields_are_never_passed_over() {
 }
 
 #[test]
+fn an_empty_topic_says_why_it_has_no_columns() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    assert_eq!(user.sql("", "select count(*) from t"), ["0"]);
+    user.sql_fails("", "select total from t", "topic t has no values that tell its columns");
+    let named = "create stream s (id bigint) with (kafka_topic='t', value_format='json'); select total from s";
+    user.sql_fails("", named, "the columns are: _key, id");
+}
+
+#[test]
 fn latest_has_the_last_value_of_each_key() {
     let (user, _broker) = User::with_broker("--topic t:2");
     let record = |(partition, ms, key, n): (i32, i64, Option<&str>, Option<i32>)| json!({"partition": partition, "timestamp": ms, "key": key, "value": n.map(|n| json!({"n": n}))});
