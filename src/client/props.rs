@@ -91,6 +91,12 @@ impl Properties {
         self.map.contains_key(key)
     }
 
+    /// Whether a consumer with these settings joins its group as before KIP-848.
+    pub fn has_classic_protocol(&self) -> bool {
+        self.get("group.protocol")
+            .is_none_or(|protocol| !protocol.trim().eq_ignore_ascii_case("consumer"))
+    }
+
     pub fn set(&mut self, key: impl Into<String>, value: impl Into<String>) {
         let key = key.into();
         self.provided.remove(&key);

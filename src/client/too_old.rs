@@ -141,8 +141,7 @@ pub async fn member_refusal(props: &Properties) -> ApiError {
 }
 
 async fn check_member(props: &Properties) -> Option<ApiError> {
-    let protocol = props.get("group.protocol");
-    let is_classic = !protocol.is_some_and(|protocol| protocol.trim().eq_ignore_ascii_case("consumer"));
+    let is_classic = props.has_classic_protocol();
     if is_classic && !props.contains_key("group.instance.id") {
         return None;
     }

@@ -89,6 +89,11 @@ pub fn kind(of: &DataType) -> Kind {
     }
 }
 
+/// Whether Kafka has a serializer for it.
+pub fn is_plain(kind: &Kind) -> bool {
+    matches!(kind, Kind::Int | Kind::Long | Kind::Double | Kind::Text | Kind::Bytes)
+}
+
 /// As in `CREATE STREAM`.
 pub fn name(kind: &Kind) -> String {
     match kind {

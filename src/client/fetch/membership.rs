@@ -170,6 +170,20 @@ pub struct Member {
     props: Properties,
 }
 
+/// A consumer's settings for a group that only hands out work. Its members commit nothing, and soon replace one that is killed.
+pub fn for_workers(consumer: &Properties, group: &str) -> Properties {
+    let mut props = consumer.clone();
+    props.set("group.id", group);
+    props.set("enable.auto.commit", "false");
+    props.set("allow.auto.create.topics", "false");
+    if props.has_classic_protocol() {
+        // As for Connect's workers.
+        props.set_default("session.timeout.ms", "10000");
+        props.set_default("heartbeat.interval.ms", "1000");
+    }
+    props
+}
+
 impl std::fmt::Debug for Member {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Member").finish_non_exhaustive()

@@ -80,10 +80,7 @@ fn consumer_props(task: &Task) -> Properties {
     let interval = task.shared.settings.flush_interval.max(Duration::from_millis(1));
     props.set("auto.commit.interval.ms", interval.as_millis().to_string());
     props.set_default("fetch.max.bytes", BUFFER_BYTES.to_string());
-    let is_classic = !props
-        .get("group.protocol")
-        .is_some_and(|name| name.eq_ignore_ascii_case("consumer"));
-    if is_classic && !props.contains_key("heartbeat.interval.ms") {
+    if props.has_classic_protocol() && !props.contains_key("heartbeat.interval.ms") {
         // The task of a killed worker keeps its partitions for so long. Kafka's default is 45 s.
         props.set_default("session.timeout.ms", "10000");
     }

@@ -124,11 +124,15 @@ impl Producer {
     /// Commits the open transaction, if there is one.
     pub async fn commit(&mut self) -> Result {
         if let Some(transactor) = self.transactor().filter(|_| !self.joined.is_empty()) {
-            let ended = self.lane.admin.commit_transaction(transactor).await;
-            ended.map_err(|e| about("cannot commit a transaction", &e))?;
+            self.end(transactor).await?;
         }
         self.joined.clear();
         Ok(())
+    }
+
+    async fn end(&self, transactor: Transactor<'_>) -> Result {
+        let ended = self.lane.admin.commit_transaction(transactor).await;
+        ended.map_err(|e| about("cannot commit a transaction", &e))
     }
 
     /// Commits the open transaction together with offsets of a group.
@@ -142,8 +146,7 @@ impl Producer {
             .add_offsets_to_transaction(transactor, group, offsets)
             .await;
         added.map_err(|e| about(format_args!("cannot commit offsets of group {group}"), &e))?;
-        let ended = self.lane.admin.commit_transaction(transactor).await;
-        ended.map_err(|e| about("cannot commit a transaction", &e))?;
+        self.end(transactor).await?;
         self.joined.clear();
         Ok(())
     }

@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures_util::future::{join_all, try_join_all};
 use kt_client::admin::Admin;
 use kt_client::fetch::Start;
-use kt_client::fetch::membership::{Change, Member};
+use kt_client::fetch::membership::{self, Change, Member};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::records::Chunk;
@@ -58,18 +58,9 @@ impl Job {
     }
 
     fn join(&self) -> Result<Member> {
-        let mut props = self.following.source.cluster.props.clone();
-        props.set("group.id", &self.group);
-        props.set("enable.auto.commit", "false");
+        let mut props = membership::for_workers(&self.following.source.cluster.props, &self.group);
         // The member itself reads nothing, and must not wait for the transaction of the one that it replaces.
         props.set("isolation.level", "read_uncommitted");
-        if props
-            .get("group.protocol")
-            .is_none_or(|protocol| protocol.eq_ignore_ascii_case("classic"))
-        {
-            props.set_default("session.timeout.ms", "10000");
-            props.set_default("heartbeat.interval.ms", "1000");
-        }
         Ok(Member::join(&props, &[self.topic()], Some(Start::Offset(0)))?)
     }
 

@@ -160,10 +160,7 @@ impl Selected {
         };
         let key = match (key, source) {
             (Some((kind, from)), _) => {
-                let is_plain = matches!(
-                    kind,
-                    Kind::Int | Kind::Long | Kind::Double | Kind::Text | Kind::Bytes | Kind::Null
-                );
+                let is_plain = types::is_plain(&kind) || kind == Kind::Null;
                 if key_format == Some(Format::Kafka) && !is_plain {
                     refuse!("KEY_FORMAT='KAFKA' cannot hold {}; use 'JSON'", types::name(&kind));
                 }

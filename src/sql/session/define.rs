@@ -9,6 +9,7 @@ use crate::planner::Planner;
 use crate::syntax::Head;
 use crate::syntax::create::Columns;
 use crate::topic::layout::{Format, Layout, Part};
+use crate::types::is_plain;
 
 impl Session {
     /// Whether the name is to be defined.
@@ -64,7 +65,6 @@ impl Session {
                 );
             }
         }
-        let is_plain = |kind: &Kind| matches!(kind, Kind::Int | Kind::Long | Kind::Double | Kind::Text | Kind::Bytes);
         if layout.key.format == Format::Kafka && !is_plain(&layout.key.kind) {
             refuse!("KEY_FORMAT='KAFKA' has only INT, BIGINT, DOUBLE, VARCHAR and BYTES; name another");
         }

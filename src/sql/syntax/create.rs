@@ -167,7 +167,8 @@ impl With {
     }
 }
 
-pub const OF_SOURCES: &[&str] = &[
+/// The properties of every `CREATE`.
+pub const OF_TOPICS: &[&str] = &[
     "KAFKA_TOPIC",
     "VALUE_FORMAT",
     "KEY_FORMAT",
@@ -175,15 +176,4 @@ pub const OF_SOURCES: &[&str] = &[
     "VALUE_DELIMITER",
     "PARTITIONS",
     "REPLICAS",
-    "TIMESTAMP",
-];
-pub const OF_JOBS: &[&str] = &[
-    "KAFKA_TOPIC",
-    "VALUE_FORMAT",
-    "KEY_FORMAT",
-    "FORMAT",
-    "VALUE_DELIMITER",
-    "PARTITIONS",
-    "REPLICAS",
-    "QUERY_ID",
 ];

@@ -219,14 +219,8 @@ fn create(mut at: Cursor<'_>) -> Result<Option<Parsed>> {
         .then(|| Columns::parse(&mut at))
         .transpose()?;
     let is_derived = columns.is_none() && at.0.iter().any(|next| is_word(&next.token, "AS"));
-    let with = With::parse(
-        &mut at,
-        if is_derived {
-            create::OF_JOBS
-        } else {
-            create::OF_SOURCES
-        },
-    )?;
+    let own = if is_derived { "QUERY_ID" } else { "TIMESTAMP" };
+    let with = With::parse(&mut at, &[create::OF_TOPICS, &[own]].concat())?;
     let head = Head {
         name,
         is_table,

@@ -98,9 +98,7 @@ pub(crate) async fn read(ui: &mut Ui, opts: &Parsed, manner: Manner) -> CliResul
     {
         source::ensure_exists(&wanted.props, topic, wanted.partition).await?;
     }
-    let protocol = wanted.props.get("group.protocol");
-    let classic = !protocol.is_some_and(|p| p.eq_ignore_ascii_case("consumer"));
-    if classic && wanted.partition.is_none() {
+    if wanted.props.has_classic_protocol() && wanted.partition.is_none() {
         ui.as_in_kafka(|ui| ui.print_err(ADVERT))?;
     }
     let mut session = Session::new(ui, printer, opts, &wanted, timeout);

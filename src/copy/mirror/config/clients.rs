@@ -110,19 +110,4 @@ impl Side {
     pub(super) fn codec(&self) -> Option<Compression> {
         Compression::from_name(self.producer.get("compression.type")?)
     }
-
-    pub(super) fn member(&self, group: &str) -> Properties {
-        let mut props = self.consumer.clone();
-        props.set("group.id", group);
-        props.set("enable.auto.commit", "false");
-        props.set("allow.auto.create.topics", "false");
-        if props
-            .get("group.protocol")
-            .is_none_or(|protocol| protocol.eq_ignore_ascii_case("classic"))
-        {
-            // As for Connect's workers.
-            props.set_default("session.timeout.ms", "10000");
-        }
-        props
-    }
 }

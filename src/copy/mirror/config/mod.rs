@@ -172,7 +172,7 @@ impl Flow {
             is_enabled: keys.within([prefix]).switch("enabled", false)?,
             host: None,
             keeping_names: Vec::new(),
-            member: to.member(&group_id),
+            member: kt_client::fetch::membership::for_workers(&to.consumer, &group_id),
             group_id,
             is_exactly_once: support == "enabled",
             starts_at_end: from.prepare_reading(support == "enabled"),
