@@ -10,13 +10,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
-use kt_client::admin::Admin;
+use kt_client::admin::{Admin, OffsetAndMetadata};
 use kt_client::fetch::Start;
 use kt_client::fetch::membership::{self, Change, Member};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::records::Chunk;
+use kt_ops::records::{Chunk, Span};
 use kt_ops::storage::producer::Producer;
+use parking_lot::Mutex;
 
 use super::feed::Feed;
 use super::pipeline::{Origin, Pipeline};
@@ -36,6 +37,8 @@ pub struct Job {
     pub sink: Sink,
     pub has_state: bool,
     pub fingerprint: String,
+    /// The one that has shown the query to be right. The first assignment takes it.
+    pub first_pipeline: Mutex<Option<Pipeline>>,
 }
 
 /// The work on one assignment.
@@ -62,6 +65,41 @@ impl Job {
         // The member itself reads nothing, and must not wait for the transaction of the one that it replaces.
         props.set("isolation.level", "read_uncommitted");
         Ok(Member::join(&props, &[self.topic()], Some(Start::Offset(0)))?)
+    }
+
+    /// The ends that the partitions had when this member first looked.
+    async fn ends(&self) -> Result<Vec<(TopicPartition, i64)>> {
+        let of = &self.following;
+        let (_, spans) = of.source.cluster.extents(&of.run, self.topic(), None, |_| true).await?;
+        let end = |span: Span| {
+            let end = of.run.end(&span.partition, span.end.unwrap_or(span.start));
+            (span.partition, end)
+        };
+        Ok(spans.into_iter().map(end).collect())
+    }
+
+    /// Fixes where a new job begins that is to skip the past: for all partitions at once, and before it joins its group.
+    pub async fn mark_start(&self) -> Result {
+        if !self.following.starts_at_end() {
+            return Ok(());
+        }
+        let ends = self.ends().await?;
+        let partitions = ends.iter().map(|(partition, _)| partition.clone()).collect();
+        if self.has_state || !self.committed(partitions, false).await?.is_empty() {
+            return Ok(());
+        }
+        let offsets = Vec::from_iter(
+            ends.into_iter()
+                .map(|(partition, end)| (partition, OffsetAndMetadata::new(end))),
+        );
+        for (_, result) in self.admin().await?.alter_group_offsets(&self.group, &offsets).await? {
+            match result {
+                // The group has a member, which has done this before it joined.
+                Err(e) if e.code == ErrorCode::UNKNOWN_MEMBER_ID => {}
+                result => result?,
+            }
+        }
+        Ok(())
     }
 
     /// Runs until `stop`, or a failure that does not pass. It stops only between transactions.
@@ -133,8 +171,10 @@ impl Job {
             if has_failed {
                 tokio::time::sleep(RETRY).await;
             }
+            // A member that stands by drops it, too: its files may have changed by the time it takes over.
+            let first = self.first_pipeline.lock().take();
             if has_work {
-                *shift = Some(self.begin(own).await?);
+                *shift = Some(self.begin(own, first).await?);
                 return Ok(Some(Vec::new()));
             }
         }
@@ -171,15 +211,18 @@ impl Job {
         Ok(known.filter(|(_, offset)| *offset >= 0).collect())
     }
 
-    async fn begin(&self, own: &BTreeSet<i32>) -> Result<Shift> {
+    async fn begin(&self, own: &BTreeSet<i32>, pipeline: Option<Pipeline>) -> Result<Shift> {
         let of = &self.following;
         let producers = self
             .fence(own.iter().copied().filter(|n| !self.has_state || *n == 0))
             .await?;
-        let mut pipeline = of.pipeline().await?;
-        let (mut partitions, all) = of.source.cluster.extents(&of.run, self.topic(), None, |_| true).await?;
+        let mut pipeline = match pipeline {
+            Some(pipeline) => pipeline,
+            None => of.pipeline().await?,
+        };
+        let (mut partitions, mut spans) = of.source.cluster.extents(&of.run, self.topic(), None, |_| true).await?;
         let is_own = |n: i32| self.has_state || own.contains(&n);
-        let mut spans = Vec::from_iter(all.iter().filter(|span| is_own(span.partition.partition)).cloned());
+        spans.retain(|span| is_own(span.partition.partition));
         partitions.retain(is_own);
         let (starts, committed) = match &mut pipeline.aggregate {
             Some(aggregate) => (state::load(self, aggregate).await?, BTreeMap::new()),
@@ -190,21 +233,15 @@ impl Job {
                 (committed.clone(), committed)
             }
         };
-        // A partition that is added later is read from its start.
-        let is_new = of.starts_at_end()
-            && starts.is_empty()
-            && (self.has_state
-                || self
-                    .committed(all.into_iter().map(|span| span.partition).collect(), false)
-                    .await?
-                    .is_empty());
+        // Without state, `mark_start` has committed the ends. A partition that is added later is read from its start.
+        let is_new = self.has_state && starts.is_empty() && of.starts_at_end();
         for span in &mut spans {
             let end = span.end.unwrap_or(span.start);
-            span.start =
-                starts
-                    .get(&span.partition.partition)
-                    .copied()
-                    .unwrap_or(if is_new { end } else { span.start });
+            match starts.get(&span.partition.partition) {
+                Some(start) => span.start = *start,
+                None if is_new => span.start = of.run.end(&span.partition, end),
+                None => {}
+            }
             if span.start > end {
                 refuse!(
                     "it has read partition {} up to offset {}, but that ends at {end}; if the topic was created again, give the job another QUERY_ID",
@@ -264,20 +301,12 @@ impl Job {
 
     /// Waits until the group has committed the ends that the partitions had when this member started.
     async fn wait_for_others(&self) -> Result {
-        let of = &self.following;
-        let (_, spans) = of.source.cluster.extents(&of.run, self.topic(), None, |_| true).await?;
-        let ends = Vec::from_iter(spans.iter().map(|span| {
-            (
-                span.partition.partition,
-                of.run.end(&span.partition, span.end.unwrap_or(0)),
-            )
-        }));
+        let ends = self.ends().await?;
         let mut pause = Duration::from_millis(5);
         loop {
-            let committed = self
-                .committed(spans.iter().map(|span| span.partition.clone()).collect(), false)
-                .await?;
-            if ends.iter().all(|(n, end)| committed.get(n) >= Some(end)) {
+            let partitions = ends.iter().map(|(partition, _)| partition.clone()).collect();
+            let committed = self.committed(partitions, false).await?;
+            if ends.iter().all(|(own, end)| committed.get(&own.partition) >= Some(end)) {
                 return Ok(());
             }
             tokio::time::sleep(pause).await;

@@ -132,7 +132,8 @@ impl Session {
         }
         self.jobs.check_free(&id)?;
         // What is wrong with the query shows before anything is created.
-        let has_state = following.pipeline().await?.aggregate.is_some();
+        let pipeline = following.pipeline().await?;
+        let has_state = pipeline.aggregate.is_some();
 
         let described = describe_new(self.cluster.admin().await?, std::slice::from_ref(&source))
             .await?
@@ -157,15 +158,18 @@ impl Session {
                 .await?;
         }
         let line = format!("job {id} reads {source} and writes {}, as group {group}", target.topic);
-        (self.options.tell)(&line);
-        self.jobs.start(Job {
+        let job = Job {
             id,
             group,
             following,
             sink,
             has_state,
             fingerprint: query.fingerprint(),
-        });
+            first_pipeline: Some(pipeline).into(),
+        };
+        job.mark_start().await?;
+        (self.options.tell)(&line);
+        self.jobs.start(job);
         if let Some(name) = name {
             self.name(name, target);
         }

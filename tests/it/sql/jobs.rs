@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::support::{START_MS, with_registry};
 use crate::support::user::{LIMIT, User};
-use crate::support::wait_until;
+use crate::support::{free_ports, wait_until};
 
 const END: &str = "--stop-at-end";
 
@@ -228,6 +228,79 @@ fn members_share_the_partitions_and_take_over_from_each_other() {
     user.send_orders(60..90);
     assert_eq!(one.finish().0, 143);
     has(90);
+}
+
+#[test]
+fn jobs_that_skip_the_past_get_all_that_comes_after_their_start() {
+    // The first assignment waits for both members, so that neither ever has all partitions.
+    let (user, _broker) = User::with_broker("--topic orders:3 --override group.initial.rebalance.delay.ms=3000");
+    user.send_orders(0..30);
+    let jobs = "SET 'auto.offset.reset' = 'latest'; CREATE STREAM ids AS SELECT id FROM orders;
+        CREATE TABLE n AS SELECT count(*) n FROM orders";
+    user.write("jobs.sql", jobs);
+    let mut members = [(); 2].map(|()| user.start("kt sql -f jobs.sql"));
+    for member in &mut members {
+        member.wait_for("job n reads");
+    }
+    user.send_orders(30..60);
+    wait_until(LIMIT, "the new records", || {
+        let ids = user
+            .run("kt sql 'select count(*) from ids where id >= 30' -o csv")
+            .out();
+        ids.ends_with("\n30\n") && user.run("kt consume n --last 1").out() == "{\"n\":30}\n"
+    });
+    assert_eq!(user.sql("", "select count(*), min(id) from ids"), ["30|30"]);
+}
+
+#[test]
+fn a_job_waits_for_its_registry() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    let port = free_ports(1)[0];
+    let (option, start) = (format!("--schema-registry http://127.0.0.1:{port}"), || {
+        let mut registry = user.start(&format!("kt schema-registry --port {port}"));
+        registry.wait_for(&port.to_string());
+        registry
+    });
+    let mut registry = start();
+    // Each record has a schema of its own, which the job has to ask for.
+    for (n, more) in [
+        (1, vec![]),
+        (2, vec![json!({"name": "m", "type": "int", "default": 0})]),
+    ] {
+        let fields = [vec![json!({"name": "n", "type": "int"})], more].concat();
+        user.write(
+            "s.avsc",
+            json!({"type": "record", "name": "R", "fields": fields}).to_string(),
+        );
+        assert!(
+            user.succeed(&format!("kt schema register t-value s.avsc {option}"))
+                .contains(&n.to_string())
+        );
+    }
+    let send = |id: u8| {
+        user.succeed(&format!(
+            r"printf '\0\0\0\0\{id}\{}\0' | head -c {} | kt produce t",
+            id * 2,
+            5 + id
+        ))
+    };
+    send(1);
+    let mut job = user.start(&format!(
+        "kt sql {option} \"CREATE STREAM o WITH (VALUE_FORMAT='JSON') AS SELECT n FROM t\""
+    ));
+    job.wait_for("job o reads");
+    let has = |values: &str| {
+        wait_until(LIMIT, values, || {
+            user.run("kt consume o --isolation-level read_committed").out() == values
+        })
+    };
+    has("{\"n\":1}\n");
+    registry.signal(libc::SIGTERM);
+    registry.finish();
+    send(2);
+    job.wait_for("job o keeps trying");
+    let _again = start();
+    has("{\"n\":1}\n{\"n\":2}\n");
 }
 
 #[test]
