@@ -7,21 +7,42 @@ use kt_ops::words::shell_word;
 
 /// Every word that comes from outside is quoted for a shell.
 #[derive(Clone, Debug, Default)]
-pub struct Command(String);
+pub struct Command {
+    line: String,
+    /// What comes after `--`, because it would look like an option.
+    last_words: Vec<String>,
+}
 
 impl Command {
+    fn of(line: String) -> Self {
+        Self {
+            line,
+            last_words: Vec::new(),
+        }
+    }
+
     /// `words` come after `kt`.
     pub fn new(words: &str) -> Self {
-        Self(format!("kt {words}"))
+        Self::of(format!("kt {words}"))
     }
 
     /// A command whose input is this line.
     pub fn fed(input: &str, words: &str) -> Self {
-        Self(format!("printf '%s\\n' {} | kt {words}", shell_word(input)))
+        Self::of(format!("printf '%s\\n' {} | kt {words}", shell_word(input)))
     }
 
     pub fn word(mut self, word: impl Display) -> Self {
-        self.0 = format!("{} {}", self.0, shell_word(&word.to_string()));
+        let word = word.to_string();
+        if word.starts_with('-') || !self.last_words.is_empty() {
+            self.last_words.push(word);
+        } else {
+            self.line = format!("{} {}", self.line, shell_word(&word));
+        }
+        self
+    }
+
+    pub fn flag(mut self, name: &str) -> Self {
+        self.line = format!("{} --{name}", self.line);
         self
     }
 
@@ -29,7 +50,7 @@ impl Command {
     pub fn option(mut self, name: &str, value: impl Display) -> Self {
         let value = value.to_string();
         let joint = if value.starts_with('-') { '=' } else { ' ' };
-        self.0 = format!("{} --{name}{joint}{}", self.0, shell_word(&value));
+        self.line = format!("{} --{name}{joint}{}", self.line, shell_word(&value));
         self
     }
 
@@ -57,8 +78,8 @@ impl Command {
     }
 
     pub fn then(self, joint: &str, next: &Self) -> Self {
-        Self(if self.0.is_empty() {
-            next.0.clone()
+        Self::of(if self.line.is_empty() {
+            next.to_string()
         } else {
             format!("{self} {joint} {next}")
         })
@@ -67,7 +88,13 @@ impl Command {
 
 impl Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        f.write_str(&self.line)?;
+        if !self.last_words.is_empty() {
+            f.write_str(" --")?;
+        }
+        self.last_words
+            .iter()
+            .try_for_each(|word| write!(f, " {}", shell_word(word)))
     }
 }
 

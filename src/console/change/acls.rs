@@ -46,7 +46,7 @@ fn proposal(visit: &Visit, (title, name): (&str, &'static str), acl: &AclBinding
         .options(&format!("{side}-host"), Some(&entry.host).filter(|host| *host != "*"))
         .option("operation", entry.operation.name().replace('_', "").to_lowercase());
     let command = match pattern.resource_type {
-        AclResourceType::Cluster => command.word("--cluster"),
+        AclResourceType::Cluster => command.flag("cluster"),
         AclResourceType::User => command.option("user-principal", &pattern.name),
         other => command.option(&other.name().to_lowercase().replace('_', "-"), &pattern.name),
     };

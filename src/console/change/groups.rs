@@ -41,7 +41,7 @@ pub(super) async fn reset(visit: &Visit) -> Result<Proposal, Failure> {
     let command = Command::new("consumer-groups reset-offsets").option("group", group);
     let (mut partitions, command) = match (params.get("topic"), params.number::<i32>("partition")?) {
         (None, Some(_)) => return Err(Failure::invalid("A partition needs its topic.")),
-        (None, None) => (Vec::from_iter(old.keys().cloned()), command.word("--all-topics")),
+        (None, None) => (Vec::from_iter(old.keys().cloned()), command.flag("all-topics")),
         (Some(topic), only) => {
             let mut chosen = kt_ops::topics::partitions(&admin, topic).await?;
             chosen.retain(|tp| only.is_none_or(|only| only == tp.partition));
@@ -59,8 +59,8 @@ pub(super) async fn reset(visit: &Visit) -> Result<Proposal, Failure> {
         |value: Option<i64>| value.ok_or_else(|| Failure::invalid("This choice needs a time, an offset or a number."));
     let at = params.get("at").unwrap_or_default();
     let (to, command) = match params.get("to").unwrap_or_default() {
-        "earliest" => (To::Earliest, command.word("--to-earliest")),
-        "latest" => (To::Latest, command.word("--to-latest")),
+        "earliest" => (To::Earliest, command.flag("to-earliest")),
+        "latest" => (To::Latest, command.flag("to-latest")),
         "time" => (
             To::Time(needed(params.time_ms("at")?)?),
             command.option("to-datetime", at),
@@ -95,7 +95,7 @@ pub(super) async fn reset(visit: &Visit) -> Result<Proposal, Failure> {
     offsets.sort();
     Ok(Proposal {
         title: format!("Reset the offsets of {group}"),
-        command: visit.here(command.word("--execute")),
+        command: visit.here(command.flag("execute")),
         name: "consumer-groups reset-offsets",
         details,
         work: Work::of(SetOffsets {

@@ -110,7 +110,7 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
         title: "Move partitions".to_owned(),
         name: "reassign-partitions plan",
         details: before_and_after(&planned),
-        command: planned.command.word("--execute").word("--wait"),
+        command: planned.command.flag("execute").flag("wait"),
         work: Work {
             moves: planned.moves,
             pace: planned.pace,

@@ -84,8 +84,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         } else {
             "sql"
         });
-        // A comment at the start would look like an option.
-        page = page.command(visit.here(command.word(if sql.starts_with('-') { format!(" {sql}") } else { sql })));
+        page = page.command(visit.here(command.word(sql)));
         (page.status, page.has_json) = (
             found.as_ref().map_or_else(|failure| failure.status, |_| page.status),
             found.is_ok(),

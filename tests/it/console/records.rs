@@ -63,3 +63,25 @@ fn a_search_is_in_the_order_of_time_and_goes_on_without_a_gap() {
         assert_eq!(console.ask("GET", page, "").status, status, "{page}");
     }
 }
+
+#[test]
+fn a_search_gives_no_json_without_its_registry() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed(r"printf '\0\0\0\0\1\2' | kt produce t");
+    let port = crate::support::free_ports(1)[0];
+    user.write("client", format!("schema.registry.url=http://127.0.0.1:{port}"));
+    let console = Console::of(&user, "--command-config client");
+    let answer = ask_with(
+        &console.url,
+        &format!("GET {}/records?topic=t&format=json", console.root),
+        &format!("Authorization: Bearer {}\r\n", console.token),
+        "",
+    )
+    .expect("an answer");
+    assert!(
+        answer.status >= 500 && text(&answer).contains(&port.to_string()),
+        "{}: {}",
+        answer.status,
+        text(&answer)
+    );
+}

@@ -70,6 +70,17 @@ fn the_json_of_each_view_is_that_of_its_command() {
     );
 }
 
+#[test]
+fn commands_run_for_names_that_look_like_options() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed("kt topics create -- -t && echo hello | kt produce -- -t");
+    let console = Console::of(&user, "");
+    for (page, text) in [("topic?topic=-t", "Topic: -t"), ("records?topic=-t", "hello")] {
+        let printed = user.succeed(&command(&console.page(page)));
+        assert!(printed.contains(text), "{page}: {printed}");
+    }
+}
+
 /// The cells of each row of a table, without their markup.
 fn rows(page: &str, table: &str) -> Vec<Vec<String>> {
     let body = all(
