@@ -35,3 +35,6 @@ select country, status, count(*) from orders where country is not null and statu
 select "user", ms, pages from visits;
 select v."user", max(v.ms), count(*) filter (where array_length(v.pages) > 1), bool_or(u.age > 50) from visits v left join latest(users) u on v."user" = u._key group by 1;
 select a.id, b.id from orders a join orders b on a.userId = b.userId and b.id = a.id + 1;
+select id % 3 + 1, sum(id * 2 - 1), sum(distinct _partition), -min(id) from orders group by rollup (id % 3 + 1);
+select id, sum(id) over (order by id rows between 2 preceding and current row), sum(id) over (partition by country) from orders where id + 1 < 200;
+select id, (select sum(p.id) + count(*) from orders p where p.userId = o.userId) from orders o where id < 50;

@@ -1,6 +1,7 @@
 //! From a query to DataFusion's plan: finds the topics and files that it names, and their columns.
 
 pub mod functions;
+pub mod overflow;
 pub mod rewrite;
 
 use std::sync::Arc;

@@ -21,7 +21,7 @@ use kt_ops::records::Decoder;
 use crate::cluster::Cluster;
 use crate::error::{Error, Result, refuse};
 use crate::follow::jobs::Jobs;
-use crate::planner::functions;
+use crate::planner::{functions, overflow};
 use crate::rows::Rows;
 use crate::run::{Progress, Run};
 use crate::syntax::query::{Query, WindowKind};
@@ -118,7 +118,8 @@ impl Session {
             .clone()
             .with_target_partitions(config.target_partitions().clamp(2, (options.memory_bytes >> 25).max(2)));
         let runtime = RuntimeEnvBuilder::new().with_memory_pool(Arc::new(FairSpillPool::new(options.memory_bytes)));
-        let context = SessionContext::new_with_config_rt(config, runtime.build_arc()?);
+        let mut context = SessionContext::new_with_config_rt(config, runtime.build_arc()?);
+        overflow::forbid(&mut context)?;
         functions::all()
             .into_iter()
             .for_each(|function| context.register_udf(function));

@@ -233,6 +233,66 @@ fn an_empty_topic_says_why_it_has_no_columns() {
 }
 
 #[test]
+fn no_number_wraps_around() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    let row = |group: u8, n: i64| json!({"value": {"g": group, "n": n, "i": 70_000}});
+    user.send("t", [row(0, i64::MAX), row(0, 1), row(1, i64::MIN), row(1, 3)]);
+    let huge = format!("'{}'::decimal(38, 0)", "9".repeat(38));
+    for (query, why) in [
+        (
+            "select n + 1 from t",
+            "9223372036854775807 + 1 does not fit BIGINT; cast",
+        ),
+        ("select n - 1 from t", "-9223372036854775808 - 1 does not fit"),
+        ("select -n from t", "does not fit BIGINT"),
+        ("select i::int * i::int from t", "70000 * 70000 does not fit INT"),
+        ("select 9223372036854775807 * 2", "does not fit BIGINT"),
+        ("select count(*) from t where n * 2 > 0", "does not fit BIGINT"),
+        ("select count(*) from t group by rollup (n + 1)", "does not fit BIGINT"),
+        ("select sum(n) from t where g = 0", "a sum does not fit BIGINT; cast"),
+        ("select sum(distinct n) from t group by g", "a sum does not fit"),
+        ("select sum(n) over (order by _offset) from t", "a sum does not fit"),
+        ("select (select sum(n) from t where g = 0)", "a sum does not fit"),
+        (
+            &format!("select sum({huge}) from t"),
+            "a sum does not fit DECIMAL(38, 0)",
+        ),
+        ("select n + 1 from t emit changes", "does not fit BIGINT"),
+        (
+            "create table s as select g, sum(n) from t group by g",
+            "a sum does not fit",
+        ),
+    ] {
+        user.sql_fails("--stop-at-end", query, why);
+    }
+    for (query, rows) in [
+        // Only the result has to fit.
+        (
+            "select sum(n), arrow_typeof(sum(n)), sum(i + 1) / count(*) from t",
+            &["3|Int64|70001"][..],
+        ),
+        (
+            "select sum(n::decimal(38, 0))::varchar from t where g = 0",
+            &["9223372036854775808"],
+        ),
+        (
+            "select case when n between 0 and 9 then n * 2 end from t",
+            &["null", "2", "null", "6"],
+        ),
+        (
+            "select -g + 1, sum(i) from t group by rollup (-g + 1) order by 1",
+            &["0|140000", "1|140000", "null|280000"],
+        ),
+        (
+            "select sum(n::decimal(38, 0))::varchar, sum(i) from t where g = 0 emit changes",
+            &["9223372036854775808|140000"],
+        ),
+    ] {
+        assert_eq!(user.sql("--stop-at-end", query), rows, "{query}");
+    }
+}
+
+#[test]
 fn latest_has_the_last_value_of_each_key() {
     let (user, _broker) = User::with_broker("--topic t:2");
     let record = |(partition, ms, key, n): (i32, i64, Option<&str>, Option<i32>)| json!({"partition": partition, "timestamp": ms, "key": key, "value": n.map(|n| json!({"n": n}))});

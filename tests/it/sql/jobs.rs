@@ -157,10 +157,18 @@ fn aggregates_outlive_a_restart_and_the_records_that_they_count() {
 fn the_first_format_of_state_opens() {
     let (user, _broker) = User::with_broker("--topic orders:3 --topic _kt-sql-t-state:1");
     user.send_orders(0..6);
-    let query = "select userid , count ( * ) n , avg ( total ) a , count_distinct ( id ) d , max ( id ) m from orders group by 1";
-    let types = ["VARCHAR", "BIGINT", "BIGINT", "DOUBLE", "ARRAY<BIGINT>", "BIGINT"];
+    let query = "select userid , count ( * ) n , avg ( total ) a , count_distinct ( id ) d , max ( id ) m , sum ( id ) s from orders group by 1";
+    let types = [
+        "VARCHAR",
+        "BIGINT",
+        "BIGINT",
+        "DOUBLE",
+        "ARRAY<BIGINT>",
+        "BIGINT",
+        "DECIMAL(30, 0)",
+    ];
     let header = json!({"version": 1, "query": query, "source": "orders", "types": types, "watermark": null, "offsets": {"0": 2, "1": 2, "2": 1}});
-    let group = json!({"state": {"s0": 3, "s1": 3, "s2": 7.0, "s3": [5, 70], "s4": 70}, "is_shown": true});
+    let group = json!({"state": {"s0": 3, "s1": 3, "s2": 7.0, "s3": [5, 70], "s4": 70, "s5": 9_007_199_254_740_992_i64}, "is_shown": true});
     user.send(
         "_kt-sql-t-state",
         [
@@ -171,9 +179,9 @@ fn the_first_format_of_state_opens() {
     assert_eq!(
         user.sql(
             END,
-            &format!("create table t as {query}; select userId, n, a, d, m from t")
+            &format!("create table t as {query}; select userId, n, a, d, m, s from t")
         ),
-        ["u0|4|3.0|2|70"]
+        ["u0|4|3.0|2|70|9007199254740997"]
     );
     user.send("_kt-sql-t-state", [json!({"key": "job", "value": {"version": 2}})]);
     user.sql_fails(END, &format!("create table t as {query}"), "use a newer one");
@@ -262,7 +270,7 @@ fn a_job_waits_for_its_registry() {
         registry
     });
     let mut registry = start();
-    // Each record has a schema of its own, which the job has to ask for.
+    // The second record has the older schema, which the job has yet to ask for.
     for (n, more) in [
         (1, vec![]),
         (2, vec![json!({"name": "m", "type": "int", "default": 0})]),
@@ -284,7 +292,7 @@ fn a_job_waits_for_its_registry() {
             5 + id
         ))
     };
-    send(1);
+    send(2);
     let mut job = user.start(&format!(
         "kt sql {option} \"CREATE STREAM o WITH (VALUE_FORMAT='JSON') AS SELECT n FROM t\""
     ));
@@ -294,13 +302,13 @@ fn a_job_waits_for_its_registry() {
             user.run("kt consume o --isolation-level read_committed").out() == values
         })
     };
-    has("{\"n\":1}\n");
+    has("{\"n\":2}\n");
     registry.signal(libc::SIGTERM);
     registry.finish();
-    send(2);
+    send(1);
     job.wait_for("job o keeps trying");
     let _again = start();
-    has("{\"n\":1}\n{\"n\":2}\n");
+    has("{\"n\":2}\n{\"n\":1}\n");
 }
 
 #[test]
