@@ -63,6 +63,9 @@ impl FunctionRewrite for CheckedIntegers {
                 && let Ok((common, _)) = BinaryTypeCoercer::new(&one, op, &other).get_input_types()
                 && common.is_integer() =>
             {
+                // Row numbers and lengths have no sign, but their differences do.
+                let is_unsigned = *op == Operator::Minus && common.is_unsigned_integer();
+                let common = if is_unsigned { DataType::Int64 } else { common };
                 let widen = |part: &Expr| part.clone().cast_to(&common, schema);
                 (*op, vec![widen(left)?, widen(right)?])
             }

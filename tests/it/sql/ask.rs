@@ -266,10 +266,14 @@ fn no_number_wraps_around() {
         user.sql_fails("--stop-at-end", query, why);
     }
     for (query, rows) in [
+        (
+            "select rank() over (order by g) - row_number() over (order by _offset) from t order by _offset",
+            &["0", "-1", "0", "-1"][..],
+        ),
         // Only the result has to fit.
         (
             "select sum(n), arrow_typeof(sum(n)), sum(i + 1) / count(*) from t",
-            &["3|Int64|70001"][..],
+            &["3|Int64|70001"],
         ),
         (
             "select sum(n::decimal(38, 0))::varchar from t where g = 0",
