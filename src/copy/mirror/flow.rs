@@ -47,7 +47,7 @@ pub(super) async fn run(flow: &Flow, stop: watch::Receiver<bool>) -> Result {
         source: flow.source.admin().await?,
         target: flow.target.admin().await?,
         topics: watch::Sender::new(None),
-        doubt: Notify::new(),
+        survey_now: Notify::new(),
         stop,
     };
     let watching = async {
@@ -80,7 +80,7 @@ struct Running<'a> {
     target: Admin,
     topics: watch::Sender<Topics>,
     /// Asks for a survey at once.
-    doubt: Notify,
+    survey_now: Notify,
     stop: watch::Receiver<bool>,
 }
 
@@ -92,6 +92,8 @@ impl Running<'_> {
             [flow.refresh_topics, flow.sync_configs, flow.sync_acls].map(Due::new);
         let (mut names, mut is_first) = (None, true);
         let (mut warnings, mut of_acls, mut backoff) = (Warnings::default(), Warnings::default(), trouble::backoff());
+        // A flow that cannot store its positions leaves no copies of topics behind.
+        self.survey_now.notified().await;
         loop {
             let mut survey = Survey::new(flow, &self.source, &self.target);
             let known = self.topics.borrow().clone();
@@ -139,7 +141,7 @@ impl Running<'_> {
             let chores = [&refresh, &configs, &acls];
             tokio::select! {
                 () = Due::first(&chores) => {}
-                () = self.doubt.notified() => {}
+                () = self.survey_now.notified() => {}
             }
         }
     }
@@ -168,6 +170,9 @@ impl Running<'_> {
                 };
                 if flow.host.is_some() {
                     unless_stopped(&self.stop, self.check_host()).await.transpose()?;
+                }
+                self.survey_now.notify_one();
+                if flow.host.is_some() {
                     let all = (0..).take(slots).collect();
                     return self.shifts(&all, slots, || *self.stop.borrow()).await;
                 }
@@ -233,7 +238,7 @@ impl Running<'_> {
                     unless_stopped(&self.stop, backoff.pause()).await;
                     // A topic may be gone on either side.
                     self.topics.send_replace(None);
-                    self.doubt.notify_one();
+                    self.survey_now.notify_one();
                 }
                 end => end?,
             }

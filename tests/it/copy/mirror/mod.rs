@@ -221,6 +221,7 @@ fn what_cannot_be_mirrored_ends_it_with_the_reason() {
         "offset.storage.replication.factor = 3",
         "lower offset.storage.replication.factor",
     );
+    assert!(!sides.to.succeed("kt topics list").contains("a."));
     fail("replication.factor = 2", "lower replication.factor");
 
     sides
@@ -228,7 +229,7 @@ fn what_cannot_be_mirrored_ends_it_with_the_reason() {
         .succeed("head -c 5000 /dev/zero | tr '\\0' x | kt produce t -p 0");
     sides
         .to
-        .succeed("kt topics delete a.t --if-exists && kt topics create a.t -p 3 --config max.message.bytes=2000");
+        .succeed("kt topics create a.t -p 3 --config max.message.bytes=2000");
     fail("sync.topic.configs.enabled = false", "of partition t-0: it takes 50");
     // Nothing is lost or doubled by that.
     sides
