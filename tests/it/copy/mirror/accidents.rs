@@ -81,8 +81,13 @@ fn kill_again_and_again(more: &str) -> (Sides, Running) {
 fn kills_neither_lose_nor_double_a_record_with_exactly_once() {
     let (sides, _mirror) = kill_again_and_again(EXACTLY_ONCE);
     sides.wait_until_mirrored();
-    for offset in [1100, 1500, 2000] {
-        sides.move_group(offset);
+    // Each partition had 1000 records before the kills. How many came since depends on the machine.
+    let last = sides
+        .from
+        .succeed("kt get-offsets --topic t --jq '[.[].offset] | min - 1'");
+    let last: i64 = last.trim().parse().unwrap();
+    for tenths in [1, 5, 9] {
+        sides.move_group(1000 + (last - 1000) * tenths / 10);
         sides.wait_until_translated();
     }
 }
