@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use datafusion::arrow::array::{ArrayRef, Datum};
+use datafusion::arrow::compute::cast_with_options;
 use datafusion::arrow::compute::kernels::numeric;
-use datafusion::arrow::compute::{CastOptions, cast_with_options};
 use datafusion::arrow::datatypes::{DataType, Field, FieldRef};
 use datafusion::arrow::error::ArrowError;
+use datafusion::common::format::DEFAULT_CAST_OPTIONS;
 use datafusion::common::tree_node::{Transformed, TransformedResult, TreeNode};
 use datafusion::common::{DFSchema, ScalarValue, internal_err};
 use datafusion::config::ConfigOptions;
@@ -199,11 +200,7 @@ fn narrow(wide: LogicalPlan, before: &DFSchema) -> Result<LogicalPlan> {
             }
             let types = (vec![field.data_type().clone()], of.clone());
             let back = move |sums: &[ColumnarValue]| {
-                let strict = CastOptions {
-                    safe: false,
-                    ..CastOptions::default()
-                };
-                let narrow = cast_with_options(&ColumnarValue::values_to_arrays(sums)?[0], &of, &strict);
+                let narrow = cast_with_options(&ColumnarValue::values_to_arrays(sums)?[0], &of, &DEFAULT_CAST_OPTIONS);
                 Ok(ColumnarValue::Array(narrow.map_err(|_| does_not_fit("a sum", &of))?))
             };
             create_udf("narrow", types.0, types.1, Volatility::Immutable, Arc::new(back))
