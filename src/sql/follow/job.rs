@@ -84,8 +84,12 @@ impl Job {
             return Ok(());
         }
         let ends = self.ends().await?;
+        if self.has_state {
+            let ends = ends.iter().map(|(of, end)| (of.partition, *end));
+            return state::save_start(self, &ends.collect()).await;
+        }
         let partitions = ends.iter().map(|(partition, _)| partition.clone()).collect();
-        if self.has_state || !self.committed(partitions, false).await?.is_empty() {
+        if !self.committed(partitions, false).await?.is_empty() {
             return Ok(());
         }
         let offsets = Vec::from_iter(
@@ -233,14 +237,11 @@ impl Job {
                 (committed.clone(), committed)
             }
         };
-        // Without state, `mark_start` has committed the ends. A partition that is added later is read from its start.
-        let is_new = self.has_state && starts.is_empty() && of.starts_at_end();
         for span in &mut spans {
             let end = span.end.unwrap_or(span.start);
-            match starts.get(&span.partition.partition) {
-                Some(start) => span.start = *start,
-                None if is_new => span.start = of.run.end(&span.partition, end),
-                None => {}
+            // A partition that is added later is read from its start.
+            if let Some(start) = starts.get(&span.partition.partition) {
+                span.start = *start;
             }
             if span.start > end {
                 refuse!(

@@ -82,6 +82,7 @@ impl Writer {
     /// `None` if the bytes of the source stay.
     fn encode(&self, rows: &RecordBatch) -> Result<Option<Encoded>> {
         let as_kind = |name: &str, column: &ArrayRef, kind: &Kind| {
+            // Not DataFusion's options: they spell a duration in words, not in ISO 8601.
             let strict = CastOptions {
                 safe: false,
                 ..CastOptions::default()

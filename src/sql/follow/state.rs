@@ -1,11 +1,12 @@
 //! The state of a job with aggregates: a compacted topic, which it writes in the transactions of its output. Keys and values
-//! are JSON. The record `job` has the [`Header`], and each other one a [`Group`].
+//! are JSON. The record `job` has the [`Header`], `start` the offsets to use while there is none, and each other one a [`Group`].
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use kt_formats::TopicPartition;
 use kt_ops::storage;
+use kt_ops::storage::producer::Producer;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -18,6 +19,7 @@ use crate::error::{Error, Result, refuse};
 /// version, and a migration.
 const VERSION: u32 = 1;
 const HEADER_KEY: &[u8] = b"job";
+const START_KEY: &[u8] = b"start";
 
 pub fn topic(group: &str) -> String {
     format!("_{group}-state")
@@ -64,11 +66,13 @@ fn partition(job: &Job) -> TopicPartition {
 /// Returns the offsets to go on from. Earlier writers must have been fenced.
 pub async fn load(job: &Job, aggregate: &mut Aggregate) -> Result<BTreeMap<i32, i64>> {
     let (source, place) = (&job.following.source, partition(job));
-    let (mut header, mut end) = (None, Ok(()));
+    let (mut header, mut start, mut end) = (None, None, Ok(()));
     let ranges = storage::settled(source.cluster.admin().await?, std::slice::from_ref(&place)).await?;
     storage::read(&source.cluster.props, ranges, |record| {
         match record.key.unwrap_or_default() {
             HEADER_KEY => header = record.value.map(<[u8]>::to_vec),
+            // Each member and each restart writes one. The first holds.
+            START_KEY => start = start.take().or_else(|| record.value.map(<[u8]>::to_vec)),
             key if end.is_ok() => {
                 let group = record.value.map(serde_json::from_slice).transpose().map_err(damaged);
                 end = group.and_then(|group| aggregate.set(String::from_utf8_lossy(key).into(), group));
@@ -79,7 +83,11 @@ pub async fn load(job: &Job, aggregate: &mut Aggregate) -> Result<BTreeMap<i32, 
     })
     .await?;
     let Some(header) = header else {
-        return end.map(|()| BTreeMap::new());
+        end?;
+        return match start.filter(|_| job.following.starts_at_end()) {
+            Some(start) => serde_json::from_slice(&start).map_err(damaged),
+            None => Ok(BTreeMap::new()),
+        };
     };
     let header: serde_json::Value = serde_json::from_slice(&header).map_err(damaged)?;
     if header["version"] != VERSION {
@@ -105,6 +113,14 @@ pub async fn load(job: &Job, aggregate: &mut Aggregate) -> Result<BTreeMap<i32, 
     }
     aggregate.watermark = header.watermark;
     end.map(|()| header.offsets)
+}
+
+/// Stores where to begin if there is no state yet. It needs no transaction, because it changes no state.
+pub async fn save_start(job: &Job, offsets: &BTreeMap<i32, i64>) -> Result {
+    let (mut outbox, value) = (Outbox::default(), serde_json::to_vec(offsets).map_err(damaged)?);
+    outbox.add(&partition(job), &Message::new(Some(START_KEY), Some(&value)));
+    let admin = job.following.source.cluster.admin().await?;
+    outbox.send(&mut Producer::new(admin.clone(), None).await?).await
 }
 
 /// Adds what the last step has changed.

@@ -65,6 +65,10 @@ fn jobs_reshape_and_rekey_in_each_format() {
         user.sql(&options, "select _key, ship, at, ksql_col_0 from a where id = 3"),
         [r#"U3|{"city":"Köln"}|2023-11-14T22:00:03Z|6"#]
     );
+    let job =
+        "CREATE STREAM age AS SELECT _timestamp - (_timestamp - interval '5 seconds') age FROM orders WHERE id = 3";
+    user.sql(END, job);
+    assert_eq!(user.succeed("kt consume age"), "{\"age\":\"PT5S\"}\n");
     assert!(user.succeed("kt consume c.csv -K ' '").contains("U3 3,\"Köln, DE\"\n"));
     assert_eq!(
         user.succeed("kt consume d -n 1 -K ' '"),
@@ -258,6 +262,27 @@ fn jobs_that_skip_the_past_get_all_that_comes_after_their_start() {
         ids.ends_with("\n30\n") && user.run("kt consume n --last 1").out() == "{\"n\":30}\n"
     });
     assert_eq!(user.sql("", "select count(*), min(id) from ids"), ["30|30"]);
+}
+
+#[test]
+fn a_job_with_state_keeps_its_start_through_a_kill_and_takes_a_new_one_without_its_state() {
+    // The first run is killed while it waits for its assignment.
+    let (user, _broker) = User::with_broker("--topic orders:3 --override group.initial.rebalance.delay.ms=3000");
+    let job = "SET 'auto.offset.reset' = 'latest'; SET 'group.instance.id' = 'one';
+        CREATE TABLE n AS SELECT count(*) n FROM orders";
+    user.write("job.sql", job);
+    for (past, new) in [(0..30, 30..50), (50..60, 60..65)] {
+        user.send_orders(past);
+        let mut first = user.start("kt sql -f job.sql");
+        first.wait_for("job n reads");
+        first.signal(libc::SIGKILL);
+        first.finish();
+        let want = format!("{{\"n\":{}}}\n", new.end - new.start);
+        user.send_orders(new);
+        user.sql(END, job);
+        assert_eq!(user.succeed("kt consume n --last 1"), want);
+        user.succeed("kt topics delete _kt-sql-n-state");
+    }
 }
 
 #[test]
