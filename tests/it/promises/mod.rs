@@ -6,3 +6,4 @@ mod interface;
 mod paths;
 mod programs;
 mod stored;
+mod work;

@@ -126,3 +126,42 @@ fn api_versions_of_703e3dd6() {
     let range = api::client_range::<kt::wire::messages::ListOffsetsRequest>();
     assert_eq!((range.max, api::supported_range(ApiKey::ListOffsets).max), (11, 11));
 }
+
+/// The example of `kt_ops::records`, after one of `kt_ops::storage`.
+#[tokio::test(flavor = "multi_thread")]
+async fn reading_and_writing_of_c29ec881() -> Outcome {
+    use std::ops::ControlFlow;
+
+    use kt::record::{BatchOptions, RecordBatchBuilder};
+    use kt_ops::records::{Event, Partitions, Patience, Range, Reader, Topics};
+    use kt_ops::storage::producer::Producer;
+
+    let cluster = kt_broker::Cluster::builder().topic("orders", 1).start().await?;
+    let props: Properties = [("bootstrap.servers", cluster.bootstrap_servers())]
+        .into_iter()
+        .collect();
+    let admin = Admin::connect(&ConnectConfig::of_client(&props)).await?;
+    let mut producer = Producer::new(admin, Some("till".to_owned())).await?;
+    let mut batch = RecordBatchBuilder::new(BatchOptions::default());
+    batch.append(1, None, Some(b"apples"));
+    let batches = [(kt::TopicPartition::new("orders", 0), batch.build())];
+    let written: Vec<Result<i64, kt::client::ApiError>> = producer.send(&batches).await;
+    producer.commit().await?;
+    assert_eq!(written, [Ok(0)]);
+
+    let partitions = Partitions::find(&props, &Topics::Named("orders".into()), None, Patience::default()).await?;
+    let mut reader = Reader::range(partitions, Range::ALL).await?;
+    let mut offsets = Vec::new();
+    loop {
+        match reader.next().await? {
+            Event::Records(chunk) => drop(chunk.visit(&mut |record| {
+                offsets.push(record.received.offset);
+                ControlFlow::Continue(())
+            })?),
+            Event::Missing(gap) => panic!("{gap}"),
+            Event::End => break,
+        }
+    }
+    assert_eq!(offsets, [0]);
+    Ok(())
+}

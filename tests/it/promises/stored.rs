@@ -183,3 +183,13 @@ fn one_node_of_77549b17() {
 fn three_nodes_of_77549b17() {
     three_nodes("77549b17");
 }
+
+#[test]
+fn one_node_of_c29ec881() {
+    one_node("c29ec881");
+}
+
+#[test]
+fn three_nodes_of_c29ec881() {
+    three_nodes("c29ec881");
+}

@@ -52,3 +52,12 @@ mod of_77549b17_by_package {
     #[cfg(feature = "schemas")]
     include!("77549b17/schemas.rs");
 }
+
+/// What it added to those of 77549b17. `kt-sql` is left out, because the tests would then always compile DataFusion.
+#[cfg(feature = "schemas")]
+mod of_c29ec881 {
+    include!("c29ec881/cli.rs");
+    include!("c29ec881/libraries.rs");
+    include!("c29ec881/ops.rs");
+    include!("c29ec881/services.rs");
+}
