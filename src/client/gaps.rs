@@ -7,8 +7,8 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
 use super::admin::{Admin, IsolationLevel, OffsetSpec};
-use super::reach::Observer;
 use super::waits;
+use crate::net::reach::Observer;
 
 impl Observer {
     /// Returns a sentence for each incomplete list since the last call.

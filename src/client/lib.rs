@@ -27,45 +27,26 @@
 //! return [`admin::Items`], with a `Result` for each item. Both use [`ApiError`].
 #![warn(unused_crate_dependencies)]
 
-#[cfg(feature = "librdkafka")]
-pub mod acked;
 pub mod admin;
 pub mod allocator;
-#[cfg(feature = "librdkafka")]
-pub mod backlog;
-#[cfg(feature = "librdkafka")]
-mod batch_size;
-#[cfg(feature = "librdkafka")]
-pub mod bulk;
 pub mod changes;
 pub mod config;
 pub mod config_def;
 pub mod config_providers;
-pub mod conn;
-#[cfg(test)]
-mod conn_tests;
-#[cfg(feature = "librdkafka")]
-pub mod consume;
-#[cfg(feature = "librdkafka")]
-mod destination;
+#[doc(hidden)]
+pub mod consumer;
 pub mod error;
-pub mod fetch;
 pub mod gaps;
 pub mod java_class;
 #[cfg(feature = "librdkafka")]
 pub mod librdkafka;
 pub mod needs;
+#[doc(hidden)]
+pub mod net;
 pub mod oauth;
 pub mod offset_reset;
-pub mod probe;
-#[cfg(feature = "librdkafka")]
-pub mod produce;
 pub mod props;
-pub mod reach;
-#[cfg(feature = "librdkafka")]
-pub mod record_size;
 pub mod rest;
-pub mod router;
 pub mod samples;
 pub mod security;
 pub mod share;
@@ -75,8 +56,14 @@ mod testing;
 mod testing_http;
 pub mod too_old;
 pub mod topic_name;
-pub mod view;
 pub mod waits;
 
 pub use config::{Bootstrap, ClientConfig, ConnectConfig};
+#[doc(inline)]
+pub use consumer::fetch;
 pub use error::{AdminError, ApiError};
+#[cfg(feature = "librdkafka")]
+#[doc(inline)]
+pub use librdkafka::{acked, backlog, bulk, consume, produce, record_size};
+#[doc(inline)]
+pub use net::{conn, probe, reach, router, view};

@@ -13,10 +13,10 @@ use tokio::time::{Instant, sleep};
 use super::admin::{
     Admin, ConfigResource, DescribeConfigsOptions, IsolationLevel, OffsetSpec, ResourceType, TopicDescription,
 };
-use super::probe::Servers;
 use super::props::Properties;
-use super::reach::Observer;
 use super::waits::{self, Wait};
+use crate::net::probe::Servers;
+use crate::net::reach::Observer;
 
 /// How long after a new need it is checked. Most commands end sooner.
 const DELAY: Duration = Duration::from_secs(1);

@@ -9,7 +9,7 @@ use kt_formats::properties::{self, PropertiesError};
 use kt_formats::text;
 
 use super::error::ApiError;
-use super::reach::Observer;
+use crate::net::reach::Observer;
 
 /// Keys and values in the order they were first set.
 #[derive(Clone, Debug, Default)]

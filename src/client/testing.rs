@@ -11,7 +11,7 @@ use kt_formats::wire::protocol::{Encodable, StrBytes};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpListener;
 
-use super::conn::Stream;
+use crate::net::conn::Stream;
 use kt_formats::wire::frame;
 
 /// A script's reaction to a request.

@@ -12,10 +12,10 @@ use parking_lot::Mutex;
 
 use crate::ConnectConfig;
 use crate::admin::Admin;
-use crate::conn::{ApiRange, Conn};
 use crate::error::ApiError;
+use crate::net::conn::{ApiRange, Conn};
+use crate::net::reach::Observer;
 use crate::props::Properties;
-use crate::reach::Observer;
 
 /// A version of an API that a node lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 use super::error::ApiError;
-use super::reach::Observer;
-use super::view::NodeInfo;
+use crate::net::reach::Observer;
+use crate::net::view::NodeInfo;
 use kt_formats::wire::ErrorCode;
 
 /// Something that a call cannot go on without.

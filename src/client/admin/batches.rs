@@ -11,7 +11,7 @@ use uuid::Uuid;
 
 use super::Admin;
 use crate::ApiError;
-use crate::router::{Target, Verdict};
+use crate::net::router::{Target, Verdict};
 
 /// The first Produce version that identifies topics by id instead of name.
 const FIRST_VERSION_WITH_TOPIC_IDS: i16 = 13;

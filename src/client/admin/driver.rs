@@ -13,7 +13,7 @@ use kt_formats::wire::messages::{FindCoordinatorRequest, FindCoordinatorResponse
 use kt_formats::wire::protocol::VersionRange;
 
 use super::*;
-use crate::router::Attempts;
+use crate::net::router::Attempts;
 use crate::waits::{self, Wait};
 use kt_formats::TopicPartition;
 

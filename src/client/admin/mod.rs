@@ -36,7 +36,7 @@ use std::hash::Hash;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::probe::Servers;
+use crate::net::probe::Servers;
 use futures_util::future::join_all;
 use kt_formats::wire::messages::{BrokerId, TopicName};
 use kt_formats::wire::protocol::{Request, StrBytes};
@@ -44,13 +44,13 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::config::{Bootstrap, ClientConfig, ConnectConfig};
-use super::conn::Conn;
 use super::error::{AdminError, ApiError};
 use super::props::Properties;
-use super::reach::Observer;
-pub use super::router::NodeInfo;
-use super::router::{ANY_VERSION, CallSpec, Router, Target, Verdict, View};
 use super::too_old;
+use crate::net::conn::Conn;
+use crate::net::reach::Observer;
+pub use crate::net::router::NodeInfo;
+use crate::net::router::{ANY_VERSION, CallSpec, Router, Target, Verdict, View};
 use kt_formats::wire::ErrorCode;
 
 pub use acls::*;

@@ -1,14 +1,31 @@
-//! Maps Java's client properties to librdkafka's settings: [`producer`] and [`consumer`].
+//! What is built on librdkafka: group membership, and the producers of Kafka's scripts.
 //!
+//! [`producer`] and [`consumer`] map Java's client properties to librdkafka's settings.
 //! Missing keys get Java's defaults. librdkafka has narrower ranges than Java, and rules between keys that Java lacks, so
 //! values are moved to the nearest that it accepts (docs/client-settings.md). `tunnel` encrypts and authenticates the
 //! connections.
 
+#[doc(hidden)]
+pub mod acked;
+#[doc(hidden)]
+pub mod backlog;
+mod batch_size;
+#[doc(hidden)]
+pub mod bulk;
 mod by_duration;
+#[doc(hidden)]
+pub mod consume;
 mod consumer;
+mod destination;
 mod local;
+#[doc(hidden)]
+pub mod membership;
 pub(super) mod partitioner;
+#[doc(hidden)]
+pub mod produce;
 mod producer;
+#[doc(hidden)]
+pub mod record_size;
 mod relay;
 pub mod statistics;
 pub(super) mod topic;
@@ -29,13 +46,13 @@ use tokio::sync::Notify;
 
 use super::config::{Waits, parse_addresses};
 use super::config_def::{self, Client};
-use super::conn::{ConnSecurity, ConnSettings};
 use super::error::ApiError;
 use super::needs::Need;
 use super::offset_reset::OffsetReset;
-use super::probe::Servers;
 use super::props::Properties;
-use super::reach::Observer;
+use crate::net::conn::{ConnSecurity, ConnSettings};
+use crate::net::probe::Servers;
+use crate::net::reach::Observer;
 use kt_formats::TopicPartition;
 
 pub use consumer::consumer;

@@ -10,8 +10,8 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, Wr
 use tokio::time::Instant;
 
 use super::local;
-use crate::conn::{Handshake, Stream};
 use crate::error::ApiError;
+use crate::net::conn::{Handshake, Stream};
 use crate::security::Credentials;
 
 /// Bytes read at once. A TLS record has at most 16 KiB.

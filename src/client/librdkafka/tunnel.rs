@@ -19,8 +19,8 @@ use tokio::task::JoinSet;
 use super::relay::{self, Renewal};
 use super::{CallbackErrors, DataContext, local};
 use crate::config::{Address, parse_address};
-use crate::conn::{ConnSecurity, Handshake, connect_socket, login_server, unreachable};
 use crate::error::ApiError;
+use crate::net::conn::{ConnSecurity, Handshake, connect_socket, login_server, unreachable};
 
 /// How long the last bytes of a closed client may take to reach the brokers.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);

@@ -5,7 +5,7 @@ use std::ops::{ControlFlow, RangeInclusive};
 use bytes::Bytes;
 
 use super::{ShareBatchId, TopicIdPartition};
-use crate::fetch::Fetched;
+use crate::consumer::fetch::Fetched;
 use kt_formats::TopicPartition;
 use kt_formats::record::{Record, RecordError};
 

@@ -16,8 +16,8 @@ use super::results::{self, Results};
 use super::session::Session;
 use super::{AcknowledgeType, BACKOFF, ShareBatchId, ShareSettings, TopicIdPartition};
 use crate::admin::Admin;
-use crate::conn::Conn;
 use crate::error::ApiError;
+use crate::net::conn::Conn;
 use kt_formats::wire::ErrorCode;
 
 /// Commands from the driver to a fetcher.

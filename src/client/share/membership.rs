@@ -14,7 +14,7 @@ use uuid::Uuid;
 use super::ShareSettings;
 use crate::admin::Admin;
 use crate::error::ApiError;
-use crate::router::{Target, Verdict};
+use crate::net::router::{Target, Verdict};
 use kt_formats::wire::ErrorCode;
 
 const JOINING: i32 = 0;

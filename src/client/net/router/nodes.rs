@@ -13,10 +13,10 @@ use indexmap::IndexSet;
 use parking_lot::Mutex;
 
 use crate::config::{Address, ClientConfig};
-use crate::conn::{Conn, ConnSettings};
 use crate::error::ApiError;
-use crate::reach::Observer;
-use crate::view::{NodeInfo, View};
+use crate::net::conn::{Conn, ConnSettings};
+use crate::net::reach::Observer;
+use crate::net::view::{NodeInfo, View};
 use kt_formats::wire::ErrorCode;
 
 /// How long a node is asked alone, where any node would do. After that, the next one is asked as well.

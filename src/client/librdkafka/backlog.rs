@@ -4,7 +4,7 @@ use std::sync::{Arc, Weak};
 
 use rdkafka::producer::{Producer, ProducerContext, PurgeConfig};
 
-use super::librdkafka::partitioner::Partitioner;
+use crate::librdkafka::partitioner::Partitioner;
 
 /// A handle to a producer's queue. It does not keep the producer alive.
 pub struct Backlog {

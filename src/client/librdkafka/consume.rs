@@ -8,12 +8,12 @@ use rdkafka::message::{BorrowedMessage, Message as _};
 use rdkafka::types::{RDKafkaErrorCode, RDKafkaRespErr};
 use rdkafka::{Offset, TopicPartitionList};
 
-use super::error::ApiError;
-use super::librdkafka::unread::{self, Unread};
-use super::librdkafka::{self, DataConfig, DataContext};
-use super::needs::Need;
-use super::produce::to_api_error;
-use super::props::Properties;
+use crate::error::ApiError;
+use crate::librdkafka::produce::to_api_error;
+use crate::librdkafka::unread::{self, Unread};
+use crate::librdkafka::{self, DataConfig, DataContext};
+use crate::needs::Need;
+use crate::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
@@ -67,7 +67,7 @@ impl Record<'_> {
         }
     }
 
-    /// A name that is not UTF-8 is returned as U+FFFD. [`crate::fetch`] returns its bytes.
+    /// A name that is not UTF-8 is returned as U+FFFD. [`crate::consumer::fetch`] returns its bytes.
     pub fn headers(&self) -> impl Iterator<Item = (&str, Option<&[u8]>)> {
         // rdkafka's own methods panic on such a name.
         let mut all = std::ptr::null_mut();
@@ -241,7 +241,7 @@ impl Consumer {
 }
 
 /// Converts an error that is fatal to Java's consumer. Returns `None` for those that librdkafka recovers from.
-pub(super) fn to_fatal_error(e: &KafkaError, group: &str, topics: impl FnOnce() -> Vec<String>) -> Option<ApiError> {
+pub(crate) fn to_fatal_error(e: &KafkaError, group: &str, topics: impl FnOnce() -> Vec<String>) -> Option<ApiError> {
     let with = |code, text: String| Some(ApiError::with_text(code, text));
     match e.rdkafka_error_code()? {
         RDKafkaErrorCode::GroupAuthorizationFailed => with(

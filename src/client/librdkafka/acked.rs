@@ -1,6 +1,6 @@
 //! A producer that reports the outcome of every record: its partition and offset, or the error. Feature `librdkafka`.
 //!
-//! Slower than [`super::bulk`], which only counts records. [`super::produce`] reports only failures.
+//! Slower than [`crate::librdkafka::bulk`], which only counts records. [`crate::librdkafka::produce`] reports only failures.
 
 use std::sync::Arc;
 
@@ -8,11 +8,13 @@ use rdkafka::message::{DeliveryResult, Message as _};
 use rdkafka::producer::{Producer as _, ProducerContext, ThreadedProducer};
 use tokio::sync::mpsc;
 
-use super::backlog::Backlog;
-use super::error::ApiError;
-use super::librdkafka::{self, partitioner::Partitioner};
-use super::produce::{Destination, OutgoingRecord, ProducerCallbacks, Sending, enqueue, flush, to_api_error};
-use super::props::Properties;
+use crate::error::ApiError;
+use crate::librdkafka::backlog::Backlog;
+use crate::librdkafka::produce::{
+    Destination, OutgoingRecord, ProducerCallbacks, Sending, enqueue, flush, to_api_error,
+};
+use crate::librdkafka::{self, partitioner::Partitioner};
+use crate::props::Properties;
 
 /// The outcome of a record.
 #[derive(Clone, Debug)]

@@ -10,7 +10,7 @@ use super::data::{is_legacy, next_batch, parse};
 use super::reader::FIRST_WITH_IDS;
 use crate::admin::{Admin, Items};
 use crate::error::ApiError;
-use crate::router::{Target, Verdict};
+use crate::net::router::{Target, Verdict};
 use kt_formats::TopicPartition;
 use kt_formats::record::RecordError;
 use kt_formats::record::legacy::LegacyBatch;

@@ -11,11 +11,11 @@ use kt_formats::wire::messages::SaslHandshakeRequest;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::config::{Address, ClientConfig, ConnectConfig};
-use super::conn::{Conn, ConnSecurity, ConnSettings, Handshake};
-use super::error::ApiError;
-use super::security::{Credentials, SecurityProtocol};
-use super::view::{NodeInfo, View};
+use crate::config::{Address, ClientConfig, ConnectConfig};
+use crate::error::ApiError;
+use crate::net::conn::{Conn, ConnSecurity, ConnSettings, Handshake};
+use crate::net::view::{NodeInfo, View};
+use crate::security::{Credentials, SecurityProtocol};
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::login::SendRequest;
 
@@ -144,7 +144,7 @@ impl Servers {
     }
 
     /// # Errors
-    /// As [`super::admin::Admin::connect`] for invalid properties.
+    /// As [`crate::admin::Admin::connect`] for invalid properties.
     pub fn from_connect(connect: &ConnectConfig) -> Result<Self, ApiError> {
         let config = ClientConfig::for_admin(connect)?;
         Ok(Self::new(&config, ConnSettings::deferred(&config)?))

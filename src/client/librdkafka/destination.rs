@@ -8,11 +8,12 @@ use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
 use kt_formats::wire::messages::{MetadataRequest, MetadataResponse, TopicName};
 use kt_formats::wire::protocol::StrBytes;
 
-use super::admin::Admin;
-use super::error::ApiError;
-use super::props::Properties;
-use super::router::{Target, Verdict};
-use super::{ConnectConfig, batch_size, config_def, needs};
+use super::batch_size;
+use crate::admin::Admin;
+use crate::error::ApiError;
+use crate::net::router::{Target, Verdict};
+use crate::props::Properties;
+use crate::{ConnectConfig, config_def, needs};
 
 /// The first Metadata version with a topic's authorized operations (KIP-430).
 const FIRST_WITH_OPERATIONS: i16 = 8;
@@ -42,7 +43,7 @@ pub async fn wait_on_metadata(props: &Properties, topic: &str, max_block: Durati
 #[derive(Clone, Copy, Debug)]
 pub struct Destination {
     /// `max.message.bytes`, if the user may read it.
-    pub(super) max_batch_bytes: Option<usize>,
+    pub(crate) max_batch_bytes: Option<usize>,
     partitions: usize,
 }
 

@@ -20,10 +20,10 @@ use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use super::config::{Address, ClientConfig};
-use super::error::ApiError;
-use super::props::Properties;
-use super::security::{self, Credentials, Security};
+use crate::config::{Address, ClientConfig};
+use crate::error::ApiError;
+use crate::props::Properties;
+use crate::security::{self, Credentials, Security};
 use kt_formats::wire::frame::{self, FrameError, MAX_RESPONSE_BYTES};
 use kt_formats::wire::login::{SendRequest, Server};
 use kt_formats::wire::{ErrorCode, api, throttle};

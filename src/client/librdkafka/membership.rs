@@ -1,5 +1,5 @@
 //! Group membership without reading: librdkafka joins the group, sends heartbeats and commits, while a
-//! [`super::Fetcher`] reads the records. Feature `librdkafka`.
+//! [`Fetcher`] reads the records. Feature `librdkafka`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,13 +15,13 @@ use rdkafka::types::RDKafkaErrorCode;
 use rdkafka::{Offset, TopicPartitionList};
 use tokio::sync::mpsc;
 
-use super::{FetchSettings, Fetcher, Start};
 use crate::config::{Address, Bootstrap, ConnectConfig};
-use crate::consume::to_fatal_error;
+use crate::consumer::fetch::{FetchSettings, Fetcher, Start};
 use crate::error::ApiError;
+use crate::librdkafka::consume::to_fatal_error;
+use crate::librdkafka::produce::to_api_error;
 use crate::librdkafka::{self, Callbacks};
 use crate::needs::Need;
-use crate::produce::to_api_error;
 use crate::props::Properties;
 use crate::too_old;
 use kt_formats::TopicPartition;

@@ -7,10 +7,10 @@ use kt_formats::wire::messages::describe_cluster_response::DescribeClusterBroker
 use kt_formats::wire::messages::metadata_response::MetadataResponseBroker;
 use kt_formats::wire::messages::{DescribeClusterRequest, MetadataRequest};
 
-use super::config::Address;
-use super::conn::{ApiRange, Conn};
-use super::error::ApiError;
-use super::too_old;
+use crate::config::Address;
+use crate::error::ApiError;
+use crate::net::conn::{ApiRange, Conn};
+use crate::too_old;
 
 /// A broker or controller (Kafka: `org.apache.kafka.common.Node`).
 #[derive(Clone, Debug, PartialEq, Eq)]

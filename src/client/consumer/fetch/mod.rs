@@ -25,8 +25,6 @@
 //! Group membership is left to librdkafka: see `membership` (feature `librdkafka`).
 
 mod data;
-#[cfg(feature = "librdkafka")]
-pub mod membership;
 mod position;
 mod reader;
 pub mod replica;
@@ -40,15 +38,18 @@ use std::thread;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
-use super::admin::IsolationLevel;
-use super::config::ConnectConfig;
-use super::error::ApiError;
-use super::offset_reset::OffsetReset;
-use super::props::Properties;
-use super::samples::Samples;
+use crate::admin::IsolationLevel;
+use crate::config::ConnectConfig;
+use crate::error::ApiError;
+use crate::offset_reset::OffsetReset;
+use crate::props::Properties;
+use crate::samples::Samples;
 use kt_formats::TopicPartition;
 use kt_formats::record::RecordError;
 
+#[cfg(feature = "librdkafka")]
+#[doc(inline)]
+pub use crate::librdkafka::membership;
 pub use data::{Aborted, Damage, Fetched};
 pub use position::Start;
 
@@ -92,7 +93,7 @@ impl FetchSettings {
     /// Reads consumer properties. Ignores values that are not numbers, as librdkafka's configuration has already
     /// refused them.
     pub fn from_props(props: &Properties) -> Self {
-        let props = &super::config_def::effective(props).unwrap_or_else(|_| props.clone());
+        let props = &crate::config_def::effective(props).unwrap_or_else(|_| props.clone());
         let default = FetchSettings::default();
         let number = |key, default| props.get(key).and_then(|v| v.trim().parse().ok()).unwrap_or(default);
         let is = |key, word: &str| props.get(key).is_some_and(|v| v.trim().eq_ignore_ascii_case(word));

@@ -11,20 +11,20 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use self::nodes::Nodes;
-use super::changes::{Changes, is_change};
-use super::waits::{self, Wait};
+use crate::changes::{Changes, is_change};
+use crate::waits::{self, Wait};
 use bytes::{Bytes, BytesMut};
 use kt_formats::Backoff;
 use kt_formats::wire::protocol::{Request, VersionRange};
 use tokio::time::Instant;
 
-use super::config::ClientConfig;
-use super::conn::{ApiRange, Conn, ConnSettings};
-use super::error::ApiError;
-use super::probe::Servers;
-use super::reach::Observer;
-use super::too_old;
-pub use super::view::{NodeInfo, View};
+use crate::config::ClientConfig;
+use crate::error::ApiError;
+use crate::net::conn::{ApiRange, Conn, ConnSettings};
+use crate::net::probe::Servers;
+use crate::net::reach::Observer;
+pub use crate::net::view::{NodeInfo, View};
+use crate::too_old;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::frame::{self, FrameError};
 

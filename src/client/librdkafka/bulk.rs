@@ -13,14 +13,14 @@ use rdkafka::error::KafkaError;
 use rdkafka::producer::{BaseProducer, DeliveryResult, Producer as _, ProducerContext};
 use rdkafka::types::RDKafkaRespErr;
 
-use super::backlog::Backlog;
-use super::error::ApiError;
-use super::librdkafka::statistics::{self, Statistics};
-use super::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
-use super::librdkafka::{self, partitioner::Partitioner};
-use super::produce::{Destination, ProducerCallbacks, Sending, to_api_error};
-use super::props::Properties;
-use super::record_size;
+use crate::error::ApiError;
+use crate::librdkafka::backlog::Backlog;
+use crate::librdkafka::produce::{Destination, ProducerCallbacks, Sending, to_api_error};
+use crate::librdkafka::record_size;
+use crate::librdkafka::statistics::{self, Statistics};
+use crate::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
+use crate::librdkafka::{self, partitioner::Partitioner};
+use crate::props::Properties;
 
 /// Receives delivery reports, on the producer's event thread.
 pub trait Completions: Send + Sync + 'static {

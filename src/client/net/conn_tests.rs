@@ -12,12 +12,12 @@ use kt_formats::wire::messages::{
 use kt_formats::wire::protocol::{Decodable, StrBytes};
 use parking_lot::Mutex;
 
-use super::admin::{Admin, DescribeClusterOptions};
-use super::config::Address;
-use super::conn::{Conn, ConnSecurity, ConnSettings};
-use super::error::ApiError;
-use super::testing::{Reply, Script, ScriptedRequest, one_broker, serve, versions};
-use super::{Bootstrap, ConnectConfig};
+use crate::admin::{Admin, DescribeClusterOptions};
+use crate::config::Address;
+use crate::error::ApiError;
+use crate::net::conn::{Conn, ConnSecurity, ConnSettings};
+use crate::testing::{Reply, Script, ScriptedRequest, one_broker, serve, versions};
+use crate::{Bootstrap, ConnectConfig};
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::sasl::{ScramCredential, ScramMechanism, ScramServer};
 use kt_formats::wire::tls::{ClientAuth, Identity, server_config};

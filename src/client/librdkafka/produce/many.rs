@@ -11,8 +11,8 @@ use rdkafka_sys::{RD_KAFKA_MSG_F_COPY, rd_kafka_message_t};
 use super::{FailedRecord, OutgoingRecord, Producer, to_api_error};
 use crate::error::ApiError;
 use crate::librdkafka::partitioner::partition_of;
+use crate::librdkafka::record_size;
 use crate::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
-use crate::record_size;
 
 /// A record without headers. `None` is null.
 pub type KeyAndValue<'a> = (Option<&'a [u8]>, Option<&'a [u8]>);

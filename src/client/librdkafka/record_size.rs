@@ -1,9 +1,9 @@
 //! The size that Java's producer compares with `max.request.size` and `buffer.memory` before it queues a record
 //! (`KafkaProducer.ensureValidRecordSize`).
 
-use super::error::ApiError;
-use super::produce::OutgoingRecord;
-use super::props::Properties;
+use crate::error::ApiError;
+use crate::librdkafka::produce::OutgoingRecord;
+use crate::props::Properties;
 use kt_formats::record::varint;
 
 /// Overhead of a batch plus that of a record, in bytes.
@@ -24,7 +24,7 @@ pub fn upper_bound(record: &OutgoingRecord<'_>) -> usize {
 }
 
 /// Like [`upper_bound`], with these headers instead of the record's.
-pub(super) fn with_headers(record: &OutgoingRecord<'_>, headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usize {
+pub(crate) fn with_headers(record: &OutgoingRecord<'_>, headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usize {
     let header_bytes: usize = (headers.iter())
         .map(|(key, value)| field(Some(key.as_ref().len())) + field(value.as_ref().map(Vec::len)))
         .sum();

@@ -18,16 +18,16 @@ use rdkafka::producer::{BaseRecord, Producer as _, ProducerContext, ThreadedProd
 use rdkafka::types::RDKafkaErrorCode;
 use tokio::sync::Notify;
 
-use super::backlog::Backlog;
-use super::batch_size::BatchSize;
-use super::error::ApiError;
-use super::librdkafka::partitioner::Partitioner;
-use super::librdkafka::{self, Callbacks, DataConfig};
-use super::props::Properties;
-use super::record_size;
+use crate::error::ApiError;
+use crate::librdkafka::backlog::Backlog;
+use crate::librdkafka::batch_size::BatchSize;
+use crate::librdkafka::partitioner::Partitioner;
+use crate::librdkafka::record_size;
+use crate::librdkafka::{self, Callbacks, DataConfig};
+use crate::props::Properties;
 
 pub use self::many::KeyAndValue;
-pub use super::destination::{Destination, max_block, wait_on_metadata};
+pub use crate::librdkafka::destination::{Destination, max_block, wait_on_metadata};
 
 /// A record that could not be delivered.
 #[derive(Clone, Debug)]
@@ -110,7 +110,7 @@ impl Reports {
 
 /// What every producer does with a record before librdkafka gets it, as Java's settings say.
 #[derive(Debug)]
-pub(super) struct Sending {
+pub(crate) struct Sending {
     pub partitioner: Partitioner,
     pub limits: record_size::Limits,
     batch_size: BatchSize,
@@ -172,7 +172,7 @@ impl Sending {
 }
 
 /// The callbacks of a producer that reports to `T`.
-pub(super) type ProducerCallbacks<T> = Callbacks<(Sending, T)>;
+pub(crate) type ProducerCallbacks<T> = Callbacks<(Sending, T)>;
 
 type Context = ProducerCallbacks<Arc<Reports>>;
 
@@ -382,7 +382,7 @@ impl Producer {
 ///
 /// # Errors
 /// The record is too large, the buffer stays full for `max.block.ms`, or librdkafka rejects the record.
-pub(super) fn enqueue<T, O: IntoOpaque>(
+pub(crate) fn enqueue<T, O: IntoOpaque>(
     producer: &ThreadedProducer<ProducerCallbacks<T>, Partitioner>,
     record: &OutgoingRecord<'_>,
     headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)],
@@ -443,7 +443,7 @@ where
 }
 
 /// Waits until every queued record is acknowledged or has failed.
-pub(super) fn flush<C: ProducerContext<Partitioner> + 'static>(producer: &ThreadedProducer<C, Partitioner>) {
+pub(crate) fn flush<C: ProducerContext<Partitioner> + 'static>(producer: &ThreadedProducer<C, Partitioner>) {
     while producer.in_flight_count() > 0 {
         // librdkafka ignores `linger.ms` only during this call, which rust-rdkafka's own flush makes with a timeout
         // of 0.

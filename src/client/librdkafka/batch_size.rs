@@ -1,7 +1,7 @@
 //! Keeps batches within a topic's `max.message.bytes`.
 //!
 //! Java's producer splits a batch that the broker finds too large. librdkafka fails all its records. So the limit is
-//! looked up before the first record, which keeps the order. If that is not allowed, [`super::produce::Producer`] sends
+//! looked up before the first record, which keeps the order. If that is not allowed, [`crate::librdkafka::produce::Producer`] sends
 //! refused records again in smaller batches.
 
 use std::ffi::CString;
@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use rdkafka::client::{Client, ClientContext};
 
-use super::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
-use super::props::Properties;
+use crate::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
+use crate::props::Properties;
 
 /// A producer can do without the limit, so it does not wait long.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -21,7 +21,7 @@ const DESCRIBE_CONFIGS: i32 = 1 << 10;
 
 /// Returns the topic's `max.message.bytes`, if the user may read it. `operations` are the authorized ones, or `i32::MIN`
 /// if the broker does not tell: a request that is denied would show up in the cluster's audit log.
-pub(super) async fn limit_of(admin: &Admin, topic: &str, operations: i32) -> Option<usize> {
+pub(crate) async fn limit_of(admin: &Admin, topic: &str, operations: i32) -> Option<usize> {
     if operations != i32::MIN && operations & DESCRIBE_CONFIGS == 0 {
         return None;
     }
@@ -40,7 +40,7 @@ pub(super) async fn limit_of(admin: &Admin, topic: &str, operations: i32) -> Opt
 
 /// How many bytes a producer puts into a batch of several records.
 #[derive(Debug)]
-pub(super) struct BatchSize(AtomicUsize);
+pub(crate) struct BatchSize(AtomicUsize);
 
 impl BatchSize {
     pub fn new(props: &Properties) -> Self {

@@ -21,10 +21,10 @@ use super::position::{Start, by_duration, resolve};
 use super::{FetchSettings, FetchStatistics, corrupt};
 use crate::admin::{Admin, IsolationLevel};
 use crate::config::ConnectConfig;
-use crate::conn::{ApiRange, Conn};
 use crate::error::ApiError;
+use crate::net::conn::{ApiRange, Conn};
+use crate::net::router::{Target, Verdict};
 use crate::offset_reset::OffsetReset;
-use crate::router::{Target, Verdict};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 

@@ -13,11 +13,11 @@ use std::sync::{Arc, OnceLock};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
-use super::config::Address;
-use super::needs::Need;
-use super::probe::Servers;
-use super::too_old::Missed;
-use super::waits::Waits;
+use crate::config::Address;
+use crate::needs::Need;
+use crate::net::probe::Servers;
+use crate::too_old::Missed;
+use crate::waits::Waits;
 
 #[doc(hidden)]
 pub use process_wide::{is_awaited, listen, process_wide, reached};

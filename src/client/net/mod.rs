@@ -1,0 +1,9 @@
+//! The way to a cluster: connections, what is known about its nodes and topics, routing, and the pauses between attempts.
+
+pub mod conn;
+#[cfg(test)]
+mod conn_tests;
+pub mod probe;
+pub mod reach;
+pub mod router;
+pub mod view;
