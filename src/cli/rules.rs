@@ -3,6 +3,8 @@
 //! A command follows a rule from [`Ui::rules`], and never looks at how it was called. A new difference belongs under
 //! one of these rules if it can, and in that rule's list.
 
+use kt_client::consumer::Policy;
+
 use crate::{Invocation, Ui};
 
 /// How a tool acts.
@@ -30,7 +32,8 @@ pub struct Rules {
     /// a file to dump, a client metrics subscription to delete, or a valid time or plan to reset an application to.
     pub checks_first: bool,
     /// Says how far it has come if it fails: `console-producer` counts the records that it has sent.
-    /// `console-consumer` does not commit a record that it could not print, and fails if it cannot commit.
+    /// `console-consumer` does not commit a record that it could not print, and fails if it cannot commit. Consumers
+    /// read a new partition, a new topic and a recreated one from their starts, whatever `auto.offset.reset` says.
     pub accounts_for_records: bool,
     /// After Ctrl-C, perf tests print their result and `console-producer` says what it has sent. A closed pipe ends
     /// `console-consumer` at once and without a word, and not only at the next record.
@@ -81,6 +84,17 @@ impl Rules {
         adapts_to_terminal: true,
         keeps_faults: false,
     };
+}
+
+impl Rules {
+    /// What a consumer does about records that it has not been told a start for. It is part of `accounts_for_records`.
+    pub(crate) fn reading_policy(&self) -> Policy {
+        if self.accounts_for_records {
+            Policy::SkipNothing
+        } else {
+            Policy::AsKafka
+        }
+    }
 }
 
 impl Invocation {

@@ -124,6 +124,15 @@ impl ClientConfig {
             .map_err(|cause| ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(cause))
     }
 
+    /// `connections.max.idle.ms`. As in Java, a negative value keeps connections for ever.
+    pub(crate) fn max_idle(&self) -> Duration {
+        match int(&self.props, "connections.max.idle.ms") {
+            Some(..0) => Duration::MAX,
+            // As for librdkafka. A connection must outlast the moment between two steps of a call.
+            _ => millis(&self.props, "connections.max.idle.ms", 300_000).max(Duration::from_secs(1)),
+        }
+    }
+
     fn from_valid(props: Properties) -> Result<Self, ApiError> {
         let mut warnings = Vec::new();
         let (list, to_controllers) = bootstrap_list(&props, &mut warnings)?;
@@ -281,11 +290,11 @@ pub(crate) fn parse_address(url: &str) -> Result<Address, ApiError> {
     })
 }
 
-fn int(props: &Properties, key: &str) -> Option<i64> {
+pub(crate) fn int(props: &Properties, key: &str) -> Option<i64> {
     props.get(key).and_then(|v| v.trim().parse().ok())
 }
 
-fn millis(props: &Properties, key: &str, default: u64) -> Duration {
+pub(crate) fn millis(props: &Properties, key: &str, default: u64) -> Duration {
     let value = int(props, key).and_then(|n| u64::try_from(n).ok());
     // 35 years. Some systems cannot add much more to the time.
     Duration::from_millis(value.unwrap_or(default).min(1 << 40))

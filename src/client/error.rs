@@ -195,6 +195,37 @@ impl ApiError {
         )
     }
 
+    /// Whether the user lacks an ACL (Kafka: `AuthorizationException`).
+    pub fn is_authorization(&self) -> bool {
+        matches!(
+            self.code,
+            ErrorCode::TOPIC_AUTHORIZATION_FAILED
+                | ErrorCode::GROUP_AUTHORIZATION_FAILED
+                | ErrorCode::CLUSTER_AUTHORIZATION_FAILED
+                | ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+                | ErrorCode::DELEGATION_TOKEN_AUTHORIZATION_FAILED
+        )
+    }
+
+    /// Whether a connection could not be opened or was lost, here or in a cause.
+    pub fn is_disconnect(&self) -> bool {
+        self.chain().any(|e| e.code == ErrorCode::NETWORK_EXCEPTION)
+    }
+
+    /// The texts of this error and of its causes, in one line.
+    pub fn full_text(&self) -> String {
+        Vec::from_iter(self.chain().map(|e| e.text().trim_end_matches('.'))).join(": ")
+    }
+
+    /// Returns the same error, with a text that first says what it is about.
+    #[must_use]
+    pub fn about(&self, what: impl fmt::Display) -> Self {
+        Self {
+            class: self.class,
+            ..Self::with_text(self.code, format!("{what}: {}", self.full_text()))
+        }
+    }
+
     /// Whether a node refused the request. Otherwise, the connection failed, or a retry may help.
     pub fn is_refusal(&self) -> bool {
         self.class.is_none() && !self.is_retriable() && !self.is_authentication()

@@ -13,15 +13,17 @@
 //!
 //! - [`props`]: Java's `.properties` format; [`config`]: typed keys of Kafka's AdminClientConfig, with its error texts
 //! - [`error`]: [`ApiError`], modelled on the errors of Kafka's Java clients: code, exception class, message, cause
-//! - [`conn`]: one socket, pipelined; [`router`]: bootstrap, metadata, routing, retries, deadlines
 //! - [`admin`]: the methods of Kafka's `Admin`, one file per noun
-//! - [`reach`]: tells an observer whether the cluster answers; [`probe`]: finds out why it does not
+//! - `consumer`: the one follower, on [`fetch`]; [`share`]: the consumer of share groups
+//! - `producer`: the one producer
+//! - `net`: sockets ([`conn`]), routing and deadlines ([`router`]), the back-off, and whether the cluster answers
+//!   ([`reach`], [`probe`])
 //! - [`too_old`]: the Kafka release that a refused request needs
-//! - [`waits`]: tells it which broker or partition a call waits for; [`needs`]: finds that out for producers and consumers
-//! - [`fetch`]: a fetcher of our own, without librdkafka; [`share`]: the same for share groups
+//! - [`waits`]: which broker or partition a call waits for; [`needs`]: the same for producers and consumers
 //! - [`security`], [`oauth`]: authentication and encryption
-//! - `librdkafka` (feature `librdkafka`): maps the same properties to librdkafka; `produce`: a producer built on it; `acked`:
-//!   one that reports every record
+//! - `librdkafka` (feature `librdkafka`): group membership, and the producers of Kafka's scripts
+//!
+//! Hidden modules are kt's internals, and may change with any release.
 //!
 //! A method's `Err` means that the whole call failed, for example with a timeout or a wrong password. Batch calls
 //! return [`admin::Items`], with a `Result` for each item. Both use [`ApiError`].
@@ -45,6 +47,8 @@ pub mod needs;
 pub mod net;
 pub mod oauth;
 pub mod offset_reset;
+#[doc(hidden)]
+pub mod producer;
 pub mod props;
 pub mod rest;
 pub mod samples;

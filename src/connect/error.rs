@@ -4,11 +4,10 @@ use std::io;
 
 use kt_client::ApiError;
 use kt_connect_plugins::Error;
-use kt_ops::storage::trouble;
 
 /// A client's error, with its causes.
-pub(crate) fn client_error(e: ApiError) -> Error {
-    Error::connect(trouble::describe(&e))
+pub(crate) fn client_error(e: impl Into<ApiError>) -> Error {
+    Error::connect(e.into().full_text())
 }
 
 pub(crate) fn io_error(file: &str, e: &io::Error) -> Error {

@@ -15,7 +15,6 @@ use kt_formats::wire::messages::{
     FindCoordinatorRequest, GroupId, HeartbeatRequest, JoinGroupRequest, LeaveGroupRequest, SyncGroupRequest,
 };
 use kt_formats::wire::protocol::StrBytes;
-use kt_ops::storage::{BACKOFF, trouble};
 use tokio::time::Instant;
 
 type Result<T = ()> = std::result::Result<T, ApiError>;
@@ -52,7 +51,7 @@ impl Group {
             generation: 0,
         };
         let patience = session.max(KAFKAS_SESSION) + HEARTBEAT;
-        let (start, mut pause) = (Instant::now(), BACKOFF / 50);
+        let (start, mut backoff) = (Instant::now(), admin.backoff().for_polling());
         let mut is_waiting = false;
         loop {
             match group.enter().await {
@@ -64,11 +63,10 @@ impl Group {
                         tracing::info!("group {id} has another member; waiting up to {seconds} s in case it is dead");
                     }
                 }
-                Err(e) if passes(&e) && start.elapsed() < admin.timeout() => {}
-                Err(e) => return Err(trouble::about(format_args!("cannot join group {id}"), &e)),
+                Err(e) if is_retriable(&e) && start.elapsed() < admin.timeout() => {}
+                Err(e) => return Err(e.about(format_args!("cannot join group {id}"))),
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(BACKOFF);
+            backoff.wait().await;
         }
     }
 
@@ -176,8 +174,8 @@ impl Group {
                         "another worker took over group {id} while this one was cut off"
                     ));
                 }
-                Err(e) if !passes(&e) => return trouble::about(format_args!("lost group {id}"), &e),
-                Err(ref e) if !is_away => tracing::warn!("group {id}: {}; trying again", trouble::describe(e)),
+                Err(e) if !is_retriable(&e) => return e.about(format_args!("lost group {id}")),
+                Err(ref e) if !is_away => tracing::warn!("group {id}: {}; trying again", e.full_text()),
                 Ok(()) if is_away => tracing::info!("group {id}: the cluster answers again"),
                 _ => {}
             }
@@ -216,7 +214,7 @@ fn is_stale(e: &ApiError) -> bool {
     .contains(&e.code)
 }
 
-fn passes(e: &ApiError) -> bool {
+fn is_retriable(e: &ApiError) -> bool {
     e.is_retriable() || is_stale(e)
 }
 

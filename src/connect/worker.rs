@@ -8,7 +8,6 @@ use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_http::User;
 use kt_ops::storage::Topic;
-use kt_ops::storage::trouble;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -174,7 +173,7 @@ async fn cluster_id(admin: &Admin, servers: &str) -> Result<Option<String>> {
             asking.await
         }
     };
-    let unreached = |e| trouble::about(format_args!("cannot reach bootstrap.servers {servers}"), &e);
+    let unreached = |e: ApiError| e.about(format_args!("cannot reach bootstrap.servers {servers}"));
     Ok(view.map_err(unreached)?.cluster_id.clone())
 }
 

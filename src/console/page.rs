@@ -156,7 +156,7 @@ impl From<ApiError> for Failure {
             ErrorCode::UNSUPPORTED_VERSION => {
                 Self::new(StatusCode::BAD_REQUEST, "This Kafka is too old for that", e.text())
             }
-            _ if e.exception().contains("Authorization") => Self::forbidden(e.text()),
+            _ if e.is_authorization() => Self::forbidden(e.text()),
             _ if e.is_retriable() => Self::away("A broker does not answer", reason(&e)),
             _ => Self::invalid(e.text()),
         }

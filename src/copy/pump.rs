@@ -1,21 +1,19 @@
 //! Moves the records, at the allowed rate, and notes how far it has come.
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
-use std::ops::Range;
+
 use std::time::Duration;
 
-use kt_client::ApiError;
-use kt_formats::TopicPartition;
 use kt_ops::records::{Cause, Gap};
 use tokio::time::Instant;
 
 use crate::cluster::survey;
+use crate::error::{Error, Result};
 use crate::inventory::Topic;
-use crate::job::{Options, Report};
+use crate::job::{Ending, Options, Sequel, Summary};
 use crate::shape::{Piece, Shaper};
-use crate::sink::{Lane, Sink, Written};
-use crate::source::{Kind, Load, Source, Step, Stream};
-use crate::{Result, error};
+use crate::sink::{Sink, SourcePartition, Stretch, Written};
+use crate::source::{Change, Kind, Load, Source, Step, Stream};
 
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a copy that ends early waits for the batches that are under way.
@@ -42,52 +40,22 @@ pub(crate) struct Pump<'a> {
     pub shapers: Vec<Shaper<'a>>,
     pub sink: Sink,
     pub watcher: &'a dyn Watcher,
-    pub report: Report,
+    pub counts: Vec<Count>,
+    pub gaps: Vec<String>,
+    pub sequel: Sequel,
 }
 
-/// The offsets in the source that have been read and written.
-#[derive(Clone, Copy)]
-struct Place {
-    read: i64,
-    written: i64,
-}
-
-type Places = HashMap<Lane, Place>;
-
-fn recreated(partition: &TopicPartition) -> ApiError {
-    error(format!(
-        "topic {} of the source was deleted and created again",
-        partition.topic
-    ))
-}
-
-fn truncated(partition: &TopicPartition, offset: i64) -> ApiError {
-    error(format!(
-        "partition {partition} of the source was truncated: it no longer reaches offset {offset}"
-    ))
-}
+/// The next offset of the source that the target lacks, in each partition.
+type Places = HashMap<SourcePartition, i64>;
 
 impl Pump<'_> {
-    pub async fn run(mut self, stream: Stream, lanes: &[(Lane, Range<i64>)], stop: impl Future<Output = ()>) -> Report {
-        let mut places = lanes
-            .iter()
-            .map(|(lane, span)| {
-                (
-                    *lane,
-                    Place {
-                        read: span.start,
-                        written: span.start,
-                    },
-                )
-            })
-            .collect();
-        let end = tokio::select! {
+    pub async fn run(mut self, stream: Stream, work: &[Stretch], stop: impl Future<Output = ()>) -> Summary {
+        let mut places = Places::from_iter(work.iter().map(|own| (own.partition, own.offsets.start)));
+        let mut ending = tokio::select! {
             biased;
-            () = stop => None,
-            end = self.pump(stream, &mut places) => Some(end),
+            () = stop => Ending::Stopped,
+            end = self.pump(stream, &mut places) => end.unwrap_or_else(Ending::Failed),
         };
-        let is_done = matches!(end, Some(Ok(())));
-        self.report.failure = end.and_then(Result::err);
         let drained = async {
             self.sink.drop_queued();
             while self.sink.is_busy() {
@@ -99,44 +67,50 @@ impl Pump<'_> {
         // The next run finds out what has become of the rest.
         let _ = tokio::time::timeout(DRAIN_LIMIT, drained).await;
         let closed = self.sink.close();
-        match closed.and(self.checkpoint(is_done).await) {
-            Ok(left_out) => self.report.gaps.extend(left_out),
-            Err(e) => drop(self.report.failure.get_or_insert(e)),
+        match closed.and(self.checkpoint(matches!(ending, Ending::Done)).await) {
+            Ok(left_out) => self.gaps.extend(left_out),
+            Err(_) if matches!(ending, Ending::Failed(_)) => {}
+            Err(e) => ending = Ending::Failed(e),
         }
-        self.report
+        Summary {
+            counts: self.counts,
+            gaps: self.gaps,
+            ending,
+        }
     }
 
-    async fn pump(&mut self, mut stream: Stream, places: &mut Places) -> Result {
+    async fn pump(&mut self, mut stream: Stream, places: &mut Places) -> Result<Ending> {
         let indexes: HashMap<String, usize> = self.topics.iter().map(|topic| topic.name.clone()).zip(0..).collect();
-        let (mut shaped, mut told) = (VecDeque::<(Lane, Piece)>::new(), BTreeSet::new());
-        let (mut has_ended, mut allowed_at) = (false, Instant::now());
+        let (mut shaped, mut told) = (VecDeque::<(SourcePartition, Piece)>::new(), BTreeSet::new());
+        let (mut ending, mut allowed_at) = (None, Instant::now());
         let mut checkpoints = tokio::time::interval_at(allowed_at + CHECKPOINT_INTERVAL, CHECKPOINT_INTERVAL);
         checkpoints.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             while allowed_at <= Instant::now()
-                && let Some((lane, piece)) = shaped.pop_front()
+                && let Some((from, piece)) = shaped.pop_front()
             {
                 if let Some(rate) = self.options.rate {
                     // Timers fire late, and that time is not lost.
-                    let from = allowed_at.max(Instant::now() - Duration::from_millis(20));
-                    allowed_at = from + Duration::from_secs_f64(piece.size() as f64 / rate as f64);
+                    let since = allowed_at.max(Instant::now() - Duration::from_millis(20));
+                    allowed_at = since + Duration::from_secs_f64(piece.size() as f64 / rate as f64);
                 }
-                let written = self.sink.push(lane, piece)?;
+                let written = self.sink.push(from, piece)?;
                 self.count(written, places);
             }
-            if has_ended && shaped.is_empty() && !self.sink.is_busy() {
-                return Ok(());
+            if let Some(ending) = ending.take_if(|_| shaped.is_empty() && !self.sink.is_busy()) {
+                return Ok(ending);
             }
             tokio::select! {
                 written = self.sink.step(), if self.sink.is_busy() => self.count(written?, places),
                 () = tokio::time::sleep_until(allowed_at), if !shaped.is_empty() => {}
-                step = stream.next(), if !has_ended && shaped.is_empty() && self.sink.has_room() => match step? {
+                step = stream.next(), if ending.is_none() && shaped.is_empty() && self.sink.has_room() => match step? {
                     Step::Load(load) => {
-                        let lane = (indexes[&*load.partition.topic], load.partition.partition);
-                        shaped.extend(self.shape(lane, &load, places)?.into_iter().map(|piece| (lane, piece)));
+                        let from = SourcePartition { topic: indexes[&*load.partition.topic], number: load.partition.partition };
+                        shaped.extend(self.shape(from, &load)?.into_iter().map(|piece| (from, piece)));
                     }
                     Step::Missing(gap) => self.note(&gap, &indexes)?,
-                    Step::End => has_ended = true,
+                    Step::Changed(change) => ending = self.take_change(change),
+                    Step::End => ending = Some(Ending::Done),
                 },
                 _ = checkpoints.tick() => {
                     let left_out = self.checkpoint(self.options.follows).await?.into_iter();
@@ -146,49 +120,53 @@ impl Pump<'_> {
         }
     }
 
-    fn shape(&self, lane: Lane, load: &Load, places: &mut Places) -> Result<Vec<Piece>> {
-        let Some(place) = places.get_mut(&lane) else {
-            return Ok(Vec::new());
-        };
-        if self.topics[lane.0].differs_from(load.topic_id) {
-            return Err(recreated(&load.partition));
+    fn shape(&self, from: SourcePartition, load: &Load) -> Result<Vec<Piece>> {
+        self.shapers[from.topic].shape(load, &mut vec![false; self.options.masks.len()])
+    }
+
+    /// What is new has to be checked and set up like the rest, so another job takes over.
+    fn take_change(&mut self, change: Change) -> Option<Ending> {
+        let (Change::Grown(news) | Change::Recreated(news) | Change::Deleted(news)) = &change;
+        self.watcher.tell(&news.to_string());
+        if !matches!(change, Change::Grown(_)) {
+            self.sequel.recreated.insert(news.topic.to_string());
         }
-        if load.offsets.start < place.read {
-            return Err(truncated(&load.partition, place.read));
-        }
-        place.read = load.offsets.end;
-        self.shapers[lane.0].shape(load, &mut vec![false; self.options.masks.len()])
+        (!matches!(change, Change::Deleted(_))).then(|| Ending::Changed(self.sequel.clone()))
     }
 
     fn note(&mut self, gap: &Gap, indexes: &HashMap<String, usize>) -> Result {
         match gap {
-            Gap::Rewound { partition, from, .. } => return Err(truncated(partition, *from)),
-            Gap::Recreated { partition, .. } => return Err(recreated(partition)),
+            Gap::Rewound { partition, from, .. } => {
+                let (partition, offset) = (partition.clone(), *from);
+                return Err(Error::SourceTruncated { partition, offset });
+            }
             Gap::Offsets {
                 partition,
                 offsets,
                 cause: Cause::Deleted,
             } => {
-                self.sink
-                    .lose((indexes[&*partition.topic], partition.partition), offsets.clone());
+                let from = SourcePartition {
+                    topic: indexes[&*partition.topic],
+                    number: partition.partition,
+                };
+                self.sink.lose(from, offsets.clone());
                 if self.options.follows {
                     self.watcher.tell(&gap.to_string());
                 }
             }
-            Gap::Offsets { .. } | Gap::Partitions { .. } => {}
+            Gap::Offsets { .. } | Gap::Partitions { .. } | Gap::Recreated { .. } => {}
         }
-        self.report.gaps.push(gap.to_string());
+        self.gaps.push(gap.to_string());
         Ok(())
     }
 
     fn count(&mut self, all: impl IntoIterator<Item = Written>, places: &mut Places) {
         for written in all {
-            let count = &mut self.report.counts[written.lane.0];
-            (count.records, count.bytes) = (count.records + written.records, count.bytes + written.bytes as u64);
-            if let Some(place) = places.get_mut(&written.lane) {
-                self.watcher
-                    .advance((written.next - std::mem::replace(&mut place.written, written.next)).max(0) as u64);
-            }
+            let count = &mut self.counts[written.from.topic];
+            count.records += written.records;
+            count.bytes += written.bytes as u64;
+            let before = places.insert(written.from, written.next).unwrap_or(written.next);
+            self.watcher.advance(u64::try_from(written.next - before).unwrap_or(0));
         }
     }
 
@@ -206,14 +184,17 @@ impl Pump<'_> {
             return Ok(Vec::new());
         }
         if let Kind::Cluster(source) = &self.source.0 {
-            if self.options.follows {
-                survey::check_unchanged(&source.admin, &self.topics).await?;
-            }
             match survey::read_groups(&source.admin, &mut self.topics).await {
                 Err(e) if self.options.follows => {
-                    return Ok(vec![format!("the source does not tell its groups: {}", e.text())]);
+                    return Ok(vec![format!("the source does not tell its groups: {e}")]);
                 }
                 read => read?,
+            }
+            let has_groups = self.topics.iter().any(|topic| topic.groups.is_some());
+            if has_groups && !survey::are_unchanged(&source.admin, &self.topics).await {
+                return Ok(vec![
+                    "leaving out the groups: a topic was deleted and created again".to_owned(),
+                ]);
             }
         }
         match self.topics.iter().any(|topic| topic.groups.is_some()) {

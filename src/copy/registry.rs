@@ -2,15 +2,16 @@
 
 use std::collections::HashMap;
 
+use kt_client::ApiError;
 use kt_ops::plan::{Edit, Gate, State, Thing};
 use kt_schemas::client::{Client, ClientError, Reference, SchemaText};
 
+use crate::Result;
 use crate::inventory::{Schema, Topic};
 use crate::shape::SchemaIds;
-use crate::{Result, error};
 
 fn if_found<T>(answer: std::result::Result<T, ClientError>) -> Result<Option<T>> {
-    ClientError::if_found(answer).map_err(|e| error(e.to_string()))
+    ClientError::if_found(answer).map_err(|e| ApiError::kafka(e.to_string()))
 }
 
 /// Adds a version after those that it refers to.
@@ -22,7 +23,9 @@ fn collect(registry: &Client, subject: &str, version: i64, all: &mut Vec<Schema>
         return Ok(());
     }
     if depth > 100 {
-        return Err(error(format!("the references of subject {subject} do not end")));
+        return Err(ApiError::kafka(format!(
+            "the references of subject {subject} do not end"
+        )));
     }
     let Some(found) = if_found(registry.version(subject, &version.to_string()))? else {
         return Ok(());
@@ -91,7 +94,7 @@ pub fn write(
         let kind = schema
             .kind
             .parse()
-            .map_err(|e| error(format!("subject {subject}: {e}")))?;
+            .map_err(|e| ApiError::kafka(format!("subject {subject}: {e}")))?;
         let text = references.map(|references| SchemaText {
             kind,
             text: schema.text.clone(),
@@ -109,16 +112,17 @@ pub fn write(
             if is_dry_run {
                 continue;
             }
-            let text = text
-                .as_ref()
-                .ok_or_else(|| error(format!("subject {subject} refers to a schema that the source lacks")))?;
+            let text = text.as_ref().ok_or_else(|| {
+                ApiError::kafka(format!("subject {subject} refers to a schema that the source lacks"))
+            })?;
             let register = || registry.register(&subject, text, false).map(drop);
             let registered = gate.map_or_else(register, |gate| gate.around(vec![edit], register).map(drop));
-            registered.map_err(|e| error(format!("the target's registry refuses a schema for {subject}: {e}")))?;
+            registered
+                .map_err(|e| ApiError::kafka(format!("the target's registry refuses a schema for {subject}: {e}")))?;
             found = look_up()?;
         }
         let found = found.ok_or_else(|| {
-            error(format!(
+            ApiError::kafka(format!(
                 "the target's registry does not show the new schema of {subject}"
             ))
         })?;

@@ -5,12 +5,13 @@ use std::collections::HashMap;
 use std::ops::Range;
 
 use bytes::Bytes;
+use kt_client::producer::Part;
 use kt_formats::record::{Batch, BatchOptions, Compression, Record, RecordBatchBuilder, RecordError, TimestampType};
 use kt_ops::records::{self, Selection, SelectionError, Times};
 
+use crate::error::{Error, Result};
 use crate::mask::Mask;
 use crate::source::Load;
-use crate::{Result, error};
 
 /// What a record may take besides its key, value and headers, when it is rebuilt.
 const SLACK: usize = 32;
@@ -56,6 +57,30 @@ pub(crate) struct Piece {
 impl Piece {
     pub fn size(&self) -> usize {
         self.batch.as_ref().map_or(0, Bytes::len)
+    }
+
+    /// Whether a part of its batch is the last one.
+    pub fn ends_with(&self, part: &Part) -> bool {
+        part.records.end as i64 == count(&self.runs)
+    }
+
+    /// The piece that a part of its batch stands for.
+    pub fn part(&self, part: &Part) -> Self {
+        let (mut skipped, mut wanted) = (part.records.start as i64, part.records.len() as i64);
+        let mut runs = Vec::new();
+        for run in &self.runs {
+            let start = run.end.min(run.start + skipped);
+            let end = run.end.min(start + wanted);
+            skipped -= start - run.start;
+            wanted -= end - start;
+            runs.extend((start < end).then_some(start..end));
+        }
+        let last = runs.last().filter(|_| !self.ends_with(part));
+        Self {
+            batch: Some(part.bytes.clone()),
+            next: last.map_or(self.next, |run| run.end),
+            runs,
+        }
     }
 }
 
@@ -115,8 +140,12 @@ impl Shaper<'_> {
 }
 
 impl Work<'_> {
-    fn at(&self, offset: i64, why: impl std::fmt::Display) -> kt_client::ApiError {
-        error(format!("offset {offset} of partition {}: {why}", self.load.partition))
+    fn at(&self, offset: i64, why: impl std::fmt::Display) -> Error {
+        Error::Record {
+            partition: self.load.partition.clone(),
+            offset,
+            why: why.to_string(),
+        }
     }
 
     fn take(&mut self, bytes: &Bytes) -> Result {
@@ -178,7 +207,7 @@ impl Work<'_> {
         let shaper = self.shaper;
         if !self.load.offsets.contains(&record.offset)
             || !shaper.times.contains(record.timestamp)
-            || !self.passes(record)?
+            || !self.matches_filters(record)?
         {
             return Ok(Fate::Dropped);
         }
@@ -223,16 +252,16 @@ impl Work<'_> {
         })
     }
 
-    fn passes(&self, record: &Record<'_>) -> Result<bool> {
+    fn matches_filters(&self, record: &Record<'_>) -> Result<bool> {
         let selection = self.shaper.selection;
-        let mut passes = selection.filters.is_empty();
-        if !passes {
-            let test = |record: records::Record<'_>| selection.apply(&record.received, &mut |_| passes = true);
+        let mut matches = selection.filters.is_empty();
+        if !matches {
+            let test = |record: records::Record<'_>| selection.apply(&record.received, &mut |_| matches = true);
             records::Record::of(&self.load.partition, record, test).map_err(
                 |(SelectionError::Undecodable(why) | SelectionError::Undecided(why))| self.at(record.offset, why),
             )?;
         }
-        Ok(passes)
+        Ok(matches)
     }
 
     fn append(&mut self, record: &Record<'_>, codec: Compression) -> Result {

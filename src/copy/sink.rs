@@ -2,12 +2,25 @@
 
 use std::ops::Range;
 
+use crate::error::Result;
 use crate::inventory::Topic;
-use crate::shape::Piece;
-use crate::{Result, backup, cluster};
+use crate::shape::{Piece, count};
+use crate::{backup, cluster};
 
-/// A partition to copy: the index of its topic, and its number.
-pub(crate) type Lane = (usize, i32);
+/// A partition to copy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct SourcePartition {
+    /// The index of its topic in the inventory.
+    pub topic: usize,
+    pub number: i32,
+}
+
+/// Offsets of such a partition.
+#[derive(Clone, Debug)]
+pub(crate) struct Stretch {
+    pub partition: SourcePartition,
+    pub offsets: Range<i64>,
+}
 
 /// How far an earlier run has come in a partition of the source.
 #[derive(Clone, Copy, Debug)]
@@ -21,10 +34,21 @@ pub(crate) struct Earlier {
 /// Records that the target has now.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Written {
-    pub lane: Lane,
+    pub from: SourcePartition,
     pub records: i64,
     pub bytes: usize,
     pub next: i64,
+}
+
+impl Written {
+    pub fn of(from: SourcePartition, piece: &Piece) -> Self {
+        Self {
+            from,
+            records: count(&piece.runs),
+            bytes: piece.size(),
+            next: piece.next,
+        }
+    }
 }
 
 pub(crate) enum Sink {
@@ -45,20 +69,17 @@ impl Sink {
     }
 
     /// Returns what is written at once.
-    pub fn push(&mut self, lane: Lane, piece: Piece) -> Result<Option<Written>> {
+    pub fn push(&mut self, from: SourcePartition, piece: Piece) -> Result<Vec<Written>> {
         match self {
-            Self::Cluster(writer) => {
-                writer.push(lane, piece);
-                Ok(None)
-            }
-            Self::Backup(writer) => writer.append(lane, &piece).map(Some),
+            Self::Cluster(writer) => writer.push(from, piece),
+            Self::Backup(writer) => writer.append(from, &piece).map(|written| vec![written]),
         }
     }
 
     /// Notes offsets that the source has deleted. Only a backup has a place for that.
-    pub fn lose(&mut self, lane: Lane, offsets: Range<i64>) {
+    pub fn lose(&mut self, from: SourcePartition, offsets: Range<i64>) {
         if let Self::Backup(writer) = self {
-            writer.lose(lane, offsets);
+            writer.lose(from, offsets);
         }
     }
 

@@ -6,15 +6,17 @@ use std::path::Path;
 
 use bytes::Bytes;
 use kt_client::admin::Admin;
+use kt_client::consumer::{self, Assignment, Event, Follower, KnownTopic, Scope, Settings, TopicChange};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
-use kt_ops::records::{self, Chunk, Event, Gap, Partitions, Patience, Reader, Selection, Span};
+use kt_ops::records::{self, Chunk, Gap, Partitions, Patience, Selection, Span};
 use uuid::Uuid;
 
 use crate::backup::{self, Backup};
+use crate::cluster;
+use crate::error::{Result, refused};
 use crate::inventory::{Inventory, Topic, With};
 use crate::job::Start;
-use crate::{Result, cluster, error};
 
 #[derive(Clone, Debug)]
 pub struct Cluster {
@@ -57,29 +59,62 @@ impl Load {
 pub(crate) enum Step {
     Load(Load),
     Missing(Gap),
+    /// Only a source that is followed has these.
+    Changed(Change),
     End,
 }
 
 #[derive(Debug)]
+pub(crate) enum Change {
+    /// It has a new partition or a new topic.
+    Grown(TopicChange),
+    Recreated(TopicChange),
+    Deleted(TopicChange),
+}
+
+#[derive(Debug)]
 pub(crate) enum Stream {
-    Cluster(Box<Reader>),
+    Cluster(Box<Follower>),
     Backup(backup::Reader),
 }
 
 impl Cluster {
-    pub(crate) async fn partitions(&self, topics: &[String], isolation: &str) -> Result<Partitions> {
+    fn consumer(&self, isolation: &str) -> Properties {
         let mut props = self.props.clone();
         props.set("isolation.level", isolation);
         props.set("check.crcs", "true");
-        Partitions::of_topics(&props, topics, Patience::default()).await
+        // The records that still exist are wanted.
+        props.set("auto.offset.reset", "earliest");
+        props
     }
 
-    pub(crate) async fn read(&self, spans: Vec<Span>, isolation: &str) -> Result<Stream> {
-        let mut topics = Vec::from_iter(spans.iter().map(|span| span.partition.topic.to_string()));
-        topics.dedup();
-        let has_end = spans.iter().all(|span| span.end.is_some());
-        let reader = Reader::of_spans(self.partitions(&topics, isolation).await?, spans, has_end)?;
-        Ok(Stream::Cluster(Box::new(reader)))
+    /// Without a scope, each span has an end. The offsets are those of `topics`, as far as they are named there.
+    pub(crate) fn read(
+        &self,
+        spans: Vec<Span>,
+        topics: &[Topic],
+        scope: Option<Scope>,
+        isolation: &str,
+    ) -> Result<Stream> {
+        let assignment = |span: Span| Assignment {
+            partition: span.partition,
+            start: consumer::Start::Offset(span.start),
+            end: span.end,
+        };
+        let known = Vec::from_iter(topics.iter().map(|topic| KnownTopic {
+            name: topic.name.as_str().into(),
+            id: topic.id,
+            partitions: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
+        }));
+        let (settings, assignments) = (
+            Settings::new(&self.consumer(isolation)),
+            spans.into_iter().map(assignment).collect(),
+        );
+        let follower = match scope {
+            Some(scope) => Follower::assigned(settings, assignments, scope, &known)?,
+            None => Follower::of_range(settings, assignments, &known, Patience::default().silent)?,
+        };
+        Ok(Stream::Cluster(Box::new(follower)))
     }
 }
 
@@ -90,7 +125,8 @@ impl Source {
 
     /// # Errors
     /// The directory has no manifest, or a damaged one.
-    pub fn backup(dir: &Path) -> Result<Self> {
+    #[doc(hidden)]
+    pub fn open_backup(dir: &Path) -> Result<Self> {
         Ok(Self(Kind::Backup(Backup::open(dir)?)))
     }
 
@@ -98,7 +134,8 @@ impl Source {
     ///
     /// # Errors
     /// The cluster does not answer.
-    pub async fn topics(&self) -> Result<Vec<String>> {
+    #[doc(hidden)]
+    pub async fn list_topics(&self) -> Result<Vec<String>> {
         Ok(match &self.0 {
             Kind::Cluster(c) => c.admin.list_topics(false).await?.into_iter().map(|t| t.name).collect(),
             Kind::Backup(backup) => backup.topics(),
@@ -109,7 +146,8 @@ impl Source {
     ///
     /// # Errors
     /// A topic is missing, a leader does not answer, or the source lacks what is asked for.
-    pub async fn inventory(&self, topics: &[String], with: With, tell: &dyn Fn(&str)) -> Result<Inventory> {
+    #[doc(hidden)]
+    pub async fn survey(&self, topics: &[String], with: With, tell: &dyn Fn(&str)) -> Result<Inventory> {
         match &self.0 {
             Kind::Cluster(c) => cluster::survey::inventory(&c.admin, topics, with, tell).await,
             Kind::Backup(backup) => backup.inventory(topics, with),
@@ -133,14 +171,15 @@ impl Source {
             (Start::First, _) | (Start::Time(_), Kind::Backup(_)) => Ok(HashMap::new()),
             (Start::Offset(offset), _) => Ok(ends().map(|(partition, _)| (partition, offset)).collect()),
             (Start::Time(ms), Kind::Cluster(c)) => cluster::survey::offsets_at(&c.admin, topics, ms).await,
-            (Start::Last(_), Kind::Backup(_)) => Err(error("for a backup, --last takes a duration such as 10m")),
+            (Start::Last(_), Kind::Backup(_)) => Err(refused("for a backup, --last takes a duration such as 10m")),
             (Start::Last(count), Kind::Cluster(c)) => {
                 let mut starts: HashMap<_, _> = ends().collect();
                 for topic in topics {
-                    let partitions = c.partitions(std::slice::from_ref(&topic.name), COMMITTED).await?;
+                    let (props, names) = (c.consumer(COMMITTED), std::slice::from_ref(&topic.name));
+                    let partitions = Partitions::of_topics(&props, names, Patience::default()).await?;
                     let last = records::last::find(partitions, count, selection).await?;
                     if let Some(gap) = last.gaps.first() {
-                        return Err(error(format!("the last records cannot be found: {gap}")));
+                        return Err(refused(format!("the last records cannot be found: {gap}")));
                     }
                     for record in last.records {
                         let partition = TopicPartition::new(topic.name.as_str(), record.partition);
@@ -154,9 +193,14 @@ impl Source {
         }
     }
 
-    pub(crate) async fn read(&self, spans: Vec<Span>) -> Result<Stream> {
+    pub(crate) fn read_range(&self, spans: Vec<Span>, topics: &[Topic]) -> Result<Stream> {
+        self.read(spans, topics, None)
+    }
+
+    /// With a scope, it reads on for ever.
+    pub(crate) fn read(&self, spans: Vec<Span>, topics: &[Topic], scope: Option<Scope>) -> Result<Stream> {
         match &self.0 {
-            Kind::Cluster(cluster) => cluster.read(spans, COMMITTED).await,
+            Kind::Cluster(cluster) => cluster.read(spans, topics, scope, COMMITTED),
             Kind::Backup(backup) => Ok(Stream::Backup(backup.read(spans))),
         }
     }
@@ -180,9 +224,13 @@ impl Stream {
                 tokio::task::yield_now().await;
                 Ok(reader.next()?.map_or(Step::End, Step::Load))
             }
-            Self::Cluster(reader) => Ok(match reader.next().await? {
+            Self::Cluster(follower) => Ok(match follower.next().await? {
                 Event::Records(chunk) => Step::Load(Load::of(&chunk)?),
-                Event::Missing(gap) => Step::Missing(gap),
+                Event::Gap(gap) => Step::Missing(gap),
+                Event::NewPartition(change) | Event::NewTopic(change) => Step::Changed(Change::Grown(change)),
+                Event::Recreated(change) => Step::Changed(Change::Recreated(change)),
+                Event::Deleted(change) => Step::Changed(Change::Deleted(change)),
+                Event::Assigned(_) => unreachable!("a copy joins no group"),
                 Event::End => Step::End,
             }),
         }

@@ -35,7 +35,18 @@ impl Backoff {
 
     /// Returns the pause that is due with Kafka's 20% of jitter, and goes on to the next one.
     pub fn take_jittered(&mut self) -> Duration {
-        self.take().mul_f64(rand::random_range(0.8..=1.2)).min(self.longest)
+        let due = self.take();
+        self.jittered(due)
+    }
+
+    /// Like [`Backoff::before`], with Kafka's 20% of jitter.
+    #[doc(hidden)]
+    pub fn jittered_before(&self, retry: u32) -> Duration {
+        self.jittered(self.before(retry))
+    }
+
+    fn jittered(&self, pause: Duration) -> Duration {
+        pause.mul_f64(rand::random_range(0.8..=1.2)).min(self.longest)
     }
 
     pub async fn pause(&mut self) {

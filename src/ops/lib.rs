@@ -12,6 +12,7 @@ pub mod patience;
 pub mod plan;
 pub mod reassign;
 pub mod records;
+mod released;
 pub mod rows;
 pub mod status;
 pub mod storage;

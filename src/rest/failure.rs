@@ -67,9 +67,7 @@ impl Failure {
 impl From<ApiError> for Failure {
     fn from(e: ApiError) -> Self {
         let code = match e.code {
-            ErrorCode::TOPIC_AUTHORIZATION_FAILED
-            | ErrorCode::GROUP_AUTHORIZATION_FAILED
-            | ErrorCode::CLUSTER_AUTHORIZATION_FAILED => NOT_AUTHORIZED,
+            _ if e.is_authorization() => NOT_AUTHORIZED,
             _ if e.is_authentication() => NOT_AUTHENTICATED,
             _ if e.is_retriable() => KAFKA_RETRIABLE,
             _ => KAFKA,

@@ -47,8 +47,8 @@ const CLUSTER_TIME: Duration = Duration::from_secs(30);
 #[derive(Debug)]
 struct Proxy {
     admin: Admin,
-    topics: topics::Topics,
-    producer: producer::Producer,
+
+    producers: producer::Producers,
     consumers: consumer::Instances,
     schemas: schemas::Schemas,
     bodies: api::Bodies,
@@ -93,7 +93,7 @@ impl RestProxy {
 
         let connect = options.client("");
         let mut admin = Admin::connect(&connect).await?;
-        let producer = producer::Producer::new(options.client("producer."))?;
+        let producers = producer::Producers::new(options.client("producer."))?;
         let consumers = consumer::Instances::new(options.client("consumer."), options.limits)?;
         let schemas = schemas::Schemas::new(&options.connect.props)?;
         admin.cluster().await?;
@@ -102,9 +102,8 @@ impl RestProxy {
         }
         let (running, is_running) = watch::channel(());
         let proxy = Arc::new(Proxy {
-            topics: topics::Topics::new(admin.clone()),
             admin,
-            producer,
+            producers,
             consumers,
             schemas,
             bodies: api::Bodies::new(options.limits.request_bytes),

@@ -6,9 +6,9 @@ use datafusion::arrow::error::ArrowError;
 use datafusion::common::SchemaError;
 use datafusion::error::DataFusionError;
 use datafusion::sql::sqlparser::parser::ParserError;
-use kt_client::ApiError;
+use kt_client::{ApiError, producer};
 use kt_formats::wire::ErrorCode;
-use kt_ops::storage::trouble;
+use kt_ops::storage;
 use kt_schemas::client::ClientError;
 
 pub type Result<T = ()> = std::result::Result<T, Error>;
@@ -69,13 +69,27 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
+impl From<storage::Error> for Error {
+    fn from(e: storage::Error) -> Self {
+        match e {
+            storage::Error::Kafka(e) if e.code == ErrorCode::REQUEST_TIMED_OUT => {
+                Self::Passing(kt_client::waits::obstacle(&e))
+            }
+            e if e.is_retriable() => Self::Passing(e.to_string()),
+            e => Self::Other(e.to_string()),
+        }
+    }
+}
+
 impl From<ApiError> for Error {
     fn from(e: ApiError) -> Self {
-        match e.code {
-            ErrorCode::REQUEST_TIMED_OUT => Self::Passing(kt_client::waits::obstacle(&e)),
-            _ if trouble::passes(&e) => Self::Passing(trouble::describe(&e)),
-            _ => Self::Other(trouble::describe(&e)),
-        }
+        storage::Error::from(e).into()
+    }
+}
+
+impl From<producer::Error> for Error {
+    fn from(e: producer::Error) -> Self {
+        storage::Error::from(e).into()
     }
 }
 

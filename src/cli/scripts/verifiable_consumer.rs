@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
 
-use futures_util::FutureExt as _;
+use kt_client::consumer::{Chunk, Event, Follower, GroupSettings, Settings, Topics};
 use serde_json::json;
 
 use super::perf_test::construction_error;
@@ -14,8 +14,6 @@ use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::shared::verifiable_events as events;
 use crate::{CliError, CliResult, Opt, Ui, runs};
-use kt_client::fetch::membership::{Change, Member};
-use kt_client::fetch::{FetchSettings, Fetched, Fetcher};
 use kt_client::props::Properties;
 use kt_client::{ApiError, topic_name};
 use kt_formats::TopicPartition;
@@ -101,15 +99,15 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         )));
     }
     let topic = ns.value(opt::TOPIC).unwrap_or_default();
-    let settings = FetchSettings::from_props(&props);
+    let settings = Settings::new(&props).with_policy(ui.rules().reading_policy());
     let mut stop = ShutdownSignal::listen()?;
     // Kafka's consumer joins on its first poll. Without anything to consume, it is never polled.
     let joins = limit != Some(0) && legal_name(topic);
-    let member = joins.then(|| Member::join(&props, &[topic], settings.reset));
+    let member =
+        joins.then(|| Follower::in_group(settings, &[Topics::Named(topic.to_owned())], GroupSettings::default()));
     let member = member.transpose().map_err(|e| construction_error("consumer", e))?;
     let mut consumer = VerifiableConsumer {
         member,
-        fetcher: None,
         assigned: Vec::new(),
         joined: false,
         buffered: VecDeque::new(),
@@ -145,7 +143,7 @@ fn finish(ui: &mut Ui, mut consumer: VerifiableConsumer, ended: CliResult) -> Cl
         }
         _ => {}
     }
-    consumer.fetcher = None;
+
     if !consumer.assigned.is_empty() {
         let fields = json!({"partitions": events::partitions(&consumer.assigned)});
         events::print(ui, "partitions_revoked", fields)?;
@@ -251,8 +249,7 @@ fn ends(polled: &[ConsumedRecord]) -> Vec<(TopicPartition, i64)> {
 }
 
 struct VerifiableConsumer {
-    member: Option<Member>,
-    fetcher: Option<Fetcher>,
+    member: Option<Follower>,
     assigned: Vec<TopicPartition>,
     /// Whether an assignment has been reported.
     joined: bool,
@@ -275,9 +272,12 @@ impl VerifiableConsumer {
             }
             // Java's poll returns everything fetched so far, up to `max.poll.records`.
             while self.buffered.len() < self.poll_records
-                && let Some(Some(fetched)) = self.fetcher.as_mut().and_then(|f| f.next().now_or_never())
+                && let Some(event) = self.member.as_mut().and_then(Follower::try_next)
             {
-                self.buffer(&fetched?)?;
+                self.take(ui, event?)?;
+            }
+            if self.buffered.is_empty() {
+                continue;
             }
             let count = self.buffered.len().min(self.poll_records);
             let mut polled: Vec<ConsumedRecord> = self.buffered.drain(..count).collect();
@@ -295,28 +295,32 @@ impl VerifiableConsumer {
         let Some(member) = self.member.as_mut() else {
             return Err(stop.requested().await);
         };
-        let fetcher = &mut self.fetcher;
-        let fetched = async {
-            match fetcher {
-                Some(fetcher) => fetcher.next().await,
-                None => std::future::pending().await,
-            }
-        };
-        let over = || ApiError::kafka("a consumer thread ended unexpectedly");
-        tokio::select! {
+        let event = tokio::select! {
             biased;
-            signal = stop.requested() => Err(signal),
-            change = member.changed() => match change {
-                Some(Change::Assigned(starts)) => self.assign(ui, starts),
-                Some(Change::Failed(e)) => Err(e.into()),
-                None => Err(over().into()),
-            },
-            fetched = fetched => self.buffer(&fetched.unwrap_or_else(|| Err(over()))?),
+            signal = stop.requested() => return Err(signal),
+            event = member.next() => event?,
+        };
+        self.take(ui, event)
+    }
+
+    fn take(&mut self, ui: &mut Ui, event: Event) -> CliResult {
+        match event {
+            Event::Records(chunk) => self.buffer(&chunk),
+            Event::Assigned(all) => self.assign(ui, all.into_iter().map(|own| own.partition).collect()),
+            Event::Recreated(change) => {
+                // Their offsets must not be committed for the new topic.
+                self.buffered.clear();
+                ui.print_err(&change.to_string())
+            }
+            Event::NewPartition(change) | Event::NewTopic(change) | Event::Deleted(change) => {
+                ui.print_err(&change.to_string())
+            }
+            Event::Gap(gap) => ui.print_err(&gap.to_string()),
+            Event::End => Ok(()),
         }
     }
 
-    fn assign(&mut self, ui: &mut Ui, starts: Vec<(TopicPartition, kt_client::fetch::Start)>) -> CliResult {
-        let now: Vec<TopicPartition> = starts.iter().map(|(tp, _)| tp.clone()).collect();
+    fn assign(&mut self, ui: &mut Ui, now: Vec<TopicPartition>) -> CliResult {
         let revoked: Vec<_> = self.assigned.iter().filter(|tp| !now.contains(tp)).collect();
         if !revoked.is_empty() {
             let fields = json!({"partitions": events::partitions(revoked.iter().copied())});
@@ -329,31 +333,27 @@ impl VerifiableConsumer {
             events::print(ui, "partitions_assigned", fields)?;
             self.joined = true;
         }
-        self.buffered.retain(|read| now.contains(&read.partition));
+
         self.assigned = now;
         self.assigned.sort();
-        self.fetcher = match &self.member {
-            Some(member) => member.fetch(starts)?,
-            None => None,
-        };
         // Buffered records of partitions that stay assigned are fetched again from their position.
         self.buffered.clear();
         Ok(())
     }
 
-    fn buffer(&mut self, fetched: &Fetched) -> CliResult {
+    fn buffer(&mut self, chunk: &Chunk) -> CliResult {
         let text = |bytes: Option<&[u8]>| bytes.map(|b| String::from_utf8_lossy(b).into_owned());
         let buffered = &mut self.buffered;
-        let visited = fetched.visit(|record| {
+        let visited = chunk.visit_raw(&mut |record| {
             buffered.push_back(ConsumedRecord {
-                partition: fetched.partition.clone(),
+                partition: chunk.partition().clone(),
                 offset: record.offset,
                 key: text(record.key),
                 value: text(record.value),
             });
             ControlFlow::Continue(())
         });
-        visited.map_err(ApiError::from)?;
+        visited?;
         Ok(())
     }
 
@@ -392,13 +392,15 @@ impl VerifiableConsumer {
 
     fn commit(&mut self, ui: &mut Ui, offsets: &Offsets, positions: &Offsets) -> CliResult {
         let Some(member) = &self.member else { return Ok(()) };
-        for (partition, offset) in positions {
-            member.set_position(partition, *offset);
+        if let Some(turn) = member.turn() {
+            for (partition, offset) in positions {
+                turn.set_position(partition, *offset);
+            }
         }
         if !self.commits_after_poll {
             return Ok(());
         }
-        let committed = member.commit_sync(offsets);
+        let committed = member.commit(offsets);
         if let Err(e) = &committed
             && e.code == ErrorCode::FENCED_INSTANCE_ID
         {

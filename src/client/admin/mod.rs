@@ -8,7 +8,7 @@
 //! others. An outer `Err` means that the whole call failed.
 
 mod acls;
-mod batches;
+
 mod cluster;
 mod configs;
 mod driver;
@@ -36,6 +36,7 @@ use std::hash::Hash;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::net::backoff::Backoff;
 use crate::net::probe::Servers;
 use futures_util::future::join_all;
 use kt_formats::wire::messages::{BrokerId, TopicName};
@@ -53,8 +54,8 @@ pub use crate::net::router::NodeInfo;
 use crate::net::router::{ANY_VERSION, CallSpec, Router, Target, Verdict, View};
 use kt_formats::wire::ErrorCode;
 
+pub use crate::producer::request::Delivery;
 pub use acls::*;
-pub use batches::*;
 pub use cluster::*;
 pub use configs::*;
 pub use group_offsets::*;
@@ -79,7 +80,7 @@ pub type Items<K, V> = Vec<(K, Result<V, ApiError>)>;
 /// Kafka's admin client.
 #[derive(Clone, Debug)]
 pub struct Admin {
-    router: Router,
+    pub(crate) router: Router,
     timeout: Duration,
     /// How long to wait for a topic that the cluster does not know. `None` stands for the timeout, as in Kafka.
     unknown_topic_limit: Option<Duration>,
@@ -196,6 +197,12 @@ impl Admin {
         self.timeout
     }
 
+    /// The pauses for a caller that repeats calls.
+    #[doc(hidden)]
+    pub fn backoff(&self) -> Backoff {
+        self.router.backoff()
+    }
+
     /// Property keys unknown to every Kafka client. Callers warn about them once.
     pub fn unknown_keys(&self) -> &[String] {
         &self.router.config().unknown_keys
@@ -253,6 +260,11 @@ impl Admin {
         self.router.dedicated(&spec, node).await
     }
 
+    /// Whether such a connection should still be used.
+    pub(crate) fn is_usable(&self, conn: &Conn) -> bool {
+        self.router.is_usable(conn)
+    }
+
     /// Drops the cached metadata. The next call fetches it again.
     pub(crate) fn invalidate_metadata(&self) {
         self.router.invalidate();
@@ -268,7 +280,7 @@ impl Admin {
         self.router.config().request_timeout
     }
 
-    fn spec(&self, name: &'static str, target: Target) -> CallSpec {
+    pub(crate) fn spec(&self, name: &'static str, target: Target) -> CallSpec {
         CallSpec {
             name,
             target,
@@ -306,7 +318,7 @@ impl Admin {
     }
 
     /// The `timeout_ms` field of a request sent now.
-    fn timeout_ms(&self) -> i32 {
+    pub(crate) fn timeout_ms(&self) -> i32 {
         let timeout = self.timeout.min(self.router.config().request_timeout);
         i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX)
     }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
+use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
 use kt_formats::wire::messages::create_partitions_response::CreatePartitionsTopicResult;
 use kt_formats::wire::messages::create_topics_request::{
@@ -59,6 +60,24 @@ pub struct NewPartitions {
     pub total_count: i32,
     /// Replicas of each new partition; `None` lets the controller choose.
     pub assignments: Option<Vec<Vec<i32>>>,
+}
+
+impl NewPartitions {
+    /// What can be checked without the controller, in its words.
+    fn check(&self, topic: &TopicDescription) -> Result<(), ApiError> {
+        let (has, wanted) = (
+            i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
+            self.total_count,
+        );
+        let text = match wanted.cmp(&has) {
+            std::cmp::Ordering::Greater => return Ok(()),
+            std::cmp::Ordering::Equal => format!("Topic already has {has} partition(s)."),
+            std::cmp::Ordering::Less => {
+                format!("Topic currently has {has} partitions, which is higher than the requested {wanted}.")
+            }
+        };
+        Err(ApiError::with_text(ErrorCode::INVALID_PARTITIONS, text))
+    }
 }
 
 /// The result of one request: an outcome per topic, and the throttle time in milliseconds.
@@ -139,6 +158,11 @@ impl Admin {
         validate_only: bool,
     ) -> Items<String, ()> {
         let names: Vec<String> = topics.iter().map(|(name, _)| name.clone()).collect();
+        if validate_only && !self.validates_partitions().await {
+            let described = self.describe_topics(&names, false).await.into_iter().zip(topics);
+            let checked = described.map(|((name, now), (_, new))| (name, now.and_then(|now| new.check(&now))));
+            return checked.collect();
+        }
         let ask = |spec: CallSpec, pending: Vec<String>| {
             async move {
                 let pending: BTreeSet<String> = pending.into_iter().collect();
@@ -162,6 +186,39 @@ impl Admin {
             .boxed()
         };
         self.change("createPartitions", &names, ask).await
+    }
+
+    /// Whether the cluster is known to be of Kafka 3.3 or later. Before 3.2.1, KRaft ignores `validate_only` in
+    /// CreatePartitions, and adds the partitions (KAFKA-13861).
+    async fn validates_partitions(&self) -> bool {
+        const DESCRIBE_LOG_DIRS_OF_3_3: i16 = 4;
+        let Ok(conn) = self.any_connection().await else {
+            return false;
+        };
+        let versions = conn.versions().get(&(ApiKey::DescribeLogDirs as i16));
+        versions.is_some_and(|versions| versions.max >= DESCRIBE_LOG_DIRS_OF_3_3)
+    }
+
+    /// The names of the configs that topics can have here, if the cluster tells. `name` is that of a topic which the user
+    /// may create. Nothing is created.
+    #[doc(hidden)]
+    pub async fn topic_config_names(&self, name: &str) -> Option<BTreeSet<String>> {
+        let topic = NewTopic {
+            name: name.to_owned(),
+            ..NewTopic::default()
+        };
+        let make = |_| {
+            CreateTopicsRequest::default()
+                .with_topics(vec![creatable(&topic)])
+                .with_timeout_ms(self.timeout_ms())
+                .with_validate_only(true)
+        };
+        let judge = |r: &CreateTopicsResponse| judge_codes(r.topics.iter().map(|t| t.error_code));
+        let (admin, spec) = (self.validating_if(true), self.spec("createTopics", Target::Controller));
+        let answer = admin.router.call(spec, make, judge).await.ok()?;
+        let configs = answer.topics.into_iter().flat_map(|topic| topic.configs).flatten();
+        let names = BTreeSet::from_iter(configs.map(|config| config.name.to_string()));
+        (!names.is_empty()).then_some(names)
     }
 
     /// Sends a request to the controller. Retries throttled topics after the throttle time, until the deadline.

@@ -243,6 +243,8 @@ pub struct Conn {
     renew_at: Option<Instant>,
     /// Until then, the node reads no request, because this client has exceeded a quota (KIP-219).
     throttled_until: Mutex<Option<Instant>>,
+    /// When the last response came.
+    used_at: Mutex<Instant>,
 }
 
 impl std::fmt::Debug for Conn {
@@ -307,6 +309,7 @@ impl Conn {
             versions,
             renew_at,
             throttled_until: Mutex::default(),
+            used_at: Mutex::new(Instant::now()),
         }
     }
 
@@ -319,6 +322,16 @@ impl Conn {
     /// own clients re-authenticate on the same connection (KIP-368). To the broker, a new one is just as good.
     pub fn is_stale(&self) -> bool {
         self.is_closed() || self.renew_at.is_some_and(|at| Instant::now() >= at)
+    }
+
+    /// For how long no request has been in flight.
+    pub(crate) fn idle_time(&self) -> Duration {
+        let is_busy = self.pending.lock().as_ref().is_some_and(|pending| !pending.is_empty());
+        if is_busy {
+            Duration::ZERO
+        } else {
+            self.used_at.lock().elapsed()
+        }
     }
 
     /// The API versions that the node supports.
@@ -389,6 +402,7 @@ impl Conn {
                 let text = format!("no response within {} ms", timeout.as_millis());
                 Err(ApiError::disconnected(text))
             })?;
+            *self.used_at.lock() = Instant::now();
             if let Some(time) = throttle_time(&out, &response) {
                 *self.throttled_until.lock() = Some(Instant::now() + time);
             }

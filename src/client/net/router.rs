@@ -11,10 +11,11 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use self::nodes::Nodes;
+use super::backoff::Backoff;
 use crate::changes::{Changes, is_change};
 use crate::waits::{self, Wait};
 use bytes::{Bytes, BytesMut};
-use kt_formats::Backoff;
+
 use kt_formats::wire::protocol::{Request, VersionRange};
 use tokio::time::Instant;
 
@@ -130,20 +131,28 @@ impl Router {
     /// Keeps trying until a node answers, if the [`Observer`] waits for that. The first call then has its whole
     /// timeout.
     pub async fn wait_for_first_answer(&self) {
-        const FOREVER: Duration = Duration::from_secs(1 << 30);
-        let mut backoff = Backoff::new(self.config().reconnect_backoff, self.config().reconnect_backoff_max);
+        let mut backoff = self.backoff().for_connecting();
         while self.observer().is_awaited() {
             match self.nodes.refresh().await {
                 Err(e) if !e.is_refusal() => self.observer().failed(),
                 // If a node refused, the next call returns its error.
                 _ => return self.observer().reached(),
             }
-            back_off(&mut backoff, Instant::now() + FOREVER).await;
+            backoff.wait().await;
         }
     }
 
     pub fn config(&self) -> &ClientConfig {
         &self.nodes.config
+    }
+
+    pub(crate) fn backoff(&self) -> Backoff {
+        self.nodes.backoff
+    }
+
+    /// Whether a connection of [`Router::dedicated`] should still be used.
+    pub(crate) fn is_usable(&self, conn: &Conn) -> bool {
+        self.nodes.is_usable(conn)
     }
 
     pub(crate) fn observer(&self) -> &Observer {
@@ -191,7 +200,7 @@ impl Router {
         if let Some(view) = self.nodes.cached_view() {
             return Ok(view);
         }
-        let mut backoff = Backoff::new(self.config().reconnect_backoff, self.config().reconnect_backoff_max);
+        let mut backoff = self.backoff().for_connecting();
         let no_node = || ApiError::timeout(format!("Timed out waiting for a node assignment. Call: {}", spec.name));
         loop {
             match within(spec.deadline, self.nodes.refresh()).await {
@@ -200,7 +209,7 @@ impl Router {
                 Some(Err(e)) if !e.is_retriable() => return Err(e),
                 Some(Err(_)) => {}
             }
-            if !back_off(&mut backoff, spec.deadline).await {
+            if !back_off(backoff.next_pause(None), spec.deadline).await {
                 return Err(no_node());
             }
         }
@@ -389,8 +398,7 @@ pub(crate) struct Attempts {
 
 impl Attempts {
     pub(crate) fn new(router: &Router, spec: CallSpec) -> Self {
-        let config = router.config();
-        let backoff = Backoff::new(config.retry_backoff, config.retry_backoff_max);
+        let (config, backoff) = (router.config(), router.backoff());
         Self {
             spec,
             tries: 0,
@@ -413,7 +421,7 @@ impl Attempts {
             return Err(error);
         };
         self.tries = self.tries.saturating_add(1);
-        if self.tries > max_retries || !back_off(&mut self.backoff, self.spec.deadline).await {
+        if self.tries > max_retries || !back_off(self.backoff.next_pause(Some(&error)), self.spec.deadline).await {
             return Err(self.timed_out(error));
         }
         Ok(())
@@ -441,8 +449,8 @@ impl Attempts {
 }
 
 /// Sleeps until the next attempt is due. Returns `false` if the deadline comes first.
-async fn back_off(backoff: &mut Backoff, deadline: Instant) -> bool {
-    let until = Instant::now() + backoff.take_jittered();
+async fn back_off(pause: Duration, deadline: Instant) -> bool {
+    let until = Instant::now() + pause;
     tokio::time::sleep_until(until.min(deadline)).await;
     until < deadline
 }

@@ -14,9 +14,10 @@ use tokio::task::JoinHandle;
 use super::batch::{ALL, Acquired, ShareBatch};
 use super::results::{self, Results};
 use super::session::Session;
-use super::{AcknowledgeType, BACKOFF, ShareBatchId, ShareSettings, TopicIdPartition};
+use super::{AcknowledgeType, ShareBatchId, ShareSettings, TopicIdPartition};
 use crate::admin::Admin;
 use crate::error::ApiError;
+use crate::net::backoff::Backoff;
 use crate::net::conn::Conn;
 use kt_formats::wire::ErrorCode;
 
@@ -52,6 +53,7 @@ impl LeaderFetcher {
         let (commands, inbox) = mpsc::unbounded_channel();
         let worker = Worker {
             results: Results::new(context.settings.results.clone()),
+            backoff: context.admin.backoff(),
             context,
             session: Session::new(),
             topic_partitions: Vec::new(),
@@ -83,6 +85,7 @@ struct Worker {
     session: Session,
     topic_partitions: Vec<TopicIdPartition>,
     conn: Option<Conn>,
+    backoff: Backoff,
     results: Results,
     /// Offsets that the consumer has received but not acknowledged.
     unacknowledged: i64,
@@ -201,7 +204,7 @@ impl Worker {
                 self.session.reset();
                 self.context.admin.invalidate_metadata();
                 self.request_lookup();
-                tokio::time::sleep(BACKOFF).await;
+                self.backoff.wait_after(&e).await;
                 Ok(())
             }
             other => other,
@@ -239,14 +242,17 @@ impl Worker {
         }
         let answer = answer?;
         match ErrorCode::from(answer.error_code) {
-            ErrorCode::NONE => self.session.advance_epoch(),
+            ErrorCode::NONE => {
+                self.session.advance_epoch();
+                self.backoff.reset();
+            }
             ErrorCode::SHARE_SESSION_NOT_FOUND | ErrorCode::INVALID_SHARE_SESSION_EPOCH => {
                 self.session.reset();
                 return Ok(());
             }
             ErrorCode::SHARE_SESSION_LIMIT_REACHED => {
                 self.session.reset();
-                tokio::time::sleep(BACKOFF).await;
+                self.backoff.wait().await;
                 return Ok(());
             }
             code => return Err(ApiError::new(code, answer.error_message.map(|m| m.to_string()))),

@@ -21,8 +21,6 @@ const JOINING: i32 = 0;
 const LEAVING: i32 = -1;
 /// The heartbeat interval until the coordinator sets one.
 const FIRST_INTERVAL: Duration = Duration::from_millis(500);
-/// Delay before the coordinator is looked up again (`retry.backoff.ms`).
-const BACKOFF: Duration = Duration::from_millis(100);
 /// How long to wait for a coordinator that does not answer.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -67,7 +65,9 @@ impl Membership {
     /// # Errors
     /// An error that retrying cannot fix.
     pub async fn heartbeat(&mut self) -> Result<Option<Vec<(Uuid, Vec<i32>)>>, ApiError> {
+        let mut backoff = self.admin.backoff();
         loop {
+            let mut cause = None;
             match self.try_heartbeat().await {
                 Ok(answer) => match ErrorCode::from(answer.error_code) {
                     ErrorCode::NONE => return Ok(self.apply(answer)),
@@ -77,11 +77,11 @@ impl Membership {
                     code => return Err(ApiError::new(code, answer.error_message.map(|m| m.to_string()))),
                 },
                 Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION => return Err(unsupported()),
-                Err(e) if e.is_retriable() => {}
+                Err(e) if e.is_retriable() => cause = Some(e),
                 Err(e) => return Err(e),
             }
             self.coordinator = None;
-            tokio::time::sleep(BACKOFF).await;
+            tokio::time::sleep(backoff.next_pause(cause.as_ref())).await;
         }
     }
 

@@ -37,7 +37,7 @@ mod settings;
 use std::collections::{BTreeMap, HashMap};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::Instant;
 
 use super::needs::Need;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
@@ -209,9 +209,6 @@ struct Driver {
     lost: watch::Sender<u64>,
 }
 
-/// Delay before leaders are looked up again (`retry.backoff.ms`).
-const BACKOFF: Duration = Duration::from_millis(100);
-
 impl Driver {
     async fn run(mut self, mut inbox: mpsc::UnboundedReceiver<DriverCommand>) {
         let out = self.out.clone();
@@ -234,7 +231,7 @@ impl Driver {
             return Err(ApiError::with_text(ErrorCode::INVALID_TOPIC_EXCEPTION, text));
         }
         let mut lost = self.lost.subscribe();
-        let mut stale = false;
+        let (mut stale, mut backoff, mut lost_at) = (false, self.admin.backoff(), Instant::now());
         loop {
             if stale {
                 tokio::select! {
@@ -244,29 +241,32 @@ impl Driver {
             }
             let next_heartbeat = self.membership.next_heartbeat();
             tokio::select! {
-                biased;
-                command = inbox.recv() => match command {
-                    Some(DriverCommand::Acknowledge(id, kind)) => self.forward(id, kind),
-                    Some(DriverCommand::Commit) => self.fetchers.values().for_each(|f| f.send(Command::Commit)),
-                    Some(DriverCommand::Close) | None => return Ok(()),
-                },
-                () = tokio::time::sleep_until(next_heartbeat) => {
-                    let assignment = tokio::select! {
-                        assignment = self.membership.heartbeat() => assignment?,
-                        () = out.closed() => None,
-                    };
-                    if let Some(assignment) = assignment {
-                        self.assignment = assignment;
-                        stale = true;
-                    }
-                }
-                // After the heartbeat, because a dead leader is lost again and again.
-                _ = lost.changed() => {
-                    tokio::time::sleep(BACKOFF).await;
-                    stale = true;
-                }
-                () = tokio::time::sleep(BACKOFF), if stale => {}
+                            biased;
+                            command = inbox.recv() => match command {
+                                Some(DriverCommand::Acknowledge(id, kind)) => self.forward(id, kind),
+                                Some(DriverCommand::Commit) => self.fetchers.values().for_each(|f| f.send(Command::Commit)),
+                                Some(DriverCommand::Close) | None => return Ok(()),
+                            },
+                            () = tokio::time::sleep_until(next_heartbeat) => {
+                                let assignment = tokio::select! {
+                                    assignment = self.membership.heartbeat() => assignment?,
+                                    () = out.closed() => None,
+                                };
+                                if let Some(assignment) = assignment {
+                                    self.assignment = assignment;
+                                    stale = true;
+                                }
+                            }
+                            // After the heartbeat, because a dead leader is lost again and again.
+                            _ = lost.changed() => {
+                                if std::mem::replace(&mut lost_at, Instant::now()).elapsed() > self.admin.request_timeout() {
+            backoff.reset();
             }
+            backoff.wait().await;
+            stale = true;
+                            }
+                            () = backoff.wait(), if stale => {}
+                        }
         }
     }
 

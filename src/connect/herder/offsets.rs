@@ -7,7 +7,6 @@ use kt_client::admin::{Admin, OffsetAndMetadata};
 use kt_connect_plugins::{Error, Props};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::storage::trouble;
 use serde_json::{Value as Json, json};
 
 use super::Herder;
@@ -151,7 +150,7 @@ fn parse_for_sink(Offset { partition, offset }: &Offset) -> Answer<(TopicPartiti
 
 async fn alter_group(name: &str, admin: &Admin, group: &str, changes: Option<&[Offset]>) -> Answer {
     let failed = |e: ApiError| {
-        tracing::warn!("cannot change the offsets of group {group}: {}", trouble::describe(&e));
+        tracing::warn!("cannot change the offsets of group {group}: {}", e.full_text());
         let what = if changes.is_some() { "alter" } else { "reset" };
         let why = match e.code {
             ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC | ErrorCode::NON_EMPTY_GROUP => {

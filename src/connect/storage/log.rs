@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
+use kt_client::net::backoff::Backoff;
+use kt_client::producer::Outgoing;
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
-use kt_java::lang::now_ms;
+
 use kt_ops::storage::{self, Topic};
 use serde_json::Value as Json;
 
-use crate::output::{Outgoing, Output};
+use crate::output::Output;
 
 type Result<T = ()> = std::result::Result<T, ApiError>;
 
@@ -74,6 +76,10 @@ impl Log {
         self.positions.len()
     }
 
+    pub fn backoff(&self) -> Backoff {
+        self.admin.backoff()
+    }
+
     /// Writes in transactions from now on, and ends one that an earlier writer has left open.
     pub async fn fence(&mut self, transactional_id: String) -> Result {
         self.transactional_id = Some(transactional_id);
@@ -85,12 +91,12 @@ impl Log {
         let partitions = (0..)
             .take(self.positions.len())
             .map(|n| TopicPartition::new(self.name.clone(), n));
-        let mut ranges = storage::settled(&self.admin, &Vec::from_iter(partitions)).await?;
-        for ((_, range), position) in ranges.iter_mut().zip(&self.positions) {
-            range.start = range.start.max(*position);
+        let mut extents = storage::settled_extents(&self.admin, &Vec::from_iter(partitions)).await?;
+        for (extent, position) in extents.iter_mut().zip(&self.positions) {
+            extent.offsets.start = extent.offsets.start.max(*position);
         }
-        let ends = ranges.iter().map(|(_, range)| range.end).collect();
-        storage::read(&self.consumer, ranges, |record| {
+        let ends = extents.iter().map(|extent| extent.offsets.end).collect();
+        storage::read_committed(&self.consumer, extents, |record| {
             each(record.key.unwrap_or_default(), record.value);
             ControlFlow::Continue(())
         })
@@ -113,20 +119,8 @@ impl Log {
 }
 
 pub(crate) async fn push(output: &mut Output, topic: &Arc<str>, entries: &[Entry]) -> Result {
-    let timestamp = now_ms();
     for (key, value) in entries {
-        let (key, value) = (Some(key.as_slice()), value.as_deref());
-        output
-            .push(
-                topic,
-                Outgoing {
-                    timestamp,
-                    key,
-                    value,
-                    ..Outgoing::default()
-                },
-            )
-            .await?;
+        output.push(topic, Outgoing::new(Some(key), value.as_deref())).await?;
     }
     Ok(())
 }

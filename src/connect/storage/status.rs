@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use kt_connect_plugins::catalog::VERSION;
 use kt_java::lang::now_ms;
-use kt_ops::storage::{BACKOFF, trouble};
 use parking_lot::Mutex;
 use serde_json::{Value as Json, json};
 use tokio::sync::Notify;
@@ -197,9 +196,12 @@ impl Statuses {
     pub async fn follow(self: &Arc<Self>, log: &mut Log) {
         loop {
             self.changed.notified().await;
+            let (mut backoff, mut told) = (log.backoff(), None);
             while let Err(e) = self.flush(log).await {
-                tracing::warn!("cannot write the status of connectors: {}", trouble::describe(&e));
-                tokio::time::sleep(100 * BACKOFF).await;
+                if told.replace(e.code) != Some(e.code) {
+                    tracing::warn!("cannot write the status of connectors: {}", e.full_text());
+                }
+                backoff.wait_after(&e).await;
             }
         }
     }

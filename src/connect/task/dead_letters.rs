@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use kt_client::ApiError;
+use kt_client::producer::{self, Outgoing};
 use kt_connect_plugins::{Config, Error, Result};
 use kt_formats::{TopicPartition, record};
 use kt_java::lang::now_ms;
@@ -12,7 +12,7 @@ use kt_ops::storage::Topic;
 use super::Task;
 use super::pipeline::Fault;
 use crate::error::client_error;
-use crate::output::{self, FOR_EVER, Outgoing, Output};
+use crate::output::{self, FOR_EVER, Output};
 
 const FACTOR: &str = "errors.deadletterqueue.topic.replication.factor";
 
@@ -93,15 +93,16 @@ impl DeadLetters {
 
     /// Kafka only logs a letter that cannot be written, and loses it. Here the task fails, before it commits the offset.
     pub async fn flush(&mut self) -> Result<()> {
-        let failed = |e| Error::connect("Could not write to the dead letter queue").caused_by(client_error(e));
+        let failed =
+            |e: producer::Error| Error::connect("Could not write to the dead letter queue").caused_by(client_error(e));
         self.write().await.map_err(failed)
     }
 
-    async fn write(&mut self) -> std::result::Result<(), ApiError> {
+    async fn write(&mut self) -> std::result::Result<(), producer::Error> {
         for letter in std::mem::take(&mut self.waiting) {
             let outgoing = Outgoing {
                 partition: None,
-                timestamp: letter.timestamp,
+                timestamp: Some(letter.timestamp),
                 key: letter.key.as_deref(),
                 value: letter.value.as_deref(),
                 headers: &Vec::from_iter(

@@ -240,6 +240,11 @@ impl Pipeline {
         })
     }
 
+    /// Whether records that fail are skipped.
+    pub fn is_tolerant(&self) -> bool {
+        self.config.text("errors.tolerance") == Some("all")
+    }
+
     /// Logs a fault if the connector wants that. `record` tells where the record is from, and never what is in it.
     ///
     /// # Errors
@@ -260,9 +265,9 @@ impl Pipeline {
         }
         // A record whose retries were cut short has not failed for good.
         let was_cut_short = error.is_retriable() && self.key.is_stopped();
-        match self.config.text("errors.tolerance") {
-            Some("all") if !was_cut_short => Ok(()),
-            _ => Err(Error::connect("Tolerance exceeded in error handler").caused_by(error.clone())),
+        match self.is_tolerant() && !was_cut_short {
+            true => Ok(()),
+            false => Err(Error::connect("Tolerance exceeded in error handler").caused_by(error.clone())),
         }
     }
 }

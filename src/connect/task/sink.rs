@@ -4,60 +4,23 @@ use std::collections::HashMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use kt_client::ApiError;
-use kt_client::admin::Admin;
-use kt_client::fetch::membership::{Change, Member};
-use kt_client::fetch::{self, FetchSettings, Fetched, Fetcher, Start};
+use kt_client::consumer::{Chunk, Event, Follower, GroupSettings, Pattern, Settings, Topics};
 use kt_client::props::Properties;
 use kt_connect_plugins::{Error, Props, Record, Result};
 use kt_formats::{TopicPartition, record, topic_name};
 use kt_java::regex::JavaRegex;
-use kt_ops::records::Pattern;
-use tokio::time::Instant;
 
 use super::Task;
 use super::dead_letters::DeadLetters;
 use super::pipeline::Pipeline;
 use crate::connectors::SinkTask;
 use crate::error::client_error;
-use crate::output;
+
 use crate::storage::configs::Target;
 use crate::storage::status::State;
 
 /// How much is fetched ahead.
 const BUFFER_BYTES: i32 = 4 << 20;
-/// How often topics are matched against `topics.regex`, unless `metadata.max.age.ms` says so.
-const SEARCH_INTERVAL: Duration = Duration::from_secs(10);
-/// Stands for the start of a partition without a committed offset. Unlike the real start, a member does not commit it.
-const UNCOMMITTED: Start = Start::Offset(-1);
-
-/// Follows the topics that match `topics.regex`.
-struct Search {
-    pattern: Pattern,
-    admin: Admin,
-    interval: Duration,
-    due: Instant,
-    found: Vec<String>,
-}
-
-impl Search {
-    /// Cancel safe.
-    async fn changed(&mut self, props: &Properties) -> std::result::Result<(), ApiError> {
-        loop {
-            tokio::time::sleep_until(self.due).await;
-            let found = self.pattern.find(&self.admin, props).await;
-            self.due = Instant::now() + self.interval;
-            match found {
-                Ok(names) if names != self.found => {
-                    self.found = names;
-                    return Ok(());
-                }
-                Err(e) if !e.is_retriable() => return Err(e),
-                _ => {}
-            }
-        }
-    }
-}
 
 struct Reader<'a> {
     task: &'a Task,
@@ -70,7 +33,7 @@ struct Reader<'a> {
     /// Whether a record of the current fetch has been converted, which makes its topic one that the connector uses.
     is_used: bool,
     /// Where partitions start. As in Kafka, these are committed only once there is something else to commit.
-    starts: HashMap<TopicPartition, i64>,
+    starts: HashMap<TopicPartition, Chunk>,
     has_delivered: bool,
 }
 
@@ -98,31 +61,28 @@ pub(super) async fn run(task: &Task, pipeline: Pipeline, start: fn(&Props) -> Re
     else {
         return Ok(());
     };
-    let mut props = consumer_props(task);
-    let number = |props: &Properties, name| props.get(name).and_then(|text| text.trim().parse::<u32>().ok());
-    let mut search = None;
+    let props = consumer_props(task);
+    let mut topics = Vec::new();
     if let Some(regex) = pipeline.config.text("topics.regex").filter(|regex| !regex.is_empty()) {
         let regex = JavaRegex::new(regex).map_err(Error::config)?;
-        let age = number(&props, "metadata.max.age.ms").map(|ms| Duration::from_millis(ms.max(100).into()));
-        // Otherwise a topic that is deleted would come back.
-        props.set("allow.auto.create.topics", "false");
-        search = Some(Search {
-            pattern: Pattern::new(move |name| regex.try_matches(name)),
-            admin: output::connect(&props).await.map_err(client_error)?,
-            interval: age.unwrap_or(SEARCH_INTERVAL),
-            due: Instant::now(),
-            found: Vec::new(),
-        });
+        topics.push(Topics::Matching(Pattern::new(move |name| regex.try_matches(name))));
     }
     let sink = start(&task.own_config)?;
-    let topics = Vec::from_iter(pipeline.config.list("topics").iter().map(String::as_str));
-    topics
-        .iter()
-        .try_for_each(|name| topic_name::validate(name))
-        .map_err(Error::config)?;
-    let fallback = FetchSettings::from_props(&props).reset.map(|_| UNCOMMITTED);
-    let mut member = Member::join(&props, &topics, fallback).map_err(client_error)?;
-    let slice = number(&props, "max.poll.records").map_or(500, |count| count.max(1) as usize);
+    for name in pipeline.config.list("topics") {
+        topic_name::validate(name).map_err(Error::config)?;
+        topics.push(Topics::Named(name.clone()));
+    }
+    let mut settings = Settings::new(&props);
+    settings.fetch.buffer_bytes = settings.fetch.response_bytes.max(BUFFER_BYTES).unsigned_abs() as usize;
+    let group = GroupSettings {
+        commits_starts: false,
+        ..GroupSettings::default()
+    };
+    let mut follower = Follower::in_group(settings, &topics, group).map_err(client_error)?;
+    let slice = props
+        .get("max.poll.records")
+        .and_then(|count| count.trim().parse().ok());
+    let slice = slice.unwrap_or(500).max(1);
     let mut reader = Reader {
         task,
         pipeline,
@@ -134,8 +94,8 @@ pub(super) async fn run(task: &Task, pipeline: Pipeline, start: fn(&Props) -> Re
         starts: HashMap::new(),
         has_delivered: false,
     };
-    let end = reader.follow(&mut member, search, &props).await;
-    if let Err(e) = member.close() {
+    let end = reader.follow(&mut follower).await;
+    if let Err(e) = follower.close() {
         tracing::warn!(
             "task {} could not commit its offsets, and will repeat records: {}",
             task.id(),
@@ -145,46 +105,26 @@ pub(super) async fn run(task: &Task, pipeline: Pipeline, start: fn(&Props) -> Re
     end
 }
 
-/// The next result of something that may be missing.
-async fn or_never<T>(work: Option<impl Future<Output = T>>) -> T {
-    match work {
-        Some(work) => work.await,
-        None => std::future::pending().await,
-    }
-}
-
 impl Reader<'_> {
-    async fn follow(&mut self, member: &mut Member, mut search: Option<Search>, props: &Properties) -> Result<()> {
-        let mut settings = FetchSettings::from_props(props);
-        settings.buffer_bytes = settings.response_bytes.max(BUFFER_BYTES).unsigned_abs() as usize;
-        let start = |(partition, start): (TopicPartition, Start)| match (start, settings.reset) {
-            (UNCOMMITTED, Some(reset)) => (partition, reset),
-            _ => (partition, start),
-        };
-        let mut fetcher: Option<Fetcher> = None;
+    async fn follow(&mut self, follower: &mut Follower) -> Result<()> {
         while self.task.may_run().await {
             self.task.report(State::Running);
             loop {
-                tokio::select! {
+                let event = tokio::select! {
                     biased;
                     () = self.task.leaves(Target::Started) => break,
-                    change = member.changed() => match change {
-                        Some(Change::Assigned(starts)) => {
-                            self.starts.clear();
-                            let starts = starts.into_iter().map(start).collect();
-                            fetcher = member.fetch_with(settings.clone(), starts).map_err(client_error)?;
-                        }
-                        Some(Change::Failed(e)) => return Err(client_error(e)),
-                        None => return Err(Error::connect("The consumer has stopped")),
-                    },
-                    changed = or_never(search.as_mut().map(|search| search.changed(props))) => {
-                        let names = Vec::from_iter(search.iter().flat_map(|search| &search.found).map(String::as_str));
-                        changed.and_then(|()| member.subscribe(&names)).map_err(client_error)?;
+                    event = follower.next() => event.map_err(client_error)?,
+                };
+                let task = self.task;
+                match event {
+                    Event::Records(chunk) => self.deliver(follower, chunk).await?,
+                    Event::Assigned(_) => self.starts.clear(),
+                    Event::NewPartition(change) | Event::NewTopic(change) => {
+                        tracing::info!("task {}: {change}", task.id());
                     }
-                    fetched = or_never(fetcher.as_mut().map(Fetcher::next_step)) => {
-                        let fetched = fetched.ok_or_else(|| Error::connect("The fetcher has stopped"))?;
-                        self.deliver(member, &fetched.map_err(client_error)?).await?;
-                    }
+                    Event::Recreated(change) | Event::Deleted(change) => tracing::warn!("task {}: {change}", task.id()),
+                    Event::Gap(gap) => tracing::warn!("task {}: {gap}", task.id()),
+                    Event::End => {}
                 }
             }
         }
@@ -192,20 +132,20 @@ impl Reader<'_> {
     }
 
     /// A rebalance waits for this, and then commits what it has delivered.
-    async fn deliver(&mut self, member: &Member, fetched: &Fetched) -> Result<()> {
-        let Some(_turn) = member.turn() else { return Ok(()) };
-        let partition = &fetched.partition;
-        if fetched.size_in_bytes() == 0 {
+    async fn deliver(&mut self, follower: &Follower, chunk: Chunk) -> Result<()> {
+        let Some(turn) = follower.turn() else { return Ok(()) };
+        let partition = chunk.partition();
+        if chunk.is_empty() {
             match self.has_delivered {
-                true => member.set_position(partition, fetched.next_offset),
-                false => drop(self.starts.insert(partition.clone(), fetched.next_offset)),
+                true => turn.advance(&chunk, chunk.offsets().end),
+                false => drop(self.starts.insert(partition.clone(), chunk)),
             }
             return Ok(());
         }
         // The offset after the last record that is converted, and after the last that the sink has.
         let (mut converted, mut delivered) = (None, None);
         let (mut count, mut end) = (0, Ok(()));
-        let visited = fetched.visit(|raw| {
+        let visited = chunk.visit_raw(&mut |raw| {
             count += 1;
             converted = Some(raw.offset + 1);
             end = self.convert(partition, raw);
@@ -227,15 +167,14 @@ impl Reader<'_> {
             dead_letters.flush().await?;
         }
         if let Some(next) = if end.is_ok() { converted } else { delivered } {
-            self.starts
-                .drain()
-                .for_each(|(partition, offset)| member.set_position(&partition, offset));
+            for (_, start) in self.starts.drain() {
+                turn.advance(&start, start.offsets().end);
+            }
             self.has_delivered = true;
             tracing::debug!("task {} has reached offset {next} of {partition}", self.task.id());
-            member.set_position_in_epoch(partition, next, fetched.leader_epoch_at(next - 1));
+            turn.advance(&chunk, next);
         }
-        let corrupt = |e| client_error(fetch::corrupt(partition, converted.unwrap_or(fetched.from), e));
-        end.and(visited.map(drop).map_err(corrupt))
+        end.and(visited.map(drop).map_err(client_error))
     }
 
     fn convert(&mut self, partition: &TopicPartition, raw: &record::Record<'_>) -> Result<()> {

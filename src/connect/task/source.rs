@@ -5,10 +5,10 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kt_client::ApiError;
+use kt_client::producer::{self, OnRefusal, Outgoing};
 use kt_connect_plugins::{Error, Record, Result};
 use kt_java::lang::now_ms;
-use kt_ops::storage::producer::is_about_the_records;
+
 use tokio::time::Instant;
 
 use super::Task;
@@ -16,15 +16,13 @@ use super::pipeline::{Fault, Pipeline};
 use super::topic_creation::Creator;
 use crate::connectors::{SourceTask, StartSource};
 use crate::error::{client_error, summary};
-use crate::output::{FOR_EVER, Outgoing, Output};
+use crate::output::{FOR_EVER, Output};
 use crate::storage::configs::Target;
 use crate::storage::offsets::Offsets;
 use crate::storage::status::State;
 
 /// The pause after a poll without records.
 const IDLE: Duration = Duration::from_millis(50);
-/// How often the task looks for new partitions: the default of `metadata.max.age.ms`.
-const METADATA_AGE: Duration = Duration::from_secs(300);
 
 struct Writer<'a> {
     task: &'a Task,
@@ -101,7 +99,7 @@ impl<'a> Writer<'a> {
 
     /// Goes on until the task is paused or stopped.
     async fn pump(&mut self, source: &mut dyn SourceTask) -> Result<()> {
-        let (mut records, mut looked_up_at) = (Vec::new(), Instant::now());
+        let mut records = Vec::new();
         while self.task.target() == Target::Started {
             source.poll(&mut records)?;
             match records.is_empty() {
@@ -114,10 +112,6 @@ impl<'a> Writer<'a> {
                     Err(e) if !self.is_exact() => tracing::warn!("task {}: {}", self.task.id(), summary(&e)),
                     committed => committed?,
                 }
-            }
-            if looked_up_at.elapsed() > METADATA_AGE {
-                looked_up_at = Instant::now();
-                self.output.forget_topics();
             }
         }
         Ok(())
@@ -156,7 +150,13 @@ impl<'a> Writer<'a> {
             }
         }
         let (pipeline, is_exact) = (&self.pipeline, self.is_exact());
-        let flushed = self.output.flush(|e| refuse(pipeline, is_exact, e)).await;
+        let on_refusal = if pipeline.is_tolerant() && !is_exact {
+            OnRefusal::GoOn
+        } else {
+            OnRefusal::Stop
+        };
+        let errors = self.output.flush(on_refusal).await;
+        let flushed = errors.into_iter().try_for_each(|e| refuse(pipeline, is_exact, e));
         self.is_spoilt = flushed.is_err() && is_exact;
         flushed.map_err(failed_to_send)?;
         self.uncommitted = reached.or(self.uncommitted);
@@ -188,7 +188,7 @@ impl<'a> Writer<'a> {
         }
         let outgoing = Outgoing {
             partition: record.partition,
-            timestamp: record.timestamp.unwrap_or(now_ms),
+            timestamp: record.timestamp.or(Some(now_ms)),
             key: encoded.key.as_deref(),
             value: encoded.value.as_deref(),
             headers: &Vec::from_iter(encoded.headers.iter().map(|(key, value)| (*key, value.as_deref()))),
@@ -202,8 +202,8 @@ impl<'a> Writer<'a> {
 }
 
 /// Skips a record that cannot be written for what is in it, if the connector tolerates errors.
-fn refuse(pipeline: &Pipeline, is_exact: bool, e: ApiError) -> std::result::Result<(), ApiError> {
-    if is_exact || !is_about_the_records(&e) {
+fn refuse(pipeline: &Pipeline, is_exact: bool, e: producer::Error) -> std::result::Result<(), producer::Error> {
+    if is_exact || !e.is_about_the_record() {
         return Err(e);
     }
     let class = "org.apache.kafka.connect.runtime.WorkerSourceTask";
@@ -215,6 +215,6 @@ fn refuse(pipeline: &Pipeline, is_exact: bool, e: ApiError) -> std::result::Resu
     pipeline.tolerate(&fault, format_args!("the producer")).map_err(|_| e)
 }
 
-fn failed_to_send(e: ApiError) -> Error {
+fn failed_to_send(e: producer::Error) -> Error {
     Error::connect("Unrecoverable exception from producer send callback").caused_by(client_error(e))
 }

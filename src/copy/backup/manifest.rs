@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::error::{Error, Result, about};
 use crate::inventory::Topic;
-use crate::{Result, about, error};
 
 const NAME: &str = "manifest.json";
 const VERSION: u64 = 1;
@@ -69,8 +69,10 @@ impl Manifest {
             Err(e) if e.kind() == ErrorKind::NotFound => return Ok(None),
             bytes => bytes.map_err(about(&path))?,
         };
-        let damaged = |why: &dyn std::fmt::Display| {
-            error(format!("{} is damaged: {why}; use another copy of it", path.display()))
+        let damaged = |why: &dyn std::fmt::Display| Error::Damaged {
+            path: path.clone(),
+            why: why.to_string(),
+            advice: "use another copy of it",
         };
         let json = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
         let file: Value = serde_json::from_slice(json).map_err(|e| damaged(&e))?;

@@ -11,9 +11,9 @@ use kt_formats::record::{Batch, BatchHeader, batch};
 use kt_ops::records::Span;
 
 use super::manifest::{Manifest, Segment};
+use crate::error::{Error, Result, about, refused};
 use crate::inventory::{Inventory, Topic, With};
 use crate::source::Load;
-use crate::{Result, about, error};
 
 const LOAD_BYTES: usize = 1 << 20;
 
@@ -44,16 +44,17 @@ pub(super) async fn verify(path: &Path, segment: &Segment) -> Result {
         () if crc != segment.crc32c => "its checksum does not match".to_owned(),
         () => return Ok(()),
     };
-    Err(error(format!(
-        "{} is damaged: {why}; use another copy of it, or leave its topic out",
-        path.display()
-    )))
+    Err(Error::Damaged {
+        path: path.to_owned(),
+        why,
+        advice: "use another copy of it, or leave its topic out",
+    })
 }
 
 impl Backup {
     pub fn open(dir: &Path) -> Result<Self> {
         let missing = || {
-            error(format!(
+            refused(format!(
                 "{} is no backup: there is no manifest.json in it",
                 dir.display()
             ))
@@ -77,12 +78,12 @@ impl Backup {
         let topic = |name: &String| {
             let has = || kt_client::waits::brief(&self.topics());
             let stored = self.manifest.topics.get(name);
-            let stored = stored.ok_or_else(|| error(format!("the backup has no topic '{name}', only {}", has())))?;
+            let stored = stored.ok_or_else(|| refused(format!("the backup has no topic '{name}', only {}", has())))?;
             let mut topic = Topic {
                 name: name.clone(),
                 ..stored.source.clone()
             };
-            let lacks = |what| error(format!("the backup of {name} was made without '--with {what}'"));
+            let lacks = |what| refused(format!("the backup of {name} was made without '--with {what}'"));
             topic.keep(with).map_err(lacks)?;
             Ok(topic)
         };

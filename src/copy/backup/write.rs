@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use kt_formats::record::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, batch};
 
 use super::manifest::{Manifest, Partition, Segment};
+use crate::error::{Error, Result, about, refused};
 use crate::inventory::{Inventory, Topic};
-use crate::shape::{Piece, count};
-use crate::sink::{Earlier, Lane, Written};
-use crate::{Result, about, error};
+use crate::shape::Piece;
+use crate::sink::{Earlier, SourcePartition, Stretch, Written};
 
 const SEGMENT_BYTES: u64 = 1 << 30;
 const LOCK: &str = ".lock";
@@ -36,7 +36,7 @@ pub(crate) struct Writer {
 
 impl Prepared {
     pub fn new(dir: &Path, inventory: &Inventory, names: &[String], settings: &str) -> Result<Self> {
-        let refuse = |why: String| Err(error(format!("{} {why}; choose another directory", dir.display())));
+        let refuse = |why: String| Err(refused(format!("{} {why}; choose another directory", dir.display())));
         let lock = dir
             .join(LOCK)
             .exists()
@@ -78,7 +78,11 @@ impl Prepared {
                 for segment in &partition.segments {
                     let path = segment.path(dir, name, n);
                     if fs::metadata(&path).map_err(about(&path))?.len() < segment.bytes {
-                        return refuse(format!("is damaged: {} is too short", path.display()));
+                        return Err(Error::Damaged {
+                            path: dir.to_owned(),
+                            why: format!("{} is too short", path.display()),
+                            advice: "choose another directory",
+                        });
                     }
                 }
             }
@@ -91,7 +95,7 @@ impl Prepared {
         })
     }
 
-    pub fn earlier(&self, (topic, n): Lane) -> Option<Earlier> {
+    pub fn earlier(&self, SourcePartition { topic, number: n }: SourcePartition) -> Option<Earlier> {
         let stored = self.manifest.topics.get(&self.names[topic])?;
         Some(Earlier {
             topic_id: stored.source.id,
@@ -100,12 +104,7 @@ impl Prepared {
         })
     }
 
-    pub fn start(
-        mut self,
-        topics: &[Topic],
-        lanes: &[(Lane, Range<i64>)],
-        lost: &[(Lane, Range<i64>)],
-    ) -> Result<Writer> {
+    pub fn start(mut self, topics: &[Topic], work: &[Stretch], lost: &[Stretch]) -> Result<Writer> {
         if self.lock.is_none() {
             fs::create_dir_all(&self.dir).map_err(about(&self.dir))?;
             self.lock = Some(crate::lock(&self.dir.join(LOCK))?);
@@ -133,8 +132,8 @@ impl Prepared {
             backup: self,
             dirty: BTreeSet::new(),
         };
-        for (lane, span) in lanes {
-            let (offsets, partition) = writer.partition(*lane);
+        for stretch in work {
+            let ((offsets, partition), span) = (writer.partition(stretch.partition), &stretch.offsets);
             *offsets = if partition.segments.is_empty() {
                 span.start
             } else {
@@ -142,8 +141,9 @@ impl Prepared {
             }..span.start;
             partition.goal = span.end;
         }
-        lost.iter()
-            .for_each(|(lane, offsets)| writer.lose(*lane, offsets.clone()));
+        for stretch in lost {
+            writer.lose(stretch.partition, stretch.offsets.clone());
+        }
         writer.backup.manifest.write(&writer.backup.dir)?;
         Ok(writer)
     }
@@ -157,7 +157,10 @@ fn is_foreign(file: &fs::DirEntry) -> bool {
 }
 
 impl Writer {
-    fn partition(&mut self, (topic, n): Lane) -> (&mut Range<i64>, &mut Partition) {
+    fn partition(
+        &mut self,
+        SourcePartition { topic, number: n }: SourcePartition,
+    ) -> (&mut Range<i64>, &mut Partition) {
         let stored = self
             .backup
             .manifest
@@ -171,20 +174,20 @@ impl Writer {
     }
 
     /// Notes offsets that will never come, so that a restore can tell.
-    pub fn lose(&mut self, lane: Lane, mut offsets: Range<i64>) {
-        let lost = &mut self.partition(lane).1.lost;
+    pub fn lose(&mut self, from: SourcePartition, mut offsets: Range<i64>) {
+        let lost = &mut self.partition(from).1.lost;
         if let Some(last) = lost.pop_if(|last| last.end >= offsets.start) {
             offsets.start = offsets.start.min(last.start);
         }
         lost.push(offsets);
     }
 
-    pub fn append(&mut self, lane: Lane, piece: &Piece) -> Result<Written> {
+    pub fn append(&mut self, from: SourcePartition, piece: &Piece) -> Result<Written> {
         if let (Some(bytes), Some(first)) = (&piece.batch, piece.runs.first()) {
             // The markers of transactions are not stored.
             let bytes = batch::with_producer(bytes, first.start, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, NO_SEQUENCE);
             let last = self
-                .partition(lane)
+                .partition(from)
                 .1
                 .segments
                 .last()
@@ -193,21 +196,16 @@ impl Writer {
                 base_offset: first.start,
                 ..Segment::default()
             });
-            let path = segment.path(&self.backup.dir, &self.backup.names[lane.0], lane.1);
+            let path = segment.path(&self.backup.dir, &self.backup.names[from.topic], from.number);
             self.write(&path, segment.bytes, &bytes).map_err(about(&path))?;
             segment.bytes += bytes.len() as u64;
             segment.crc32c = crc32c::crc32c_append(segment.crc32c, &bytes);
-            let segments = &mut self.partition(lane).1.segments;
+            let segments = &mut self.partition(from).1.segments;
             segments.pop_if(|last| last.base_offset == segment.base_offset);
             segments.push(segment);
         }
-        self.partition(lane).0.end = piece.next;
-        Ok(Written {
-            lane,
-            records: count(&piece.runs),
-            bytes: piece.size(),
-            next: piece.next,
-        })
+        self.partition(from).0.end = piece.next;
+        Ok(Written::of(from, piece))
     }
 
     fn write(&mut self, path: &Path, position: u64, bytes: &[u8]) -> std::io::Result<()> {

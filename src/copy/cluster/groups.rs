@@ -9,7 +9,7 @@ use kt_ops::plan::Plan;
 use kt_ops::plan::groups::SetOffsets;
 
 use super::ledger::{Key, Ledger};
-use crate::Result;
+use crate::error::Result;
 use crate::inventory::Topic;
 
 pub(crate) type Offsets = BTreeMap<String, Vec<(TopicPartition, i64)>>;

@@ -13,12 +13,15 @@ use kt_formats::record::batch::increment_sequence;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use crate::error::{Result, about, refused};
 use crate::shape::count;
-use crate::{Result, about, error};
 
 const VERSION: u32 = 1;
 /// The file is rewritten when it has doubled, and grown by this much.
 const GROWTH_BYTES: u64 = 4 << 20;
+
+/// Stands for the id and the epoch of a producer that is not idempotent, or has sent nothing yet.
+pub(super) const NO_PRODUCER: (i64, i16) = (-1, -1);
 
 /// The number of a [`Pair`], and a partition.
 pub(super) type Key = (u32, i32);
@@ -179,7 +182,7 @@ impl Ledger {
             && file.read_until(b'\n', &mut line).map_err(about(path))? > 0
             && line.ends_with(b"\n")
         {
-            let unusable = |why: &str| error(format!("{} {why}; delete it to copy everything again", path.display()));
+            let unusable = |why: &str| refused(format!("{} {why}; delete it to copy everything again", path.display()));
             match serde_json::from_slice(&line).map_err(|_| unusable("is damaged"))? {
                 Entry::Start { version, .. } if version != VERSION => return Err(unusable("needs a newer kt")),
                 Entry::Start { copy, .. } if copy != self.copy => return Err(unusable("is that of another copy")),

@@ -1,29 +1,33 @@
 //! Checks a target cluster, and creates what it lacks.
 
-use std::collections::{BTreeMap, HashMap};
-use std::ops::Range;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
 use std::path::Path;
 use std::time::Duration;
 
 use kt_client::admin::{
-    AclBinding, AclOperation, AclResourceType, Admin, ConfigEntry, ConfigResource, IsolationLevel, OffsetSpec,
-    PatternType, ResourcePattern, ResourceType, TopicDescription,
+    AclBinding, AclOperation, AclResourceType, Admin, ConfigEntry, ConfigResource, IsolationLevel, NewPartitions,
+    OffsetSpec, PatternType, ResourcePattern, ResourceType, TopicDescription,
 };
+use kt_client::producer::{self, Producer};
+use kt_client::waits;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::plan::acls::AddAcls;
 use kt_ops::plan::configs::AlterConfigs;
-use kt_ops::plan::topics::Definition;
+use kt_ops::plan::topics::{AddPartitions, Definition};
 use kt_ops::plan::{Edit, Gate, Outcome, Plans};
+use tokio::time::Instant;
 
-use super::ledger::{Entry, Key, Ledger, Pair, Position};
+use super::ledger::{Entry, Ledger, NO_PRODUCER, Pair, Position};
 use super::survey::{self, setting};
+use super::write::Route;
 use super::{Writer, recover};
+use crate::error::{Error, Result, refused};
 use crate::inventory::{Inventory, Topic};
-use crate::job::Options;
-use crate::sink::{Earlier, Lane};
+use crate::job::{Options, Sequel};
+use crate::sink::{Earlier, SourcePartition, Stretch};
 use crate::source::Cluster;
-use crate::{Result, error};
 
 pub(crate) const MAX_BYTES: &str = "max.message.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
@@ -60,10 +64,16 @@ pub(crate) struct Prepared {
     pub retentions: Vec<Option<i64>>,
 }
 
-fn check(topic: &Topic, target: &TopicDescription, tell: &dyn Fn(&str)) -> Result {
+pub(super) fn replaced_timestamps(topic: &str) -> Error {
+    refused(format!(
+        "topic {topic} of the target would replace the timestamps; set {TIMESTAMP_TYPE}=CreateTime for the time of the copy"
+    ))
+}
+
+fn check(topic: &Topic, target: &TopicDescription, may_grow: bool, tell: &dyn Fn(&str)) -> Result {
     let (name, has, needs) = (&target.name, target.partitions.len(), topic.partitions.len());
-    if has < needs {
-        return Err(error(format!(
+    if has < needs && !may_grow {
+        return Err(refused(format!(
             "topic {name} has {has} of {needs} partitions in the target; add them there: kt topics alter {name} --partitions {needs}"
         )));
     }
@@ -76,7 +86,7 @@ fn check(topic: &Topic, target: &TopicDescription, tell: &dyn Fn(&str)) -> Resul
         .iter()
         .any(|op| target.authorized_operations & (1 << *op as i8) != 0);
     if !may_write && target.authorized_operations != i32::MIN {
-        return Err(error(format!(
+        return Err(refused(format!(
             "you may not write to topic {name} in the target; it takes an ACL for the operation Write"
         )));
     }
@@ -84,11 +94,11 @@ fn check(topic: &Topic, target: &TopicDescription, tell: &dyn Fn(&str)) -> Resul
 }
 
 fn refusal(outcomes: &[Outcome]) -> Result {
-    let refused = outcomes
+    let first = outcomes
         .iter()
         .find_map(|outcome| Some((&outcome.edit.thing, outcome.error.as_ref()?)));
-    refused.map_or(Ok(()), |(thing, e)| {
-        Err(error(format!("the target refuses {thing}: {}", e.text())))
+    first.map_or(Ok(()), |(thing, e)| {
+        Err(refused(format!("the target refuses {thing}: {}", e.text())))
     })
 }
 
@@ -120,6 +130,7 @@ impl Prepared {
         cluster: Cluster,
         inventory: &Inventory,
         options: &Options,
+        sequel: Option<&Sequel>,
         state: &Path,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
@@ -145,17 +156,20 @@ impl Prepared {
         {
             found.push(match target {
                 Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => None,
-                target => Some(target.and_then(|target| check(topic, &target, tell).map(|()| target))?),
+                Err(e) => return Err(e.into()),
+                Ok(target) => check(topic, &target, sequel.is_some(), tell).map(|()| Some(target))?,
             });
         }
-        prepared.plan(&inventory.topics, &found).await?;
-        prepared
-            .resume(&inventory.topics, &found, options.restarts, tell)
-            .await?;
+        prepared.plan(&inventory.topics, &found, tell).await?;
+        let restarts = |topic: &Topic, pair: &Pair| match sequel {
+            Some(sequel) => sequel.is_recreated(&topic.name) || topic.differs_from(pair.source_id),
+            None => options.restarts,
+        };
+        prepared.resume(&inventory.topics, &found, &restarts, tell).await?;
         Ok(prepared)
     }
 
-    async fn plan(&mut self, topics: &[Topic], found: &[Option<TopicDescription>]) -> Result {
+    async fn plan(&mut self, topics: &[Topic], found: &[Option<TopicDescription>], tell: &dyn Fn(&str)) -> Result {
         let admin = &self.cluster.admin;
         let defaults = if found.iter().any(Option::is_none) {
             defaults(admin).await?
@@ -164,7 +178,15 @@ impl Prepared {
         };
         let existing = Vec::from_iter(found.iter().flatten().map(|topic| topic.name.clone()));
         let mut configs = survey::configs(admin, ResourceType::Topic, &existing).await.into_iter();
-        let (mut created, mut altered, mut acls) = (Vec::new(), Vec::new(), Vec::new());
+        let has_configs = topics
+            .iter()
+            .any(|topic| topic.configs.iter().flatten().next().is_some());
+        let known_for_new = match self.names.iter().zip(found).find(|(_, found)| found.is_none()) {
+            Some((name, _)) if has_configs => survey::config_names(admin, name).await,
+            _ => None,
+        };
+        let (mut created, mut grown, mut altered, mut acls) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        let mut foreign = BTreeSet::new();
         for ((topic, name), found) in topics.iter().zip(&self.names).zip(found) {
             let own = found
                 .as_ref()
@@ -173,6 +195,24 @@ impl Prepared {
             let wanted = topic.configs.iter().flatten().filter(|(key, _)| !stays_behind(key));
             let mut wanted: BTreeMap<String, String> =
                 wanted.map(|(key, value)| (key.clone(), value.clone())).collect();
+            let is_known = |key: &String| match (&own, &known_for_new) {
+                (Some(own), _) => own.is_empty() || own.iter().any(|entry| entry.name == *key),
+                (None, known) => known.as_ref().is_none_or(|known| known.contains(key)),
+            };
+            foreign.extend(wanted.keys().filter(|key| !is_known(key)).cloned());
+            wanted.retain(|key, _| is_known(key));
+            if found
+                .as_ref()
+                .is_some_and(|found| found.partitions.len() < topic.partitions.len())
+            {
+                grown.push(AddPartitions {
+                    topic: name.clone(),
+                    partitions: NewPartitions {
+                        total_count: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
+                        assignments: None,
+                    },
+                });
+            }
             let stamps = setting(now, TIMESTAMP_TYPE) == Some("LogAppendTime");
             let limit = setting(now, MAX_BYTES)
                 .and_then(|bytes| bytes.parse().ok())
@@ -195,9 +235,7 @@ impl Prepared {
                     .new_topic(name),
                 );
             } else if stamps {
-                return Err(error(format!(
-                    "topic {name} of the target would replace the timestamps; set {TIMESTAMP_TYPE}=CreateTime for the time of the copy"
-                )));
+                return Err(replaced_timestamps(name));
             } else {
                 let differing = Vec::from_iter(wanted.iter().filter(|(key, value)| setting(now, key) != Some(value)));
                 let change = AlterConfigs::new(ConfigResource::new(ResourceType::Topic, name));
@@ -208,6 +246,12 @@ impl Prepared {
                 }));
             }
             let then = |key: &str| wanted.get(key).map(String::as_str).or(setting(now, key));
+            // Whoever may write to a topic may not see its configs. Then the broker tells what is too large.
+            let limit = if own.as_ref().is_some_and(Vec::is_empty) {
+                usize::MAX
+            } else {
+                limit
+            };
             self.limits
                 .push(then(MAX_BYTES).and_then(|bytes| bytes.parse().ok()).unwrap_or(limit));
             let deletes = then("cleanup.policy").is_some_and(|policy| policy.contains("delete"));
@@ -230,7 +274,12 @@ impl Prepared {
             let there = survey::acls(admin).await?;
             acls.retain(|acl| !there.contains(acl));
         }
+        if !foreign.is_empty() {
+            let keys = waits::list("config", &Vec::from_iter(foreign));
+            tell(&format!("leaving out the {keys}, which the target does not know"));
+        }
         self.plans.push(created);
+        self.plans.push(grown);
         self.plans.push(altered);
         self.plans.push(AddAcls::all(acls));
         self.plans.read(admin).await;
@@ -243,13 +292,8 @@ impl Prepared {
                 .iter()
                 .map(|p| TopicPartition::new(t.name.as_str(), p.partition))
         });
-        survey::offsets(
-            &self.cluster.admin,
-            partitions,
-            OffsetSpec::Latest,
-            IsolationLevel::ReadUncommitted,
-        )
-        .await
+        let admin = &self.cluster.admin;
+        Ok(survey::offsets(admin, partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?)
     }
 
     /// Finds out how far earlier runs have come. What they wrote to a topic that is gone does not count.
@@ -257,14 +301,14 @@ impl Prepared {
         &mut self,
         topics: &[Topic],
         found: &[Option<TopicDescription>],
-        restarts: bool,
+        restarts: &dyn Fn(&Topic, &Pair) -> bool,
         tell: &dyn Fn(&str),
     ) -> Result {
         let (ends, state) = (self.ends(found.iter().flatten()).await?, &self.ledger.state);
         let known: HashMap<_, _> = state
             .pairs
             .iter()
-            .map(|(n, pair)| ((&pair.source, &pair.target), (*n, pair.target_id)))
+            .map(|(n, pair)| ((&pair.source, &pair.target), (*n, pair)))
             .collect();
         let mut resumed = HashMap::new();
         for (topic, found) in topics.iter().zip(found) {
@@ -276,7 +320,7 @@ impl Prepared {
             }));
             let earlier = known
                 .get(&(&topic.name, &found.name))
-                .filter(|(_, id)| *id == found.topic_id && !restarts);
+                .filter(|(_, pair)| pair.target_id == found.topic_id && !restarts(topic, pair));
             let is_empty = ends.iter().all(|(end, _)| *end == 0);
             let Some((number, _)) = earlier else {
                 if !is_empty {
@@ -295,7 +339,7 @@ impl Prepared {
                 // Before Kafka 2.8, nothing else tells that a topic was created again.
                 Some(_) if is_empty => continue,
                 Some((_, partition)) => {
-                    return Err(error(format!(
+                    return Err(refused(format!(
                         "partition {partition} of the target has lost records of an earlier run; --restart copies everything again"
                     )));
                 }
@@ -304,16 +348,16 @@ impl Prepared {
             self.pairs.pop();
             self.pairs.push(Some(*number));
         }
-        recover::recover(&self.cluster, &mut self.ledger, &resumed).await
+        recover::recover(&self.cluster, &mut self.ledger, &resumed, tell).await
     }
 
     pub fn edits(&self) -> Vec<Edit> {
         self.plans.edits()
     }
 
-    pub fn earlier(&self, (topic, n): Lane) -> Option<Earlier> {
-        let number = self.pairs[topic]?;
-        let at = self.ledger.state.positions.get(&(number, n))?;
+    pub fn earlier(&self, partition: SourcePartition) -> Option<Earlier> {
+        let number = self.pairs[partition.topic]?;
+        let at = self.ledger.state.positions.get(&(number, partition.number))?;
         Some(Earlier {
             topic_id: self.ledger.state.pairs[&number].source_id,
             next: at.next,
@@ -321,14 +365,29 @@ impl Prepared {
         })
     }
 
-    pub async fn start(mut self, topics: &[Topic], lanes: &[(Lane, Range<i64>)]) -> Result<Writer> {
+    /// Waits until the brokers know the topics and partitions that were just created.
+    async fn describe(&self, topics: &[Topic]) -> Result<Vec<TopicDescription>> {
+        let admin = &self.cluster.admin;
+        let (deadline, mut backoff) = (Instant::now() + admin.timeout(), admin.backoff().for_polling());
+        loop {
+            let described = survey::describe_new(admin, &self.names).await?;
+            let mut pairs = topics.iter().zip(&described);
+            let is_whole = pairs.all(|(topic, target)| target.partitions.len() >= topic.partitions.len());
+            if is_whole || Instant::now() > deadline {
+                return Ok(described);
+            }
+            backoff.wait().await;
+        }
+    }
+
+    pub async fn start(mut self, topics: &[Topic], work: &[Stretch]) -> Result<Writer> {
         self.ledger.rewrite()?;
         refusal(&self.plans.apply(&self.cluster.admin).await)?;
-        let described = survey::describe_new(&self.cluster.admin, &self.names).await?;
+        let described = self.describe(topics).await?;
         topics
             .iter()
             .zip(&described)
-            .try_for_each(|(topic, target)| check(topic, target, &|_| {}))?;
+            .try_for_each(|(topic, target)| check(topic, target, false, &|_| {}))?;
         self.cluster.admin = self
             .cluster
             .admin
@@ -349,31 +408,34 @@ impl Prepared {
             }
             numbers.push(number);
         }
-        let producer = self.cluster.admin.new_producer().await?;
-        let mut places: Vec<(Lane, Key, TopicPartition)> = Vec::new();
-        for (lane, span) in lanes {
-            let (key, partition) = (
-                (numbers[lane.0], lane.1),
-                TopicPartition::new(self.names[lane.0].as_str(), lane.1),
-            );
+        let producer = Producer::start(self.cluster.admin.clone(), producer::Options::default()).await?;
+        let mut routes = Vec::new();
+        for Stretch {
+            partition: from,
+            offsets,
+        } in work
+        {
+            let route = Route {
+                from: *from,
+                key: (numbers[from.topic], from.number),
+                to: TopicPartition::new(self.names[from.topic].as_str(), from.number),
+                topic_id: described[from.topic].topic_id,
+            };
             let fresh = || Position {
-                target_next: ends[&partition],
+                target_next: ends[&route.to],
+                producer: NO_PRODUCER,
                 ..Position::default()
             };
-            let mut at = self.ledger.state.positions.get(&key).cloned().unwrap_or_else(fresh);
-            // A batch of a killed run may still be on its way. The broker only knows it again under the same id.
-            if at.unconfirmed.is_empty() {
-                (at.producer, at.sequence) = (producer, 0);
-            }
-            self.ledger.note(Entry::At(
-                key,
-                Position {
-                    next: span.start,
-                    goal: span.end,
-                    ..at
-                },
-            ))?;
-            places.push((*lane, key, partition));
+            let mut at = self
+                .ledger
+                .state
+                .positions
+                .get(&route.key)
+                .cloned()
+                .unwrap_or_else(fresh);
+            (at.next, at.goal) = (offsets.start, offsets.end);
+            self.ledger.note(Entry::At(route.key, at))?;
+            routes.push(route);
         }
         self.ledger.sync()?;
         // The offsets of groups would fill the journal.
@@ -382,6 +444,6 @@ impl Prepared {
         } else {
             self.cluster.admin
         };
-        Ok(Writer::new(admin, self.ledger, places, &described))
+        Ok(Writer::new(admin, producer, self.ledger, routes))
     }
 }

@@ -6,31 +6,42 @@ use kt_formats::TopicPartition;
 use kt_formats::record::Batch;
 use kt_ops::records::{Cause, Gap, Span};
 
-use super::ledger::{Entry, Key, Ledger};
+use super::ledger::{Entry, Key, Ledger, NO_PRODUCER};
+use crate::error::{Result, refused};
 use crate::shape::count;
 use crate::source::{Cluster, Step};
-use crate::{Result, error};
 
 /// Looks for the ledger's producers in what the target has gained. `ends` are those of the target.
 pub(super) async fn recover(
     target: &Cluster,
     ledger: &mut Ledger,
     ends: &HashMap<TopicPartition, (Key, i64)>,
+    tell: &dyn Fn(&str),
 ) -> Result {
     if ledger.state.is_closed {
         return Ok(());
     }
-    let span = |(partition, (key, end)): (&TopicPartition, &(Key, i64))| {
-        let start = ledger.state.positions.get(key)?.target_next;
-        (start < *end).then(|| Span {
-            partition: partition.clone(),
-            start,
-            end: Some(*end),
-        })
-    };
-    let mut spans = Vec::from_iter(ends.iter().filter_map(span));
+    let (mut spans, mut unknown) = (Vec::new(), Vec::new());
+    for (partition, (key, end)) in ends {
+        match ledger.state.positions.get(key).filter(|at| at.target_next < *end) {
+            Some(at) if at.producer != NO_PRODUCER => spans.push(Span {
+                partition: partition.clone(),
+                start: at.target_next,
+                end: Some(*end),
+            }),
+            Some(at) if !at.unconfirmed.is_empty() => unknown.push(partition),
+            Some(_) | None => {}
+        }
+    }
+    if !unknown.is_empty() {
+        unknown.sort();
+        let partitions = kt_client::waits::list("partition", &unknown);
+        tell(&format!(
+            "warning: the last run had enable.idempotence=false, so its last records in {partitions} may be copied twice"
+        ));
+    }
     spans.sort_by(|a, b| a.partition.cmp(&b.partition));
-    let mut stream = target.read(spans, "read_uncommitted").await?;
+    let mut stream = target.read(spans, &[], None, "read_uncommitted")?;
     loop {
         let load = match stream.next().await? {
             Step::Load(load) => load,
@@ -38,7 +49,8 @@ pub(super) async fn recover(
             Step::Missing(Gap::Offsets {
                 cause: Cause::Deleted, ..
             }) => continue,
-            Step::Missing(gap) => return Err(error(format!("cannot tell what the last run has copied: {gap}"))),
+            Step::Missing(gap) => return Err(refused(format!("cannot tell what the last run has copied: {gap}"))),
+            Step::Changed(_) => continue,
             Step::End => return Ok(()),
         };
         let (key, _) = ends[&load.partition];
@@ -52,7 +64,7 @@ pub(super) async fn recover(
             let is_known = position.unconfirmed.iter().any(|sent| count(&sent.runs) == records);
             if !is_known || header.base_sequence != position.sequence {
                 let (partition, offset) = (&load.partition, header.base_offset);
-                return Err(error(format!(
+                return Err(refused(format!(
                     "from offset {offset} on, partition {partition} of the target has records of this copy whose note was lost; \
                      delete the topic there, or copy everything again with --restart"
                 )));

@@ -4,17 +4,17 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use kt_client::admin::{
     AclBinding, AclResourceType, Admin, ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions,
-    IsolationLevel, OffsetSpec, PatternType, ResourceType,
+    IsolationLevel, OffsetSpec, PatternType, ResourceType, TopicDescription,
 };
-use kt_client::waits;
+use kt_client::{ApiError, waits};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::groups::{self, Kind};
 pub(crate) use kt_ops::storage::{describe_new, offsets};
 
+use crate::error::{Result, refused};
 use crate::inventory::{Groups, Inventory, Topic, With};
 use crate::source::offsets_of;
-use crate::{Result, error};
 
 fn partitions_of(topics: &[Topic]) -> impl Iterator<Item = TopicPartition> + use<'_> {
     topics.iter().flat_map(offsets_of).map(|(partition, _)| partition)
@@ -31,7 +31,11 @@ pub(crate) async fn offsets_at(admin: &Admin, topics: &[Topic], ms: i64) -> Resu
     Ok(topics.iter().flat_map(offsets_of).map(start).collect())
 }
 
-pub(crate) async fn configs(admin: &Admin, kind: ResourceType, names: &[String]) -> Vec<Result<Vec<ConfigEntry>>> {
+pub(crate) async fn configs(
+    admin: &Admin,
+    kind: ResourceType,
+    names: &[String],
+) -> Vec<Result<Vec<ConfigEntry>, ApiError>> {
     let resources = Vec::from_iter(names.iter().map(|name| ConfigResource::new(kind, name)));
     let all = admin
         .describe_configs(&resources, DescribeConfigsOptions::default())
@@ -44,7 +48,7 @@ pub(crate) fn setting<'a>(configs: &'a [ConfigEntry], name: &str) -> Option<&'a 
 }
 
 pub(crate) async fn acls(admin: &Admin) -> Result<BTreeSet<AclBinding>> {
-    kt_ops::plan::acls::all_acls(admin).await
+    Ok(kt_ops::plan::acls::all_acls(admin).await?)
 }
 
 fn applies(acl: &AclBinding, topic: &str) -> bool {
@@ -58,7 +62,7 @@ fn applies(acl: &AclBinding, topic: &str) -> bool {
 
 pub(crate) async fn inventory(admin: &Admin, names: &[String], with: With, tell: &dyn Fn(&str)) -> Result<Inventory> {
     for name in names {
-        kt_formats::topic_name::validate(name).map_err(error)?;
+        kt_formats::topic_name::validate(name).map_err(refused)?;
     }
     let mut topics = Vec::new();
     let described = admin.describe_topics(names, false).await;
@@ -67,8 +71,8 @@ pub(crate) async fn inventory(admin: &Admin, names: &[String], with: With, tell:
         .zip(configs(admin, ResourceType::Topic, names).await)
     {
         let topic = topic.map_err(|e| match e.code {
-            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => error(format!("the source has no topic '{name}'")),
-            _ => e,
+            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => refused(format!("the source has no topic '{name}'")),
+            _ => e.into(),
         })?;
         let configs = if with.configs {
             configs?
@@ -149,17 +153,23 @@ pub(crate) async fn read_groups(admin: &Admin, topics: &mut [Topic]) -> Result {
     Ok(())
 }
 
-/// Fails if a topic is no longer the one that is being followed.
-pub(crate) async fn check_unchanged(admin: &Admin, topics: &[Topic]) -> Result {
+/// Whether the topics are still those of the inventory. If not, the offsets of groups may be about others.
+pub(crate) async fn are_unchanged(admin: &Admin, topics: &[Topic]) -> bool {
     let names = Vec::from_iter(topics.iter().map(|topic| topic.name.clone()));
-    for (topic, (name, now)) in topics.iter().zip(admin.describe_topics(&names, false).await) {
-        let what = match now {
-            Ok(now) if topic.differs_from(now.topic_id) => "was deleted and created again",
-            Ok(now) if now.partitions.len() > topic.partitions.len() => "has more partitions now; run the copy again",
-            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => "was deleted",
-            _ => continue,
-        };
-        return Err(error(format!("topic {name} of the source {what}")));
+    let described = admin.describe_topics(&names, false).await;
+    let is_other = |(topic, (_, now)): (&Topic, &(String, Result<TopicDescription, ApiError>))| {
+        now.as_ref().is_ok_and(|now| topic.differs_from(now.topic_id))
+    };
+    !topics.iter().zip(&described).any(is_other)
+}
+
+/// The names of the configs that the cluster's topics can have, if it tells. `new` is a topic that is about to be created.
+pub(crate) async fn config_names(admin: &Admin, new: &str) -> Option<BTreeSet<String>> {
+    if let Some(names) = admin.topic_config_names(new).await {
+        return Some(names);
     }
-    Ok(())
+    // Before Kafka 2.4.
+    let any = admin.list_topics(true).await.ok()?.pop()?.name;
+    let configs = configs(admin, ResourceType::Topic, &[any]).await.pop()?.ok()?;
+    Some(configs.into_iter().map(|entry| entry.name).collect())
 }

@@ -1,90 +1,79 @@
-//! Sends batches as an idempotent producer. Each partition has one batch under way, and a request carries those of all
-//! partitions of a leader.
+//! Hands pieces to the producer, and notes each batch in the ledger before it is sent and once it has arrived.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use bytes::Bytes;
-use futures_util::future::BoxFuture;
-use futures_util::stream::FuturesUnordered;
-use futures_util::{FutureExt, StreamExt};
-use kt_client::admin::{Admin, Items, TopicDescription};
-use kt_client::{ApiError, waits};
+use kt_client::admin::Admin;
+use kt_client::producer::{BatchId, Numbered, Outcome, Producer, ProducerId, Progress, Sequence};
 use kt_formats::TopicPartition;
-use kt_formats::record::batch;
-use kt_formats::wire::ErrorCode;
-use kt_ops::storage::BACKOFF;
-use kt_ops::storage::producer::{leader, requests};
-use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::groups;
-use super::ledger::{Entry, Key, Ledger, Sent};
+use super::ledger::{Entry, Key, Ledger, NO_PRODUCER, Position, Sent};
+use super::prepare::replaced_timestamps;
+use crate::error::{Error, Result, refused};
 use crate::inventory::Topic;
 use crate::shape::{Piece, count};
-use crate::sink::{Lane, Written};
-use crate::{Result, error};
+use crate::sink::{SourcePartition, Written};
 
 const QUEUE_BYTES: usize = 12 << 20;
 
-struct Queue {
-    key: Key,
-    partition: TopicPartition,
-    topic_id: Uuid,
-    leader: Option<i32>,
-    pieces: VecDeque<Piece>,
-    /// The first piece as it is sent, once the ledger has it.
-    numbered: Option<Bytes>,
-    is_under_way: bool,
-    /// Since when the first piece fails, and why it did last.
-    trouble: Option<(Instant, ApiError)>,
+/// Where the records of a partition go.
+pub(super) struct Route {
+    pub from: SourcePartition,
+    pub key: Key,
+    pub to: TopicPartition,
+    pub topic_id: Uuid,
 }
 
-enum Answer {
-    Produced(Vec<(Lane, Result<i64>)>),
-    Leaders(Items<String, TopicDescription>),
+/// A piece that is not written in full yet. One without a batch only waits for those before it.
+struct Queued {
+    batch: Option<BatchId>,
+    piece: Piece,
+}
+
+struct Queue {
+    route: Route,
+    pieces: VecDeque<Queued>,
 }
 
 pub(crate) struct Writer {
     admin: Admin,
+    producer: Producer,
     ledger: Ledger,
-    queues: BTreeMap<Lane, Queue>,
-    /// The lanes that have pieces and none under way. One may be in here twice.
-    ready: Vec<Lane>,
+    queues: BTreeMap<SourcePartition, Queue>,
+    sources: HashMap<TopicPartition, SourcePartition>,
     queued_bytes: usize,
-    queued_pieces: usize,
-    calls: FuturesUnordered<BoxFuture<'static, Answer>>,
-    is_looking_up: bool,
+    /// The first error. What has arrived beside it is told first.
+    failure: Option<Error>,
 }
 
 impl Writer {
-    pub(super) fn new(
-        admin: Admin,
-        ledger: Ledger,
-        places: Vec<(Lane, Key, TopicPartition)>,
-        topics: &[TopicDescription],
-    ) -> Self {
-        let queue = |(lane, key, partition): (Lane, Key, TopicPartition)| {
-            let queue = Queue {
-                key,
-                topic_id: topics[lane.0].topic_id,
-                leader: leader(&topics[lane.0], lane.1),
-                partition,
-                pieces: VecDeque::new(),
-                numbered: None,
-                is_under_way: false,
-                trouble: None,
-            };
-            (lane, queue)
-        };
+    pub(super) fn new(admin: Admin, mut producer: Producer, ledger: Ledger, routes: Vec<Route>) -> Self {
+        let (mut queues, mut sources) = (BTreeMap::new(), HashMap::new());
+        for route in routes {
+            producer.expect_topic(&route.to, route.topic_id);
+            // A batch of a killed run may still be on its way. The broker only knows it again under the same id.
+            let at = &ledger.state.positions[&route.key];
+            if !at.unconfirmed.is_empty() && at.producer != NO_PRODUCER {
+                let (id, epoch) = at.producer;
+                let sequence = Sequence {
+                    producer: ProducerId { id, epoch },
+                    number: at.sequence,
+                };
+                producer.resume(&route.to, sequence);
+            }
+            sources.insert(route.to.clone(), route.from);
+            let pieces = VecDeque::new();
+            queues.insert(route.from, Queue { route, pieces });
+        }
         Self {
             admin,
+            producer,
             ledger,
-            queues: places.into_iter().map(queue).collect(),
-            ready: Vec::new(),
+            queues,
+            sources,
             queued_bytes: 0,
-            queued_pieces: 0,
-            calls: FuturesUnordered::new(),
-            is_looking_up: false,
+            failure: None,
         }
     }
 
@@ -93,183 +82,127 @@ impl Writer {
     }
 
     pub fn is_busy(&self) -> bool {
-        self.queued_pieces > 0
+        self.failure.is_some() || !self.producer.is_idle()
     }
 
-    pub fn push(&mut self, lane: Lane, piece: Piece) {
-        let Some(queue) = self.queues.get_mut(&lane) else {
-            return;
+    /// Returns the piece if it is done at once, because it has no batch.
+    pub fn push(&mut self, from: SourcePartition, piece: Piece) -> Result<Vec<Written>> {
+        let Some(queue) = self.queues.get_mut(&from) else {
+            return Ok(Vec::new());
         };
-        self.ready.extend(queue.pieces.is_empty().then_some(lane));
-        (self.queued_bytes, self.queued_pieces) = (self.queued_bytes + piece.size(), self.queued_pieces + 1);
-        queue.pieces.push_back(piece);
+        self.queued_bytes += piece.size();
+        let batch = piece
+            .batch
+            .clone()
+            .map(|bytes| self.producer.push(&queue.route.to, bytes));
+        queue.pieces.push_back(Queued { batch, piece });
+        self.pass(from)
+    }
+
+    /// Takes the pieces without a batch off the front of a queue.
+    fn pass(&mut self, from: SourcePartition) -> Result<Vec<Written>> {
+        let mut passed = Vec::new();
+        if let Some(queue) = self.queues.get_mut(&from) {
+            while let Some(Queued { batch: None, piece }) = queue.pieces.front() {
+                self.ledger.note(Entry::Passed(queue.route.key, piece.next))?;
+                passed.push(Written::of(from, piece));
+                queue.pieces.pop_front();
+            }
+        }
+        Ok(passed)
     }
 
     pub fn drop_queued(&mut self) {
-        self.ready.clear();
-        self.queues
-            .values_mut()
-            .for_each(|queue| queue.pieces.truncate(usize::from(queue.is_under_way)));
-        let pieces = || self.queues.values().flat_map(|queue| &queue.pieces);
-        (self.queued_bytes, self.queued_pieces) = (pieces().map(Piece::size).sum(), pieces().count());
+        self.producer.discard_queued();
     }
 
     /// Sends what can be sent, and waits for an answer. Cancel safe.
     pub async fn step(&mut self) -> Result<Vec<Written>> {
-        let passed = self.send()?;
-        if !passed.is_empty() {
-            return Ok(passed);
+        if let Some(e) = self.failure.take() {
+            return Err(e);
         }
-        match self.calls.next().await {
-            Some(Answer::Produced(results)) => {
-                let done = Vec::from_iter(results.into_iter().map(|(lane, result)| self.conclude(lane, result)));
-                done.into_iter().filter_map(Result::transpose).collect()
+        let mut written = Vec::new();
+        match self.producer.next().await {
+            Progress::Numbered(parts) => {
+                let noted = parts.iter().try_for_each(|part| self.note_sent(part));
+                // The next run could not tell what has become of a batch that is sent without its note.
+                noted
+                    .and_then(|()| self.ledger.flush())
+                    .inspect_err(|_| self.producer.abandon())?;
             }
-            Some(Answer::Leaders(topics)) => self.relocate(topics).map(|()| Vec::new()),
-            None => Ok(Vec::new()),
-        }
-    }
-
-    /// Takes the first piece off a queue.
-    fn pop(&mut self, lane: Lane) -> Option<Written> {
-        let queue = self.queues.get_mut(&lane)?;
-        let piece = queue.pieces.pop_front()?;
-        (queue.numbered, queue.trouble) = (None, None);
-        (self.queued_bytes, self.queued_pieces) = (self.queued_bytes - piece.size(), self.queued_pieces - 1);
-        self.ready.extend((!queue.pieces.is_empty()).then_some(lane));
-        Some(Written {
-            lane,
-            records: count(&piece.runs),
-            bytes: piece.size(),
-            next: piece.next,
-        })
-    }
-
-    /// Returns the pieces without a batch, which are done at once.
-    fn send(&mut self) -> Result<Vec<Written>> {
-        let (mut passed, mut lost) = (Vec::new(), Vec::new());
-        let mut routed = Vec::new();
-        while let Some(lane) = self.ready.pop() {
-            let Some(queue) = self.queues.get_mut(&lane).filter(|queue| !queue.is_under_way) else {
-                continue;
-            };
-            let Some(piece) = queue.pieces.front() else { continue };
-            let (Some(bytes), leader) = (&piece.batch, queue.leader) else {
-                self.ledger.note(Entry::Passed(queue.key, piece.next))?;
-                passed.extend(self.pop(lane));
-                continue;
-            };
-            let Some(leader) = leader else {
-                queue
-                    .trouble
-                    .get_or_insert_with(|| (Instant::now(), ErrorCode::LEADER_NOT_AVAILABLE.into()));
-                lost.push(lane);
-                continue;
-            };
-            if queue.numbered.is_none() {
-                self.ledger.note(Entry::Sent(
-                    queue.key,
-                    Sent {
-                        runs: piece.runs.clone(),
-                        next: piece.next,
-                    },
-                ))?;
-            }
-            let at = &self.ledger.state.positions[&queue.key];
-            let ((id, epoch), sequence) = (at.producer, at.sequence);
-            let numbered = queue
-                .numbered
-                .get_or_insert_with(|| batch::with_producer(bytes, 0, id, epoch, sequence).into());
-            routed.push((
-                leader,
-                lane,
-                (queue.partition.clone(), queue.topic_id, numbered.clone()),
-            ));
-            queue.is_under_way = true;
-        }
-        self.ledger.flush()?;
-        for (leader, lanes, batches) in requests(routed) {
-            let admin = self.admin.once();
-            let call =
-                async move { Answer::Produced(lanes.into_iter().zip(admin.produce(leader, &batches).await).collect()) };
-            self.calls.push(call.boxed());
-        }
-        self.look_up(&lost);
-        self.ready = lost;
-        Ok(passed)
-    }
-
-    fn look_up(&mut self, lanes: &[Lane]) {
-        if lanes.is_empty() || std::mem::replace(&mut self.is_looking_up, true) {
-            return;
-        }
-        let names = std::collections::BTreeSet::from_iter(
-            lanes.iter().map(|lane| self.queues[lane].partition.topic.to_string()),
-        );
-        let admin = self.admin.clone();
-        let call = async move {
-            tokio::time::sleep(BACKOFF).await;
-            Answer::Leaders(admin.describe_topics(&Vec::from_iter(names), false).await)
-        };
-        self.calls.push(call.boxed());
-    }
-
-    fn relocate(&mut self, topics: Items<String, TopicDescription>) -> Result {
-        self.is_looking_up = false;
-        let topics: HashMap<_, _> = topics.into_iter().collect();
-        for queue in self.queues.values_mut().filter(|queue| queue.leader.is_none()) {
-            let partition = &queue.partition;
-            match topics.get(&*partition.topic) {
-                Some(Ok(topic)) if topic.topic_id != queue.topic_id => {
-                    return Err(error(format!(
-                        "topic {} of the target was deleted and created again",
-                        topic.name
-                    )));
+            Progress::Done(outcomes) => {
+                for outcome in outcomes {
+                    if let Err(e) = self.conclude(outcome, &mut written) {
+                        self.failure.get_or_insert(e);
+                        self.producer.discard_queued();
+                    }
                 }
-                Some(Ok(topic)) => queue.leader = leader(topic, partition.partition),
-                _ => {}
             }
-            if let Some((_, why)) = queue
-                .trouble
-                .as_ref()
-                .filter(|(since, _)| since.elapsed() > self.admin.timeout())
-            {
-                return Err(error(format!(
-                    "partition {partition} of the target takes no records: {}",
-                    waits::obstacle(why)
-                )));
-            }
+            Progress::Idle => {}
         }
-        Ok(())
+        Ok(written)
     }
 
-    fn conclude(&mut self, lane: Lane, result: Result<i64>) -> Result<Option<Written>> {
-        let Some(queue) = self.queues.get_mut(&lane) else {
-            return Ok(None);
+    fn queue_of(&self, partition: &TopicPartition) -> &Queue {
+        &self.queues[&self.sources[partition]]
+    }
+
+    fn note_sent(&mut self, Numbered { part, sequence }: &Numbered) -> Result {
+        let queue = self.queue_of(&part.partition);
+        let (key, Some(queued)) = (queue.route.key, queue.pieces.front()) else {
+            return Ok(());
         };
-        queue.is_under_way = false;
-        let Some(piece) = queue.pieces.front() else {
-            return Ok(None);
+        let Piece { runs, next, .. } = queued.piece.part(part);
+        let (producer, sequence) = match sequence {
+            Some(Sequence { producer, number }) => ((producer.id, producer.epoch), *number),
+            None => (NO_PRODUCER, 0),
         };
-        match result {
-            Ok(offset) => {
-                self.ledger
-                    .note(Entry::Arrived(queue.key, count(&piece.runs), offset))?;
-                Ok(self.pop(lane))
-            }
-            Err(e) if e.is_retriable() && e.code != ErrorCode::CORRUPT_MESSAGE => {
-                let since = queue.trouble.take().map_or_else(Instant::now, |(since, _)| since);
-                (queue.trouble, queue.leader) = (Some((since, e)), None);
-                self.ready.push(lane);
-                Ok(None)
-            }
-            Err(e) => {
-                let (partition, first) = (&queue.partition, piece.runs.first().map_or(piece.next, |run| run.start));
-                Err(error(format!(
-                    "partition {partition} of the target refuses the records from offset {first} on: {}",
-                    e.text()
-                )))
-            }
+        let at = &self.ledger.state.positions[&key];
+        if at.producer != producer || (producer != NO_PRODUCER && at.sequence != sequence) {
+            let renumbered = Position {
+                producer,
+                sequence,
+                unconfirmed: Vec::new(),
+                ..at.clone()
+            };
+            self.ledger.note(Entry::At(key, renumbered))?;
+        }
+        self.ledger.note(Entry::Sent(key, Sent { runs, next }))
+    }
+
+    fn conclude(&mut self, Outcome { part, result }: Outcome, written: &mut Vec<Written>) -> Result {
+        let from = self.sources[&part.partition];
+        let Some(queue) = self.queues.get_mut(&from) else {
+            return Ok(());
+        };
+        // After an error, the pieces behind it fail, too.
+        let Some(queued) = queue.pieces.front().filter(|queued| queued.batch == Some(part.batch)) else {
+            return Ok(());
+        };
+        let (key, piece) = (queue.route.key, queued.piece.part(&part));
+        let arrival = result.map_err(|cause| Error::Write {
+            offset: piece.runs.first().map_or(piece.next, |run| run.start),
+            cause: Box::new(cause),
+        })?;
+        if arrival.offset < self.ledger.state.positions[&key].target_next {
+            return Err(refused(format!(
+                "partition {} of the target has lost records that were copied, or was deleted and created again; \
+                 --restart copies everything again",
+                part.partition
+            )));
+        }
+        self.ledger
+            .note(Entry::Arrived(key, count(&piece.runs), arrival.offset))?;
+        written.push(Written::of(from, &piece));
+        if queued.piece.ends_with(&part) {
+            self.queued_bytes -= queued.piece.size();
+            queue.pieces.pop_front();
+            written.extend(self.pass(from)?);
+        }
+        // Without the right to read the topic's configs, nothing else tells.
+        match arrival.log_append_time_ms {
+            Some(_) => Err(replaced_timestamps(&part.partition.topic)),
+            None => Ok(()),
         }
     }
 
@@ -285,10 +218,8 @@ impl Writer {
 
     pub async fn checkpoint(&mut self, topics: &[Topic]) -> Result<Vec<String>> {
         self.ledger.sync()?;
-        let places = self
-            .queues
-            .iter()
-            .map(|(lane, queue)| (&topics[lane.0], queue.key, &queue.partition));
+        let routes = self.queues.values().map(|queue| &queue.route);
+        let places = routes.map(|route| (&topics[route.from.topic], route.key, &route.to));
         groups::translate(&self.admin, &mut self.ledger, places.collect()).await
     }
 }

@@ -12,6 +12,7 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::groups::{self, Kind};
 use kt_ops::records::Received;
+use kt_ops::storage::Extent;
 
 use super::Flow;
 use super::config::Internal;
@@ -21,9 +22,9 @@ use super::internal::{self, Appender};
 use super::search::Search;
 use super::shift::Assigned;
 use super::trail::{Ids, Place, Run, Trail};
-use super::trouble::{Warnings, describe};
-use crate::Result;
+use super::trouble::Warnings;
 use crate::cluster::groups::{Offsets, advance};
+use crate::error::{Error, Result};
 
 /// A partition of the source, and the groups that have an offset in it.
 struct Followed<'a> {
@@ -99,7 +100,7 @@ impl<'a> Checkpoints<'a> {
                 }
                 Ok(problems)
             };
-            let failed = |e| vec![format!("cannot translate the offsets of groups: {}", describe(&e))];
+            let failed = |e: Error| vec![format!("cannot translate the offsets of groups: {e}")];
             warnings.set(flow, round.await.unwrap_or_else(failed));
         }
     }
@@ -110,7 +111,7 @@ impl<'a> Checkpoints<'a> {
         let names = listed.into_iter().map(|group| group.group_id);
         let asked = Vec::from_iter(
             names
-                .filter(|name| self.flow.groups.passes(name))
+                .filter(|name| self.flow.groups.admits(name))
                 .map(|name| (name, None)),
         );
         let (mut problems, mut present) = (Vec::new(), HashSet::new());
@@ -119,7 +120,7 @@ impl<'a> Checkpoints<'a> {
                 Ok(offsets) => offsets,
                 Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => continue,
                 Err(e) => {
-                    problems.push(format!("cannot read the offsets of group '{group}': {}", describe(&e)));
+                    problems.push(format!("cannot read the offsets of group '{group}': {e}"));
                     continue;
                 }
             };
@@ -161,33 +162,40 @@ impl<'a> Checkpoints<'a> {
             self.source
         };
         syncs.ensure(admin).await?;
-        let (partition, offsets) = internal::settled(admin, &[syncs.partition(0)]).await?.remove(0);
+        let Extent { partition, offsets } = internal::settled_extents(admin, &[syncs.partition(0)]).await?.remove(0);
         // The topic was deleted and created again if a search is beyond its end.
         let is_new = self.open().any(|search| search.cursor > offsets.end);
         let cursor = if is_new { 0 } else { cursor };
         self.open().filter(|_| is_new).for_each(|search| search.cursor = 0);
         let (mut open, unseen) = (self.open().count(), cursor.max(offsets.start)..offsets.end);
-        internal::read(self.flow.side_of_syncs(), vec![(partition, unseen)], |record| {
-            let sync = record
-                .key
-                .zip(record.value)
-                .and_then(|(key, value)| Sync::read(key, value));
-            if let Some(sync) = sync
-                && let Some(followed) = self.partitions.get_mut(&sync.partition)
-                && followed.groups.values().any(Search::is_open)
-                && let Some(trail) = trail_of(&sync, record, followed.of.topic.ids)
-            {
-                for search in followed.groups.values_mut().filter(|search| search.is_open()) {
-                    search.consider(record.offset, &trail);
-                    open -= usize::from(!search.is_open());
+        internal::read(
+            self.flow.side_of_syncs(),
+            vec![Extent {
+                partition,
+                offsets: unseen,
+            }],
+            |record| {
+                let sync = record
+                    .key
+                    .zip(record.value)
+                    .and_then(|(key, value)| Sync::read(key, value));
+                if let Some(sync) = sync
+                    && let Some(followed) = self.partitions.get_mut(&sync.partition)
+                    && followed.groups.values().any(Search::is_open)
+                    && let Some(trail) = trail_of(&sync, record, followed.of.topic.ids)
+                {
+                    for search in followed.groups.values_mut().filter(|search| search.is_open()) {
+                        search.consider(record.offset, &trail);
+                        open -= usize::from(!search.is_open());
+                    }
                 }
-            }
-            if open == 0 {
-                ControlFlow::Break(())
-            } else {
-                ControlFlow::Continue(())
-            }
-        })
+                if open == 0 {
+                    ControlFlow::Break(())
+                } else {
+                    ControlFlow::Continue(())
+                }
+            },
+        )
         .await?;
         self.open().for_each(|search| search.cursor = offsets.end);
         Ok(())
@@ -217,7 +225,7 @@ impl<'a> Checkpoints<'a> {
         topic.ensure(self.target).await?;
         let own: HashSet<_> = self.partitions.values().map(|followed| &followed.of.remote).collect();
         let (ranges, mut written) = (
-            internal::settled(self.target, &[topic.partition(0)]).await?,
+            internal::settled_extents(self.target, &[topic.partition(0)]).await?,
             Written::new(),
         );
         internal::read(&self.flow.target, ranges, |record| {

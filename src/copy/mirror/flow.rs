@@ -1,27 +1,24 @@
 //! Runs a flow: keeps its topics up to date, stays in its group, and starts a shift whenever either changes.
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kt_client::admin::Admin;
-use kt_client::fetch::Start;
-use kt_client::fetch::membership::{Change, Member};
+use kt_client::consumer::WorkGroup;
 use kt_formats::wire::ErrorCode;
-use tokio::sync::{Notify, oneshot, watch};
+use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 use super::Flow;
 use super::due::Due;
-use super::shift::Shift;
+use super::shift::{Shift, Workplace};
 use super::survey::{Mirrored, Survey};
-use super::trouble::{self, Warnings, about, describe, passes};
-use crate::{Result, error};
+use super::trouble::{self, Warnings};
+use crate::error::{Error, Result, refused};
 
 /// How often a shift looks whether a rebalance waits for it.
 const GLANCE: Duration = Duration::from_millis(50);
-/// How long leaving the group may take. Otherwise the others wait for the session to expire.
-const FAREWELL: Duration = Duration::from_secs(2);
 /// A shift that has lasted so long was no part of a series of failures.
 const RECOVERED: Duration = Duration::from_secs(10);
 
@@ -43,17 +40,20 @@ pub(super) async fn unless_stopped<T>(stop: &watch::Receiver<bool>, work: impl F
 
 pub(super) async fn run(flow: &Flow, stop: watch::Receiver<bool>) -> Result {
     let running = Running {
-        flow,
-        source: flow.source.admin().await?,
-        target: flow.target.admin().await?,
+        place: Workplace {
+            flow,
+            source: flow.source.admin().await?,
+            target: flow.target.admin().await?,
+            survey_now: Notify::new(),
+            first_topics: OnceCell::new(),
+        },
         topics: watch::Sender::new(None),
-        survey_now: Notify::new(),
         stop,
     };
     let watching = async {
         tokio::join!(
-            trouble::watch(flow, &flow.source.alias, &running.source),
-            trouble::watch(flow, &flow.target.alias, &running.target)
+            trouble::watch(flow, &flow.source.alias, &running.place.source),
+            trouble::watch(flow, &flow.target.alias, &running.place.target)
         );
         Ok(())
     };
@@ -67,35 +67,31 @@ pub(super) async fn run(flow: &Flow, stop: watch::Receiver<bool>) -> Result {
     end
 }
 
-/// Closing a consumer blocks, for long if the coordinator is away.
-async fn leave(member: Option<Member>) {
-    let (done, is_done) = oneshot::channel::<()>();
-    std::thread::spawn(move || drop((member, done)));
-    let _ = tokio::time::timeout(FAREWELL, is_done).await;
+async fn leave(member: Option<WorkGroup>) {
+    if let Some(member) = member {
+        member.leave().await;
+    }
 }
 
 struct Running<'a> {
-    flow: &'a Flow,
-    source: Admin,
-    target: Admin,
+    place: Workplace<'a>,
     topics: watch::Sender<Topics>,
-    /// Asks for a survey at once.
-    survey_now: Notify,
     stop: watch::Receiver<bool>,
 }
 
 impl Running<'_> {
     /// Only ends with an error, and only before anything has been copied.
     async fn keep_topics(&self) -> Result {
-        let flow = self.flow;
+        let flow = self.place.flow;
         let [mut refresh, mut configs, mut acls] =
             [flow.refresh_topics, flow.sync_configs, flow.sync_acls].map(Due::new);
         let (mut names, mut is_first) = (None, true);
-        let (mut warnings, mut of_acls, mut backoff) = (Warnings::default(), Warnings::default(), trouble::backoff());
+        let (mut warnings, mut of_acls, mut backoff) =
+            (Warnings::default(), Warnings::default(), self.place.target.backoff());
         // A flow that cannot store its positions leaves no copies of topics behind.
-        self.survey_now.notified().await;
+        self.place.survey_now.notified().await;
         loop {
-            let mut survey = Survey::new(flow, &self.source, &self.target);
+            let mut survey = Survey::new(flow, &self.place.source, &self.place.target);
             let known = self.topics.borrow().clone();
             refresh.take();
             let syncs_configs = configs.take();
@@ -110,13 +106,13 @@ impl Running<'_> {
             };
             let topics = match round.await {
                 Ok(topics) if is_first && topics.is_empty() && !survey.problems.is_empty() => {
-                    return Err(error(survey.problems.remove(0)));
+                    return Err(refused(survey.problems.remove(0)));
                 }
                 Ok(topics) => topics,
-                Err(e) if is_first && !passes(&e) => return Err(e),
+                Err(e) if is_first && !e.is_retriable() => return Err(e),
                 Err(e) => {
-                    warnings.set(flow, [format!("cannot look for topics: {}", describe(&e))]);
-                    backoff.pause().await;
+                    warnings.set(flow, [format!("cannot look for topics: {e}")]);
+                    backoff.wait().await;
                     continue;
                 }
             };
@@ -127,42 +123,44 @@ impl Running<'_> {
                     .push(format!("no topic of cluster {alias} matches 'topics' yet"));
             }
             warnings.set(flow, std::mem::take(&mut survey.problems));
-            (is_first, backoff) = (false, trouble::backoff());
+            (is_first, backoff) = (false, self.place.target.backoff());
             let is_new = self.topics.send_if_modified(|current| {
                 let is_new = current.as_deref() != Some(&topics);
-                *current = Some(topics.into());
+                let topics = Arc::<[Mirrored]>::from(topics);
+                self.place.first_topics.get_or_init(|| topics.clone());
+                *current = Some(topics);
                 is_new
             });
             if acls.take() || (is_new && flow.sync_acls.is_some()) {
                 let failure = survey.sync_acls().await.err();
-                let failure = failure.map(|e| format!("cannot copy the ACLs: {}", describe(&e)));
+                let failure = failure.map(|e| format!("cannot copy the ACLs: {e}"));
                 of_acls.set(flow, failure);
             }
             let chores = [&refresh, &configs, &acls];
             tokio::select! {
                 () = Due::first(&chores) => {}
-                () = self.survey_now.notified() => {}
+                () = self.place.survey_now.notified() => {}
             }
         }
     }
 
     /// A connector creates topics with its own client, and writes with its worker's.
     async fn check_host(&self) -> Result {
-        let workers = self.flow.target.producer().await?.cluster().await?;
-        if workers.cluster_id != self.target.cluster().await?.cluster_id {
-            return Err(error(
+        let workers = self.place.flow.target.producer().await?.cluster().await?;
+        if workers.cluster_id != self.place.target.cluster().await?.cluster_id {
+            return Err(refused(
                 "target.cluster.bootstrap.servers is not the cluster that the worker writes to",
             ));
         }
         Ok(())
     }
 
-    /// Joins the group, and again after errors that pass.
-    async fn take_part(&self, member: &mut Option<Member>) -> Result {
-        let (flow, mut warnings, mut backoff) = (self.flow, Warnings::default(), trouble::backoff());
+    /// Joins the group, and again after retriable errors.
+    async fn take_part(&self, member: &mut Option<WorkGroup>) -> Result {
+        let (flow, mut warnings, mut backoff) = (self.place.flow, Warnings::default(), self.place.target.backoff());
         loop {
             let attempt = async {
-                let Some(slots) = unless_stopped(&self.stop, flow.offsets.ensure(&self.target))
+                let Some(slots) = unless_stopped(&self.stop, flow.offsets.ensure(&self.place.target))
                     .await
                     .transpose()?
                 else {
@@ -171,39 +169,34 @@ impl Running<'_> {
                 if flow.host.is_some() {
                     unless_stopped(&self.stop, self.check_host()).await.transpose()?;
                 }
-                self.survey_now.notify_one();
+                self.place.survey_now.notify_one();
                 if flow.host.is_some() {
                     let all = (0..).take(slots).collect();
                     return self.shifts(&all, slots, || *self.stop.borrow()).await;
                 }
-                // Nothing is read through the member, so it does not matter where it would start.
-                let joined = Member::join(&flow.member, &[&flow.offsets.name], Some(Start::Offset(0)))?;
+                let joined = WorkGroup::join(&flow.target.consumer, &flow.group_id, &flow.offsets.name)?;
                 self.work(member.insert(joined), slots).await
             };
             let problem = match attempt.await {
-                Err(e) if e.code == ErrorCode::INCONSISTENT_GROUP_PROTOCOL => format!(
+                Err(Error::Kafka(e)) if e.code == ErrorCode::INCONSISTENT_GROUP_PROTOCOL => format!(
                     "waiting for MirrorMaker 2 to stop: its workers are in group {} of cluster {}",
                     flow.group_id, flow.target.alias
                 ),
-                Err(e) if passes(&e) => describe(&e),
+                Err(e) if e.is_retriable() => e.to_string(),
                 end => return end,
             };
             warnings.set(flow, [problem]);
             leave(member.take()).await;
-            if unless_stopped(&self.stop, backoff.pause()).await.is_none() {
+            if unless_stopped(&self.stop, backoff.wait()).await.is_none() {
                 return Ok(());
             }
         }
     }
 
     /// Works on each assignment until the mirror is stopped.
-    async fn work(&self, member: &mut Member, slot_count: usize) -> Result {
-        while let Some(change) = unless_stopped(&self.stop, member.changed()).await {
-            let slots = match change {
-                Some(Change::Assigned(slots)) => BTreeSet::from_iter(slots.iter().map(|(slot, _)| slot.partition)),
-                Some(Change::Failed(e)) => return Err(about(format_args!("group {}", self.flow.group_id), &e)),
-                None => return Err(error("the group's thread has stopped")),
-            };
+    async fn work(&self, member: &mut WorkGroup, slot_count: usize) -> Result {
+        while let Some(slots) = unless_stopped(&self.stop, member.next_assignment()).await {
+            let slots = slots.map_err(|e| e.about(format_args!("group {}", self.place.flow.group_id)))?;
             // A rebalance waits for the turn, so the next owner finds the positions stored.
             let Some(turn) = member.turn().filter(|_| !slots.is_empty()) else {
                 continue;
@@ -215,8 +208,11 @@ impl Running<'_> {
     }
 
     async fn shifts(&self, slots: &BTreeSet<i32>, slot_count: usize, is_over: impl Fn() -> bool) -> Result {
-        let (mut topics, mut warnings, mut backoff) =
-            (self.topics.subscribe(), Warnings::default(), trouble::backoff());
+        let (mut topics, mut warnings, mut backoff) = (
+            self.topics.subscribe(),
+            Warnings::default(),
+            self.place.target.backoff(),
+        );
         while !is_over() {
             let current = topics.borrow_and_update().clone();
             let end = async { while !is_over() && tokio::time::timeout(GLANCE, topics.changed()).await.is_err() {} };
@@ -225,20 +221,20 @@ impl Running<'_> {
                 continue;
             };
             let began = Instant::now();
-            let shift = Shift::new(self.flow, (&self.source, &self.target), &current, slots, slot_count);
+            let shift = Shift::new(&self.place, &current, slots, slot_count);
             match shift.run(end).await {
-                Err(e) if passes(&e) => {
+                Err(e) if e.is_retriable() => {
                     if began.elapsed() > RECOVERED {
-                        (warnings, backoff) = (Warnings::default(), trouble::backoff());
+                        (warnings, backoff) = (Warnings::default(), self.place.target.backoff());
                     }
                     warnings.set(
-                        self.flow,
-                        [format!("{}; starting again from the stored positions", describe(&e))],
+                        self.place.flow,
+                        [format!("{e}; starting again from the stored positions")],
                     );
-                    unless_stopped(&self.stop, backoff.pause()).await;
+                    unless_stopped(&self.stop, backoff.wait()).await;
                     // A topic may be gone on either side.
                     self.topics.send_replace(None);
-                    self.survey_now.notify_one();
+                    self.place.survey_now.notify_one();
                 }
                 end => end?,
             }

@@ -4,7 +4,7 @@ use kt_java::lang::now_ms;
 use tokio::sync::oneshot;
 
 use super::internal::Appender;
-use super::trouble::{Warnings, describe};
+use super::trouble::Warnings;
 use super::{Flow, formats};
 
 /// Returns the work, which goes on through all errors, and what ends after its first attempt.
@@ -17,7 +17,7 @@ pub(super) fn beat(flow: &Flow) -> (impl Future<Output = ()>, oneshot::Receiver<
         loop {
             let heartbeat = formats::heartbeat(&flow.names.source, &flow.names.target, now_ms());
             let failure = topic.append(&[heartbeat]).await.err();
-            warnings.set(flow, failure.map(|e| format!("no heartbeats: {}", describe(&e))));
+            warnings.set(flow, failure.map(|e| format!("no heartbeats: {e}")));
             drop(tried.take());
             tokio::time::sleep(interval).await;
         }

@@ -14,9 +14,9 @@ use tokio::sync::watch;
 use super::checkpoints::Checkpoints;
 use super::shift::Assigned;
 use super::survey::Survey;
-use super::trouble::{Warnings, describe, passes};
+use super::trouble::Warnings;
 use super::{Flow, Rewritten, flow, heartbeats};
-use crate::Result;
+use crate::{Error, Result};
 
 /// The longest time until the checkpoints include a topic that has begun to be mirrored.
 const NEW_TOPICS: Duration = Duration::from_secs(60);
@@ -91,13 +91,13 @@ pub async fn run_connector(role: Role, config: &Properties, host: Host, stop: im
         std::future::pending().await
     };
     tokio::select! {
-        end = work => end,
+        end = work => end.map_err(Error::into),
         never = signal => never,
     }
 }
 
 /// Writes the checkpoints of the topics that have copies.
-async fn translate(flow: &Flow) -> Result {
+async fn translate(flow: &Flow) -> crate::error::Result {
     let (source, target) = (flow.source.admin().await?, flow.target.admin().await?);
     let intervals = [flow.emit_checkpoints, flow.sync_groups].into_iter().flatten();
     let interval = intervals.fold(NEW_TOPICS, Duration::min);
@@ -111,7 +111,7 @@ async fn translate(flow: &Flow) -> Result {
                 match survey.copied().await {
                     Ok(now) if now != topics => return Ok(now),
                     Ok(_) => {}
-                    Err(e) if passes(&e) => survey.problems.push(describe(&e)),
+                    Err(e) if e.is_retriable() => survey.problems.push(e.to_string()),
                     Err(e) => return Err(e),
                 }
                 warnings.set(flow, survey.problems);

@@ -1,20 +1,20 @@
 //! Creates, reads and writes the compacted topics of a flow.
 
-use std::ops::{ControlFlow, Range};
+use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use kt_client::admin::Admin;
+use kt_client::producer::{Options, Producer};
 use kt_formats::TopicPartition;
 use kt_formats::record::{BatchOptions, RecordBatchBuilder};
 use kt_java::lang::now_ms;
 use kt_ops::records::Received;
-use kt_ops::storage::Topic;
-use kt_ops::storage::producer::Producer;
-pub(super) use kt_ops::storage::settled;
+pub(super) use kt_ops::storage::settled_extents;
+use kt_ops::storage::{Extent, Topic};
 
 use super::config::{Internal, Side};
 use super::formats::{Entry, TRAIL_HEADER};
-use crate::Result;
+use crate::error::Result;
 
 const BATCH_BYTES: usize = 256 << 10;
 /// Only closed segments are compacted, and each start reads the positions and the checkpoints.
@@ -33,7 +33,7 @@ impl Internal {
             configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
         };
         topic.ensure(admin).await?;
-        topic.count_partitions(admin).await
+        Ok(topic.count_partitions(admin).await?)
     }
 
     pub fn partition(&self, number: i32) -> TopicPartition {
@@ -44,13 +44,27 @@ impl Internal {
 /// Visits the committed records in partitions of one topic, until `each` breaks.
 pub(super) async fn read(
     side: &Side,
-    ranges: Vec<(TopicPartition, Range<i64>)>,
+    extents: Vec<Extent>,
     each: impl FnMut(&Received<'_>) -> ControlFlow<()>,
 ) -> Result {
-    kt_ops::storage::read(&side.consumer, ranges, each).await
+    Ok(kt_ops::storage::read_committed(&side.consumer, extents, each).await?)
 }
 
-pub(super) fn batches(entries: &[Entry]) -> Vec<Bytes> {
+pub(super) fn push(producer: &mut Producer, partition: &TopicPartition, entries: &[Entry]) {
+    for batch in batches(entries) {
+        producer.push(partition, batch);
+    }
+}
+
+/// Returns once the brokers have all entries that were pushed.
+pub(super) async fn flush(producer: &mut Producer) -> Result {
+    for outcome in producer.flush().await {
+        outcome.result?;
+    }
+    Ok(())
+}
+
+fn batches(entries: &[Entry]) -> Vec<Bytes> {
     let new = || RecordBatchBuilder::new(BatchOptions::default());
     let (mut full, mut open, time) = (Vec::new(), new(), now_ms());
     for entry in entries {
@@ -83,12 +97,11 @@ impl<'a> Appender<'a> {
             Some(producer) => producer,
             None => {
                 self.topic.ensure(&self.side.admin().await?).await?;
-                Producer::new(self.side.producer().await?, None).await?
+                Producer::start(self.side.producer().await?, Options::default()).await?
             }
         };
-        for batch in batches(entries) {
-            producer.send(&[(self.topic.partition(0), batch)]).await.remove(0)?;
-        }
+        push(&mut producer, &self.topic.partition(0), entries);
+        flush(&mut producer).await?;
         self.producer = Some(producer);
         Ok(())
     }

@@ -6,7 +6,7 @@ use kt_java::regex::JavaRegex;
 
 pub(super) const HEARTBEATS: &str = "heartbeats";
 
-/// Lets the names pass that match one list of regular expressions, and not another.
+/// Admits the names that match one list of regular expressions, and not another.
 #[derive(Clone, Debug)]
 pub(super) struct Filter {
     pub include: Arc<[JavaRegex]>,
@@ -14,13 +14,13 @@ pub(super) struct Filter {
 }
 
 impl Filter {
-    pub fn passes(&self, name: &str) -> bool {
+    pub fn admits(&self, name: &str) -> bool {
         let matches = |list: &[JavaRegex]| {
             let mut each = list.iter().map(|regex| regex.try_matches(name));
             each.find(|found| *found != Ok(false)).unwrap_or(Ok(false))
         };
-        let passes = matches(&self.include).and_then(|is_included| Ok(is_included && !matches(&self.exclude)?));
-        passes
+        let is_admitted = matches(&self.include).and_then(|is_included| Ok(is_included && !matches(&self.exclude)?));
+        is_admitted
             .inspect_err(|why| tracing::warn!("leaving out {name}: {why}"))
             .unwrap_or(false)
     }
@@ -62,7 +62,7 @@ impl Names {
 
     /// Whether the flow copies a topic of its source.
     pub fn copies(&self, topic: &str) -> bool {
-        let is_wanted = self.topics.passes(topic) || (self.copies_heartbeats && self.is_heartbeats(topic));
+        let is_wanted = self.topics.admits(topic) || (self.copies_heartbeats && self.is_heartbeats(topic));
         is_wanted && !self.is_internal(topic) && !self.came_through_target(topic)
     }
 

@@ -12,8 +12,8 @@ use super::survey::Mirrored;
 use super::{Flow, Hooks};
 use crate::cluster::prepare::{DEFAULT_MAX_BYTES, MAX_BYTES};
 use crate::cluster::survey;
+use crate::error::{Result, refused};
 use crate::source::Load;
-use crate::{Result, error};
 
 /// Looking up so many topics again is better than keeping those of every day.
 const MAX_ROUTES: usize = 10_000;
@@ -43,7 +43,7 @@ impl Rewritten {
             offset: 0,
         };
         for bytes in &load.batches {
-            let batch = Batch::parse(bytes)?.ok_or_else(|| error("a batch is cut off"))?;
+            let batch = Batch::parse(bytes)?.ok_or_else(|| refused("a batch is cut off"))?;
             let mut records = batch.records()?;
             while let Some(record) = records.next() {
                 let record = record?;
@@ -119,7 +119,7 @@ impl Detours {
         topic.ensure(target).await?;
         let count = topic.count_partitions(target).await?;
         if !has_it(count) {
-            return Err(error(format!(
+            return Err(refused(format!(
                 "a transform sends records of {} to partition {to}, which does not exist; give that topic {} partitions",
                 from.name, from.partitions
             )));

@@ -1,5 +1,6 @@
 //! Copies the partitions of some slots, from their stored positions on, until the assignment or the topics change.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -7,11 +8,11 @@ use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
 use kt_client::admin::Admin;
-use kt_client::fetch::Start;
+use kt_client::consumer::{Assignment, Event, Follower, KnownTopic, Scope, Settings};
+use kt_client::producer::{self, Identity, Producer};
 use kt_formats::TopicPartition;
-use kt_ops::records::{Event, Gap, Reader, Selection, Times};
-use kt_ops::storage::producer::Producer;
-use tokio::sync::{Semaphore, mpsc};
+use kt_ops::records::{Chunk, Selection, Times};
+use tokio::sync::{Notify, Semaphore, mpsc};
 
 use super::Flow;
 use super::checkpoints::Checkpoints;
@@ -20,12 +21,12 @@ use super::internal::{self, Appender};
 use super::rewritten::{Detours, Rewritten};
 use super::survey::Mirrored;
 use super::trail::{Trail, is_other};
-use super::trouble::{self, Warnings, describe};
-use super::writer::{Lane, Parcel, Writer};
+use super::trouble::Warnings;
+use super::writer::{Parcel, Progress, Writer};
+use crate::error::{Error, Result, refused};
 use crate::job::BATCH_BYTES;
 use crate::shape::{SchemaIds, Shaper};
 use crate::source::Load;
-use crate::{Result, error};
 
 /// How much may be read and not yet written.
 const QUEUE_KIB: u32 = 6 << 10;
@@ -68,62 +69,79 @@ impl<'a> Assigned<'a> {
     }
 }
 
+/// What the shifts of a flow share.
+pub(super) struct Workplace<'a> {
+    pub flow: &'a Flow,
+    pub source: Admin,
+    pub target: Admin,
+    /// Asks for a survey at once.
+    pub survey_now: Notify,
+    /// The topics of the first survey. All other partitions are new.
+    pub first_topics: OnceCell<Arc<[Mirrored]>>,
+}
+
 pub(super) struct Shift<'a> {
     flow: &'a Flow,
-    source: &'a Admin,
-    target: &'a Admin,
+    place: &'a Workplace<'a>,
+    topics: &'a [Mirrored],
     slots: &'a BTreeSet<i32>,
     assigned: Vec<Assigned<'a>>,
 }
 
-/// Where the records of a partition go: to which writer, and to which of its lanes.
-type Routes<'a> = HashMap<&'a TopicPartition, (&'a Mirrored, mpsc::UnboundedSender<Parcel<'a>>, usize)>;
+/// Where the records of a partition go.
+struct Route<'a> {
+    topic: &'a Mirrored,
+    writer: mpsc::UnboundedSender<Parcel<'a>>,
+    /// Its index among the partitions of the writer.
+    index: usize,
+}
+
+type Routes<'a> = HashMap<&'a TopicPartition, Route<'a>>;
 
 impl<'a> Shift<'a> {
-    pub fn new(
-        flow: &'a Flow,
-        (source, target): (&'a Admin, &'a Admin),
-        topics: &'a [Mirrored],
-        slots: &'a BTreeSet<i32>,
-        slot_count: usize,
-    ) -> Self {
-        let assigned = Assigned::all(flow, topics, slots, slot_count);
+    pub fn new(place: &'a Workplace<'a>, topics: &'a [Mirrored], slots: &'a BTreeSet<i32>, slot_count: usize) -> Self {
         Self {
-            flow,
-            source,
-            target,
+            flow: place.flow,
+            place,
+            topics,
             slots,
-            assigned,
+            assigned: Assigned::all(place.flow, topics, slots, slot_count),
         }
     }
 
     pub async fn run(&self, end: impl Future<Output = ()>) -> Result {
         let (flow, room) = (self.flow, Semaphore::new(QUEUE_KIB as usize));
         tokio::pin!(end);
-        let (mut producers, mut lanes) = tokio::select! {
+        let (mut producers, mut partitions) = tokio::select! {
             biased;
             () = &mut end => return Ok(()),
             // The positions only stand still once the earlier owners are fenced.
-            ready = async { Result::Ok((self.producers().await?, self.lanes().await?)) } => ready?,
+            ready = async { Ok::<_, Error>((self.producers().await?, self.positions().await?)) } => ready?,
         };
-        let start = |lane: &Lane<'_>| (lane.of.partition.clone(), lane.start(flow.starts_at_end));
-        let starts = Vec::from_iter(lanes.iter().map(start));
+        let start = |own: &Progress<'_>| Assignment::new(own.of.partition.clone(), own.start());
+        let starts = Vec::from_iter(partitions.iter().map(start));
         tracing::info!("{flow}: mirroring {} of the source's partitions", starts.len());
 
         let (syncs, unsent) = mpsc::channel(SYNC_BACKLOG);
         let (mut routes, mut writers) = (Routes::new(), Vec::new());
-        while let Some((slot, producer)) = producers.pop_first() {
-            let own = Vec::from_iter(lanes.extract_if(.., |lane| slot.is_none_or(|slot| slot == lane.of.slot)));
+        while let Some((slot, mut producer)) = producers.pop_first() {
+            let own = Vec::from_iter(partitions.extract_if(.., |own| slot.is_none_or(|slot| slot == own.of.slot)));
             let (sender, parcels) = mpsc::unbounded_channel();
-            routes.extend(
-                (own.iter().enumerate()).map(|(n, lane)| (&lane.of.partition, (lane.of.topic, sender.clone(), n))),
-            );
+            for (index, progress) in own.iter().enumerate() {
+                let route = Route {
+                    topic: progress.of.topic,
+                    writer: sender.clone(),
+                    index,
+                };
+                routes.insert(&progress.of.partition, route);
+                producer.expect_topic(&progress.of.remote, progress.of.topic.ids.target);
+            }
             writers.push(Writer::new(flow, producer, own, syncs.clone()).run(parcels));
         }
         drop(syncs);
         let writing = async { tokio::join!(try_join_all(writers), self.write_syncs(unsent)).0 };
         tokio::pin!(writing);
-        let checkpoints = Checkpoints::new(flow, (self.source, self.target), &self.assigned);
+        let checkpoints = Checkpoints::new(flow, (&self.place.source, &self.place.target), &self.assigned);
         // The writers end once reading has dropped the routes.
         let read = tokio::select! {
             biased;
@@ -139,24 +157,31 @@ impl<'a> Shift<'a> {
     /// One for all, or one for each slot where transactions may pass from one process to another.
     async fn producers(&self) -> Result<BTreeMap<Option<i32>, Producer>> {
         let admin = self.flow.target.producer().await?;
+        let start = |id: Option<String>| {
+            let options = producer::Options {
+                identity: id.map_or(Identity::Own, Identity::Transactional),
+                ..producer::Options::default()
+            };
+            Producer::start(admin.clone(), options)
+        };
         if !self.flow.is_exactly_once || self.flow.host.is_some() {
             let id = self.flow.host.as_ref().and_then(|host| host.transactional_id.clone());
-            return Ok([(None, Producer::new(admin, id).await?)].into());
+            return Ok([(None, start(id).await?)].into());
         }
         // The tasks of MirrorMaker 2 have such ids, so its ACLs fit, and what it left open is aborted.
         let producers = self.slots.iter().map(async |slot| {
             let id = format!("{}-{}-{slot}", self.flow.group_id, self.flow.connector());
-            Ok((Some(*slot), Producer::new(admin.clone(), Some(id)).await?))
+            Ok((Some(*slot), start(Some(id)).await?))
         });
         join_all(producers).await.into_iter().collect()
     }
 
     /// Reads the positions.
-    async fn lanes(&self) -> Result<Vec<Lane<'_>>> {
+    async fn positions(&self) -> Result<Vec<Progress<'_>>> {
         let slots = BTreeSet::from_iter(self.assigned.iter().map(|of| of.slot));
         let slots = Vec::from_iter(slots.into_iter().map(|slot| self.flow.offsets.partition(slot)));
         let mut values: HashMap<&[u8], Option<Vec<u8>>> = self.assigned.iter().map(|of| (&of.key[..], None)).collect();
-        let ranges = internal::settled(self.target, &slots).await?;
+        let ranges = internal::settled_extents(&self.place.target, &slots).await?;
         internal::read(&self.flow.target, ranges, |record| {
             if let Some(value) = record.key.and_then(|key| values.get_mut(key)) {
                 *value = record.value.map(<[u8]>::to_vec);
@@ -166,18 +191,19 @@ impl<'a> Shift<'a> {
         .await?;
         self.assigned
             .iter()
-            .map(|of| self.lane(of, values[&of.key[..]].as_deref()))
+            .map(|of| self.progress(of, values[&of.key[..]].as_deref()))
             .collect()
     }
 
-    fn lane<'b>(&self, of: &'b Assigned<'b>, position: Option<&[u8]>) -> Result<Lane<'b>> {
+    fn progress<'b>(&self, of: &'b Assigned<'b>, position: Option<&[u8]>) -> Result<Progress<'b>> {
         let (flow, partition, ids) = (self.flow, &of.partition, of.topic.ids);
         let Some(position) = position else {
-            return Ok(Lane::new(of, None, (!flow.starts_at_end).then(|| Trail::new(ids, 0))));
+            let is_skipped = flow.starts_at_end && !self.is_new(of);
+            return Ok(Progress::new(of, None, (!is_skipped).then(|| Trail::new(ids, 0))));
         };
         let position: Position = serde_json::from_slice(position).map_err(|e| {
             let topic = &flow.offsets.name;
-            error(format!(
+            refused(format!(
                 "the position of partition {partition} in topic {topic} is not Connect's JSON: {e}"
             ))
         })?;
@@ -190,7 +216,7 @@ impl<'a> Shift<'a> {
                 tracing::warn!(
                     "{flow}: copying partition {partition} from its start: the topic was deleted and created again"
                 );
-                Lane::new(of, None, Some(Trail::new(ids, 0)))
+                Progress::new(of, None, Some(Trail::new(ids, 0)))
             }
             Some(trail) if is_other(trail.ids.target, ids.target) => {
                 let remote = &of.remote;
@@ -199,109 +225,132 @@ impl<'a> Shift<'a> {
                         "{flow}: partition {remote} was created again, and lacks the records before offset {next}"
                     );
                 }
-                Lane::new(of, Some(next), Some(Trail::new(ids, 0)))
+                Progress::new(of, Some(next), Some(Trail::new(ids, 0)))
             }
-            trail => Lane::new(of, Some(next), trail.or(Some(Trail::new(ids, next)))),
+            trail => Progress::new(of, Some(next), trail.or(Some(Trail::new(ids, next)))),
         })
     }
 
+    /// Whether a partition has come about while the flow was running.
+    fn is_new(&self, of: &Assigned<'_>) -> bool {
+        let first = self.place.first_topics.get().map_or(&[][..], |first| first);
+        let Ok(index) = first.binary_search_by(|topic| topic.name.cmp(&of.topic.name)) else {
+            return true;
+        };
+        is_other(first[index].ids.source, of.topic.ids.source) || of.partition.partition >= first[index].partitions
+    }
+
     /// Only ends with an error.
-    async fn read<'b>(&self, starts: Vec<(TopicPartition, Start)>, routes: Routes<'b>, room: &'b Semaphore) -> Result {
-        if starts.is_empty() {
-            return std::future::pending().await;
-        }
-        let mut props = self.flow.source.consumer.clone();
+    async fn read<'b>(&self, starts: Vec<Assignment>, routes: Routes<'b>, room: &'b Semaphore) -> Result {
+        let flow = self.flow;
+        let mut props = flow.source.consumer.clone();
         // If retention overtakes the mirror, it takes what is left.
         props.set("auto.offset.reset", "earliest");
-        let (mut reader, selection) = (Reader::follow(&props, starts)?, Selection::default());
+        let known = Vec::from_iter(self.topics.iter().map(|topic| KnownTopic {
+            name: topic.name.clone(),
+            id: topic.ids.source,
+            partitions: topic.partitions,
+        }));
+        let mut follower = Follower::assigned(Settings::new(&props), starts, Scope::Assigned, &known)?;
         let mut detours = Detours::default();
         loop {
-            let chunk = match reader.next().await? {
-                Event::Records(chunk) => chunk,
-                Event::Missing(Gap::Recreated { .. }) | Event::End => continue,
-                Event::Missing(gap) => {
-                    tracing::warn!("{}: {gap}", self.flow);
-                    continue;
-                }
-            };
-            let load = Load::of(&chunk)?;
-            let (topic, writer, lane) = &routes[&load.partition];
-            if is_other(topic.ids.source, load.topic_id) {
-                return Err(trouble::passing(format!(
-                    "topic {} was deleted and created again",
-                    topic.name
-                )));
-            }
-            let (hooks, number) = (
-                self.flow.host.as_ref().map(|host| &*host.hooks),
-                load.partition.partition,
-            );
-            let in_target = |topic: Arc<str>| TopicPartition::new(topic, number);
-            let parts = match hooks.filter(|hooks| hooks.rewrites()) {
-                Some(hooks) => Rewritten::of(hooks, &in_target(topic.remote.clone()), &load)?,
-                None => vec![(topic.remote.clone(), load)],
-            };
-            drop(chunk);
-            for (name, load) in parts {
-                let (to, mut limit) = (in_target(name), topic.limit);
-                if let Some(hooks) = hooks.filter(|_| !load.batches.is_empty()) {
-                    if to.topic != topic.remote {
-                        limit = detours.prepare((self.flow, hooks, self.target), topic, &to).await?;
+            match follower.next().await? {
+                Event::Records(chunk) => self.pass_on(chunk, &routes, &mut detours, room).await?,
+                // The next shift gets it, once the target has it, too.
+                Event::NewPartition(change) | Event::NewTopic(change) => {
+                    if flow.refresh_topics.is_some() {
+                        let (topic, count) = (change.topic, change.partitions.end);
+                        tracing::info!("{flow}: topic {topic} has {count} partitions now");
+                        self.place.survey_now.notify_one();
                     }
-                    hooks.uses(&to.topic);
                 }
-                let shaper = Shaper {
-                    selection: &selection,
-                    times: Times::ALL,
-                    masks: &[],
-                    ids: SchemaIds::default(),
-                    limit,
-                    goal: BATCH_BYTES,
-                    keeps_offsets: false,
-                    codec: self.flow.codec,
-                    joins_compressed: load.batches.len() > FEW_BATCHES,
-                };
-                let pieces = shaper.shape(&load, &mut [])?;
-                let (lane, from) = (*lane, load.offsets.start);
-                drop(load);
-                let kib = pieces.iter().map(|piece| piece.size() / 1024 + 1).sum::<usize>();
-                let room = room
-                    .acquire_many(u32::try_from(kib).unwrap_or(u32::MAX).min(QUEUE_KIB))
-                    .await
-                    .ok();
-                // A writer that has ended has an error to tell.
-                let _ = writer.send(Parcel {
-                    lane,
-                    from,
-                    to,
-                    pieces,
-                    room,
-                });
+                // The stored positions have no id either, so only this shift knows that they are those of another topic.
+                Event::Recreated(change) if change.topic_id.is_nil() => {
+                    tracing::warn!("{flow}: {change}");
+                    self.place.survey_now.notify_one();
+                }
+                Event::Recreated(change) => return Err(Error::SourceRecreated(change.topic.to_string())),
+                Event::Deleted(change) => tracing::warn!("{flow}: {change}"),
+                Event::Gap(gap) => tracing::warn!("{flow}: {gap}"),
+                Event::Assigned(_) | Event::End => {}
             }
         }
+    }
+
+    /// Shapes records for the target, and gives them to their writer once there is room.
+    async fn pass_on<'b>(
+        &self,
+        chunk: Chunk,
+        routes: &Routes<'b>,
+        detours: &mut Detours,
+        room: &'b Semaphore,
+    ) -> Result {
+        let load = Load::of(&chunk)?;
+        let Route { topic, writer, index } = &routes[&load.partition];
+        let hooks = self.flow.host.as_ref().map(|host| &*host.hooks);
+        let number = load.partition.partition;
+        let in_target = |topic: Arc<str>| TopicPartition::new(topic, number);
+        let parts = match hooks.filter(|hooks| hooks.rewrites()) {
+            Some(hooks) => Rewritten::of(hooks, &in_target(topic.remote.clone()), &load)?,
+            None => vec![(topic.remote.clone(), load)],
+        };
+        drop(chunk);
+        for (name, load) in parts {
+            let (to, mut limit) = (in_target(name), topic.limit);
+            if let Some(hooks) = hooks.filter(|_| !load.batches.is_empty()) {
+                if to.topic != topic.remote {
+                    limit = detours
+                        .prepare((self.flow, hooks, &self.place.target), topic, &to)
+                        .await?;
+                }
+                hooks.uses(&to.topic);
+            }
+            let shaper = Shaper {
+                selection: &Selection::default(),
+                times: Times::ALL,
+                masks: &[],
+                ids: SchemaIds::default(),
+                limit,
+                goal: BATCH_BYTES,
+                keeps_offsets: false,
+                codec: self.flow.codec,
+                joins_compressed: load.batches.len() > FEW_BATCHES,
+            };
+            let (pieces, from) = (shaper.shape(&load, &mut [])?, load.offsets.start);
+            drop(load);
+            let kib = pieces.iter().map(|piece| piece.size() / 1024 + 1).sum::<usize>();
+            let kib = u32::try_from(kib).unwrap_or(u32::MAX).min(QUEUE_KIB);
+            // A writer that has ended has an error to tell.
+            let _ = writer.send(Parcel {
+                partition: *index,
+                from,
+                to,
+                pieces,
+                room: room.acquire_many(kib).await.ok(),
+            });
+        }
+        Ok(())
     }
 
     /// Syncs that cannot be written only make the translation of offsets less exact, so they do not hold up the records.
     async fn write_syncs(&self, mut unsent: mpsc::Receiver<Vec<Entry>>) {
         let Some(topic) = &self.flow.syncs else { return };
         let (mut topic, mut warnings) = (Appender::new(self.flow.side_of_syncs(), topic), Warnings::default());
-        let (mut commits, mut backoff) = (Vec::new(), trouble::backoff());
+        let (mut commits, mut backoff) = (Vec::new(), self.place.target.backoff());
         // The first round has none. It creates the topic, which may not be possible later, when a broker is down.
         loop {
             let entries = Vec::from_iter(commits.drain(..).flatten());
             while let Err(e) = topic.append(&entries).await {
                 warnings.set(
                     self.flow,
-                    [format!(
-                        "no offset syncs, so groups are not translated: {}",
-                        describe(&e)
-                    )],
+                    [format!("no offset syncs, so groups are not translated: {e}")],
                 );
                 if unsent.is_closed() {
                     return;
                 }
-                backoff.pause().await;
+                backoff.wait().await;
             }
+            backoff.reset();
             if unsent.recv_many(&mut commits, SYNC_BACKLOG).await == 0 {
                 return;
             }

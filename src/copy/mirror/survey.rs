@@ -12,10 +12,10 @@ use kt_formats::wire::ErrorCode;
 
 use super::Flow;
 use super::trail::Ids;
-use super::trouble::{self, Warnings, describe, passes};
+use super::trouble::{self, Warnings};
 use crate::cluster::prepare::{DEFAULT_MAX_BYTES, MAX_BYTES};
 use crate::cluster::survey::{self, setting};
-use crate::{Result, error};
+use crate::error::{Error, Result, refused};
 
 /// Topics of old clusters have these, but Kafka 4 refuses them.
 const GONE_CONFIGS: [&str; 2] = ["message.format.version", "message.downconversion.enable"];
@@ -61,7 +61,7 @@ pub(super) async fn list(flow: &Flow) -> Result<Vec<Listed>> {
     for (side, admin) in [(&flow.source, &source), (&flow.target, &target)] {
         let pulse = trouble::pulse(admin).await;
         pulse.map_err(|e| {
-            error(format!(
+            refused(format!(
                 "cluster {} does not answer: {}",
                 side.alias,
                 waits::obstacle(&e)
@@ -92,7 +92,7 @@ impl<'a> Survey<'a> {
         }
     }
 
-    /// Keeps what has succeeded, and notes the rest. An error that passes ends the round.
+    /// Keeps what has succeeded, and notes the rest. A retriable error ends the round.
     fn sort<T>(&mut self, what: &str, items: Items<String, T>) -> Result<HashMap<String, T>> {
         let mut done = HashMap::new();
         for (name, result) in items {
@@ -100,11 +100,11 @@ impl<'a> Survey<'a> {
                 Ok(value) => drop(done.insert(name, value)),
                 Err(e)
                     if [ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, ErrorCode::TOPIC_ALREADY_EXISTS].contains(&e.code) => {}
-                Err(e) if passes(&e) => return Err(e),
+                Err(e) if e.is_retriable() => return Err(e.into()),
                 Err(e) => {
                     let advice =
                         (e.code == ErrorCode::INVALID_REPLICATION_FACTOR).then_some("; lower replication.factor");
-                    let why = describe(&e);
+                    let why = e.full_text();
                     self.problems
                         .push(format!("cannot {what} {name}: {why}{}", advice.unwrap_or_default()));
                 }
@@ -170,7 +170,7 @@ impl<'a> Survey<'a> {
         let filter = &self.flow.configs;
         let is_copied = move |entry: &&ConfigEntry| {
             let is_fixed = entry.is_read_only || entry.is_sensitive || entry.source == ConfigSource::StaticBrokerConfig;
-            !is_fixed && !GONE_CONFIGS.contains(&entry.name.as_str()) && filter.passes(&entry.name)
+            !is_fixed && !GONE_CONFIGS.contains(&entry.name.as_str()) && filter.admits(&entry.name)
         };
         let entries = configs.iter().filter(is_copied);
         entries.map(|entry| {
@@ -187,6 +187,11 @@ impl<'a> Survey<'a> {
         let configs = self
             .configs(self.source, missing.map(|(topic, _)| topic.name.clone()).collect())
             .await?;
+        let known = match pairs.iter().find(|(_, remote)| remote.is_none()) {
+            Some((topic, _)) => survey::config_names(self.target, &self.flow.names.remote(&topic.name)).await,
+            None => None,
+        };
+        let is_known = |key: &str| known.as_ref().is_none_or(|known| known.contains(key));
         let (mut created, mut grown) = (Vec::new(), Vec::new());
         for (topic, remote) in &pairs {
             let (name, count) = (self.flow.names.remote(&topic.name), topic.partitions.len());
@@ -207,6 +212,7 @@ impl<'a> Survey<'a> {
                     replication_factor: Some(self.flow.replication_factor),
                     configs: self
                         .wanted(configs)
+                        .filter(|(key, _)| is_known(key))
                         .filter_map(|(key, value)| Some((key.into(), value?.into())))
                         .collect(),
                     ..NewTopic::default()
@@ -271,6 +277,7 @@ impl<'a> Survey<'a> {
             let own: BTreeMap<_, _> = own.map(|entry| (entry.name.as_str(), entry.value.as_deref())).collect();
             let differing = self
                 .wanted(here)
+                .filter(|(key, _)| there.iter().any(|entry| entry.name == *key))
                 .filter(|(key, value)| own.get(key).copied().flatten() != *value);
             let ops = Vec::from_iter(differing.map(|(key, value)| match value {
                 Some(value) => AlterConfigOp::set(key, value),
@@ -332,7 +339,7 @@ impl<'a> Survey<'a> {
     /// Adds the ACLs of topics to their copies, but allows nobody to write there. Removes none.
     pub async fn sync_acls(&self) -> Result {
         match self.add_acls().await {
-            Err(e) if e.code == ErrorCode::SECURITY_DISABLED => Ok(()),
+            Err(Error::Kafka(e)) if e.code == ErrorCode::SECURITY_DISABLED => Ok(()),
             end => end,
         }
     }

@@ -1,12 +1,10 @@
-//! Tells the errors that pass from those that do not, and logs each once.
+//! Logs each problem of a flow once.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_client::{ApiError, waits};
-use kt_formats::Backoff;
-pub(super) use kt_ops::storage::trouble::{about, describe, passes, passing};
 
 use super::Flow;
 
@@ -14,10 +12,6 @@ use super::Flow;
 const PULSE: Duration = Duration::from_secs(5);
 /// Longer than it takes Kafka to replace a dead leader.
 const SLOW_WRITE: Duration = Duration::from_secs(15);
-
-pub(super) fn backoff() -> Backoff {
-    Backoff::new(Duration::from_millis(100), Duration::from_secs(5))
-}
 
 /// The problems of work that is repeated.
 #[derive(Debug, Default)]

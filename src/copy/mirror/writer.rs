@@ -3,13 +3,14 @@
 //! With exactly-once, records and positions are one transaction. Without, a process that is killed in between copies
 //! those records again.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::time::Duration;
 
 use kt_client::fetch::Start;
+use kt_client::producer::Producer;
 use kt_client::waits;
 use kt_formats::TopicPartition;
-use kt_ops::storage::producer::Producer;
+
 use tokio::sync::{SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
@@ -17,7 +18,7 @@ use super::formats::{Entry, Position, Sync};
 use super::shift::Assigned;
 use super::trail::Trail;
 use super::{Flow, internal, trouble};
-use crate::Result;
+use crate::error::Result;
 use crate::shape::Piece;
 
 /// The time from a write to the commit of its position. Readers of committed records wait that long for a transaction.
@@ -26,23 +27,29 @@ const RUNS_PER_SYNC: usize = 4000;
 /// A position repeats the last runs, in case their syncs are never written.
 const RUNS_PER_POSITION: usize = 64;
 
-/// What one response has for a lane.
+/// What one response has for a partition.
 pub(super) struct Parcel<'a> {
-    pub lane: usize,
+    /// Its index among those of the writer.
+    pub partition: usize,
     /// The offset in the source at which it starts.
     pub from: i64,
-    /// The lane's copy, unless a transform has chosen another topic.
+    /// The partition's copy, unless a transform has chosen another topic.
     pub to: TopicPartition,
     pub pieces: Vec<Piece>,
     /// Its share of the memory.
     pub room: Option<SemaphorePermit<'a>>,
 }
 
-/// A piece, with the start and the destination of its parcel.
-type Queued = (i64, TopicPartition, Piece);
+/// A piece, with what its parcel says.
+struct Queued {
+    partition: usize,
+    from: i64,
+    to: TopicPartition,
+    piece: Piece,
+}
 
-/// A partition on its way.
-pub(super) struct Lane<'a> {
+/// How far a partition has been copied.
+pub(super) struct Progress<'a> {
     pub of: &'a Assigned<'a>,
     /// The first offset of the source that is not done, once it is known.
     next: Option<i64>,
@@ -50,16 +57,16 @@ pub(super) struct Lane<'a> {
     trail: Option<Trail>,
 }
 
-impl<'a> Lane<'a> {
+impl<'a> Progress<'a> {
     pub fn new(of: &'a Assigned<'a>, next: Option<i64>, trail: Option<Trail>) -> Self {
         Self { of, next, trail }
     }
 
-    pub fn start(&self, is_at_end: bool) -> Start {
+    pub fn start(&self) -> Start {
         match (self.next, &self.trail) {
             (Some(offset), _) => Start::Offset(offset),
-            (None, None) if is_at_end => Start::Latest,
-            (None, _) => Start::Earliest,
+            (None, None) => Start::Latest,
+            (None, Some(_)) => Start::Earliest,
         }
     }
 
@@ -114,20 +121,25 @@ impl<'a> Lane<'a> {
 pub(super) struct Writer<'a> {
     flow: &'a Flow,
     producer: Producer,
-    lanes: Vec<Lane<'a>>,
-    /// The lanes that have moved since the last commit, and when the next is due.
+    partitions: Vec<Progress<'a>>,
+    /// The partitions that have moved since the last commit, and when the next is due.
     moved: BTreeSet<usize>,
     due: Option<Instant>,
     syncs: mpsc::Sender<Vec<Entry>>,
 }
 
 impl<'a> Writer<'a> {
-    pub fn new(flow: &'a Flow, producer: Producer, lanes: Vec<Lane<'a>>, syncs: mpsc::Sender<Vec<Entry>>) -> Self {
+    pub fn new(
+        flow: &'a Flow,
+        producer: Producer,
+        partitions: Vec<Progress<'a>>,
+        syncs: mpsc::Sender<Vec<Entry>>,
+    ) -> Self {
         let (moved, due) = (BTreeSet::new(), None);
         Self {
             flow,
             producer,
-            lanes,
+            partitions,
             moved,
             due,
             syncs,
@@ -137,7 +149,7 @@ impl<'a> Writer<'a> {
     /// Ends when all parcels are written and their positions stored.
     pub async fn run(mut self, mut incoming: mpsc::UnboundedReceiver<Parcel<'_>>) -> Result {
         // The last owner may have ended between its positions and their syncs.
-        self.send_syncs(0..self.lanes.len());
+        self.send_syncs(0..self.partitions.len());
         let mut parcels = Vec::new();
         loop {
             let more = incoming.recv_many(&mut parcels, usize::MAX);
@@ -161,22 +173,17 @@ impl<'a> Writer<'a> {
     async fn write(&mut self, parcels: Vec<Parcel<'_>>) -> Result {
         let (mut queues, mut rooms) = (BTreeMap::<usize, VecDeque<Queued>>::new(), Vec::new());
         for parcel in parcels {
-            let pieces = parcel
-                .pieces
-                .into_iter()
-                .map(|piece| (parcel.from, parcel.to.clone(), piece));
-            queues.entry(parcel.lane).or_default().extend(pieces);
+            let pieces = parcel.pieces.into_iter().map(|piece| Queued {
+                partition: parcel.partition,
+                from: parcel.from,
+                to: parcel.to.clone(),
+                piece,
+            });
+            queues.entry(parcel.partition).or_default().extend(pieces);
             rooms.push(parcel.room);
         }
         loop {
-            // Transforms may send several lanes to one partition, which takes one batch at a time.
-            let mut taken = HashSet::new();
-            let round = Vec::from_iter(
-                queues
-                    .iter_mut()
-                    .filter(|(_, queue)| queue.front().is_some_and(|(_, to, _)| taken.insert(to.clone())))
-                    .filter_map(|(lane, queue)| Some((*lane, queue.pop_front()?))),
-            );
+            let round = Vec::from_iter(queues.values_mut().filter_map(VecDeque::pop_front));
             queues.retain(|_, queue| !queue.is_empty());
             self.write_round(round).await?;
             if self.due.is_some_and(|due| due <= Instant::now()) {
@@ -188,67 +195,65 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Writes one piece of each of some lanes.
-    async fn write_round(&mut self, round: Vec<(usize, Queued)>) -> Result {
-        let batch = |(_, (_, to, piece)): &(usize, Queued)| Some((to.clone(), piece.batch.clone()?));
-        let batches = Vec::from_iter(round.iter().filter_map(batch));
-        let partitions = || waits::list("partition", &Vec::from_iter(batches.iter().map(|(tp, _)| tp)));
-        let offsets = trouble::patiently(self.flow, partitions, self.producer.send(&batches)).await;
-        let (mut offsets, mut end) = (offsets.into_iter(), Ok(()));
-        for (lane, (from, to, piece)) in round {
-            match piece.batch.as_ref().and_then(|_| offsets.next()).transpose() {
-                Ok(offset) => {
-                    // Offsets in another topic say nothing about where a group goes on in the copy.
-                    let offset = offset.filter(|_| to == self.lanes[lane].of.remote);
-                    self.lanes[lane].advance(from, &piece, offset);
-                    self.moved.insert(lane);
-                    self.due.get_or_insert_with(|| Instant::now() + COMMIT_DELAY);
-                }
-                Err(e) => end = end.and(Err(e)),
+    /// Writes one piece of each of some partitions.
+    async fn write_round(&mut self, round: Vec<Queued>) -> Result {
+        let mut sent = HashMap::new();
+        for queued in round {
+            match queued.piece.batch.clone() {
+                Some(batch) => drop(sent.insert(self.producer.push(&queued.to, batch), queued)),
+                None => self.advance(&queued, &queued.piece, None),
+            }
+        }
+        let partitions = || {
+            let sorted = BTreeSet::from_iter(sent.values().map(|queued| &queued.to));
+            waits::list("partition", &Vec::from_iter(sorted))
+        };
+        let mut end = Ok(());
+        for outcome in trouble::patiently(self.flow, partitions, self.producer.flush()).await {
+            let queued = &sent[&outcome.part.batch];
+            match outcome.result {
+                Ok(written) => self.advance(queued, &queued.piece.part(&outcome.part), Some(written.offset)),
+                Err(e) => end = end.and(Err(e.into())),
             }
         }
         end
+    }
+
+    /// Notes that a piece, or a part of it, is done. `offset` is where its records have arrived.
+    fn advance(&mut self, queued: &Queued, done: &Piece, offset: Option<i64>) {
+        let progress = &mut self.partitions[queued.partition];
+        // Offsets in another topic say nothing about where a group goes on in the copy.
+        let offset = offset.filter(|_| queued.to == progress.of.remote);
+        progress.advance(queued.from, done, offset);
+        self.moved.insert(queued.partition);
+        self.due.get_or_insert_with(|| Instant::now() + COMMIT_DELAY);
     }
 
     async fn commit(&mut self) -> Result {
         self.due = None;
         let moved = std::mem::take(&mut self.moved);
         let mut slots = BTreeMap::<i32, Vec<Entry>>::new();
-        for lane in moved.iter().map(|lane| &self.lanes[*lane]) {
+        for partition in moved.iter().map(|partition| &self.partitions[*partition]) {
             slots
-                .entry(lane.of.slot)
+                .entry(partition.of.slot)
                 .or_default()
-                .extend(lane.position(self.flow.host.is_some()));
+                .extend(partition.position(self.flow.host.is_some()));
         }
-        let of_slot = |(slot, entries): (i32, Vec<Entry>)| {
-            (
-                self.flow.offsets.partition(slot),
-                internal::batches(&entries).into_iter(),
-            )
-        };
-        let mut slots = Vec::from_iter(slots.into_iter().map(of_slot));
-        loop {
-            let round = Vec::from_iter(
-                slots
-                    .iter_mut()
-                    .filter_map(|(slot, batches)| Some((slot.clone(), batches.next()?))),
-            );
-            if round.is_empty() {
-                break;
-            }
-            self.producer
-                .send(&round)
-                .await
-                .into_iter()
-                .try_for_each(|offset| offset.map(drop))?;
+        for (slot, entries) in slots {
+            internal::push(&mut self.producer, &self.flow.offsets.partition(slot), &entries);
         }
+        internal::flush(&mut self.producer).await?;
         self.producer.commit().await?;
         self.send_syncs(moved);
         Ok(())
     }
 
-    fn send_syncs(&mut self, lanes: impl IntoIterator<Item = usize>) {
-        let syncs = Vec::from_iter(lanes.into_iter().flat_map(|lane| self.lanes[lane].take_syncs()));
+    fn send_syncs(&mut self, partitions: impl IntoIterator<Item = usize>) {
+        let syncs = Vec::from_iter(
+            partitions
+                .into_iter()
+                .flat_map(|partition| self.partitions[partition].take_syncs()),
+        );
         if !syncs.is_empty() {
             // If there is no room, the reason has been logged. If nobody listens, the flow has no syncs.
             let _ = self.syncs.try_send(syncs);

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::ControlFlow;
+use std::sync::Arc;
 
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
-use kt_client::fetch::{FetchSettings, Fetcher, Start};
+use kt_client::consumer::{Assignment, Event, Follower, Scope, Settings, Start};
+use kt_client::fetch::FetchSettings;
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
 use kt_formats::internal_topic::keyed::{read_key, read_value, split_version};
@@ -36,9 +38,16 @@ pub struct Logged<'a> {
 
 #[derive(Debug, Default)]
 pub struct CommitLog {
-    fetcher: Option<Fetcher>,
-    /// By partition: the next offset, and the time of the first record that was read.
-    positions: HashMap<i32, (i64, Option<i64>)>,
+    follower: Option<Follower>,
+    positions: HashMap<i32, Read>,
+}
+
+/// What has been read of a partition.
+#[derive(Debug, Default)]
+struct Read {
+    next: i64,
+    /// The time of the first record.
+    first_ms: Option<i64>,
 }
 
 impl CommitLog {
@@ -63,54 +72,70 @@ impl CommitLog {
         let tail = (TAIL_RECORDS / wanted.len().max(1) as i64).max(MIN_TAIL_RECORDS);
         for (tp, start) in admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await {
             if let Some((start, end)) = start.ok().zip(end(tp.partition)) {
-                self.positions
-                    .insert(tp.partition, (start.offset.max(end - tail), None));
-                self.fetcher = None;
+                let next = start.offset.max(end - tail);
+                self.positions.insert(tp.partition, Read { next, first_ms: None });
+                self.follower = None;
             }
         }
         while self
             .positions
             .iter()
-            .any(|(n, (next, _))| end(*n).is_some_and(|end| *next < end))
+            .any(|(n, read)| end(*n).is_some_and(|end| read.next < end))
         {
-            let mut fetcher = match self.fetcher.take() {
-                Some(fetcher) => fetcher,
-                None => {
-                    let starts = self
-                        .positions
-                        .iter()
-                        .map(|(n, (next, _))| (tp(*n), Start::Offset(*next)));
-                    let settings = FetchSettings {
-                        response_bytes: 2 << 20,
-                        buffer_bytes: 2 << 20,
-                        ..FetchSettings::default()
-                    };
-                    Fetcher::start(connect, settings, starts.collect())?
+            let mut follower = match self.follower.take() {
+                Some(follower) => follower,
+                None => self.follow(connect, &topic.name)?,
+            };
+            let event = tokio::time::timeout_at(deadline, follower.next()).await;
+            self.follower = Some(follower);
+            let Ok(event) = event else { break };
+            match event? {
+                Event::Records(chunk) => {
+                    let read = self.positions.entry(chunk.partition().partition).or_default();
+                    read.next = chunk.visit_raw(&mut |record| {
+                        read.first_ms.get_or_insert(record.timestamp);
+                        decode(record.key, record.value, &mut each);
+                        ControlFlow::Continue(())
+                    })?;
                 }
-            };
-            let Ok(step) = tokio::time::timeout_at(deadline, fetcher.next_step()).await else {
-                self.fetcher = Some(fetcher);
-                break;
-            };
-            let fetched = step.unwrap_or_else(|| Err(ApiError::kafka("The fetch thread has stopped.")))?;
-            let (next, first_ms) = self.positions.entry(fetched.partition.partition).or_default();
-            fetched.visit(|record| {
-                first_ms.get_or_insert(record.timestamp);
-                decode(record.key, record.value, &mut each);
-                ControlFlow::Continue(())
-            })?;
-            (*next, self.fetcher) = (fetched.next_offset, Some(fetcher));
+                // Commits may be missing, so only those from here on are known.
+                Event::Gap(gap) => {
+                    for partition in gap.partitions() {
+                        self.positions.entry(partition.partition).or_default().first_ms = None;
+                    }
+                }
+                Event::Recreated(_) | Event::Deleted(_) => *self = Self::default(),
+                Event::NewPartition(_) | Event::NewTopic(_) | Event::Assigned(_) | Event::End => {}
+            }
         }
         Ok(())
     }
 
+    fn follow(&self, connect: &ConnectConfig, topic: &Arc<str>) -> Result<Follower, ApiError> {
+        let start = |(number, read): (&i32, &Read)| {
+            Assignment::new(TopicPartition::new(topic.clone(), *number), Start::Offset(read.next))
+        };
+        let settings = Settings {
+            fetch: FetchSettings {
+                response_bytes: 2 << 20,
+                buffer_bytes: 2 << 20,
+                ..FetchSettings::default()
+            },
+            ..Settings::of(connect)
+        };
+        Follower::assigned(
+            settings,
+            self.positions.iter().map(start).collect(),
+            Scope::Assigned,
+            &[],
+        )
+    }
+
     /// From when on all commits in a partition are known. `None` if it has not been read to its end.
     pub fn known_since_ms(&self, topic: &Topic, number: i32) -> Option<i64> {
-        let ((next, first_ms), end) = (
-            self.positions.get(&number)?,
-            topic.partitions.get(usize::try_from(number).ok()?)?.end?,
-        );
-        first_ms.filter(|_| *next >= end)
+        let read = self.positions.get(&number)?;
+        let end = topic.partitions.get(usize::try_from(number).ok()?)?.end?;
+        read.first_ms.filter(|_| read.next >= end)
     }
 }
 

@@ -101,7 +101,7 @@ pub async fn add_groups(admin: &Admin, names: Vec<String>, report: &mut Report) 
             ..Group::default()
         };
         let offsets = match (offsets, described) {
-            (Err(e), _) | (_, Err(e)) if e.is_retriable() || e.exception().contains("Authorization") => {
+            (Err(e), _) | (_, Err(e)) if e.is_retriable() || e.is_authorization() => {
                 unknown.push(group.name.clone());
                 cause = Some(why(&e));
                 report.groups.push(group);

@@ -2,13 +2,13 @@
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
+use kt_client::producer::{OnRefusal, Options, Outgoing, Producer, partition_of};
 use kt_formats::TopicPartition;
-use kt_formats::record::{BatchOptions, RecordBatchBuilder};
+
 use kt_formats::wire::ErrorCode;
 
 use super::Thing;
 use super::actions::Action;
-use crate::storage::producer::{Producer, partition_of};
 
 /// It gets the time at which it is sent.
 #[derive(Clone, Debug)]
@@ -55,16 +55,22 @@ impl Action for SendRecord {
     type Answer = i64;
 
     async fn act(&self, admin: &Admin) -> Result<i64, ApiError> {
-        let mut batch = RecordBatchBuilder::new(BatchOptions::default());
         let headers = Vec::from_iter(
             self.headers
                 .iter()
                 .map(|(name, value)| (name.as_str(), value.as_deref())),
         );
-        let now_ms = chrono::Utc::now().timestamp_millis();
-        batch.append_with_headers(now_ms, self.key.as_deref(), self.value.as_deref(), &headers);
-        let batches = [(self.partition.clone(), batch.build())];
-        Producer::new(admin.clone(), None).await?.send(&batches).await.remove(0)
+        let record = Outgoing {
+            partition: Some(self.partition.partition),
+            headers: &headers,
+            ..Outgoing::new(self.key.as_deref(), self.value.as_deref())
+        };
+        let mut producer = Producer::start(admin.clone(), Options::default()).await?;
+        let destination = producer.destination(&self.partition.topic, record.partition).await?;
+        let mut outbox = producer.outbox();
+        outbox.add(&destination, &record)?;
+        let receipt = producer.write(outbox, OnRefusal::Stop, None).await.remove(0);
+        Ok(receipt.result?.offset)
     }
 
     fn placeholder() -> i64 {

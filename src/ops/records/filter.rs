@@ -7,7 +7,7 @@ use fancy_regex::{Regex, RegexBuilder};
 use kt_java::regex::MAX_REGEX_STEPS;
 use serde_json::value::RawValue;
 
-use super::record::Received;
+use super::Received;
 use crate::jq::{Jq, Json, Nesting};
 
 /// A condition that a record must meet.

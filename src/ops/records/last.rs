@@ -5,13 +5,14 @@ use std::ops::ControlFlow;
 
 use kt_client::ApiError;
 use kt_client::admin::OffsetSpec;
+use kt_client::consumer::Follower;
 use kt_formats::TopicPartition;
 
-use super::gap::{Cause, Gap};
 use super::partitions::Partitions;
 use super::reader::{Event, Reader, Span};
-use super::record::{OwnedRecord, Record};
 use super::selection::{Selection, SelectionError};
+use super::{Cause, Gap};
+use super::{OwnedRecord, Record};
 
 /// What [`find`] found.
 #[derive(Debug)]
@@ -24,18 +25,27 @@ pub struct Last {
 }
 
 impl Last {
+    #[doc(hidden)]
+    pub fn follow(self) -> Result<Reader, ApiError> {
+        Reader::of_spans(self.partitions.clone(), self.later(), false)
+    }
+
     /// Reads the records that come after these, for ever.
     ///
     /// # Errors
     /// No thread can be started.
-    pub fn follow(self) -> Result<Reader, ApiError> {
+    #[doc(hidden)]
+    pub fn follower(&self) -> Result<Follower, ApiError> {
+        self.partitions.follow(self.later(), false)
+    }
+
+    fn later(&self) -> Vec<Span> {
         let span = |partition: &TopicPartition| Span {
             partition: partition.clone(),
             start: self.ends[partition],
             end: None,
         };
-        let spans = self.partitions.all.iter().map(span).collect();
-        Reader::of_spans(self.partitions, spans, false)
+        self.partitions.all.iter().map(span).collect()
     }
 }
 
@@ -151,14 +161,14 @@ async fn extend(
 
 impl Tail {
     fn offer(&mut self, record: &Record<'_>, count: usize, selection: &Selection) -> Result<(), String> {
-        let mut passes = false;
-        match selection.apply(&record.received, &mut |_| passes = true) {
+        let mut is_wanted = false;
+        match selection.apply(&record.received, &mut |_| is_wanted = true) {
             Ok(()) => {}
             // Whoever shows it reports the error.
-            Err(SelectionError::Undecodable(_)) => passes = true,
+            Err(SelectionError::Undecodable(_)) => is_wanted = true,
             Err(SelectionError::Undecided(why)) => return Err(why),
         }
-        if passes {
+        if is_wanted {
             self.earlier.push_back(OwnedRecord::new(record));
             if self.earlier.len() + self.records.len() > count {
                 self.earlier.pop_front();
@@ -189,7 +199,7 @@ fn newest(mut partitions: Vec<VecDeque<OwnedRecord>>, count: usize) -> Vec<Owned
 
 #[cfg(test)]
 mod tests {
-    use super::super::record::{Received, Timestamp};
+    use super::super::{Received, Timestamp};
     use super::*;
 
     #[test]

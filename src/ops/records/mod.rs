@@ -1,5 +1,5 @@
-//! Reads records: a [`Range`] of partitions, offsets and times, the [`last`] ones, or those that a [`Subscription`] gets
-//! from its group. A [`Selection`] decodes and filters them.
+//! Reads records: a [`Range`] of partitions, offsets and times, or the [`last`] ones. A [`Selection`] decodes and filters
+//! them. To read on for ever, [`Partitions`] start the client's follower.
 //!
 //! ```no_run
 //! # async fn demo(props: kt_client::props::Properties) -> Result<(), kt_client::ApiError> {
@@ -23,27 +23,27 @@
 //! Nothing is skipped in silence: each offset of a range is visited, is known to hold no visible record, or is part of a
 //! [`Gap`] or an error.
 
-mod chunk;
 mod filter;
-mod gap;
 pub mod json;
 pub mod last;
-mod ledger;
 mod partitions;
 mod reader;
-mod record;
 pub mod scan;
 pub mod search;
 mod selection;
-mod subscription;
-mod topics;
+mod sink;
 
-pub use chunk::{Chunk, Times};
 pub use filter::Filter;
-pub use gap::{Cause, Gap};
+#[doc(inline)]
+pub use kt_client::consumer::{
+    Cause, Chunk, Decoded, Gap, OwnedRecord, Pattern, Received, Record, Times, Timestamp, Topics,
+};
 pub use partitions::{Partitions, Patience};
 pub use reader::{Event, Range, Reader, Span};
-pub use record::{Decoded, OwnedRecord, Received, Record, Timestamp};
 pub use selection::{Decoder, Selection, SelectionError};
-pub use subscription::{Sink, Subscription, Taken};
-pub use topics::{Pattern, Topics};
+#[doc(hidden)]
+pub use sink::Delivery;
+pub use sink::{Sink, Taken};
+
+#[doc(hidden)]
+pub use crate::released::subscription::Subscription;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
+use kt_client::consumer::{Assignment, Follower, KnownTopic, Scope, Settings, Start};
 use kt_client::fetch::FetchSettings;
 use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig, waits};
@@ -12,8 +13,9 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use uuid::Uuid;
 
-use super::gap::Gap;
-use super::topics::Topics;
+use super::Gap;
+use super::Span;
+use super::Topics;
 
 /// How long to wait for a partition before it is left out.
 #[derive(Clone, Copy, Debug)]
@@ -36,9 +38,11 @@ impl Default for Patience {
 /// The partitions to read, and a client to look up their offsets.
 #[derive(Clone, Debug)]
 pub struct Partitions {
-    pub(super) props: Properties,
+    props: Properties,
     pub(super) all: Vec<TopicPartition>,
-    topic_ids: HashMap<Arc<str>, Uuid>,
+    topics: Vec<KnownTopic>,
+    /// What a follower reads besides `all`.
+    scope: Scope,
     /// Those that had no leader at the start, and have not answered since.
     offline: HashSet<TopicPartition>,
     /// Those that were taken out of `all`, by the reason.
@@ -64,7 +68,11 @@ impl Partitions {
             Topics::Named(name) => vec![name.clone()],
             Topics::Matching(pattern) => pattern.find(&admin, props).await?,
         };
-        Self::describe(admin, props, &names, only, patience).await
+        let mut found = Self::describe(admin, props, &names, only, patience).await?;
+        if let (Topics::Matching(pattern), None) = (topics, only) {
+            found.scope = Scope::Matching(pattern.clone());
+        }
+        Ok(found)
     }
 
     /// Finds all partitions of these topics.
@@ -101,10 +109,14 @@ impl Partitions {
         only: Option<i32>,
         patience: Patience,
     ) -> Result<Self, ApiError> {
-        let (mut all, mut offline, mut topic_ids) = (Vec::new(), HashSet::new(), HashMap::new());
+        let (mut all, mut offline, mut topics) = (Vec::new(), HashSet::new(), Vec::new());
         for (name, description) in admin.describe_topics(names, false).await {
             let (name, description): (Arc<str>, _) = (name.into(), description?);
-            topic_ids.insert(name.clone(), description.topic_id);
+            topics.push(KnownTopic {
+                name: name.clone(),
+                id: description.topic_id,
+                partitions: i32::try_from(description.partitions.len()).unwrap_or(i32::MAX),
+            });
             for p in description.partitions {
                 if only.is_none_or(|n| n == p.partition) {
                     let partition = TopicPartition::new(name.clone(), p.partition);
@@ -116,7 +128,8 @@ impl Partitions {
         Ok(Self {
             props: props.clone(),
             all,
-            topic_ids,
+            topics,
+            scope: if only.is_some() { Scope::Assigned } else { Scope::Topics },
             offline,
             left_out: BTreeMap::new(),
             admin,
@@ -127,12 +140,40 @@ impl Partitions {
 
     /// Whether the pattern matches no topic.
     pub fn has_no_topic(&self) -> bool {
-        self.topic_ids.is_empty()
+        self.topics.is_empty()
     }
 
-    /// Nil before Kafka 2.8.
-    pub(super) fn topic_id(&self, partition: &TopicPartition) -> Uuid {
-        self.topic_ids.get(&partition.topic).copied().unwrap_or_default()
+    /// The id of the first topic, for callers that have named only one. Nil before Kafka 2.8.
+    #[doc(hidden)]
+    pub fn topic_id(&self) -> Uuid {
+        self.topics.first().map(|topic| topic.id).unwrap_or_default()
+    }
+
+    /// Says what a follower reads besides its spans. By default, whatever the topics or the pattern get.
+    #[doc(hidden)]
+    pub fn set_scope(&mut self, scope: Scope) {
+        self.scope = scope;
+    }
+
+    /// Reads these offsets. With `has_end`, each span needs one. Without, the follower also reads what is new.
+    ///
+    /// # Errors
+    /// No thread can be started.
+    #[doc(hidden)]
+    pub fn follow(&self, spans: Vec<Span>, has_end: bool) -> Result<Follower, ApiError> {
+        // Whatever `auto.offset.reset` says: the records that still exist are wanted.
+        let mut props = self.props.clone();
+        props.set("auto.offset.reset", "earliest");
+        let assignment = |span: Span| Assignment {
+            partition: span.partition,
+            start: Start::Offset(span.start),
+            end: span.end,
+        };
+        let (settings, assignments) = (Settings::new(&props), spans.into_iter().map(assignment).collect());
+        match has_end {
+            true => Follower::of_range(settings, assignments, &self.topics, self.patience.silent),
+            false => Follower::assigned(settings, assignments, self.scope.clone(), &self.topics),
+        }
     }
 
     /// Asks the partition leaders for offsets. Partitions whose leader does not answer are left out from now on.
@@ -155,7 +196,7 @@ impl Partitions {
         Ok(offsets)
     }
 
-    pub(super) async fn ask(
+    async fn ask(
         &self,
         partitions: impl Iterator<Item = &TopicPartition>,
         spec: OffsetSpec,

@@ -1,26 +1,16 @@
-//! Reads partitions from given offsets, or a range of them.
+//! Reads a range of offsets.
 
-use std::collections::{HashMap, VecDeque};
-use std::time::Duration;
+use std::collections::VecDeque;
 
+use kt_client::ApiError;
 use kt_client::admin::OffsetSpec;
-use kt_client::fetch::{FetchSettings, Fetcher, Start};
+use kt_client::consumer::{self, Assignment, Follower, Scope, Settings, Start};
 use kt_client::props::Properties;
-use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use uuid::Uuid;
 
-use super::chunk::{Chunk, Times};
-use super::gap::{Cause, Gap};
-use super::ledger::{Ledger, NO_END, Progress};
 use super::partitions::Partitions;
-
-/// How long a range waits for records before it asks whether they can still come.
-const SILENCE: Duration = Duration::from_secs(1);
-
-/// The size of a response without `fetch.max.bytes`. Java's is 50 MiB, but a reader holds about three.
-const RESPONSE_BYTES: i32 = 8 << 20;
+use super::{Chunk, Gap, Times};
 
 /// What to read of each partition.
 #[derive(Clone, Copy, Debug)]
@@ -39,6 +29,36 @@ impl Range {
         times: Times::ALL,
         stop_at_end: true,
     };
+
+    /// The offsets to read, and the partitions that did not tell theirs.
+    ///
+    /// # Errors
+    /// A leader refuses, or the offset is beyond the end of a partition.
+    #[doc(hidden)]
+    pub async fn spans(self, partitions: &mut Partitions) -> Result<(Vec<Span>, Vec<Gap>), ApiError> {
+        // The ends come first, so that a record that arrives in between is not skipped.
+        let ends = partitions.offsets(OffsetSpec::Latest).await?;
+        let starts = match (self.offset, self.times.from) {
+            (Some(offset), _) => partitions.all.iter().map(|tp| (tp.clone(), offset)).collect(),
+            (None, Some(ms)) if ms > 0 => partitions.offsets(OffsetSpec::Timestamp(ms)).await?,
+            (None, _) => partitions.offsets(OffsetSpec::Earliest).await?,
+        };
+        let mut spans = Vec::new();
+        for partition in &partitions.all {
+            let (start, end) = (starts[partition], ends[partition]);
+            if self.offset.is_some() && start > end {
+                let text = format!("there is no offset {start} in partition {partition}; it ends at {end}");
+                return Err(ApiError::with_text(ErrorCode::OFFSET_OUT_OF_RANGE, text));
+            }
+            spans.push(Span {
+                partition: partition.clone(),
+                // No record is as new as the requested time.
+                start: if start < 0 { end } else { start },
+                end: self.stop_at_end.then_some(end),
+            });
+        }
+        Ok((spans, partitions.take_gaps()))
+    }
 }
 
 #[derive(Debug)]
@@ -58,60 +78,29 @@ pub struct Span {
     pub end: Option<i64>,
 }
 
-/// Reads partitions side by side, each in the order of its offsets.
+/// Reads partitions side by side, each in the order of its offsets. It is a follower with the few events that a range can
+/// have.
 #[derive(Debug)]
 pub struct Reader {
-    fetcher: Option<Fetcher>,
-    ledger: Ledger,
+    pub(crate) follower: Follower,
+    gaps: VecDeque<Gap>,
     times: Times,
-    /// To check on the partitions of a range that has an end.
-    watched: Option<Partitions>,
-}
-
-/// The fetch settings of a consumer with these properties.
-pub(super) fn settings(props: &Properties) -> FetchSettings {
-    let mut settings = FetchSettings::from_props(props);
-    if !props.contains_key("fetch.max.bytes") {
-        settings.response_bytes = RESPONSE_BYTES;
-    }
-    settings.buffer_bytes = usize::try_from(settings.response_bytes).unwrap_or(0).max(1 << 20);
-    settings
 }
 
 impl Reader {
-    /// Reads for ever, as Java's consumer does after `assign`: it waits for partitions that are unknown or offline, and
-    /// applies `auto.offset.reset`.
-    ///
-    /// # Errors
-    /// No thread can be started.
+    #[doc(hidden)]
     pub fn follow(props: &Properties, starts: Vec<(TopicPartition, Start)>) -> Result<Self, ApiError> {
-        let fetcher = Fetcher::start(&ConnectConfig::of_client(props), settings(props), starts.clone())?;
-        Ok(Self::of(Some(fetcher), starts))
+        let assignments = starts
+            .into_iter()
+            .map(|(partition, start)| Assignment::new(partition, start));
+        Follower::assigned(Settings::new(props), assignments.collect(), Scope::Assigned, &[]).map(Self::of)
     }
 
-    pub(super) fn of(fetcher: Option<Fetcher>, starts: Vec<(TopicPartition, Start)>) -> Self {
-        let progress = |(partition, start)| {
-            let next = match start {
-                Start::Offset(offset) => Some(offset),
-                Start::Earliest | Start::Latest => None,
-            };
-            (
-                partition,
-                Progress {
-                    next,
-                    end: NO_END,
-                    topic_id: Uuid::nil(),
-                },
-            )
-        };
+    pub(crate) fn of(follower: Follower) -> Self {
         Self {
-            fetcher,
-            ledger: Ledger {
-                unfinished: starts.into_iter().map(progress).collect(),
-                gaps: VecDeque::new(),
-            },
+            follower,
+            gaps: VecDeque::new(),
             times: Times::ALL,
-            watched: None,
         }
     }
 
@@ -120,59 +109,21 @@ impl Reader {
     /// # Errors
     /// A leader refuses, or the offset is beyond the end of a partition.
     pub async fn range(mut partitions: Partitions, range: Range) -> Result<Self, ApiError> {
-        // The ends come first, so that a record that arrives in between is not skipped.
-        let ends = partitions.offsets(OffsetSpec::Latest).await?;
-        let starts = match (range.offset, range.times.from) {
-            (Some(offset), _) => partitions.all.iter().map(|tp| (tp.clone(), offset)).collect(),
-            (None, Some(ms)) if ms > 0 => partitions.offsets(OffsetSpec::Timestamp(ms)).await?,
-            (None, _) => partitions.offsets(OffsetSpec::Earliest).await?,
-        };
-        let mut spans = Vec::new();
-        for partition in &partitions.all {
-            let (start, end) = (starts[partition], ends[partition]);
-            if range.offset.is_some() && start > end {
-                let text = format!("there is no offset {start} in partition {partition}; it ends at {end}");
-                return Err(ApiError::with_text(ErrorCode::OFFSET_OUT_OF_RANGE, text));
-            }
-            spans.push(Span {
-                partition: partition.clone(),
-                // No record is as new as the requested time.
-                start: if start < 0 { end } else { start },
-                end: range.stop_at_end.then_some(end),
-            });
-        }
-        let gaps = partitions.take_gaps();
-        let mut reader = Self::of_spans(partitions, spans, range.stop_at_end)?;
-        reader.times = range.times;
-        reader.ledger.gaps = gaps.into();
-        Ok(reader)
+        let (spans, gaps) = range.spans(&mut partitions).await?;
+        Ok(Self {
+            gaps: gaps.into(),
+            times: range.times,
+            ..Self::of_spans(partitions, spans, range.stop_at_end)?
+        })
     }
 
     /// Reads exactly these offsets. With `has_end`, each span needs one.
     ///
     /// # Errors
     /// No thread can be started.
-    pub fn of_spans(partitions: Partitions, mut spans: Vec<Span>, has_end: bool) -> Result<Self, ApiError> {
-        spans.retain(|span| span.end.is_none_or(|end| span.start < end));
-        // Whatever `auto.offset.reset` says: the records that still exist are wanted.
-        let mut props = partitions.props.clone();
-        props.set("auto.offset.reset", "earliest");
-        let starts: Vec<_> = (spans.iter())
-            .map(|span| (span.partition.clone(), Start::Offset(span.start)))
-            .collect();
-        let ends: HashMap<_, _> = (spans.iter())
-            .filter_map(|span| Some((span.partition.clone(), span.end?)))
-            .collect();
-        let connect = ConnectConfig::of_client(&props);
-        let fetch = || Fetcher::until(&connect, settings(&props), starts.clone(), ends.clone());
-        let fetcher = (!spans.is_empty()).then(fetch).transpose()?;
-        let mut reader = Self::of(fetcher, starts);
-        for (partition, progress) in &mut reader.ledger.unfinished {
-            progress.end = ends.get(partition).copied().unwrap_or(NO_END);
-            progress.topic_id = partitions.topic_id(partition);
-        }
-        reader.watched = has_end.then_some(partitions);
-        Ok(reader)
+    pub fn of_spans(mut partitions: Partitions, spans: Vec<Span>, has_end: bool) -> Result<Self, ApiError> {
+        partitions.set_scope(Scope::Assigned);
+        partitions.follow(spans, has_end).map(Self::of)
     }
 
     /// Waits for what comes next. Cancel safe.
@@ -180,44 +131,31 @@ impl Reader {
     /// # Errors
     /// Errors that are fatal to Java's consumer, such as a corrupt batch or missing authorization.
     pub async fn next(&mut self) -> Result<Event, ApiError> {
+        use consumer::Event as Followed;
         loop {
-            if let Some(gap) = self.ledger.gaps.pop_front() {
+            if let Some(gap) = self.gaps.pop_front() {
                 return Ok(Event::Missing(gap));
             }
-            if self.watched.is_some() && self.ledger.unfinished.is_empty() {
-                return Ok(Event::End);
-            }
-            let Some(fetcher) = &mut self.fetcher else {
-                return std::future::pending().await;
-            };
-            let check = async {
-                let Some(partitions) = &self.watched else {
-                    return std::future::pending().await;
-                };
-                tokio::time::sleep(SILENCE).await;
-                partitions.ask(self.ledger.unfinished.keys(), OffsetSpec::Latest).await
-            };
-            tokio::select! {
-                biased;
-                step = fetcher.next_step() => {
-                    let fetched = step.unwrap_or_else(|| Err(ApiError::kafka("The fetch thread has stopped.")))?;
-                    if let Some(end) = self.ledger.enter(&fetched.partition, fetched.from..fetched.next_offset, fetched.topic_id()) {
-                        return Ok(Event::Records(Chunk { fetched, end, times: self.times }));
-                    }
+            match self.follower.next().await? {
+                Followed::Records(mut chunk) => {
+                    chunk.keep_times(self.times);
+                    return Ok(Event::Records(chunk));
                 }
-                ends = check => ends.into_iter().for_each(|(partition, end)| self.ledger.check(&partition, end)),
+                Followed::Gap(gap) => return Ok(Event::Missing(gap)),
+                Followed::End => return Ok(Event::End),
+                // The others only happen to a reader without an end.
+                Followed::Recreated(change) => {
+                    let partitions = change.partitions.map(|n| TopicPartition::new(change.topic.clone(), n));
+                    self.gaps
+                        .extend(partitions.map(|partition| Gap::Recreated { partition, offset: 0 }));
+                }
+                Followed::NewPartition(_) | Followed::NewTopic(_) | Followed::Deleted(_) | Followed::Assigned(_) => {}
             }
         }
     }
 
     /// Ends reading, and returns what has not been reported of a range that has an end.
     pub fn give_up(&mut self, why: &str) -> Vec<Gap> {
-        if self.watched.is_some() {
-            for partition in self.ledger.unfinished.keys().cloned().collect::<Vec<_>>() {
-                self.ledger
-                    .cut(&partition, i64::MIN, Cause::Unavailable(why.to_owned()));
-            }
-        }
-        self.ledger.gaps.drain(..).collect()
+        self.gaps.drain(..).chain(self.follower.give_up(why)).collect()
     }
 }

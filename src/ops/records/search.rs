@@ -38,8 +38,9 @@ struct Hit<T> {
     kept: T,
 }
 
+/// The search in one partition.
 #[derive(Debug)]
-struct Lane<T> {
+struct Track<T> {
     partition: TopicPartition,
     unread: Range<i64>,
     /// The next one first. They come before everything in `unread`.
@@ -51,7 +52,7 @@ struct Lane<T> {
 /// What the present step has found in a partition.
 #[derive(Debug)]
 struct Step<T> {
-    lane: usize,
+    track: usize,
     offsets: Range<i64>,
     /// By their offsets.
     hits: VecDeque<Hit<T>>,
@@ -65,7 +66,7 @@ pub struct Search<T> {
     partitions: Partitions,
     order: Order,
     times: Times,
-    lanes: Vec<Lane<T>>,
+    tracks: Vec<Track<T>>,
     /// For each partition.
     room: usize,
     step_size: i64,
@@ -77,7 +78,7 @@ impl<T> Search<T> {
     /// `spans` come from [`scan::extents`] or [`Search::rest`]. `wanted` is about how many matches will be taken.
     pub fn new(partitions: Partitions, spans: Vec<Span>, order: Order, times: Times, wanted: usize) -> Self {
         let room = wanted.min(MAX_WAITING / spans.len().max(1)).max(1);
-        let lane = |span: Span| Lane {
+        let track = |span: Span| Track {
             unread: span.start..span.end.unwrap_or(span.start),
             partition: span.partition,
             waiting: VecDeque::new(),
@@ -87,7 +88,7 @@ impl<T> Search<T> {
             partitions,
             order,
             times,
-            lanes: spans.into_iter().map(lane).collect(),
+            tracks: spans.into_iter().map(track).collect(),
             room,
             step_size: room as i64,
             reading: None,
@@ -97,27 +98,27 @@ impl<T> Search<T> {
 
     /// The offsets that may hold matches which have not been returned.
     pub fn rest(&self) -> Vec<Span> {
-        let span = |lane: &Lane<T>| {
-            let offsets = match (lane.waiting.front(), self.order) {
-                (None, _) => lane.unread.clone(),
-                (Some(next), Order::NewestFirst) => lane.unread.start..next.offset + 1,
-                (Some(next), Order::OldestFirst) => next.offset..lane.unread.end,
+        let span = |track: &Track<T>| {
+            let offsets = match (track.waiting.front(), self.order) {
+                (None, _) => track.unread.clone(),
+                (Some(next), Order::NewestFirst) => track.unread.start..next.offset + 1,
+                (Some(next), Order::OldestFirst) => next.offset..track.unread.end,
             };
             (!offsets.is_empty()).then(|| Span {
-                partition: lane.partition.clone(),
+                partition: track.partition.clone(),
                 start: offsets.start,
                 end: Some(offsets.end),
             })
         };
-        self.lanes.iter().filter_map(span).collect()
+        self.tracks.iter().filter_map(span).collect()
     }
 
     /// How many offsets have not been looked at.
     pub fn unread(&self) -> i64 {
         let all: i64 = self
-            .lanes
+            .tracks
             .iter()
-            .map(|lane| (lane.unread.end - lane.unread.start).max(0))
+            .map(|track| (track.unread.end - track.unread.start).max(0))
             .sum();
         (all - self.read_in_step).max(0)
     }
@@ -144,7 +145,7 @@ impl<T> Search<T> {
             }
             Event::End => {
                 for step in std::mem::take(steps).into_values() {
-                    self.lanes[step.lane].take(step, self.order);
+                    self.tracks[step.track].take(step, self.order);
                 }
                 (self.reading, self.read_in_step) = (None, 0);
             }
@@ -162,26 +163,26 @@ impl<T> Search<T> {
                 time_ms.into()
             }
         };
-        let heads = self.lanes.iter().enumerate();
+        let heads = self.tracks.iter().enumerate();
         let best = heads
-            .filter_map(|(n, lane)| Some((rank(lane.waiting.front()?.time_ms), n)))
+            .filter_map(|(n, track)| Some((rank(track.waiting.front()?.time_ms), n)))
             .min();
-        let may_precede = |lane: &Lane<T>| {
+        let may_precede = |track: &Track<T>| {
             let is_past = best
-                .zip(lane.reached_ms)
+                .zip(track.reached_ms)
                 .is_some_and(|((best, _), reached)| rank(reached) >= best);
-            lane.waiting.is_empty() && !lane.unread.is_empty() && !is_past
+            track.waiting.is_empty() && !track.unread.is_empty() && !is_past
         };
-        let open = Vec::from_iter((0..self.lanes.len()).filter(|n| may_precede(&self.lanes[*n])));
+        let open = Vec::from_iter((0..self.tracks.len()).filter(|n| may_precede(&self.tracks[*n])));
         if open.is_empty() {
-            let hit = best.and_then(|(_, n)| self.lanes[n].waiting.pop_front());
+            let hit = best.and_then(|(_, n)| self.tracks[n].waiting.pop_front());
             return Ok(hit.map_or(Found::End, |hit| Found::Match(hit.kept)));
         }
         let size = self.step_size.min(MAX_STEP / open.len() as i64).max(1);
         self.step_size = size * 4;
         let (mut spans, mut steps) = (Vec::new(), HashMap::new());
-        for lane in open {
-            let Lane { partition, unread, .. } = &self.lanes[lane];
+        for track in open {
+            let Track { partition, unread, .. } = &self.tracks[track];
             let offsets = match order {
                 Order::NewestFirst => unread.start.max(unread.end - size)..unread.end,
                 Order::OldestFirst => unread.start..unread.end.min(unread.start.saturating_add(size)),
@@ -194,7 +195,7 @@ impl<T> Search<T> {
             steps.insert(
                 partition.clone(),
                 Step {
-                    lane,
+                    track,
                     offsets,
                     hits: VecDeque::new(),
                     is_full: false,
@@ -241,7 +242,7 @@ impl<T> Step<T> {
     }
 }
 
-impl<T> Lane<T> {
+impl<T> Track<T> {
     /// The matches for which there was no room stay unread.
     fn take(&mut self, step: Step<T>, order: Order) {
         self.waiting = match order {

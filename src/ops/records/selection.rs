@@ -1,7 +1,7 @@
 //! Decodes records, and keeps those that pass the filters.
 
+use super::Received;
 use super::filter::Filter;
-use super::record::Received;
 
 /// Turns the bytes of keys, values or headers into text.
 pub trait Decoder: std::fmt::Debug + Send + Sync {

@@ -121,7 +121,7 @@ pub fn problems(status: &Status) -> Vec<Problem> {
         );
     }
     for (part, e) in &s.unknown {
-        let (why, next) = match e.exception().contains("Authorization") {
+        let (why, next) = match e.is_authorization() {
             true => (e.text().to_owned(), "check the permissions of this user"),
             false => (
                 format!("not fully known: {}", waits::obstacle(e)),

@@ -1,32 +1,37 @@
-//! Topics as the storage of a service: batches are written exactly, and read back up to a settled end.
+//! Topics as the storage of a service: they are created when needed, and read back up to a settled end.
 
-pub mod lane;
-pub mod producer;
+mod error;
 mod topic;
-pub mod trouble;
 
 use std::collections::HashMap;
 use std::ops::{ControlFlow, Range};
-use std::time::Duration;
 
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec, TopicDescription};
 use kt_client::props::Properties;
 use kt_client::{ApiError, waits};
 use kt_formats::TopicPartition;
 use tokio::time::Instant;
-use uuid::Uuid;
 
+#[doc(hidden)]
+pub use kt_client::net::metadata::is_other_topic as is_other;
+
+#[doc(hidden)]
+pub use self::error::Error;
 pub use self::topic::Topic;
 use crate::records::{Cause, Event, Gap, Partitions, Patience, Reader, Received, Span};
+#[doc(hidden)]
+pub use crate::released::storage::{BACKOFF, read, settled};
+#[doc(hidden)]
+pub use crate::released::{lane, producer, trouble};
 
-type Result<T = ()> = std::result::Result<T, ApiError>;
+type Result<T = (), E = ApiError> = std::result::Result<T, E>;
 
-/// The pause before a call is repeated.
-pub const BACKOFF: Duration = Duration::from_millis(100);
-
-/// Whether a topic is known to have been deleted and created again.
-pub fn is_other(one: Uuid, other: Uuid) -> bool {
-    one != other && !one.is_nil() && !other.is_nil()
+/// Offsets of a partition.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct Extent {
+    pub partition: TopicPartition,
+    pub offsets: Range<i64>,
 }
 
 pub async fn offsets(
@@ -53,47 +58,56 @@ pub async fn offsets(
 
 /// Waits until the brokers know topics that were just created.
 pub async fn describe_new(admin: &Admin, names: &[String]) -> Result<Vec<TopicDescription>> {
-    let deadline = Instant::now() + admin.timeout();
+    let (deadline, mut backoff) = (Instant::now() + admin.timeout(), admin.backoff().for_polling());
     loop {
         let described = admin.describe_topics(names, true).await;
         match described.into_iter().map(|(_, topic)| topic).collect::<Result<_>>() {
-            Err(e) if e.is_retriable() && Instant::now() < deadline => tokio::time::sleep(BACKOFF).await,
+            Err(e) if e.is_retriable() && Instant::now() < deadline => backoff.wait_after(&e).await,
             described => return described,
         }
     }
 }
 
 /// The offsets that partitions have now. Waits for the transactions that are open in them.
-pub async fn settled(admin: &Admin, partitions: &[TopicPartition]) -> Result<Vec<(TopicPartition, Range<i64>)>> {
+#[doc(hidden)]
+pub async fn settled_extents(admin: &Admin, partitions: &[TopicPartition]) -> Result<Vec<Extent>, Error> {
     let ask = async |spec, isolation| offsets(admin, partitions.iter().cloned(), spec, isolation).await;
     let ends = ask(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
-    let deadline = Instant::now() + admin.timeout();
+    let (deadline, mut backoff) = (Instant::now() + admin.timeout(), admin.backoff().for_polling());
     loop {
         let stable = ask(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
         match partitions.iter().find(|tp| stable[*tp] < ends[*tp]) {
-            Some(tp) if Instant::now() > deadline => {
-                return Err(trouble::passing(format!("partition {tp} has an open transaction")));
-            }
-            Some(_) => tokio::time::sleep(BACKOFF).await,
+            Some(tp) if Instant::now() > deadline => return Err(Error::OpenTransaction(tp.clone())),
+            Some(_) => backoff.wait().await,
             None => break,
         }
     }
     let firsts = ask(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
-    Ok(partitions.iter().map(|tp| (tp.clone(), firsts[tp]..ends[tp])).collect())
+    let extent = |partition: &TopicPartition| Extent {
+        partition: partition.clone(),
+        offsets: firsts[partition]..ends[partition],
+    };
+    Ok(partitions.iter().map(extent).collect())
 }
 
 /// Visits the committed records in partitions of one topic, until `each` breaks.
-pub async fn read(
+#[doc(hidden)]
+pub async fn read_committed(
     consumer: &Properties,
-    ranges: Vec<(TopicPartition, Range<i64>)>,
+    extents: Vec<Extent>,
     mut each: impl FnMut(&Received<'_>) -> ControlFlow<()>,
-) -> Result {
-    let span = |(partition, offsets): (TopicPartition, Range<i64>)| Span {
+) -> Result<(), Error> {
+    let span = |Extent { partition, offsets }| Span {
         partition,
         start: offsets.start,
         end: Some(offsets.end),
     };
-    let spans = Vec::from_iter(ranges.into_iter().filter(|(_, offsets)| !offsets.is_empty()).map(span));
+    let spans = Vec::from_iter(
+        extents
+            .into_iter()
+            .filter(|extent| !extent.offsets.is_empty())
+            .map(span),
+    );
     let Some(topic) = spans.first().map(|span| span.partition.topic.to_string()) else {
         return Ok(());
     };
@@ -111,7 +125,7 @@ pub async fn read(
             Event::Missing(Gap::Offsets {
                 cause: Cause::Deleted, ..
             }) => {}
-            Event::Missing(gap) => return Err(trouble::passing(gap.to_string())),
+            Event::Missing(gap) => return Err(Error::Unread(gap)),
             Event::End => break,
         }
     }

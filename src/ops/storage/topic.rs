@@ -4,7 +4,9 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, NewTopic};
 use kt_formats::wire::ErrorCode;
 
-use super::{Result, describe_new, trouble};
+use super::describe_new;
+
+type Result<T> = std::result::Result<T, ApiError>;
 
 /// A topic, and how it is created if it is missing. -1 is the broker's default.
 #[derive(Clone, Debug)]
@@ -30,7 +32,7 @@ impl Topic {
         {
             Ok(_) => return Ok(false),
             Err(e) if e.is_retriable() => {}
-            Err(e) => return Err(trouble::about(format_args!("topic {name}"), &e)),
+            Err(e) => return Err(e.about(format_args!("topic {name}"))),
         }
         let topic = NewTopic {
             name: name.clone(),
@@ -43,19 +45,19 @@ impl Topic {
             Ok(_) => Ok(true),
             Err(e) if e.code == ErrorCode::TOPIC_ALREADY_EXISTS => Ok(false),
             Err(e) if e.code == ErrorCode::INVALID_REPLICATION_FACTOR => {
-                let (why, key) = (trouble::describe(&e), &self.factor_key);
+                let (why, key) = (e.full_text(), &self.factor_key);
                 Err(ApiError::config(format!(
                     "cannot create topic {name}: {why}; lower {key}"
                 )))
             }
-            Err(e) => Err(trouble::about(format_args!("cannot create topic {name}"), &e)),
+            Err(e) => Err(e.about(format_args!("cannot create topic {name}"))),
         }
     }
 
     /// How many partitions it really has. Waits until the brokers know a new one.
     pub async fn count_partitions(&self, admin: &Admin) -> Result<usize> {
         let described = describe_new(admin, std::slice::from_ref(&self.name)).await;
-        let described = described.map_err(|e| trouble::about(format_args!("topic {}", self.name), &e))?;
+        let described = described.map_err(|e| e.about(format_args!("topic {}", self.name)))?;
         Ok(described[0].partitions.len())
     }
 }

@@ -20,6 +20,7 @@ use super::json::{List, Loose};
 use crate::consumer::{Name, Settings, Subscription, poll};
 use crate::failure::{Failure, INVALID, INVALID_SETTING, MALFORMED, Result, WRONG_STATE};
 use crate::format::Format;
+use crate::topics::Topic;
 
 /// What is escaped in a segment of a path.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
@@ -122,7 +123,10 @@ async fn check_partitions(call: Call<'_>, partitions: &[TopicPartition]) -> Resu
     let mut topics = BTreeMap::new();
     for partition in partitions {
         if !topics.contains_key(&partition.topic) {
-            topics.insert(&partition.topic, call.proxy.topics.current(&partition.topic).await?);
+            topics.insert(
+                &partition.topic,
+                Topic::find(&call.proxy.admin, &partition.topic).await?,
+            );
         }
         topics[&partition.topic].partition(partition.partition)?;
     }
@@ -235,8 +239,8 @@ pub async fn subscribe(call: Call<'_>, name: &Name, body: Body) -> Result<()> {
             return Err(invalid(format!("topic_pattern has more than {MAX_NAME_BYTES} bytes.")));
         }
         (None, Some(pattern)) => {
-            let pattern = JavaRegex::new(&pattern).map_err(|why| invalid(why).at("topic_pattern"))?;
-            Subscription::Matching(Arc::new(pattern))
+            let regex = JavaRegex::new(&pattern).map_err(|why| invalid(why).at("topic_pattern"))?;
+            Subscription::Matching(pattern, Arc::new(regex))
         }
         (Some(_), Some(_)) => return Err(Failure::new(WRONG_STATE, "Give either topics or topic_pattern.")),
         (None, None) => return Err(invalid("Give topics or topic_pattern.".to_owned())),

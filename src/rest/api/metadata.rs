@@ -11,6 +11,7 @@ use serde_json::{Map, Value, json};
 
 use super::{Call, media};
 use crate::failure::Result;
+use crate::topics::Topic;
 
 pub async fn brokers(call: Call<'_>) -> Result<Response> {
     let cluster = call
@@ -42,7 +43,7 @@ pub async fn topics(call: Call<'_>) -> Result<Response> {
 }
 
 pub async fn topic(call: Call<'_>, name: &str) -> Result<Response> {
-    let topic = call.proxy.topics.current(name).await?;
+    let topic = Topic::find(&call.proxy.admin, name).await?;
     let (resource, mut configs) = ([ConfigResource::new(ResourceType::Topic, name)], Map::new());
     for (_, entries) in call
         .proxy
@@ -57,16 +58,18 @@ pub async fn topic(call: Call<'_>, name: &str) -> Result<Response> {
 }
 
 pub async fn partitions(call: Call<'_>, topic: &str) -> Result<Response> {
-    let topic = call.proxy.topics.current(topic).await?;
+    let topic = Topic::find(&call.proxy.admin, topic).await?;
     call.json(&topic.partitions.iter().map(describe).collect::<Value>())
 }
 
 pub async fn partition(call: Call<'_>, topic: &str, number: i32) -> Result<Response> {
-    call.json(&describe(call.proxy.topics.current(topic).await?.partition(number)?))
+    call.json(&describe(
+        Topic::find(&call.proxy.admin, topic).await?.partition(number)?,
+    ))
 }
 
 pub async fn offsets(call: Call<'_>, topic: &str, number: i32) -> Result<Response> {
-    call.proxy.topics.current(topic).await?.partition(number)?;
+    Topic::find(&call.proxy.admin, topic).await?.partition(number)?;
     let mut answer = Map::new();
     for (name, spec) in [
         ("beginning_offset", OffsetSpec::Earliest),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::StatusCode;
 use axum::response::Response;
+use kt_client::producer::Destination;
 use kt_java::lang::now_ms;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -94,16 +95,21 @@ pub async fn produce(call: Call<'_>, topic: &str, partition: Option<i32>, body: 
         request.value_schema,
     )?;
 
-    let named = || {
+    let named = Vec::from_iter(
         given
             .iter()
-            .filter_map(|record| partition.or(record.partition.map(|n| n.0)))
-    };
-    let mut found = proxy.topics.for_writing(topic, partition).await?;
-    if let Some(unknown) = named().find(|number| found.partition(*number).is_err()) {
+            .filter_map(|record| partition.or(record.partition.map(|n| n.0))),
+    );
+    let mut found = proxy.producers.destination(topic, partition).await?;
+    for number in named {
+        let is_missing = |found: &Destination| found.choose(Some(number), None).is_err();
         // It may be new.
-        found = proxy.topics.for_writing(topic, Some(unknown)).await?;
-        named().try_for_each(|number| found.partition(number).map(drop))?;
+        if is_missing(&found) {
+            found = proxy.producers.destination(topic, Some(number)).await?;
+        }
+        if is_missing(&found) {
+            return Err(Failure::no_partition(topic, number));
+        }
     }
     let writer = async |part: Part, schema: Option<Source>| {
         let Some(schema) = schema else { return Ok(None) };
@@ -137,7 +143,7 @@ pub async fn produce(call: Call<'_>, topic: &str, partition: Option<i32>, body: 
             timestamp,
         });
     }
-    let outcomes = proxy.producer.write(&proxy.topics, found, &records).await;
+    let outcomes = proxy.producers.write(&found, &records).await;
     let mut response = call.json(&Answer {
         offsets: outcomes.iter().map(Offset::from).collect(),
         key_schema_id: keys.map(|writer| writer.registered.id),

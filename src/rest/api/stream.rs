@@ -72,7 +72,7 @@ pub async fn produce(call: Call<'_>, topic: &str, body: Body) -> Result<Response
     if !incoming.receive().await? {
         return Err(malformed("The request has no records."));
     }
-    proxy.topics.for_writing(topic, None).await?;
+    proxy.producers.destination(topic, None).await?;
     let stream = Stream {
         cluster_id: proxy.admin.cluster().await?.cluster_id.clone().unwrap_or_default(),
         topic: topic.to_owned(),
@@ -147,11 +147,11 @@ async fn write(proxy: &Proxy, cluster_id: &str, topic: &str, texts: Vec<Result<&
     let outcomes = match records.is_empty() {
         true => Vec::new(),
         false => match proxy
-            .topics
-            .for_writing(topic, records.iter().filter_map(|r| r.partition).max())
+            .producers
+            .destination(topic, records.iter().filter_map(|r| r.partition).max())
             .await
         {
-            Ok(found) => proxy.producer.write(&proxy.topics, found, &records).await,
+            Ok(found) => proxy.producers.write(&found, &records).await,
             Err(failure) => vec![Err(Arc::new(failure)); records.len()],
         },
     };

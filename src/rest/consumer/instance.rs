@@ -1,30 +1,27 @@
 //! One consumer instance: its partitions, its positions and its commits.
 //!
-//! With a subscription, a [`Member`] takes part in the group by itself, also between requests. Either way, a [`Fetcher`]
-//! reads ahead, and a position moves only when records are put into an answer.
+//! A [`Follower`] reads ahead, and with a subscription takes part in the group, also between requests. A position moves only
+//! when records are put into an answer.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use kt_client::ConnectConfig;
 use kt_client::admin::{Admin, OffsetAndMetadata, OffsetSpec};
-use kt_client::fetch::membership::{Change, Member};
-use kt_client::fetch::{FetchSettings, Fetched, Fetcher, Start};
+use kt_client::consumer::{self, Assignment, Chunk, Event, Follower, GroupSettings, Pattern, Scope, Start, Topics};
+use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::regex::JavaRegex;
 use tokio::sync::oneshot;
 
 use super::Held;
-use crate::failure::{Failure, INVALID, KAFKA, Result, WRONG_STATE, blocking};
+use crate::failure::{Failure, INVALID, Result, WRONG_STATE, blocking};
 use crate::format::Format;
 
 /// What an instance reads ahead, and the most that it asks a broker for at a time.
 const BUFFER_BYTES: usize = 8 << 20;
 const RESPONSE_BYTES: i32 = 2 << 20;
-/// The shortest time between two searches for a pattern's topics.
-const SEARCH_INTERVAL: Duration = Duration::from_secs(2);
 
 /// What a client has chosen for its instance.
 #[derive(Debug, Clone, Copy)]
@@ -39,29 +36,48 @@ pub struct Settings {
 #[derive(Debug)]
 pub enum Subscription {
     Named(Vec<String>),
-    Matching(Arc<JavaRegex>),
+    /// With the text of the pattern.
+    Matching(String, Arc<JavaRegex>),
+}
+
+impl Subscription {
+    fn topics(&self) -> Vec<Topics> {
+        match self {
+            Self::Named(names) => names.iter().cloned().map(Topics::Named).collect(),
+            Self::Matching(_, regex) => {
+                let regex = regex.clone();
+                vec![Topics::Matching(Pattern::new(move |name| regex.try_matches(name)))]
+            }
+        }
+    }
+
+    fn is_same(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Named(one), Self::Named(other)) => one == other,
+            (Self::Matching(one, _), Self::Matching(other, _)) => one == other,
+            _ => false,
+        }
+    }
 }
 
 #[derive(Debug)]
 pub struct Instance {
     pub settings: Settings,
     group: String,
-    connect: ConnectConfig,
     admin: Admin,
-    fetch: FetchSettings,
+    reading: consumer::Settings,
     /// `auto.commit.interval.ms`, if positions are committed without being asked.
     commit_interval: Option<Duration>,
     committed: Instant,
     subscription: Option<Subscription>,
-    /// The topics of the subscription, and when its pattern last found them.
-    topics: Vec<String>,
-    searched: Option<Instant>,
-    pub(super) member: Option<Member>,
+    pub(super) follower: Option<Follower>,
+    /// An error of reading, for the next request for records.
+    failure: Option<ApiError>,
     /// The assigned partitions, and where each goes on. `None` if there is neither a commit nor a rule.
     pub(super) positions: BTreeMap<TopicPartition, Option<Start>>,
-    fetcher: Option<Fetcher>,
+
     /// What has been fetched and not yet returned.
-    pub(super) buffer: VecDeque<Fetched>,
+    pub(super) buffer: VecDeque<Chunk>,
 }
 
 fn exclusive() -> Failure {
@@ -74,29 +90,33 @@ impl Instance {
         let get = |key| connect.props.get(key).map(str::trim);
         let commits = get("enable.auto.commit").is_none_or(|on| on.eq_ignore_ascii_case("true"));
         let interval_ms = get("auto.commit.interval.ms").and_then(|ms| ms.parse().ok());
-        let mut fetch = FetchSettings::from_props(&connect.props);
-        fetch.buffer_bytes = BUFFER_BYTES;
-        fetch.response_bytes = fetch.response_bytes.min(RESPONSE_BYTES);
+        let mut reading = consumer::Settings::of(&connect);
+        reading.fetch.buffer_bytes = BUFFER_BYTES;
+        reading.fetch.response_bytes = reading.fetch.response_bytes.min(RESPONSE_BYTES);
         Self {
             commit_interval: commits.then(|| Duration::from_millis(interval_ms.unwrap_or(5000))),
             committed: Instant::now(),
             settings,
             group,
-            connect,
             admin,
-            fetch,
+            reading,
             subscription: None,
-            topics: Vec::new(),
-            searched: None,
-            member: None,
+            follower: None,
+            failure: None,
             positions: BTreeMap::new(),
-            fetcher: None,
             buffer: VecDeque::new(),
         }
     }
 
-    pub fn topics(&self) -> &[String] {
-        &self.topics
+    /// The topics of the subscription.
+    pub fn topics(&self) -> Vec<String> {
+        match (&self.subscription, &self.follower) {
+            (Some(Subscription::Named(names)), _) => names.clone(),
+            (Some(Subscription::Matching(..)), Some(follower)) => {
+                follower.topics().iter().map(|name| name.to_string()).collect()
+            }
+            _ => Vec::new(),
+        }
     }
 
     pub fn partitions(&self) -> impl Iterator<Item = &TopicPartition> {
@@ -115,7 +135,10 @@ impl Instance {
         if self.subscription.is_none() && !self.positions.is_empty() {
             return Err(exclusive());
         }
-        (self.subscription, self.searched) = (Some(subscription), None);
+        if !self.subscription.as_ref().is_some_and(|old| old.is_same(&subscription)) {
+            self.release().await;
+            self.subscription = Some(subscription);
+        }
         self.catch_up().await
     }
 
@@ -123,7 +146,7 @@ impl Instance {
     pub async fn release(&mut self) {
         self.commit_quietly().await;
         self.subscription = None;
-        self.topics.clear();
+
         if let Err(e) = self.leave().await {
             self.warn(&e);
         }
@@ -131,13 +154,14 @@ impl Instance {
 
     async fn leave(&mut self) -> Result<()> {
         self.positions.clear();
-        self.stop_fetching();
-        let Some(member) = self.member.take() else {
+        self.buffer.clear();
+        self.failure = None;
+        let Some(follower) = self.follower.take() else {
             return Ok(());
         };
         // It blocks while the coordinator is away, and the runtime's own threads would hold up the end of the process.
         let (done, closed) = oneshot::channel();
-        let thread = std::thread::Builder::new().spawn(move || done.send(member.close()));
+        let thread = std::thread::Builder::new().spawn(move || done.send(follower.close()));
         thread.map_err(|e| Failure::new(500, e))?;
         Ok(closed.await.map_err(|e| Failure::new(500, e))??)
     }
@@ -146,13 +170,14 @@ impl Instance {
         if self.subscription.is_some() {
             return Err(exclusive());
         }
+        self.take_news().await?;
         self.commit_quietly().await;
         let (kept, new): (Vec<_>, Vec<_>) = partitions.into_iter().partition(|p| self.is_assigned(p));
         let mut positions: BTreeMap<_, _> = new.iter().map(|partition| (partition.clone(), None)).collect();
         for (partition, committed) in self.committed(new).await? {
             positions.insert(partition, Some(Start::Offset(committed.offset)));
         }
-        if let Some(reset) = self.fetch.reset {
+        if let Some(reset) = self.reading.fetch.reset {
             // Right now, or a reader of the latest records would miss those before its first request.
             let open = positions.iter().filter(|(_, start)| start.is_none());
             let found = self
@@ -168,8 +193,13 @@ impl Instance {
             kept.into_iter()
                 .map(|partition| (partition.clone(), self.positions[&partition])),
         );
+        let start =
+            |(partition, start): (&TopicPartition, &Option<Start>)| Some(Assignment::new(partition.clone(), (*start)?));
+        let starts = positions.iter().filter_map(start).collect();
+        self.follower = Some(Follower::assigned(self.reading.clone(), starts, Scope::Assigned, &[])?);
         self.positions = positions;
-        self.stop_fetching();
+        self.buffer.clear();
+        self.failure = None;
         Ok(())
     }
 
@@ -183,7 +213,7 @@ impl Instance {
             }
         }
         if !open.is_empty() {
-            for (partition, found) in self.admin.list_offsets(&open, self.fetch.isolation).await {
+            for (partition, found) in self.admin.list_offsets(&open, self.reading.fetch.isolation).await {
                 let offset = found.map_err(|e| Failure::from(e).at(&partition))?.offset;
                 offsets.push((partition, offset));
             }
@@ -198,19 +228,20 @@ impl Instance {
             return Err(Failure::new(WRONG_STATE, why));
         }
         let offsets = self.look_up(starts).await?;
-        let turn = self
-            .member
-            .as_ref()
-            .map(|member| member.turn().ok_or_else(rebalancing))
-            .transpose()?;
-        for (partition, offset) in offsets {
-            self.member
-                .iter()
-                .for_each(|member| member.set_position(&partition, offset));
-            self.positions.insert(partition, Some(Start::Offset(offset)));
+        let Some(follower) = &mut self.follower else {
+            return Ok(());
+        };
+        let turn = follower.turn().ok_or_else(rebalancing)?;
+        for (partition, offset) in &offsets {
+            turn.set_position(partition, *offset);
         }
         drop(turn);
-        self.stop_fetching();
+        for (partition, offset) in offsets {
+            follower.seek(&partition, offset);
+            self.buffer.retain(|chunk| *chunk.partition() != partition);
+            self.positions.insert(partition, Some(Start::Offset(offset)));
+        }
+        self.failure = None;
         Ok(())
     }
 
@@ -230,12 +261,16 @@ impl Instance {
         Ok(all)
     }
 
-    fn offsets(&self) -> Vec<(TopicPartition, i64)> {
-        let known = self.positions.iter().filter_map(|(partition, start)| match start {
-            Some(Start::Offset(offset)) => Some((partition.clone(), *offset)),
-            _ => None,
-        });
-        known.collect()
+    /// The positions, without those in a topic that has been created again.
+    async fn current_offsets(&mut self) -> Result<Vec<(TopicPartition, i64)>> {
+        if let Some(follower) = self.follower.as_ref().filter(|_| !self.positions.is_empty()) {
+            // If the cluster is away, the commit fails, too.
+            let _ = tokio::time::timeout(self.admin.timeout(), follower.refresh()).await;
+        }
+        self.take_news().await?;
+        let offset =
+            |(partition, start): (&TopicPartition, &Option<Start>)| Some((partition.clone(), (*start)?.offset()?));
+        Ok(self.positions.iter().filter_map(offset).collect())
     }
 
     /// The automatic commit of an instance that is no member. A member does that itself.
@@ -244,7 +279,8 @@ impl Instance {
             return Ok(());
         }
         self.committed = Instant::now();
-        self.commit_from_outside(self.offsets()).await
+        let offsets = self.current_offsets().await?;
+        self.commit_from_outside(offsets).await
     }
 
     async fn commit_from_outside(&self, offsets: Vec<(TopicPartition, i64)>) -> Result<()> {
@@ -267,70 +303,64 @@ impl Instance {
         Ok(())
     }
 
-    /// Does what is due: joins the group, looks for a pattern's topics, and takes new assignments.
+    /// Does what is due: joins the group, and takes new assignments.
     pub async fn catch_up(&mut self) -> Result<()> {
-        let Some(subscription) = &self.subscription else {
-            return Ok(());
-        };
-        let is_due = self.searched.is_none_or(|at| at.elapsed() >= SEARCH_INTERVAL);
-        let found = match subscription {
-            _ if !is_due => None,
-            Subscription::Named(names) => Some(names.clone()),
-            Subscription::Matching(pattern) => {
-                let (pattern, topics) = (pattern.clone(), self.admin.list_topics(false).await?);
-                let search = move || {
-                    let matching = topics
-                        .into_iter()
-                        .filter_map(|topic| match pattern.try_matches(&topic.name) {
-                            Ok(matches) => matches.then_some(Ok(topic.name)),
-                            Err(why) => Some(Err(Failure::new(INVALID, why).at("topic_pattern"))),
-                        });
-                    matching.collect()
-                };
-                Some(blocking(search).await?)
+        if let (Some(subscription), None) = (&self.subscription, &self.follower) {
+            let follower = Follower::in_group(self.reading.clone(), &subscription.topics(), GroupSettings::default())?;
+            let follower = self.follower.insert(follower);
+            if let Subscription::Matching(..) = subscription
+                && let Ok(Err(e)) = tokio::time::timeout(self.admin.timeout(), follower.refresh()).await
+            {
+                let _ = self.leave().await;
+                let is_undecided = !e.is_retriable() && !e.is_refusal() && !e.is_authentication();
+                return Err(if is_undecided {
+                    Failure::new(INVALID, e.text()).at("topic_pattern")
+                } else {
+                    e.into()
+                });
             }
-        };
-        let mut is_changed = self.member.is_none();
-        if let Some(topics) = found {
-            is_changed |= topics != self.topics;
-            (self.topics, self.searched) = (topics, Some(Instant::now()));
         }
-        let member = match &mut self.member {
-            Some(member) => member,
-            none => none.insert(Member::join(&self.connect.props, &[], self.fetch.reset)?),
-        };
-        if is_changed {
-            member.subscribe(&self.topics.iter().map(String::as_str).collect::<Vec<_>>())?;
-        }
-        while let Some(member) = self.member.as_mut().filter(|member| member.has_news()) {
-            let change = member.changed().await;
-            self.apply(change).await?;
+        self.take_news().await
+    }
+
+    /// Takes what the follower has, without waiting.
+    async fn take_news(&mut self) -> Result<()> {
+        while let Some(event) = self.follower.as_mut().and_then(Follower::try_next) {
+            self.take(event).await?;
         }
         Ok(())
     }
 
-    async fn apply(&mut self, change: Option<Change>) -> Result<()> {
-        let failure = match change {
-            Some(Change::Assigned(starts)) => {
-                self.positions = starts
-                    .into_iter()
-                    .map(|(partition, start)| (partition, Some(start)))
-                    .collect();
-                self.stop_fetching();
-                return Ok(());
+    async fn take(&mut self, event: std::result::Result<Event, ApiError>) -> Result<()> {
+        let is_lost = self.subscription.is_some() && !self.follower.as_ref().is_some_and(Follower::is_member);
+        let group = &self.group;
+        match event {
+            Ok(Event::Records(chunk)) => self.buffer.push_back(chunk),
+            Ok(Event::Assigned(assignments)) => {
+                let positions = assignments.into_iter().map(|own| (own.partition, Some(own.start)));
+                self.positions = positions.collect();
+                self.buffer.clear();
+                self.failure = None;
             }
-            Some(Change::Failed(e)) => e.into(),
-            None => Failure::new(KAFKA, "The instance has lost its group."),
-        };
-        // The next request joins again.
-        let _ = self.leave().await;
-        Err(failure)
-    }
-
-    /// Drops what has been read ahead. Reading starts again at the positions.
-    pub(super) fn stop_fetching(&mut self) {
-        self.fetcher = None;
-        self.buffer.clear();
+            Ok(Event::Recreated(change)) => {
+                tracing::warn!("a consumer instance of group {group}: {change}");
+                let outdated = self.positions.iter_mut().filter(|(own, _)| own.topic == change.topic);
+                outdated.for_each(|(_, start)| *start = start.and(Some(Start::Earliest)));
+            }
+            Ok(Event::NewPartition(change) | Event::NewTopic(change)) => {
+                tracing::info!("a consumer instance of group {group}: {change}");
+            }
+            Ok(Event::Deleted(change)) => tracing::warn!("a consumer instance of group {group}: {change}"),
+            Ok(Event::Gap(gap)) => tracing::warn!("a consumer instance of group {group}: {gap}"),
+            Ok(Event::End) => {}
+            Err(e) if is_lost => {
+                // The next request joins again.
+                let _ = self.leave().await;
+                return Err(e.into());
+            }
+            Err(e) => self.failure = Some(e),
+        }
+        Ok(())
     }
 
     /// Commits what earlier answers have returned, if that is due.
@@ -360,34 +390,18 @@ impl Instance {
 
     /// Waits for more records, or for a new assignment. Cancel safe.
     pub(super) async fn receive(&mut self) -> Result<()> {
-        if self.fetcher.is_none() && !self.positions.is_empty() {
-            let start = |(partition, start): (&TopicPartition, &Option<Start>)| {
-                let why =
-                    || format!("The group has no offset in {partition}, and auto.offset.reset is none: seek first.");
-                Ok((
-                    partition.clone(),
-                    start.ok_or_else(|| Failure::new(WRONG_STATE, why()))?,
-                ))
-            };
-            let starts = self.positions.iter().map(start).collect::<Result<_>>()?;
-            self.fetcher = Some(Fetcher::start(&self.connect, self.fetch.clone(), starts)?);
+        if let Some((partition, _)) = self.positions.iter().find(|(_, start)| start.is_none()) {
+            let why = format!("The group has no offset in {partition}, and auto.offset.reset is none: seek first.");
+            return Err(Failure::new(WRONG_STATE, why));
         }
-        let (member, fetcher) = (self.member.as_mut(), self.fetcher.as_mut());
-        let step = tokio::select! {
-            biased;
-            Some(change) = async { Some(member?.changed().await) } => return self.apply(change).await,
-            Some(step) = async { Some(fetcher?.next_step().await) } => step,
-            else => std::future::pending().await,
+        if let Some(e) = self.failure.take() {
+            return Err(e.into());
+        }
+        let Some(follower) = &mut self.follower else {
+            return std::future::pending().await;
         };
-        match step {
-            Some(Ok(fetched)) => self.buffer.push_back(fetched),
-            failed => {
-                self.stop_fetching();
-                let failure = failed.and_then(std::result::Result::err).map(Failure::from);
-                return Err(failure.unwrap_or_else(|| Failure::new(KAFKA, "Reading has stopped.")));
-            }
-        }
-        Ok(())
+        let event = follower.next().await;
+        self.take(event).await
     }
 }
 
@@ -399,15 +413,18 @@ impl Held {
     /// Commits these offsets, or else the positions.
     pub async fn commit(mut self, offsets: Option<Vec<(TopicPartition, i64)>>) -> Result<()> {
         self.catch_up().await?;
-        let offsets = offsets.unwrap_or_else(|| self.offsets());
-        if self.member.is_none() {
+        let offsets = match offsets {
+            Some(offsets) => offsets,
+            None => self.current_offsets().await?,
+        };
+        if self.subscription.is_none() {
             return self.commit_from_outside(offsets).await;
         }
         blocking(move || {
-            let Some(member) = &self.member else { return Ok(()) };
+            let Some(follower) = &self.follower else { return Ok(()) };
             // Otherwise, old positions could overwrite the commits of the partitions' next owner.
-            let _turn = member.turn().ok_or_else(rebalancing)?;
-            Ok(member.commit_sync(&offsets)?)
+            let _turn = follower.turn().ok_or_else(rebalancing)?;
+            Ok(follower.commit(&offsets)?)
         })
         .await
     }

@@ -77,9 +77,9 @@ pub struct Instances {
 
 impl Instances {
     pub fn new(mut connect: ConnectConfig, limits: Limits) -> std::result::Result<Self, ApiError> {
-        // Reading must not bring a deleted topic back. In return, the member has to look for new ones more often.
+        // Reading must not bring a deleted topic back.
         connect.props.set("allow.auto.create.topics", "false");
-        connect.props.set_default("metadata.max.age.ms", "2000");
+
         connect.props.set("group.id", "any");
         kt_client::librdkafka::consumer(&connect.props)?;
         let slots = Mutex::default();

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use kt_client::fetch::{Fetched, Start, corrupt};
+use kt_client::consumer::{Chunk, Start};
 use kt_formats::TopicPartition;
 use kt_formats::record::Record;
 use tokio::time::{Instant, sleep_until};
@@ -37,7 +37,7 @@ pub async fn poll(proxy: &Proxy, mut held: Held, time: Duration, max_bytes: usiz
     let wait = async {
         held.catch_up().await?;
         held.commit_if_due().await;
-        while held.buffer.iter().map(Fetched::size_in_bytes).sum::<usize>() < enough {
+        while held.buffer.iter().map(Chunk::size_in_bytes).sum::<usize>() < enough {
             tokio::select! {
                 biased;
                 received = held.receive() => received?,
@@ -78,15 +78,14 @@ struct Answer {
 impl Answer {
     /// Takes records from the buffer, and moves the positions past them. Stops before a record that cannot be read.
     fn fill(&mut self, instance: &mut Instance) -> Result<()> {
-        let turn = instance.member.as_ref().map(|member| member.turn());
-        if turn.as_ref().is_some_and(Option::is_none) {
-            // The records may belong to another member by now.
+        // Without a turn, the records may belong to another member by now.
+        let Some((follower, turn)) = instance.follower.as_ref().and_then(|own| Some((own, own.turn()?))) else {
             return Ok(());
-        }
-        while let Some(fetched) = instance.buffer.front_mut() {
-            let (mut next, mut stop) = (fetched.from, None);
-            let read = fetched.read(&mut |record| {
-                match self.add(&fetched.partition, record) {
+        };
+        while let Some(chunk) = instance.buffer.front_mut() {
+            let (mut next, mut stop) = (chunk.offsets().start, None);
+            let read = chunk.visit_raw(&mut |record| {
+                match self.add(chunk.partition(), record) {
                     Ok(true) => next = record.offset.saturating_add(1),
                     other => stop = Some(other.map(drop)),
                 }
@@ -98,14 +97,14 @@ impl Answer {
             match read {
                 Ok(end) if stop.is_none() => next = end,
                 Ok(_) => {}
-                Err(damage) => stop = Some(Err(corrupt(&fetched.partition, damage.offset, damage.error).into())),
+                Err(e) => stop = Some(Err(e.into())),
             }
-            fetched.from = next;
-            instance
-                .positions
-                .insert(fetched.partition.clone(), Some(Start::Offset(next)));
-            if let Some(member) = &instance.member {
-                member.set_position_in_epoch(&fetched.partition, next, fetched.leader_epoch_at(next - 1));
+            chunk.skip_to(next);
+            turn.advance(chunk, next);
+            if follower.is_current(chunk) {
+                instance
+                    .positions
+                    .insert(chunk.partition().clone(), Some(Start::Offset(next)));
             }
             match stop {
                 Some(result) => return result,

@@ -3,22 +3,35 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures_util::FutureExt;
-use kt_ops::records::{Chunk, Partitions, Reader, Span};
+use kt_client::consumer::{Event, Follower, TopicChange};
+use kt_ops::records::{Chunk, Partitions, Span};
+use uuid::Uuid;
 
 use crate::error::Result;
 use crate::run::Run;
-use crate::topic::scan::next_chunk;
 
 /// For one step, and so for one transaction.
 const MAX_CHUNKS: usize = 1000;
 
-pub struct Feed {
-    reader: Reader,
-    run: Arc<Run>,
-    positions: BTreeMap<i32, Position>,
+/// What a feed has.
+pub enum Fed {
+    Chunks(Vec<Chunk>),
+    /// The chunks from here on are those of another topic, from its start.
+    Recreated(TopicChange),
+    End,
 }
 
+pub struct Feed {
+    follower: Follower,
+    run: Arc<Run>,
+    /// Nil before Kafka 2.8.
+    pub topic_id: Uuid,
+    positions: BTreeMap<i32, Position>,
+    /// What comes after the chunks that were returned last.
+    held: Option<Fed>,
+}
+
+#[derive(Default)]
 struct Position {
     next: i64,
     /// The end that the partition is known to have.
@@ -26,78 +39,111 @@ struct Position {
 }
 
 impl Feed {
-    /// Each span has the end that its partition has now. Without `stops`, reading goes on beyond it.
-    pub fn new(run: &Arc<Run>, partitions: Partitions, mut spans: Vec<Span>, stops: bool) -> Result<Self> {
-        let position = |span: &Span| {
-            (
-                span.partition.partition,
-                Position {
-                    next: span.start,
-                    end: span.end.unwrap_or(0),
-                },
-            )
-        };
-        let positions = spans.iter().map(position).collect();
+    /// Each span has the end that its partition has now. Without `stops`, reading goes on beyond it, and in what the scope
+    /// of `partitions` gets.
+    pub fn new(run: &Arc<Run>, partitions: &Partitions, mut spans: Vec<Span>, stops: bool) -> Result<Self> {
+        let mut positions = BTreeMap::new();
         for span in &mut spans {
+            let (next, end) = (span.start, span.end.unwrap_or(0));
+            positions.insert(span.partition.partition, Position { next, end });
             span.end = span.end.filter(|_| stops).map(|end| run.end(&span.partition, end));
         }
         Ok(Self {
-            reader: Reader::of_spans(partitions, spans, stops)?,
+            follower: partitions.follow(spans, stops)?,
             run: run.clone(),
+            topic_id: partitions.topic_id(),
             positions,
+            held: None,
         })
     }
 
-    /// For a feed that does not stop: also reads those of these partitions that are new, from their starts.
-    pub fn widen(&mut self, partitions: Partitions, mut spans: Vec<Span>) -> Result {
-        if spans.len() > self.positions.len() {
-            for span in &mut spans {
-                span.start = self
-                    .positions
-                    .get(&span.partition.partition)
-                    .map_or(span.start, |known| known.next);
-            }
-            *self = Self::new(&self.run, partitions, spans, false)?;
-        }
-        Ok(())
+    /// Notices new partitions, or a new topic, at once.
+    pub async fn refresh(&self) -> Result {
+        Ok(self.follower.refresh().await?)
     }
 
     /// The next offset of each partition.
     pub fn positions(&self) -> BTreeMap<i32, i64> {
-        self.positions
-            .iter()
-            .map(|(partition, own)| (*partition, own.next))
-            .collect()
+        let positions = self.positions.iter();
+        positions.map(|(partition, own)| (*partition, own.next)).collect()
+    }
+
+    pub fn knows(&self, span: &Span) -> bool {
+        self.positions.contains_key(&span.partition.partition)
     }
 
     pub fn has_reached(&self, span: &Span) -> bool {
         self.positions.get(&span.partition.partition).map(|own| own.next) >= span.end
     }
 
-    /// Waits for records, and returns all that have arrived. `None` at the end. Cancel safe.
-    pub async fn next(&mut self) -> Result<Option<Vec<Chunk>>> {
-        let Some(first) = next_chunk(&mut self.reader, &self.run).await? else {
-            return Ok(None);
-        };
-        let mut chunks = vec![first];
-        while chunks.len() < MAX_CHUNKS
-            && let Some(Some(chunk)) = next_chunk(&mut self.reader, &self.run).now_or_never().transpose()?
-        {
-            chunks.push(chunk);
+    /// Waits for records, and returns all that have arrived. Cancel safe.
+    pub async fn next(&mut self) -> Result<Fed> {
+        loop {
+            if let Some(fed) = self.try_next()? {
+                return Ok(fed);
+            }
+            let event = self.follower.next().await?;
+            self.held = self.take(event)?;
         }
-        for chunk in &chunks {
-            if let Some(own) = self.positions.get_mut(&chunk.partition().partition) {
-                (own.next, own.end) = (chunk.offsets().end, own.end.max(chunk.high_watermark()));
+    }
+
+    /// Returns what has arrived, if anything has.
+    pub fn try_next(&mut self) -> Result<Option<Fed>> {
+        let mut chunks = Vec::new();
+        while chunks.len() < MAX_CHUNKS {
+            match self.held.take() {
+                Some(Fed::Chunks(more)) => chunks.extend(more),
+                Some(other) if chunks.is_empty() => return Ok(Some(self.enter(other))),
+                Some(other) => {
+                    self.held = Some(other);
+                    break;
+                }
+                None => {
+                    let Some(event) = self.follower.try_next() else { break };
+                    self.held = self.take(event?)?;
+                }
             }
         }
-        Ok(Some(chunks))
+        Ok((!chunks.is_empty()).then(|| self.enter(Fed::Chunks(chunks))))
+    }
+
+    fn take(&self, event: Event) -> Result<Option<Fed>> {
+        match event {
+            Event::Records(chunk) => return Ok(Some(Fed::Chunks(vec![chunk]))),
+            Event::Recreated(change) => return Ok(Some(Fed::Recreated(change))),
+            Event::End => return Ok(Some(Fed::End)),
+            Event::NewPartition(change) | Event::NewTopic(change) => {
+                let (topic, count) = (change.topic, change.partitions.end);
+                self.run.tell(&format!("topic {topic} has {count} partitions now"));
+            }
+            Event::Deleted(change) => self.run.tell(&format!("warning: {change}")),
+            Event::Gap(gap) => self.run.missing(&gap)?,
+            Event::Assigned(_) => {}
+        }
+        Ok(None)
+    }
+
+    /// Moves the positions past what is being returned.
+    fn enter(&mut self, fed: Fed) -> Fed {
+        match &fed {
+            Fed::Chunks(chunks) => {
+                for chunk in chunks {
+                    let own = self.positions.entry(chunk.partition().partition).or_default();
+                    (own.next, own.end) = (chunk.offsets().end, own.end.max(chunk.high_watermark()));
+                }
+            }
+            Fed::Recreated(change) => {
+                self.topic_id = change.topic_id;
+                self.positions.clear();
+            }
+            Fed::End => {}
+        }
+        fed
     }
 
     /// The partitions that have records which were not read yet.
     pub fn behind(&self) -> impl Iterator<Item = i32> {
-        self.positions
-            .iter()
-            .filter(|(_, own)| own.next < own.end)
-            .map(|(partition, _)| *partition)
+        let behind = self.positions.iter().filter(|(_, own)| own.next < own.end);
+        behind.map(|(partition, _)| *partition)
     }
 }

@@ -7,28 +7,25 @@
 //! A job with state has one id for all partitions. The member that gets partition 0 does the work, and the others stand by.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
 use kt_client::admin::{Admin, OffsetAndMetadata};
-use kt_client::fetch::Start;
-use kt_client::fetch::membership::{self, Change, Member};
+use kt_client::consumer::{Scope, WorkGroup};
+use kt_client::net::backoff::Backoff;
+use kt_client::net::metadata::is_other_topic;
+use kt_client::producer::{Identity, Options, Outbox, Producer};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::records::{Chunk, Span};
-use kt_ops::storage::producer::Producer;
+use uuid::Uuid;
+
 use parking_lot::Mutex;
 
-use super::feed::Feed;
+use super::feed::{Fed, Feed};
 use super::pipeline::{Origin, Pipeline};
-use super::sink::{Outbox, Sink};
+use super::sink::Sink;
 use super::{Following, state};
 use crate::error::{Error, Result, refuse};
-
-/// After a failure that passes.
-const RETRY: Duration = Duration::from_millis(500);
-/// How often a job that is to end looks whether the other members are through. Kafka has no event for that.
-const POLL: Duration = Duration::from_millis(200);
 
 pub struct Job {
     pub id: String,
@@ -39,6 +36,20 @@ pub struct Job {
     pub fingerprint: String,
     /// The one that has shown the query to be right. The first assignment takes it.
     pub first_pipeline: Mutex<Option<Pipeline>>,
+    pub last_commit: Mutex<Commit>,
+}
+
+/// Offsets that this process has committed. The group stores them by the topic's name, even if that was another by then.
+#[derive(Default)]
+pub struct Commit {
+    topic_id: Uuid,
+    offsets: BTreeMap<i32, i64>,
+}
+
+/// One producer's share of a step.
+struct Transaction {
+    outbox: Outbox,
+    offsets: Vec<(TopicPartition, i64)>,
 }
 
 /// The work on one assignment.
@@ -58,13 +69,6 @@ impl Job {
 
     async fn admin(&self) -> Result<&Admin> {
         self.following.source.cluster.admin().await
-    }
-
-    fn join(&self) -> Result<Member> {
-        let mut props = membership::for_workers(&self.following.source.cluster.props, &self.group);
-        // The member itself reads nothing, and must not wait for the transaction of the one that it replaces.
-        props.set("isolation.level", "read_uncommitted");
-        Ok(Member::join(&props, &[self.topic()], Some(Start::Offset(0)))?)
     }
 
     /// The ends that the partitions had when this member first looked.
@@ -106,23 +110,21 @@ impl Job {
         Ok(())
     }
 
-    /// Runs until `stop`, or a failure that does not pass. It stops only between transactions.
+    /// Runs until `stop`, or a failure that is not retriable. It stops only between transactions.
     pub async fn run(&self, stop: impl Future<Output = ()>) -> Result {
-        let (mut member, mut stop) = (self.join()?, std::pin::pin!(stop));
+        let props = &self.following.source.cluster.props;
+        let (mut member, mut stop) = (WorkGroup::join(props, &self.group, self.topic())?, std::pin::pin!(stop));
+        let mut backoff = Backoff::new(props);
         let (mut own, mut shift, mut trouble) = (None, None, None::<String>);
         loop {
             let next = tokio::select! {
                 biased;
                 () = &mut stop => return Ok(()),
-                change = member.changed() => match change {
-                    Some(Change::Assigned(starts)) => {
-                        (own, shift) = (Some(BTreeSet::from_iter(starts.iter().map(|(tp, _)| tp.partition))), None);
-                        continue;
-                    }
-                    Some(Change::Failed(e)) => return Err(e.into()),
-                    None => refuse!("the group's thread has stopped"),
-                },
-                next = self.next(own.as_ref(), &mut shift, trouble.is_some()) => next,
+                partitions = member.next_assignment() => {
+                    (own, shift) = (Some(partitions?), None);
+                    continue;
+                }
+                next = self.next(own.as_ref(), &mut shift, trouble.is_some().then_some(&mut backoff)) => next,
             };
             let done = match (next, &mut shift) {
                 (Ok(Some(chunks)), Some(shift)) => self.step(shift, &chunks).await,
@@ -130,7 +132,10 @@ impl Job {
                 (Err(e), _) => Err(e),
             };
             match done {
-                Ok(()) if trouble.take().is_some() => self.following.run.tell(&format!("job {} goes on", self.id)),
+                Ok(()) if trouble.take().is_some() => {
+                    backoff.reset();
+                    self.following.run.tell(&format!("job {} goes on", self.id));
+                }
                 Ok(()) => {}
                 Err(Error::Passing(why)) => {
                     if trouble.as_ref() != Some(&why) {
@@ -156,7 +161,7 @@ impl Job {
         &self,
         own: Option<&BTreeSet<i32>>,
         shift: &mut Option<Shift>,
-        has_failed: bool,
+        backoff: Option<&mut Backoff>,
     ) -> Result<Option<Vec<Chunk>>> {
         let Some(own) = own else {
             return std::future::pending().await;
@@ -167,13 +172,22 @@ impl Job {
             !own.is_empty()
         };
         if let Some(shift) = shift {
-            if let Some(chunks) = shift.feed.next().await? {
-                shift.pipeline.catch_up().await?;
-                return Ok(Some(chunks));
+            match shift.feed.next().await? {
+                Fed::Chunks(chunks) => {
+                    shift.pipeline.catch_up().await?;
+                    return Ok(Some(chunks));
+                }
+                Fed::Recreated(_) if self.has_state => return Err(state::recreated(self)),
+                Fed::Recreated(change) => {
+                    self.following.run.tell(&format!("warning: job {}: {change}", self.id));
+                    shift.committed.clear();
+                    return Ok(Some(Vec::new()));
+                }
+                Fed::End => {}
             }
         } else {
-            if has_failed {
-                tokio::time::sleep(RETRY).await;
+            if let Some(backoff) = backoff {
+                backoff.wait().await;
             }
             // A member that stands by drops it, too: its files may have changed by the time it takes over.
             let first = self.first_pipeline.lock().take();
@@ -191,10 +205,11 @@ impl Job {
     async fn fence(&self, partitions: impl Iterator<Item = i32>) -> Result<BTreeMap<i32, Producer>> {
         let admin = self.admin().await?;
         let fence = async |n: i32| {
-            Ok((
-                n,
-                Producer::new(admin.clone(), Some(format!("{}-{n}", self.group))).await?,
-            ))
+            let options = Options {
+                identity: Identity::Transactional(format!("{}-{n}", self.group)),
+                ..Options::default()
+            };
+            Ok((n, Producer::start(admin.clone(), options).await?))
         };
         try_join_all(partitions.map(fence)).await.map(BTreeMap::from_iter)
     }
@@ -228,12 +243,25 @@ impl Job {
         let is_own = |n: i32| self.has_state || own.contains(&n);
         spans.retain(|span| is_own(span.partition.partition));
         partitions.retain(is_own);
+        if !self.has_state {
+            // The group hands out new partitions.
+            partitions.set_scope(Scope::Assigned);
+        }
+        let topic_id = partitions.topic_id();
         let (starts, committed) = match &mut pipeline.aggregate {
-            Some(aggregate) => (state::load(self, aggregate).await?, BTreeMap::new()),
+            Some(aggregate) => (state::load(self, topic_id, aggregate).await?, BTreeMap::new()),
             None => {
-                let committed = self
+                let mut committed = self
                     .committed(spans.iter().map(|span| span.partition.clone()).collect(), true)
                     .await?;
+                let last = self.last_commit.lock();
+                if is_other_topic(last.topic_id, topic_id) {
+                    let (id, topic) = (&self.id, self.topic());
+                    of.run.tell(&format!(
+                        "warning: job {id}: topic {topic} was deleted and created again; reading from the start"
+                    ));
+                    committed.retain(|partition, offset| last.offsets.get(partition) != Some(offset));
+                }
                 (committed.clone(), committed)
             }
         };
@@ -253,7 +281,7 @@ impl Job {
         }
         Ok(Shift {
             pipeline,
-            feed: Feed::new(&of.run, partitions, spans, of.stops_at_end)?,
+            feed: Feed::new(&of.run, &partitions, spans, of.stops_at_end)?,
             producers,
             committed,
         })
@@ -261,33 +289,47 @@ impl Job {
 
     async fn step(&self, shift: &mut Shift, chunks: &[Chunk]) -> Result {
         let owner = |partition: i32| if self.has_state { 0 } else { partition };
-        let mut work = BTreeMap::<i32, (Outbox, Vec<(TopicPartition, i64)>)>::new();
+        let Some(any) = shift.producers.values_mut().next() else {
+            return Ok(());
+        };
+        let target = any.destination(&self.sink.topic, None).await?;
+        let state = match self.has_state {
+            true => Some(state::destination(self, any).await?),
+            false => None,
+        };
+        let new = || Transaction {
+            outbox: any.outbox(),
+            offsets: Vec::new(),
+        };
+        let mut work = BTreeMap::<i32, Transaction>::new();
         for output in shift.pipeline.step(chunks, shift.feed.behind())? {
             let partition = if let Origin::Records { partition, .. } = output.origin {
                 partition
             } else {
                 0
             };
-            self.sink
-                .add(&output, &mut work.entry(owner(partition)).or_default().0)?;
+            let own = work.entry(owner(partition)).or_insert_with(new);
+            self.sink.add(&output, &target, &mut own.outbox)?;
         }
         let positions = shift.feed.positions();
         for (n, next) in positions
             .iter()
             .filter(|(n, next)| shift.committed.get(n) != Some(next))
         {
-            work.entry(owner(*n))
-                .or_default()
-                .1
-                .push((TopicPartition::new(self.topic(), *n), *next));
+            let own = work.entry(owner(*n)).or_insert_with(new);
+            own.offsets.push((TopicPartition::new(self.topic(), *n), *next));
         }
-        if let (Some(aggregate), Some((outbox, _))) = (&shift.pipeline.aggregate, work.get_mut(&0)) {
-            state::save(self, aggregate, positions.clone(), outbox)?;
+        if let (Some(aggregate), Some(to), Some(own)) = (&shift.pipeline.aggregate, &state, work.get_mut(&0)) {
+            state::save(self, aggregate, &shift.feed, to, &mut own.outbox)?;
         }
+        *self.last_commit.lock() = Commit {
+            topic_id: shift.feed.topic_id,
+            offsets: positions.clone(),
+        };
         let commits = shift.producers.iter_mut().filter_map(|(n, producer)| {
-            let (outbox, offsets) = work.remove(n)?;
+            let Transaction { outbox, offsets } = work.remove(n)?;
             Some(async move {
-                outbox.send(producer).await?;
+                producer.write_all(outbox).await?;
                 match offsets.is_empty() {
                     true => Ok(producer.commit().await?),
                     false => Ok(producer.commit_with_offsets(&self.group, &offsets).await?),
@@ -303,15 +345,15 @@ impl Job {
     /// Waits until the group has committed the ends that the partitions had when this member started.
     async fn wait_for_others(&self) -> Result {
         let ends = self.ends().await?;
-        let mut pause = Duration::from_millis(5);
+        // Kafka has no event for that.
+        let mut backoff = self.admin().await?.backoff().for_polling();
         loop {
             let partitions = ends.iter().map(|(partition, _)| partition.clone()).collect();
             let committed = self.committed(partitions, false).await?;
             if ends.iter().all(|(own, end)| committed.get(&own.partition) >= Some(end)) {
                 return Ok(());
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(POLL);
+            backoff.wait().await;
         }
     }
 }

@@ -11,8 +11,9 @@ use datafusion::common::tree_node::TreeNode;
 use datafusion::logical_expr::{ExprSchemable, Join, JoinType, LogicalPlan};
 use datafusion::physical_plan::execute_stream;
 use futures_util::TryStreamExt;
+use kt_client::net::metadata::is_other_topic;
 
-use super::feed::Feed;
+use super::feed::{Fed, Feed};
 use super::pipeline::{Flow, Formula, Pipeline, compile, evaluate, take_all};
 use super::{Following, source, topic_of};
 use crate::error::{Error, Result, refuse};
@@ -62,6 +63,12 @@ impl Table {
             .enumerate()
             .map(|(n, row)| nulls.iter().all(|nulls| nulls.is_valid(n)).then(|| row.data().into()))
             .collect())
+    }
+
+    fn clear(&mut self) {
+        self.rows.clear();
+        self.join_keys.clear();
+        self.bytes = 0;
     }
 
     fn remove(&mut self, id: &[u8]) {
@@ -161,29 +168,51 @@ impl Lookup {
         })
     }
 
+    /// Brings the table up to the end that its topic has now.
     pub async fn catch_up(&mut self) -> Result {
-        let Some((pipeline, feed)) = &mut self.changes else {
-            return Ok(());
-        };
-        let decoding = &pipeline.decoding;
-        let (partitions, spans) = decoding
-            .cluster
-            .extents(&decoding.run, &decoding.layout.topic, None, |_| true)
-            .await?;
-        let feed = match feed {
-            Some(feed) => feed.widen(partitions, spans.clone()).map(|()| feed)?,
-            None => feed.insert(Feed::new(&decoding.run, partitions, spans.clone(), false)?),
-        };
-        while !spans.iter().all(|span| feed.has_reached(span)) {
-            for chunk in feed.next().await?.unwrap_or_default() {
-                pipeline.rows(&chunk, |carried, tombstones, flow| {
-                    let is_there = tombstones.values().iter().map(|is_gone| !is_gone);
-                    self.table
-                        .update(carried.keys.as_binary::<i32>().iter().zip(is_there), &flow)
-                })?;
-            }
-        }
+        while !self.read_to_end().await? {}
         Ok(())
+    }
+
+    /// Returns false if the topic has turned out to be another, whose end has to be looked up again.
+    async fn read_to_end(&mut self) -> Result<bool> {
+        let Some((pipeline, feed)) = &mut self.changes else {
+            return Ok(true);
+        };
+        let (run, topic) = (pipeline.decoding.run.clone(), &pipeline.decoding.layout.topic);
+        let (partitions, spans) = pipeline.decoding.cluster.extents(&run, topic, None, |_| true).await?;
+        let feed = match feed {
+            Some(feed) => feed,
+            None => feed.insert(Feed::new(&run, &partitions, spans.clone(), false)?),
+        };
+        if feed.topic_id != partitions.topic_id() || !spans.iter().all(|span| feed.knows(span)) {
+            feed.refresh().await?;
+        }
+        let mut fed = feed.try_next()?;
+        loop {
+            match fed {
+                Some(Fed::Chunks(chunks)) => {
+                    for chunk in chunks {
+                        pipeline.rows(&chunk, |carried, tombstones, flow| {
+                            let is_there = tombstones.values().iter().map(|is_gone| !is_gone);
+                            let ids = carried.keys.as_binary::<i32>().iter();
+                            self.table.update(ids.zip(is_there), &flow)
+                        })?;
+                    }
+                }
+                Some(Fed::Recreated(change)) => {
+                    run.tell(&format!("warning: {change}"));
+                    self.table.clear();
+                    return Ok(false);
+                }
+                Some(Fed::End) | None => {}
+            }
+            let is_same = !is_other_topic(feed.topic_id, partitions.topic_id());
+            if is_same && spans.iter().all(|span| feed.has_reached(span)) {
+                return Ok(true);
+            }
+            fed = Some(feed.next().await?);
+        }
     }
 
     pub fn join(&self, flow: &Flow) -> Result<Flow> {

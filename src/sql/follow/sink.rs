@@ -1,14 +1,9 @@
 //! From rows to records, and from those to their topic.
 
-use std::collections::BTreeMap;
-
-use bytes::Bytes;
 use datafusion::arrow::array::{Array, ArrayRef, AsArray, RecordBatch, new_null_array};
 use datafusion::arrow::compute::{CastOptions, cast_with_options};
 use datafusion::arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMillisecondType};
-use kt_formats::TopicPartition;
-use kt_formats::record::{BatchOptions, RecordBatchBuilder};
-use kt_ops::storage::producer::{Producer, partition_of};
+use kt_client::producer::{Destination, Outbox, Outgoing};
 use kt_ops::subjects;
 use kt_schemas::SchemaType;
 use kt_schemas::client::{ClientError, SchemaText};
@@ -23,9 +18,6 @@ use crate::decode::Side;
 use crate::error::{Error, Result, refuse};
 use crate::topic::layout::{Format, Layout, Part};
 use crate::{encode, types};
-
-/// Well below what brokers take by default.
-const BATCH_BYTES: usize = 256 << 10;
 
 type Encoded = Vec<Option<Vec<u8>>>;
 
@@ -199,7 +191,7 @@ fn delimited(array: &ArrayRef, delimiter: u8) -> Result<Encoded> {
 
 pub struct Sink {
     pub topic: std::sync::Arc<str>,
-    pub partitions: usize,
+
     key: Writer,
     value: Writer,
 }
@@ -209,25 +201,22 @@ impl Sink {
     pub fn new(cluster: &Cluster, target: &Layout, mapping: Mapping) -> Result<Self> {
         Ok(Self {
             topic: target.topic.as_str().into(),
-            partitions: 1,
+
             key: Writer::new(cluster, target, Side::Key, mapping.key)?,
             value: Writer::new(cluster, target, Side::Value, mapping.value)?,
         })
     }
 
-    pub fn add(&self, output: &Output, outbox: &mut Outbox) -> Result {
+    pub fn add(&self, output: &Output, to: &Destination, outbox: &mut Outbox) -> Result {
         let (carried, source) = match &output.origin {
             Origin::Records { partition, carried } => (Some(carried), usize::try_from(*partition).unwrap_or(0)),
             _ => (None, 0),
         };
-        let mut post = |message: Message<'_>| {
-            let partition = message
-                .key
-                .map_or(source % self.partitions, |key| partition_of(key, self.partitions));
-            outbox.add(
-                &TopicPartition::new(self.topic.clone(), i32::try_from(partition).unwrap_or(0)),
-                &message,
-            );
+        // Records without a key stay together, in their order.
+        let keyless = i32::try_from(source % to.partitions()).ok();
+        let mut post = |record: Outgoing<'_>| {
+            let partition = keyless.filter(|_| record.key.is_none());
+            outbox.add(to, &Outgoing { partition, ..record })
         };
         let keys = match &output.origin {
             Origin::Groups { keys, gone } => {
@@ -239,10 +228,9 @@ impl Sink {
                             .map(|all| Vec::from_iter(all.into_iter().map(|key| key.or(Some(Vec::new()))))),
                     )
                 };
-                named(gone)?
-                    .iter()
-                    .flatten()
-                    .for_each(|key| post(Message::new(key.as_deref(), None)));
+                for key in named(gone)?.iter().flatten() {
+                    post(Outgoing::new(key.as_deref(), None))?;
+                }
                 named(keys)?
             }
             _ => self.key.encode(&output.rows)?,
@@ -251,7 +239,8 @@ impl Sink {
         let stale = [&self.key, &self.value]
             .map(|writer| (!matches!(writer.from, From::Source | From::Bytes(_))).then(|| writer.side.header()));
         for (row, value) in self.value.encode(&output.rows)?.iter().flatten().enumerate() {
-            let mut message = Message::new(keys.as_ref().and_then(|keys| keys[row].as_deref()), value.as_deref());
+            let mut headers = Vec::new();
+            let mut message = Outgoing::new(keys.as_ref().and_then(|keys| keys[row].as_deref()), value.as_deref());
             if let Some(carried) = carried {
                 let (old, times, lists) = (
                     carried.keys.as_binary::<i32>(),
@@ -266,79 +255,13 @@ impl Sink {
                 let (names, values) = (all.column(0).as_string::<i32>(), all.column(1).as_binary::<i32>());
                 let own = (ends[row]..ends[row + 1]).map(|n| n.cast_unsigned() as usize);
                 let own = own.map(|n| (names.value(n), values.is_valid(n).then(|| values.value(n))));
-                message
-                    .headers
-                    .extend(own.filter(|(name, _)| !stale.contains(&Some(name))));
+                headers.extend(own.filter(|(name, _)| !stale.contains(&Some(name))));
             }
-            post(message);
+            post(Outgoing {
+                headers: &headers,
+                ..message
+            })?;
         }
         Ok(())
-    }
-}
-
-#[derive(Debug)]
-pub struct Message<'a> {
-    key: Option<&'a [u8]>,
-    value: Option<&'a [u8]>,
-    /// By default, now.
-    timestamp: Option<i64>,
-    headers: Vec<(&'a str, Option<&'a [u8]>)>,
-}
-
-impl<'a> Message<'a> {
-    pub fn new(key: Option<&'a [u8]>, value: Option<&'a [u8]>) -> Self {
-        Self {
-            key,
-            value,
-            timestamp: None,
-            headers: Vec::new(),
-        }
-    }
-}
-
-/// The records of one transaction, in batches for each partition.
-#[derive(Default)]
-pub struct Outbox(BTreeMap<TopicPartition, Vec<RecordBatchBuilder>>);
-
-impl Outbox {
-    pub fn add(&mut self, partition: &TopicPartition, message: &Message<'_>) {
-        let (batches, size) = (
-            self.0.entry(partition.clone()).or_default(),
-            message.value.map_or(0, <[u8]>::len),
-        );
-        if batches
-            .last()
-            .is_none_or(|last| last.estimated_size() + size > BATCH_BYTES)
-        {
-            batches.push(RecordBatchBuilder::new(BatchOptions::default()));
-        }
-        let timestamp = message
-            .timestamp
-            .unwrap_or_else(|| chrono::Utc::now().timestamp_millis());
-        batches
-            .last_mut()
-            .into_iter()
-            .for_each(|last| last.append_with_headers(timestamp, message.key, message.value, &message.headers));
-    }
-
-    /// Each partition has one batch under way at a time.
-    pub async fn send(self, producer: &mut Producer) -> Result {
-        let mut queues = Vec::from_iter(
-            self.0
-                .into_iter()
-                .map(|(partition, batches)| (partition, batches.into_iter())),
-        );
-        loop {
-            let round: Vec<(_, Bytes)> = queues
-                .iter_mut()
-                .filter_map(|(partition, rest)| Some((partition.clone(), rest.next()?.build())))
-                .collect();
-            if round.is_empty() {
-                return Ok(());
-            }
-            for written in producer.send(&round).await {
-                written?;
-            }
-        }
     }
 }

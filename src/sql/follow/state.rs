@@ -4,15 +4,19 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use kt_client::net::metadata::is_other_topic;
+use kt_client::producer::{Destination, Options, Outbox, Outgoing, Producer};
 use kt_formats::TopicPartition;
 use kt_ops::storage;
-use kt_ops::storage::producer::Producer;
+use uuid::Uuid;
+
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::aggregate::Aggregate;
+use super::feed::Feed;
 use super::job::Job;
-use super::sink::{Message, Outbox};
+
 use crate::error::{Error, Result, refuse};
 
 /// The fields of a group's state are those of DataFusion's accumulators, so a release of it that changes them needs a new
@@ -30,6 +34,9 @@ struct Header {
     version: u32,
     query: String,
     source: String,
+    /// Nil if it is not known: before Kafka 2.8, and in the state of c29ec881.
+    #[serde(default)]
+    source_id: Uuid,
     types: Vec<String>,
     watermark: Option<i64>,
     /// What the state includes. The group's offsets may expire or be reset, and records would then count twice.
@@ -63,12 +70,39 @@ fn partition(job: &Job) -> TopicPartition {
     TopicPartition::new(topic(&job.group), 0)
 }
 
+fn advice(job: &Job) -> String {
+    format!(
+        "To start over, delete topic {}, or give the job another QUERY_ID",
+        topic(&job.group)
+    )
+}
+
+/// The aggregates include records that are gone, so they would be no answer to the query.
+pub fn recreated(job: &Job) -> Error {
+    let (source, advice) = (&job.following.source.layout.topic, advice(job));
+    Error::Other(format!(
+        "topic {source} was deleted and created again, and the job's state is that of the old one\n{advice}"
+    ))
+}
+
+pub async fn destination(job: &Job, producer: &mut Producer) -> Result<Destination> {
+    Ok(producer.destination(&partition(job).topic, None).await?)
+}
+
+fn add(outbox: &mut Outbox, to: &Destination, key: &[u8], value: Option<&[u8]>) -> Result {
+    let record = Outgoing {
+        partition: Some(0),
+        ..Outgoing::new(Some(key), value)
+    };
+    Ok(outbox.add(to, &record).map(drop)?)
+}
+
 /// Returns the offsets to go on from. Earlier writers must have been fenced.
-pub async fn load(job: &Job, aggregate: &mut Aggregate) -> Result<BTreeMap<i32, i64>> {
+pub async fn load(job: &Job, source_id: Uuid, aggregate: &mut Aggregate) -> Result<BTreeMap<i32, i64>> {
     let (source, place) = (&job.following.source, partition(job));
     let (mut header, mut start, mut end) = (None, None, Ok(()));
-    let ranges = storage::settled(source.cluster.admin().await?, std::slice::from_ref(&place)).await?;
-    storage::read(&source.cluster.props, ranges, |record| {
+    let ranges = storage::settled_extents(source.cluster.admin().await?, std::slice::from_ref(&place)).await?;
+    storage::read_committed(&source.cluster.props, ranges, |record| {
         match record.key.unwrap_or_default() {
             HEADER_KEY => header = record.value.map(<[u8]>::to_vec),
             // Each member and each restart writes one. The first holds.
@@ -98,10 +132,10 @@ pub async fn load(job: &Job, aggregate: &mut Aggregate) -> Result<BTreeMap<i32, 
         );
     }
     let header: Header = serde_json::from_value(header).map_err(damaged)?;
-    let advice = format!(
-        "To start over, delete topic {}, or give the job another QUERY_ID",
-        place.topic
-    );
+    let advice = advice(job);
+    if is_other_topic(header.source_id, source_id) {
+        return Err(recreated(job));
+    }
     if (&header.query, &header.source) != (&job.fingerprint, &source.layout.topic) {
         refuse!("its state is that of another query: {}\n{advice}", header.query);
     }
@@ -117,34 +151,41 @@ pub async fn load(job: &Job, aggregate: &mut Aggregate) -> Result<BTreeMap<i32, 
 
 /// Stores where to begin if there is no state yet. It needs no transaction, because it changes no state.
 pub async fn save_start(job: &Job, offsets: &BTreeMap<i32, i64>) -> Result {
-    let (mut outbox, value) = (Outbox::default(), serde_json::to_vec(offsets).map_err(damaged)?);
-    outbox.add(&partition(job), &Message::new(Some(START_KEY), Some(&value)));
     let admin = job.following.source.cluster.admin().await?;
-    outbox.send(&mut Producer::new(admin.clone(), None).await?).await
+    let mut producer = Producer::start(admin.clone(), Options::default()).await?;
+    let (mut outbox, value) = (producer.outbox(), serde_json::to_vec(offsets).map_err(damaged)?);
+    add(
+        &mut outbox,
+        &destination(job, &mut producer).await?,
+        START_KEY,
+        Some(&value),
+    )?;
+    Ok(producer.write_all(outbox).await?)
 }
 
 /// Adds what the last step has changed.
-pub fn save(job: &Job, aggregate: &Aggregate, offsets: BTreeMap<i32, i64>, outbox: &mut Outbox) -> Result {
-    let place = partition(job);
+pub fn save(job: &Job, aggregate: &Aggregate, feed: &Feed, to: &Destination, outbox: &mut Outbox) -> Result {
     for key in &aggregate.touched {
         let value = aggregate
             .group(key)
             .map(serde_json::to_vec)
             .transpose()
             .map_err(damaged)?;
-        outbox.add(&place, &Message::new(Some(key.as_bytes()), value.as_deref()));
+        add(outbox, to, key.as_bytes(), value.as_deref())?;
     }
     let header = Header {
         version: VERSION,
         query: job.fingerprint.clone(),
         source: job.following.source.layout.topic.clone(),
+        source_id: feed.topic_id,
         types: aggregate.types(),
         watermark: aggregate.watermark,
-        offsets,
+        offsets: feed.positions(),
     };
-    outbox.add(
-        &place,
-        &Message::new(Some(HEADER_KEY), Some(&serde_json::to_vec(&header).map_err(damaged)?)),
-    );
-    Ok(())
+    add(
+        outbox,
+        to,
+        HEADER_KEY,
+        Some(&serde_json::to_vec(&header).map_err(damaged)?),
+    )
 }

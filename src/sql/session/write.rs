@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use datafusion::logical_expr::LogicalPlan;
 use futures_util::TryStreamExt;
+use kt_client::producer::{self, Producer};
 use kt_ops::storage::describe_new;
-use kt_ops::storage::producer::Producer;
+
 use kt_ops::words::count;
 use kt_schemas::kind::Kind;
 
@@ -16,7 +17,7 @@ use crate::error::{Error, Result, refuse};
 use crate::follow::job::Job;
 use crate::follow::mapping::{Mapping, Selected};
 use crate::follow::pipeline::{Origin, Output};
-use crate::follow::sink::{Outbox, Sink};
+use crate::follow::sink::Sink;
 use crate::follow::{self, state};
 use crate::planner::{Mode, Planned, Planner};
 use crate::run::{Progress, Run};
@@ -148,11 +149,9 @@ impl Session {
             .or_else(|| i32::try_from(described.len()).ok())
             .unwrap_or(1);
         let group = format!("kt-sql-{id}");
-        let mut sink = self.sink(&target, mapping).await?;
-        sink.partitions = self
-            .ensure(&new_topic(&target.topic, partitions, replicas, target.is_table))
-            .await?
-            .1;
+        let sink = self.sink(&target, mapping).await?;
+        self.ensure(&new_topic(&target.topic, partitions, replicas, target.is_table))
+            .await?;
         if has_state {
             self.ensure(&new_topic(&state::topic(&group), 1, replicas, true))
                 .await?;
@@ -165,6 +164,7 @@ impl Session {
             sink,
             has_state,
             fingerprint: query.fingerprint(),
+            last_commit: Default::default(),
             first_pipeline: Some(pipeline).into(),
         };
         job.mark_start().await?;
@@ -207,11 +207,10 @@ impl Session {
         })?;
         let mapping = fit(Selected::of(&planned, Some(&names))?, &mut target, None, is_defined)?;
 
-        let (admin, mut sink) = (self.cluster.admin().await?, self.sink(&target, mapping).await?);
-        sink.partitions = describe_new(admin, std::slice::from_ref(&target.topic)).await?[0]
-            .partitions
-            .len();
-        let (mut outbox, mut written) = (Outbox::default(), 0);
+        let (admin, sink) = (self.cluster.admin().await?, self.sink(&target, mapping).await?);
+        let mut producer = Producer::start(admin.clone(), producer::Options::default()).await?;
+        let to = producer.destination(&sink.topic, None).await?;
+        let (mut outbox, mut written) = (producer.outbox(), 0);
         for rows in self
             .batches(planned.plan, &self.new_run(false))
             .try_collect::<Vec<_>>()
@@ -223,10 +222,11 @@ impl Session {
                     rows,
                     origin: Origin::Values,
                 },
+                &to,
                 &mut outbox,
             )?;
         }
-        outbox.send(&mut Producer::new(admin.clone(), None).await?).await?;
+        producer.write_all(outbox).await?;
         Ok(Answer::Done(Some(format!(
             "wrote {} to {}",
             count(written, "record"),

@@ -326,12 +326,19 @@ fn a_source_that_has_changed_since_is_noticed() {
     sides.from.fail("kt copy --to there --topic t", "running already");
     sides.from.succeed("kt topics delete t && kt topics create t -p 3");
     sides.from.fill(100..400, "");
-    let (code, printed) = follower.finish();
-    assert!(code == 1 && printed.contains("deleted"), "{printed}");
+    follower.wait_for("deleted and created again");
+    wait_until(LIMIT, "the new topic is copied", || sides.to.records("t").len() == 348);
+    follower.signal(libc::SIGINT);
+    follower.finish();
+    assert_eq!(sides.copy("--topic t"), 0);
+
+    // Between two runs, the user decides.
+    sides.from.succeed("kt topics delete t && kt topics create t -p 3");
+    sides.from.fill(400..700, "");
     sides
         .from
         .fail("kt copy --to there --topic t", "deleted and created again");
-    assert_eq!(sides.to.records("t").len(), 48);
+    assert_eq!(sides.to.records("t").len(), 348);
     assert_eq!(sides.copy("--topic t --restart"), 300);
 
     // A target that starts afresh gets everything.

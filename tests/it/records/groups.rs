@@ -109,10 +109,15 @@ fn a_new_topic_joins_a_pattern_without_repeating_the_others() {
     let mut consumer = Running::start(&mut b.command(line), "");
     consumer.wait_for("old");
     b.ok("topics --create --topic t2", "");
-    b.ok("console-producer t2", "new\n");
-    assert_eq!(consumer.wait_for("new"), [""; 0]);
+    b.ok("console-producer t2", "fresh\n");
+    let before = consumer.wait_for("fresh");
+    assert!(before.iter().all(|line| line.contains("topic t2 is new")), "{before:?}");
     b.ok("console-producer t", "more\n");
-    assert_eq!(consumer.wait_for("more"), [""; 0]);
+    let between = consumer.wait_for("more");
+    assert!(
+        between.iter().all(|line| line.contains("topic t2 is new")),
+        "{between:?}"
+    );
 }
 
 #[test]

@@ -2,25 +2,23 @@
 
 #[cfg_attr(not(feature = "schemas"), path = "no_registry.rs")]
 mod registry;
+mod run;
 mod side;
 mod topics;
 
-use std::path::PathBuf;
-
-use chrono::Utc;
-use kt_copy::{Job, Mask, Options, Report, Source, Start, Target, Watcher, With};
+use chrono::{DateTime, Utc};
+use kt_copy::{Mask, Options, Start, With};
 use kt_ops::records::{Filter, Selection};
-use serde_json::json;
 
 use self::registry::Registries;
 use self::side::Side;
 use crate::args::time;
-use crate::connect::{Access, ServerArgs, changes};
-use crate::process::shutdown::ShutdownSignal;
+use crate::connect::{Access, ServerArgs};
+
 use crate::shared::moving;
-use crate::ui::progress::{self, Progress, Work};
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{OutputArgs, edits};
+
+use crate::ui::OutputArgs;
+use crate::ui::table::{self, Shape};
 use crate::{CliError, CliResult, Ui};
 
 #[derive(Debug, clap::Args)]
@@ -134,8 +132,7 @@ impl Args {
     }
 
     /// Without the names and the decoders, which need the source.
-    fn options(&self) -> CliResult<Options> {
-        let now = Utc::now();
+    fn options(&self, now: DateTime<Utc>) -> CliResult<Options> {
         let at = |option: &str, text: &str| {
             time::parse_time(text, now).map_err(|why| CliError::usage(format!("--{option}: {why}")))
         };
@@ -187,40 +184,12 @@ impl Args {
     }
 }
 
-/// Where copies note how far they have come. Without it, they work all the same.
-fn state_dir(ui: &mut Ui, is_dry_run: bool) -> CliResult<Option<PathBuf>> {
-    let create = |dir: PathBuf| match is_dry_run {
-        true => Ok(dir),
-        false => kt_formats::files::create_dir_for_owner(&dir)
-            .and_then(|()| tempfile::tempfile_in(&dir))
-            .map(|_| dir.clone())
-            .map_err(|e| format!("{}: {e}", dir.display())),
-    };
-    let journal = changes::journal().map_err(|e| e.to_string());
-    let journal = journal.and_then(|journal| journal.ok_or_else(|| format!("{} is off", changes::JOURNAL_VARIABLE)));
-    match journal.and_then(|journal| create(journal.dir().join("copies"))) {
-        Ok(dir) => Ok(Some(dir)),
-        Err(why) => ui
-            .print_err(&format!("warning: this copy cannot be resumed: {why}"))
-            .map(|()| None),
-    }
-}
-
-impl Watcher for Progress {
-    fn advance(&self, offsets: u64) {
-        Progress::advance(self, offsets);
-    }
-
-    fn tell(&self, line: &str) {
-        progress::tell(line);
-    }
-}
-
 /// # Errors
 /// A check fails, or not everything has arrived.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     args.output.apply(ui)?;
-    let mut options = args.options()?;
+    let started = Utc::now();
+    args.options(started)?;
     if args.server.is_given() && args.from.is_some() && args.to.is_some() {
         return Err(CliError::usage(
             "--from and --to name both sides; give properties with --from-config and --to-config",
@@ -238,78 +207,5 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let access = Access::change_if(!args.dry_run);
     let to = Side::open(ui, args.to.as_deref(), args.to_config.as_deref(), &current, access).await?;
     let registries = Registries::new(&args, &from, &to)?;
-    if !options.selection.filters.is_empty() {
-        options.selection.decoders.extend(registries.decoder(ui)?);
-    }
-    let (source, is_backup) = match from {
-        Side::Cluster(cluster) => (Source::cluster(cluster), false),
-        Side::Directory(dir) => (Source::backup(&dir)?, true),
-    };
-    let names = args.topics.choose(&source, is_backup).await?;
-    options.names = args.topics.rename(&names)?;
-    let mut inventory = ui
-        .waiting(
-            "asking the source",
-            source.inventory(&names, args.with(), &progress::tell),
-        )
-        .await?;
-    registries.read(&mut inventory.topics)?;
-    let target = match to {
-        Side::Cluster(cluster) => Target::Cluster {
-            cluster,
-            state: state_dir(ui, args.dry_run)?,
-        },
-        Side::Directory(dir) => Target::Backup(dir),
-    };
-    let targets = options.names.clone();
-    let job = ui
-        .waiting(
-            "checking",
-            Job::plan(source, inventory, target, options, &progress::tell),
-        )
-        .await?;
-    let (ids, registered) = registries.write(job.topics(), &targets, args.dry_run)?;
-    ui.announce(|ui| {
-        registered
-            .iter()
-            .chain(&job.edits())
-            .try_for_each(|edit| ui.print_err(&edits::line(edit)))
-    })?;
-    let offsets = job.offsets();
-    let print = |ui: &mut Ui, figures: Vec<(i64, Option<u64>)>| {
-        let mut sheet = Sheet::new(&COPIED);
-        for ((name, target), (records, bytes)) in names.iter().zip(&targets).zip(figures) {
-            sheet.push(vec![json!(name), json!(target), json!(records), json!(bytes)]);
-        }
-        ui.announce(|ui| sheet.print(ui))
-    };
-    if args.dry_run {
-        print(ui, offsets.into_iter().map(|offsets| (offsets, None)).collect())?;
-        edits::fail_with(job.gaps().to_vec(), "dry run: the copy would be incomplete")?;
-        return ui.print_err("dry run: nothing was changed");
-    }
-    let mut signal = ShutdownSignal::listen()?;
-    let bar = ui.progress(Work::Items(
-        "records",
-        (!args.follow).then(|| offsets.iter().sum::<i64>().unsigned_abs()),
-    ));
-    let Report { counts, gaps, failure } = job.run(ids, &bar, async { drop(signal.requested().await) }).await?;
-    drop(bar);
-    print(
-        ui,
-        counts.iter().map(|count| (count.records, Some(count.bytes))).collect(),
-    )?;
-    let records: i64 = counts.iter().map(|count| count.records).sum();
-    let progress = format!("{records} records were copied; the same command goes on from there");
-    crate::process::shutdown::report_progress({
-        let progress = progress.clone();
-        move || progress.clone()
-    });
-    match failure {
-        Some(e) => edits::fail_with(
-            gaps.into_iter().chain([CliError::from(e).plain_text()]).collect(),
-            &progress,
-        ),
-        None => edits::fail_with(gaps, "the copy is incomplete"),
-    }
+    run::Run::new(&args, started, from, to, registries).run(ui).await
 }

@@ -9,7 +9,7 @@ use crate::connect::contexts_file::Contexts;
 use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Ui};
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Side {
     Cluster(Cluster),
     Directory(PathBuf),

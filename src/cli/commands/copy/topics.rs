@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use kt_copy::Source;
 use kt_java::regex::JavaRegex;
+use kt_ops::records::Pattern;
 
 use crate::{CliError, CliResult};
 
@@ -30,7 +31,7 @@ impl TopicArgs {
         if let Some(pattern) = pattern {
             let invalid = |why| CliError::usage(format!("--include: {why}"));
             let regex = JavaRegex::new(pattern).map_err(|why| invalid(why.to_string()))?;
-            for name in source.topics().await? {
+            for name in source.list_topics().await? {
                 if regex.try_matches(&name).map_err(|why| invalid(why.to_string()))? {
                     names.insert(name);
                 }
@@ -43,14 +44,37 @@ impl TopicArgs {
         }
     }
 
-    pub fn rename(&self, names: &[String]) -> CliResult<Vec<String>> {
+    /// What a copy that follows its source looks for: the topics that were named or match, but not those in `own`.
+    pub fn pattern(&self, own: BTreeSet<String>) -> CliResult<Pattern> {
+        let invalid = |why| CliError::usage(format!("--include: {why}"));
+        let regex = self
+            .include
+            .as_deref()
+            .map(JavaRegex::new)
+            .transpose()
+            .map_err(invalid)?;
+        let named = self.topic.clone();
+        Ok(Pattern::new(move |name| match &regex {
+            _ if named.iter().any(|named| named == name) => Ok(true),
+            Some(regex) if !own.contains(name) => regex.try_matches(name),
+            _ => Ok(false),
+        }))
+    }
+
+    /// Whether topics can be added to these.
+    pub fn may_grow(&self, names: &[String]) -> bool {
+        self.include.is_some() || self.topic.iter().any(|named| !names.contains(named))
+    }
+
+    /// Unless the names `are_all`, a rule may be for a topic that is missing.
+    pub fn rename(&self, names: &[String], are_all: bool) -> CliResult<Vec<String>> {
         let rules = Vec::from_iter(
             self.rename
                 .iter()
                 .map(|rule| rule.split_once('=').unwrap_or(("*", rule))),
         );
         for (n, (old, _)) in rules.iter().enumerate() {
-            if *old != "*" && !names.iter().any(|name| name == old) {
+            if are_all && *old != "*" && !names.iter().any(|name| name == old) {
                 return Err(CliError::usage(format!("--rename: '{old}' is not among the topics")));
             }
             if rules[..n].iter().any(|(other, _)| other == old) {

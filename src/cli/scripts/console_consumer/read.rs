@@ -4,19 +4,20 @@ use std::collections::HashSet;
 use std::io;
 use std::time::Duration;
 
+use kt_client::consumer::{Event, Follower};
 use tokio::time::Instant;
 
 use super::CLASS;
 use super::options::opt;
 use super::printer::{PrintError, Printer};
-use super::source::{self, Source, Wanted};
+use super::source::{self, Wanted};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::process::system;
 use crate::ui::progress::Work;
 use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::{ApiError, librdkafka};
 use kt_formats::TopicPartition;
-use kt_ops::records::{Event, Gap, Range, Reader, Record, Sink, Taken, Topics, last};
+use kt_ops::records::{Delivery, Gap, Range, Record, Sink, Taken, Times, Topics, last};
 
 /// Why the consumer stopped. Determines the exit code.
 pub enum End {
@@ -91,14 +92,14 @@ impl<'a> Session<'a> {
             Err(end) => return end,
         };
         let end = self.receive_all(&mut source).await;
-        let Source::Group(subscription) = source else {
+        if !source.is_member() {
             return end;
-        };
+        }
         // Closing blocks while the coordinator is away. A closed pipe is reported by the next flush.
         let _ = self.ui.flush();
         let read = self.read;
         shutdown::report_progress(move || format!("{read} records were read, but their offsets may not be committed"));
-        match (subscription.close(), end) {
+        match (source.close_at_exit(), end) {
             (Err(e), End::Done | End::TimedOut) if self.ui.rules().accounts_for_records => {
                 End::Fatal(CliError::failed(format!(
                     "the offsets were not committed, so the group will get these records again: {}",
@@ -109,7 +110,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    async fn open(&mut self) -> Result<Source, End> {
+    async fn open(&mut self) -> Result<Follower, End> {
         let wanted = self.wanted;
         // Only members of a group use librdkafka, but this also checks the properties as Java does.
         librdkafka::consumer(&wanted.props).map_err(|e| self.unknown(&e))?;
@@ -121,17 +122,23 @@ impl<'a> Session<'a> {
             {
                 return Err(terminate(self.ui, &e));
             }
-            return wanted.source(topics).map_err(|e| self.unknown(&e));
+            return wanted
+                .follower(topics, self.ui.rules().reading_policy())
+                .map_err(|e| self.unknown(&e));
         }
         system::enlarge_stdout_pipe();
         let failed = |e: ApiError| End::Fatal(CliError::failed(e.text()));
-        let partitions = wanted.partitions(&topics).await.map_err(failed)?;
+        let mut partitions = wanted.partitions(&topics).await.map_err(failed)?;
         if partitions.has_no_topic() {
             self.ui.print_err("no topic matches --include").map_err(End::Fatal)?;
         }
         let Some(count) = wanted.last else {
             let range = wanted.range.unwrap_or(Range::ALL);
-            return Ok(Reader::range(partitions, range).await.map_err(failed)?.into());
+            let (spans, gaps) = range.spans(&mut partitions).await.map_err(failed)?;
+            for gap in &gaps {
+                self.report(gap).map_err(End::Fatal)?;
+            }
+            return partitions.follow(spans, range.stop_at_end).map_err(failed);
         };
         let search = last::find(partitions, count, &self.printer.selection);
         let found = self
@@ -150,10 +157,10 @@ impl<'a> Session<'a> {
         if !self.options.has(opt::FOLLOW) {
             return Err(End::Done);
         }
-        Ok(found.follow().map_err(failed)?.into())
+        found.follower().map_err(failed)
     }
 
-    async fn receive_all(&mut self, source: &mut Source) -> End {
+    async fn receive_all(&mut self, source: &mut Follower) -> End {
         let mut signal = match ShutdownSignal::listen() {
             Ok(signal) => signal,
             Err(e) => return End::Fatal(e),
@@ -166,7 +173,12 @@ impl<'a> Session<'a> {
         // The reader of a pipe may print to the same terminal.
         let is_saved = self.ui.out_file().is_ok_and(|file| file.is_some());
         let progress = self.ui.progress_if(is_saved, Work::Items("records", self.max));
-        let mut last = Instant::now();
+        let (delivery, mut last) = (Delivery::new(&self.wanted.props), Instant::now());
+        let times = self
+            .wanted
+            .range
+            .filter(|_| self.wanted.last.is_none())
+            .map_or(Times::ALL, |range| range.times);
         while !self.is_complete() {
             progress.set(self.read);
             let give_up = self.timeout.map(|t| last + t);
@@ -187,15 +199,28 @@ impl<'a> Session<'a> {
                     return reported.map_or_else(End::Fatal, |()| timed_out(self.ui));
                 }
                 Some(Ok(Event::End)) => break,
-                Some(Ok(Event::Missing(gap))) => {
+                Some(Ok(Event::Gap(gap))) => {
                     self.end = self.report(&gap).err().map(End::Fatal);
                     Ok(())
                 }
-                Some(Ok(Event::Records(chunk))) => source.deliver(&chunk, self).inspect(|()| {
+                Some(Ok(
+                    Event::NewPartition(change)
+                    | Event::NewTopic(change)
+                    | Event::Recreated(change)
+                    | Event::Deleted(change),
+                )) => {
+                    self.end = self.tell(&change.to_string()).err().map(End::Fatal);
+                    Ok(())
+                }
+                Some(Ok(Event::Assigned(_))) => Ok(()),
+                Some(Ok(Event::Records(mut chunk))) => {
+                    chunk.keep_times(times);
+                    let delivered = delivery.deliver(source, &chunk, self);
                     if !chunk.is_empty() {
                         last = Instant::now();
                     }
-                }),
+                    delivered
+                }
                 Some(Err(e)) => Err(e),
             };
             match (self.end.take(), handled) {
@@ -215,12 +240,17 @@ impl<'a> Session<'a> {
         fatal(unknown_error(self.ui, e.text(), &e.exception_class()))
     }
 
-    /// Kafka's script says nothing: its consumer logs a reset below the level that is printed.
+    /// Kafka's script says nothing, because its consumer logs these things below the level that is printed. But they are
+    /// about records that are left out, so even the script tells them.
+    fn tell(&mut self, note: &str) -> CliResult {
+        self.ui.print_err(note)
+    }
+
     fn report(&mut self, gap: &Gap) -> CliResult {
         if self.wanted.is_range() {
             self.incomplete.extend(gap.partitions().iter().cloned());
         }
-        self.ui.note(&gap.to_string())
+        self.tell(&gap.to_string())
     }
 
     /// Reports a record that cannot be decoded. Returns the end that follows, if any.

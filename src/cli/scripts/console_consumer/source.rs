@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use chrono::Utc;
+use kt_client::consumer::{self, Assignment, Follower, GroupSettings, Policy, Scope, Settings};
 
 use super::options::{Start, opt};
 use crate::args::spelling::closest;
@@ -12,13 +13,11 @@ use crate::{CliError, CliResult, Opt, Parsed};
 use kt_client::admin::Admin;
 use kt_client::produce::wait_on_metadata;
 use kt_client::props::Properties;
-use kt_client::{ApiError, ConnectConfig, fetch};
+use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::regex::JavaRegex;
-use kt_ops::records::{
-    Chunk, Event, Gap, Partitions, Patience, Pattern, Range, Reader, Sink, Subscription, Times, Topics,
-};
+use kt_ops::records::{Partitions, Patience, Pattern, Range, Times, Topics};
 
 /// Limit for checking the topic before a script joins its group.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
@@ -108,18 +107,22 @@ impl Wanted {
     ///
     /// # Errors
     /// Kafka's `ConfigException`.
-    pub fn source(&self, topics: Topics) -> Result<Source, ApiError> {
+    pub fn follower(&self, topics: Topics, policy: Policy) -> Result<Follower, ApiError> {
+        let settings = Settings::new(&self.props).with_policy(policy);
         let (Topics::Named(topic), Some(partition)) = (&topics, self.partition) else {
-            let subscription = Subscription::join(&self.props, topics, self.is_new_group)?;
-            return Ok(Source::Group(Box::new(subscription)));
+            let group = GroupSettings {
+                is_private: self.is_new_group,
+                ..GroupSettings::default()
+            };
+            return Follower::in_group(settings, &[topics], group);
         };
         let start = match self.start {
-            Start::Earliest => fetch::Start::Earliest,
-            Start::Latest => fetch::Start::Latest,
-            Start::Offset(n) => fetch::Start::Offset(n),
+            Start::Earliest => consumer::Start::Earliest,
+            Start::Latest => consumer::Start::Latest,
+            Start::Offset(n) => consumer::Start::Offset(n),
         };
-        let starts = vec![(TopicPartition::new(topic.as_str(), partition), start)];
-        Ok(Reader::follow(&self.props, starts)?.into())
+        let assignment = Assignment::new(TopicPartition::new(topic.as_str(), partition), start);
+        Follower::assigned(settings, vec![assignment], Scope::Assigned, &[])
     }
 }
 
@@ -138,42 +141,6 @@ pub fn topics(options: &Parsed) -> Result<Topics, ApiError> {
         ApiError::with_class("java.util.regex.PatternSyntaxException", text)
     })?;
     Ok(Topics::Matching(Pattern::new(move |name| regex.try_matches(name))))
-}
-
-#[derive(Debug)]
-pub enum Source {
-    Partitions(Box<Reader>),
-    Group(Box<Subscription>),
-}
-
-impl From<Reader> for Source {
-    fn from(reader: Reader) -> Self {
-        Self::Partitions(Box::new(reader))
-    }
-}
-
-impl Source {
-    pub async fn next(&mut self) -> Result<Event, ApiError> {
-        match self {
-            Self::Partitions(reader) => reader.next().await,
-            Self::Group(subscription) => subscription.next().await,
-        }
-    }
-
-    pub fn deliver(&mut self, chunk: &Chunk, sink: &mut dyn Sink) -> Result<(), ApiError> {
-        match self {
-            Self::Partitions(_) => chunk.visit(&mut |record| sink.take(record).flow()).map(drop),
-            Self::Group(subscription) => subscription.deliver(chunk, sink),
-        }
-    }
-
-    /// See [`Reader::give_up`].
-    pub fn give_up(&mut self, why: &str) -> Vec<Gap> {
-        match self {
-            Self::Partitions(reader) => reader.give_up(why),
-            Self::Group(_) => Vec::new(),
-        }
-    }
 }
 
 /// Has the broker create the topic if the properties allow it, and returns the errors that stop Java's consumer but not

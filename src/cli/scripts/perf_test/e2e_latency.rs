@@ -15,10 +15,11 @@ use super::{DEFAULT_RECORD_SIZE, add_defaults, construction_error, recorder, sum
 use crate::connect::{Access, Target};
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown;
+use crate::ui::progress::tell;
 use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};
 use kt_client::acked::{AckedProducer, Reports};
 use kt_client::admin::{Admin, IsolationLevel, NewTopic, OffsetInfo, OffsetSpec};
-use kt_client::fetch::{FetchSettings, Fetcher, Start};
+use kt_client::consumer::{Assignment, Event, Follower, Policy, Scope, Settings, Start};
 use kt_client::produce::{OutgoingRecord, max_block};
 use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, ConnectConfig, librdkafka, needs, record_size};
@@ -175,14 +176,17 @@ async fn run(ui: &mut Ui, mut line: Line) -> CliResult {
     ] {
         setup.set_option(option, opts.value(option)?);
     }
-    let mut settings = FetchSettings::from_props(&connect.props);
-    settings.min_bytes = 1;
-    settings.max_wait_ms = 500;
-    let fetcher = Fetcher::start(&connect, settings, end_offsets).map_err(|e| CliError::failed(e.text()))?;
+    let mut settings = Settings::of(&connect).with_policy(Policy::AsKafka);
+    settings.fetch.min_bytes = 1;
+    settings.fetch.max_wait_ms = 500;
+    let starts = end_offsets
+        .into_iter()
+        .map(|(partition, start)| Assignment::new(partition, start));
+    let follower = Follower::assigned(settings, starts.collect(), Scope::Assigned, &[]);
     let mut clients = Clients {
         producer,
         reports,
-        fetcher,
+        follower: follower.map_err(|e| CliError::failed(e.text()))?,
         props: producer_props,
     };
     let mut latencies = Vec::with_capacity(test.records as usize);
@@ -315,11 +319,11 @@ struct Received {
     headers: Vec<(String, Option<Vec<u8>>)>,
 }
 
-/// The producer, and the fetcher that reads its records back.
+/// The producer, and the follower that reads its records back.
 struct Clients {
     producer: AckedProducer,
     reports: Reports,
-    fetcher: Fetcher,
+    follower: Follower,
     /// The producer's properties.
     props: Properties,
 }
@@ -349,12 +353,25 @@ impl Clients {
         let deadline = tokio::time::Instant::now() + Duration::from_millis(POLL_TIMEOUT_MS);
         let mut got = Vec::new();
         while got.is_empty() {
-            let Ok(next) = tokio::time::timeout_at(deadline, self.fetcher.next()).await else {
+            let Ok(next) = tokio::time::timeout_at(deadline, self.follower.next()).await else {
                 break;
             };
-            let fetched = next.unwrap_or_else(|| Err(ApiError::kafka("the fetcher stopped unexpectedly")));
-            let fetched = fetched.map_err(|e| CliError::failed(e.text()))?;
-            let each = |record: &kt_formats::record::Record<'_>| {
+            let chunk = match next.map_err(|e| CliError::failed(e.text()))? {
+                Event::Records(chunk) => chunk,
+                Event::NewPartition(change)
+                | Event::NewTopic(change)
+                | Event::Recreated(change)
+                | Event::Deleted(change) => {
+                    tell(&change.to_string());
+                    continue;
+                }
+                Event::Gap(gap) => {
+                    tell(&gap.to_string());
+                    continue;
+                }
+                Event::Assigned(_) | Event::End => continue,
+            };
+            let mut each = |record: &kt_formats::record::Record<'_>| {
                 got.push(Received {
                     key: record.key.map(<[u8]>::to_vec),
                     value: record.value.unwrap_or_default().to_vec(),
@@ -364,7 +381,9 @@ impl Clients {
                 });
                 ControlFlow::Continue(())
             };
-            fetched.visit(each).map_err(|e| CliError::failed(e.to_string()))?;
+            chunk
+                .visit_raw(&mut each)
+                .map_err(|e| CliError::failed(e.to_string()))?;
         }
         Ok(got)
     }

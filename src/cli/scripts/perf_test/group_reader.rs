@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use chrono::Local;
 use kt_client::ApiError;
-use kt_client::fetch::membership::{Change, Member};
-use kt_client::fetch::{FetchSettings, Fetched, Fetcher, Start};
+use kt_client::consumer::{Chunk, Event, Follower, GroupSettings, Policy, Settings, Start, Topics};
+use kt_client::fetch::FetchSettings;
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use parking_lot::Mutex;
@@ -17,6 +17,7 @@ use super::metrics::{Consumed, Fetches};
 use super::reading::{Client, Interval, Progress, Read};
 use super::recorder::{float, megabytes};
 use super::stats::java_fixed;
+use crate::ui::progress::tell;
 use crate::{CliError, CliResult};
 
 /// What the members of the group share.
@@ -57,10 +58,9 @@ impl Counted {
     }
 }
 
-/// A group member and the fetcher that reads its partitions.
+/// A member of the group.
 pub struct Reader {
-    member: Member,
-    fetcher: Option<Fetcher>,
+    follower: Follower,
     fetches: Fetches,
     joining: Instant,
     /// From the start of the test to the first assignment of partitions.
@@ -68,21 +68,17 @@ pub struct Reader {
     group: Arc<Group>,
 }
 
-/// An event of a [`Reader`].
-enum Event {
-    /// The assigned partitions changed.
-    Assigned(Vec<(TopicPartition, Start)>),
-    Fetched(Fetched),
-}
-
 impl Reader {
     /// Joins the group in `props` and subscribes to topics.
     pub fn join(props: &Properties, group: Arc<Group>) -> Result<Self, ApiError> {
-        let topics: Vec<&str> = group.topics.iter().map(String::as_str).collect();
-        let settings = FetchSettings::from_props(props);
+        let topics = Vec::from_iter(group.topics.iter().cloned().map(Topics::Named));
+        // It measures Kafka's consumer, with its sizes.
+        let settings = Settings {
+            fetch: FetchSettings::from_props(props),
+            ..Settings::new(props).with_policy(Policy::AsKafka)
+        };
         Ok(Self {
-            member: Member::join(props, &topics, settings.reset)?,
-            fetcher: None,
+            follower: Follower::in_group(settings, &topics, GroupSettings::default())?,
             fetches: Fetches::default(),
             joining: Instant::now(),
             join: None,
@@ -91,8 +87,8 @@ impl Reader {
     }
 
     /// Updates the statistics with records read from a partition.
-    fn note(&mut self, fetched: &Fetched, next: i64, read: Consumed) {
-        let topic = &*fetched.partition.topic;
+    fn note(&mut self, chunk: &Chunk, next: i64, read: Consumed) {
+        let topic = &*chunk.partition().topic;
         let fetches = &mut self.fetches;
         match fetches.by_topic.get_mut(topic) {
             Some(before) => {
@@ -101,33 +97,27 @@ impl Reader {
             }
             None => drop(fetches.by_topic.insert(topic.to_owned(), read)),
         }
-        let lag = u64::try_from(fetched.high_watermark.saturating_sub(next)).unwrap_or(0);
+        let lag = u64::try_from(chunk.high_watermark().saturating_sub(next)).unwrap_or(0);
         let (now, most) = fetches
             .lag
-            .entry((topic.to_owned(), fetched.partition.partition))
+            .entry((topic.to_owned(), chunk.partition().partition))
             .or_default();
         (*now, *most) = (lag, lag.max(*most));
     }
 
-    fn take_statistics(&mut self) {
-        if let Some(fetcher) = self.fetcher.take() {
-            self.fetches.statistics.merge(&fetcher.statistics());
-        }
-    }
-
     /// Counts as many of the records as are wanted. The next consumer of the group continues after them.
-    fn count(&mut self, mut fetched: Fetched, progress: &mut Progress) -> CliResult {
+    fn count(&mut self, mut chunk: Chunk, progress: &mut Progress) -> CliResult {
         let (before, wanted) = (progress.read(), progress.remaining());
         if wanted == 0 {
             return Ok(());
         }
         if let Some(counted) = &self.group.counted {
-            fetched.from = counted
-                .lock()
-                .claim(&fetched.partition, fetched.from, fetched.next_offset);
+            let offsets = chunk.offsets();
+            let first = counted.lock().claim(chunk.partition(), offsets.start, offsets.end);
+            chunk.skip_to(first);
         }
         let (mut read, limit) = (before, before.records.saturating_add(wanted));
-        let next = fetched.visit(|record| {
+        let next = chunk.visit_raw(&mut |record| {
             read.count(record);
             if read.records < limit {
                 ControlFlow::Continue(())
@@ -136,14 +126,16 @@ impl Reader {
             }
         });
         let next = next.map_err(|e| CliError::failed(e.to_string()))?;
-        self.member.set_position(&fetched.partition, next);
+        if let Some(turn) = self.follower.turn() {
+            turn.advance(&chunk, next);
+        }
         let Read { records, bytes } = read.since(before);
-        self.note(&fetched, next, Consumed { records, bytes });
+        self.note(&chunk, next, Consumed { records, bytes });
         progress.set_read(read);
         if let Some(interval) = progress.finished_interval() {
             progress.print_interval(self.line(progress, &interval), read);
         }
-        self.group.reach(&fetched.partition, next, progress);
+        self.group.reach(chunk.partition(), next, progress);
         Ok(())
     }
 
@@ -154,38 +146,6 @@ impl Reader {
         let time = progress.test().format.format(&Local::now());
         let columns = columns(read, read.since(interval.before), elapsed, join);
         format!("{time}, {}, {columns}", progress.index)
-    }
-
-    async fn next(&mut self) -> CliResult<Event> {
-        let java = |e: ApiError| CliError::failed(e.text());
-        let Reader { member, fetcher, .. } = self;
-        let fetched = async {
-            match fetcher {
-                Some(fetcher) => fetcher.next().await,
-                None => std::future::pending().await,
-            }
-        };
-        let change = tokio::select! {
-            biased;
-            change = member.changed() => change,
-            fetched = fetched => {
-                let ended = || Err(ApiError::kafka("the fetcher stopped unexpectedly"));
-                return fetched.unwrap_or_else(ended).map(Event::Fetched).map_err(java);
-            }
-        };
-        match change {
-            Some(Change::Assigned(starts)) => {
-                self.take_statistics();
-                self.fetches.assigned = starts.len();
-                self.fetches
-                    .rebalances
-                    .add(self.joining.elapsed().as_secs_f64() * 1000.0);
-                self.fetcher = self.member.fetch(starts.clone()).map_err(java)?;
-                Ok(Event::Assigned(starts))
-            }
-            Some(Change::Failed(e)) => Err(java(e)),
-            None => Err(CliError::failed("the group's thread stopped unexpectedly")),
-        }
     }
 }
 
@@ -216,26 +176,39 @@ impl Client for Reader {
     type Closed = Closed;
 
     async fn poll(&mut self, progress: &mut Progress) -> CliResult {
-        match self.next().await? {
-            Event::Assigned(starts) => {
+        match self.follower.next().await.map_err(|e| CliError::failed(e.text()))? {
+            Event::Records(chunk) if chunk.is_empty() => {}
+            Event::Records(chunk) => self.count(chunk, progress)?,
+            Event::Assigned(assignments) => {
+                self.fetches.assigned = assignments.len();
+                self.fetches
+                    .rebalances
+                    .add(self.joining.elapsed().as_secs_f64() * 1000.0);
                 self.join.get_or_insert(progress.elapsed());
-                for (partition, start) in starts {
-                    if let Start::Offset(committed) = start {
-                        self.group.reach(&partition, committed, progress);
+                for own in assignments {
+                    if let Start::Offset(committed) = own.start {
+                        self.group.reach(&own.partition, committed, progress);
                     }
                 }
-                Ok(())
             }
-            Event::Fetched(fetched) => self.count(fetched, progress),
+            Event::NewPartition(change)
+            | Event::NewTopic(change)
+            | Event::Recreated(change)
+            | Event::Deleted(change) => {
+                tell(&change.to_string());
+            }
+            Event::Gap(gap) => tell(&gap.to_string()),
+            Event::End => {}
         }
+        Ok(())
     }
 
     async fn close(mut self) -> CliResult<Closed> {
         // Closing blocks the calling thread.
         let closed = tokio::task::spawn_blocking(move || {
-            self.take_statistics();
+            self.fetches.statistics = self.follower.statistics();
             // As in Java, a commit that fails on close is at most logged.
-            let _ = self.member.close();
+            let _ = self.follower.close();
             Closed {
                 join: self.join.unwrap_or_default(),
                 fetches: self.fetches,

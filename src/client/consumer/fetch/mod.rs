@@ -17,27 +17,28 @@
 //! # Ok(()) }
 //! ```
 //!
-//! - if a leader moves, an epoch is fenced or a topic is recreated, only the affected partitions are looked up again
+//! - if a leader moves or an epoch is fenced, only the affected partitions are looked up again
 //! - with `client.rack`, a partition is read from the follower that its leader names (KIP-392)
 //! - compaction gaps, control batches and aborted transactions are skipped
 //! - memory: at most [`FetchSettings::buffer_bytes`] of unprocessed data, plus one response per leader
 //!
 //! Group membership is left to librdkafka: see `membership` (feature `librdkafka`).
 
+mod check;
+mod cursor;
 mod data;
+pub(super) mod evidence;
 mod position;
-mod reader;
+mod reading;
 pub mod replica;
+mod request;
+mod source;
 #[cfg(test)]
 mod tests;
 
 use std::collections::HashMap;
-use std::sync::Arc;
-use std::thread;
 
-use parking_lot::Mutex;
-use tokio::sync::mpsc;
-
+use super::{Assignment, Event, Follower, Policy, Scope, Settings};
 use crate::admin::IsolationLevel;
 use crate::config::ConnectConfig;
 use crate::error::ApiError;
@@ -52,6 +53,7 @@ use kt_formats::record::RecordError;
 pub use crate::librdkafka::membership;
 pub use data::{Aborted, Damage, Fetched};
 pub use position::Start;
+pub(super) use reading::Reading;
 
 /// Fetch settings. The defaults are those of Kafka's `ConsumerConfig`.
 #[derive(Debug, Clone)]
@@ -137,11 +139,11 @@ impl FetchStatistics {
     }
 }
 
-/// Reads partitions until it is dropped.
+/// Reads partitions until it is dropped. It behaves as Java's consumer does, and says nothing about what happens to topics.
 #[derive(Debug)]
 pub struct Fetcher {
-    incoming: mpsc::UnboundedReceiver<Result<Fetched, ApiError>>,
-    statistics: Arc<Mutex<FetchStatistics>>,
+    follower: Follower,
+    has_failed: bool,
 }
 
 impl Fetcher {
@@ -168,38 +170,26 @@ impl Fetcher {
         partitions: Vec<(TopicPartition, Start)>,
         ends: HashMap<TopicPartition, i64>,
     ) -> Result<Self, ApiError> {
-        let (out, incoming) = mpsc::unbounded_channel();
-        let statistics = Arc::<Mutex<FetchStatistics>>::default();
-        let counted = statistics.clone();
-        let connect = connect.inside_client();
-        let no_thread = |e: std::io::Error| ApiError::kafka(format!("Cannot start the fetch thread: {e}"));
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .map_err(no_thread)?;
-        thread::Builder::new()
-            .name("kt-fetch".to_owned())
-            .spawn(move || {
-                runtime.block_on(async {
-                    tokio::select! {
-                        () = out.closed() => {}
-                        end = reader::read(&connect, (settings, counted), (partitions, ends), &out) => {
-                            if let Err(e) = end {
-                                // Fails only if the fetcher has been dropped.
-                                let _ = out.send(Err(e));
-                            }
-                        }
-                    }
-                });
-                runtime.shutdown_background();
-            })
-            .map_err(no_thread)?;
-        Ok(Fetcher { incoming, statistics })
+        let settings = Settings {
+            connect: connect.clone(),
+            fetch: settings,
+            policy: Policy::AsKafka,
+        };
+        let assignment = |(partition, start)| Assignment {
+            end: ends.get(&partition).copied(),
+            partition,
+            start,
+        };
+        let assignments = partitions.into_iter().map(assignment).collect();
+        Ok(Fetcher {
+            follower: Follower::assigned(settings, assignments, Scope::Assigned, &[])?,
+            has_failed: false,
+        })
     }
 
     /// Returns the statistics so far.
     pub fn statistics(&self) -> FetchStatistics {
-        *self.statistics.lock()
+        self.follower.statistics()
     }
 
     /// Waits for the next records of any partition. Returns `None` after an error. Cancel safe.
@@ -219,7 +209,17 @@ impl Fetcher {
     /// Like [`Fetcher::next`], but also returns a [`Fetched`] without records whenever a position was looked up or had to
     /// move: at the start, after a reset, and after a truncation. So a caller sees every offset that is skipped.
     pub async fn next_step(&mut self) -> Option<Result<Fetched, ApiError>> {
-        self.incoming.recv().await
+        while !self.has_failed {
+            match self.follower.next().await {
+                Ok(Event::Records(chunk)) => return Some(Ok(chunk.fetched)),
+                Ok(_) => {}
+                Err(e) => {
+                    self.has_failed = true;
+                    return Some(Err(e));
+                }
+            }
+        }
+        None
     }
 }
 

@@ -1,7 +1,9 @@
-//! Start positions.
+//! Start positions, and how they are looked up.
 
 use std::collections::HashMap;
 
+use super::cursor::{Cursor, Reset};
+use super::reading::Context;
 use crate::admin::{Admin, IsolationLevel, OffsetSpec};
 use crate::error::ApiError;
 use kt_formats::TopicPartition;
@@ -16,12 +18,58 @@ pub enum Start {
     Offset(i64),
 }
 
+impl Start {
+    /// `None` if it has to be looked up.
+    #[doc(hidden)]
+    pub fn offset(self) -> Option<i64> {
+        match self {
+            Self::Offset(offset) => Some(offset),
+            Self::Earliest | Self::Latest => None,
+        }
+    }
+}
+
+/// Looks up the offsets of cursors that need one, and returns those that have something to read. Cursors whose leader
+/// does not answer are given up.
+pub(super) async fn resolve(context: &Context, cursors: Vec<Cursor>) -> Result<Vec<Cursor>, ApiError> {
+    let (admin, isolation) = (context.admin.once(), context.shared.settings.fetch.isolation);
+    let (mut starts, mut timed, mut age_ms) = (Vec::new(), Vec::new(), 0);
+    for cursor in &cursors {
+        match cursor.reset {
+            Some(Reset::To(start)) => starts.push((cursor.partition.clone(), start)),
+            Some(Reset::ByDuration { ms }) => {
+                timed.push(cursor.partition.clone());
+                age_ms = ms;
+            }
+            None => {}
+        }
+    }
+    let mut offsets = look_up(&admin, isolation, starts).await?;
+    if !timed.is_empty() {
+        offsets.extend(by_duration(&admin, isolation, timed, age_ms).await?);
+    }
+    let (mut ready, mut waiting) = (Vec::new(), Vec::new());
+    for mut cursor in cursors {
+        if let Some(offset) = offsets.get(&cursor.partition) {
+            (cursor.offset, cursor.reset) = (*offset, None);
+            context.tell_position(&cursor);
+        }
+        if cursor.reset.is_some() {
+            waiting.push(cursor);
+        } else if !cursor.is_finished() {
+            ready.push(cursor);
+        }
+    }
+    context.give_up(waiting, None);
+    Ok(ready)
+}
+
 /// Returns where `auto.offset.reset=by_duration` starts: at the first record that is at most `ms` old, or at the end if
 /// there is none. Leaves out the partitions whose lookup may succeed later.
 ///
 /// # Errors
 /// An offset cannot be looked up.
-pub(super) async fn by_duration(
+async fn by_duration(
     admin: &Admin,
     isolation: IsolationLevel,
     partitions: Vec<TopicPartition>,
@@ -29,7 +77,7 @@ pub(super) async fn by_duration(
 ) -> Result<HashMap<TopicPartition, i64>, ApiError> {
     // The ends come first, so that a record that arrives in between is not skipped.
     let ends = partitions.into_iter().map(|partition| (partition, Start::Latest));
-    let mut starts = resolve(admin, isolation, ends.collect()).await?;
+    let mut starts = look_up(admin, isolation, ends.collect()).await?;
     let since = now_ms().saturating_sub(ms);
     let recent = |partition: &TopicPartition| (partition.clone(), OffsetSpec::Timestamp(since.max(0)));
     let requested: Vec<_> = starts.keys().map(recent).collect();
@@ -47,7 +95,7 @@ pub(super) async fn by_duration(
 ///
 /// # Errors
 /// An offset cannot be looked up.
-pub(super) async fn resolve(
+async fn look_up(
     admin: &Admin,
     isolation: IsolationLevel,
     partitions: Vec<(TopicPartition, Start)>,

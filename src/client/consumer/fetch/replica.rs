@@ -7,7 +7,7 @@ use kt_formats::wire::protocol::StrBytes;
 use uuid::Uuid;
 
 use super::data::{is_legacy, next_batch, parse};
-use super::reader::FIRST_WITH_IDS;
+use super::request::FIRST_WITH_IDS;
 use crate::admin::{Admin, Items};
 use crate::error::ApiError;
 use crate::net::router::{Target, Verdict};

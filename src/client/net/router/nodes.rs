@@ -14,6 +14,7 @@ use parking_lot::Mutex;
 
 use crate::config::{Address, ClientConfig};
 use crate::error::ApiError;
+use crate::net::backoff::Backoff;
 use crate::net::conn::{Conn, ConnSettings};
 use crate::net::reach::Observer;
 use crate::net::view::{NodeInfo, View};
@@ -29,6 +30,9 @@ type Slot = Arc<tokio::sync::Mutex<Option<Arc<Conn>>>>;
 pub(super) struct Nodes {
     pub config: ClientConfig,
     pub observer: Observer,
+    pub backoff: Backoff,
+    /// `connections.max.idle.ms`
+    max_idle: Duration,
     settings: ConnSettings,
     slots: Mutex<HashMap<Address, Slot>>,
     view: Mutex<Option<Arc<View>>>,
@@ -43,6 +47,8 @@ impl Nodes {
         let (slots, view, known, refreshing) = Default::default();
         Self {
             observer: config.props.observer(),
+            backoff: Backoff::of_effective(&config.props),
+            max_idle: config.max_idle(),
             config,
             settings,
             slots,
@@ -99,17 +105,22 @@ impl Nodes {
         first_answer(nodes, connect).await
     }
 
+    /// Gateways drop idle connections without telling either end, so a request on one would wait for its timeout.
+    pub fn is_usable(&self, conn: &Conn) -> bool {
+        !conn.is_stale() && conn.idle_time() <= self.max_idle
+    }
+
     fn is_connected(&self, address: &Address) -> bool {
         let slots = self.slots.lock();
         let conn = slots.get(address).and_then(|slot| slot.try_lock().ok()?.clone());
-        conn.is_some_and(|conn| !conn.is_stale())
+        conn.is_some_and(|conn| self.is_usable(&conn))
     }
 
     /// Returns the connection to an address, opening it if needed.
     async fn connect(&self, address: &Address) -> Result<Arc<Conn>, ApiError> {
         let slot = self.slots.lock().entry(address.clone()).or_default().clone();
         let mut slot = slot.lock().await;
-        if let Some(conn) = slot.as_ref().filter(|conn| !conn.is_stale()) {
+        if let Some(conn) = slot.as_ref().filter(|conn| self.is_usable(conn)) {
             return Ok(conn.clone());
         }
         let conn = Arc::new(self.open(address).await?);

@@ -1,10 +1,12 @@
 //! Which records an address asks for.
 
+use kt_client::net::metadata::is_other_topic;
 use kt_formats::TopicPartition;
 use kt_ops::connect::stored::HideSecrets;
 use kt_ops::records::search::{Order, Search};
 use kt_ops::records::{Filter, Gap, Partitions, Patience, Selection, Span, Times, Topics, scan};
 use tokio::sync::OwnedSemaphorePermit;
+use uuid::Uuid;
 
 use crate::cluster::QUESTION_LIMIT;
 use crate::command::Command;
@@ -26,6 +28,8 @@ pub struct Query {
     pub limit: usize,
     /// What an earlier search has left: see [`cursor`].
     rest: Option<Vec<Span>>,
+    /// The id of the topic that a tail has stopped in.
+    rest_topic_id: Uuid,
 }
 
 /// A topic, ready to be read.
@@ -34,6 +38,8 @@ pub struct Opened {
     pub partitions: Partitions,
     pub spans: Vec<Span>,
     pub gaps: Vec<Gap>,
+    /// What a tail has missed since it was stopped.
+    pub note: Option<String>,
     pub selection: Selection,
     _turn: OwnedSemaphorePermit,
 }
@@ -107,6 +113,11 @@ impl Query {
                 "The limit is from 1 to {MAX_LIMIT}. An export has all matches."
             )));
         }
+        // That of a tail begins with the topic's id.
+        let (id, offsets) = match params.get("rest").and_then(|rest| rest.split_once('@')) {
+            Some((id, offsets)) => (id, Some(offsets)),
+            None => ("", params.get("rest")),
+        };
         let rest =
             |text| parse_cursor(topic, text).ok_or_else(|| Failure::invalid("The place to go on from is damaged."));
         let is_forward = offset.is_some() || params.get("order") == Some("oldest");
@@ -126,7 +137,16 @@ impl Query {
             },
             is_live: params.get("order") == Some("live"),
             limit,
-            rest: params.get("rest").map(rest).transpose()?,
+            rest: offsets
+                .map(|offsets| {
+                    if offsets.is_empty() {
+                        Ok(Vec::new())
+                    } else {
+                        rest(offsets)
+                    }
+                })
+                .transpose()?,
+            rest_topic_id: id.parse().unwrap_or_default(),
         })
     }
 
@@ -170,21 +190,27 @@ impl Query {
                 self.topic
             )));
         }
-        for span in &mut spans {
-            let end = span.end.unwrap_or(span.start);
-            span.start = if self.is_live {
-                end
-            } else {
-                span.start.max(self.offset.unwrap_or(0)).min(end)
-            };
-        }
-        if let Some(rest) = &self.rest {
-            spans.retain_mut(|span| {
-                rest.iter()
-                    .find(|left| left.partition == span.partition)
-                    .map(|left| *span = left.clone())
-                    .is_some()
-            });
+        let is_recreated = is_other_topic(self.rest_topic_id, partitions.topic_id());
+        let note = is_recreated.then(|| {
+            format!(
+                "topic {} was deleted and created again; reading from the start",
+                self.topic
+            )
+        });
+        match &self.rest {
+            Some(_) if is_recreated => {}
+            // A tail reads a partition that is new from its start. A search has exhausted it, or ends before it.
+            Some(rest) => spans.retain_mut(|span| {
+                let left = rest.iter().find(|left| left.partition == span.partition);
+                left.map(|left| *span = left.clone()).is_some() || self.is_live
+            }),
+            None => {
+                for span in &mut spans {
+                    let end = span.end.unwrap_or(span.start);
+                    let first = if self.is_live { end } else { self.offset.unwrap_or(0) };
+                    span.start = span.start.max(first).min(end);
+                }
+            }
         }
         let filters = self
             .filters
@@ -200,6 +226,7 @@ impl Query {
             partitions,
             spans,
             gaps,
+            note,
             selection,
             _turn: turn,
         })

@@ -10,6 +10,8 @@ use axum::body::Body;
 use axum::http::header;
 use axum::response::{IntoResponse, Response, Sse, sse};
 use futures_util::{Stream, StreamExt};
+use kt_client::consumer::Event as Followed;
+use kt_formats::TopicPartition;
 use kt_ops::records::search::Found;
 use kt_ops::records::{Event, Reader, Received, Record, Span, scan};
 use maud::html;
@@ -133,20 +135,22 @@ async fn tail(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sen
     let mut opened = query.open(visit).await?;
     update.notes.extend(opened.gaps.iter().map(ToString::to_string));
     opened.spans.iter_mut().for_each(|span| span.end = None);
-    let mut reader = Reader::of_spans(opened.partitions.clone(), opened.spans.clone(), false)?;
+    update.notes.extend(opened.note.take());
+    let mut follower = opened.partitions.follow(opened.spans.clone(), false)?;
+    let mut topic_id = opened.partitions.topic_id();
     let mut due = Instant::now();
     loop {
         if Instant::now() >= due {
-            update.rest = Some(cursor(&opened.spans));
+            update.rest = Some(format!("{topic_id}@{}", cursor(&opened.spans)));
             update.notes.extend(opened.warnings());
             send(out, update).await;
             due = Instant::now() + INTERVAL;
         }
-        let Ok(event) = timeout_at(due, reader.next()).await else {
+        let Ok(event) = timeout_at(due, follower.next()).await else {
             continue;
         };
         match event? {
-            Event::Records(chunk) => {
+            Followed::Records(chunk) => {
                 scan::matches(&chunk, (&opened.selection, query.times), &mut |_, decoded| {
                     update.rows.push_back(row(visit, decoded));
                     if update.rows.len() > MAX_TAIL_ROWS {
@@ -155,15 +159,31 @@ async fn tail(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sen
                     }
                     ControlFlow::Continue(())
                 })?;
-                let own = opened
-                    .spans
-                    .iter_mut()
-                    .filter(|span| span.partition == *chunk.partition());
-                own.for_each(|span: &mut Span| span.start = chunk.offsets().end);
+                advance(&mut opened.spans, chunk.partition(), chunk.offsets().end);
             }
-            Event::Missing(gap) => update.notes.push(gap.to_string()),
-            Event::End => return Ok(()),
+            Followed::Recreated(change) => {
+                update.notes.push(change.to_string());
+                topic_id = change.topic_id;
+                opened.spans.clear();
+            }
+            Followed::NewPartition(change) | Followed::NewTopic(change) | Followed::Deleted(change) => {
+                update.notes.push(change.to_string());
+            }
+            Followed::Gap(gap) => update.notes.push(gap.to_string()),
+            Followed::Assigned(_) | Followed::End => {}
         }
+    }
+}
+
+/// Notes where a tail goes on in a partition, which may be new.
+fn advance(spans: &mut Vec<Span>, partition: &TopicPartition, start: i64) {
+    match spans.iter_mut().find(|span| span.partition == *partition) {
+        Some(span) => span.start = start,
+        None => spans.push(Span {
+            partition: partition.clone(),
+            start,
+            end: None,
+        }),
     }
 }
 

@@ -3,13 +3,12 @@
 use kt_client::admin::Admin;
 use kt_client::config_def::{self, Client};
 use kt_client::props::Properties;
-use kt_client::{ClientConfig, ConnectConfig};
+use kt_client::{ApiError, ClientConfig, ConnectConfig};
 use kt_formats::record::Compression;
 
 use super::keys::Keys;
+use crate::Result;
 use crate::mirror::hosted::Host;
-use crate::mirror::trouble::describe;
-use crate::{Result, error};
 
 /// The size of a response without `fetch.max.bytes`. A reader holds about three.
 const RESPONSE_BYTES: usize = 4 << 20;
@@ -67,13 +66,13 @@ impl Side {
         ];
         for (props, client) in clients {
             if props.get("bootstrap.servers").is_none_or(str::is_empty) {
-                return Err(error(format!(
+                return Err(ApiError::kafka(format!(
                     "cluster {alias} has no servers; add {alias}.bootstrap.servers = HOST:PORT"
                 )));
             }
             config_def::validate(props, client)
                 .and_then(|()| ClientConfig::for_admin(&ConnectConfig::of_client(props)))
-                .map_err(|e| error(format!("cluster {alias}: {}", describe(&e))))?;
+                .map_err(|e| ApiError::kafka(format!("cluster {alias}: {}", e.full_text())))?;
         }
         Ok(())
     }

@@ -17,7 +17,7 @@ pub(super) use self::clients::Side;
 use self::keys::Keys;
 use super::hosted::Host;
 use super::names::{Filter, Names};
-use crate::{Result, error};
+use crate::Result;
 
 const DEFAULT_POLICY: &str = "org.apache.kafka.connect.mirror.DefaultReplicationPolicy";
 const IDENTITY_POLICY: &str = "org.apache.kafka.connect.mirror.IdentityReplicationPolicy";
@@ -62,8 +62,7 @@ pub struct Flow {
     pub(super) source: Side,
     pub(super) target: Side,
     pub(super) group_id: String,
-    /// The settings of the group's member.
-    pub(super) member: Properties,
+
     pub(super) is_exactly_once: bool,
     pub(super) starts_at_end: bool,
     pub(super) codec: Option<Compression>,
@@ -94,12 +93,16 @@ impl Config {
         let mut seen = HashSet::new();
         aliases.retain(|alias| !alias.is_empty() && seen.insert(alias.clone()));
         if aliases.len() < 2 {
-            return Err(error("it takes two clusters or more, for example: clusters = a, b"));
+            return Err(ApiError::kafka(
+                "it takes two clusters or more, for example: clusters = a, b",
+            ));
         }
         let named = keys.clusters_of_flows().chain(targets.iter().map(String::as_str));
         if let Some(unknown) = named.into_iter().find(|alias| !seen.contains(*alias)) {
             let known = aliases.join(", ");
-            return Err(error(format!("'{unknown}' is not among the clusters: {known}")));
+            return Err(ApiError::kafka(format!(
+                "'{unknown}' is not among the clusters: {known}"
+            )));
         }
         keys.refuse_classes()?;
         let mut flows = Vec::new();
@@ -121,7 +124,7 @@ impl Config {
         }
         if flows.is_empty() {
             let (a, b) = (&aliases[0], &aliases[1]);
-            return Err(error(format!(
+            return Err(ApiError::kafka(format!(
                 "no flow is enabled; for example: {a}->{b}.enabled = true"
             )));
         }
@@ -164,7 +167,7 @@ impl Flow {
         let emit_checkpoints = own.every("emit.checkpoints", true, 60)?;
         let sync_groups = own.every("sync.group.offsets", false, 60)?;
         if !has_syncs && sync_groups.is_some() {
-            return Err(error(format!(
+            return Err(ApiError::kafka(format!(
                 "{prefix}sync.group.offsets.enabled needs emit.offset-syncs.enabled"
             )));
         }
@@ -172,7 +175,7 @@ impl Flow {
             is_enabled: keys.within([prefix]).switch("enabled", false)?,
             host: None,
             keeping_names: Vec::new(),
-            member: kt_client::fetch::membership::for_workers(&to.consumer, &group_id),
+
             group_id,
             is_exactly_once: support == "enabled",
             starts_at_end: from.prepare_reading(support == "enabled"),
@@ -214,7 +217,7 @@ impl Flow {
         // With neither, names stay as they are.
         let is_bare = source.is_empty() && separator.is_empty();
         if !is_bare && source.contains(&separator) {
-            return Err(error(format!(
+            return Err(ApiError::kafka(format!(
                 "the name of cluster '{source}' must not contain replication.policy.separator ('{separator}'), \
                  or records could be copied in circles"
             )));
@@ -273,8 +276,8 @@ impl Flow {
         }
     }
 
-    pub(super) fn blame(&self, e: &ApiError) -> ApiError {
-        error(format!("{self}: {}", super::trouble::describe(e)))
+    pub(super) fn blame(&self, e: &crate::Error) -> ApiError {
+        ApiError::kafka(format!("{self}: {e}"))
     }
 }
 

@@ -91,8 +91,8 @@ fn the_most_specific_setting_of_a_client_wins() {
     );
     assert_eq!(flow.source.consumer.get("security.protocol"), Some("PLAINTEXT"));
     assert_eq!(flow.source.consumer.get("client.rack"), Some("2"));
-    assert_eq!(flow.member.get("security.protocol"), Some("SSL"));
-    assert_eq!(flow.member.get("group.id"), Some("g"));
+    assert_eq!(flow.target.consumer.get("security.protocol"), Some("SSL"));
+    assert_eq!(flow.group_id, "g");
     assert!(flow.starts_at_end);
     assert_eq!(flow.codec, Some(Compression::Lz4));
 }

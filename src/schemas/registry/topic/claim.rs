@@ -10,11 +10,12 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use kt_client::ApiError;
+use kt_client::admin::Admin;
+use kt_client::producer::{self, Identity, Options, Producer, ProducerId, Sequence};
 use kt_formats::record::{BatchOptions, Record, RecordBatchBuilder};
 use kt_formats::wire::ErrorCode;
 use kt_java::lang::now_ms;
 
-use super::producer::Producer;
 use super::{Shared, partition};
 use crate::registry::state::{NOOP_KEY, State};
 
@@ -29,6 +30,32 @@ const IDLE_LIMIT: Duration = Duration::from_secs(3600);
 
 /// The header with the writer's id and URL.
 const HEADER: &str = "kt-registry";
+
+/// Why a change is not stored.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Error {
+    #[error("{}", .0.text())]
+    Kafka(#[from] ApiError),
+    #[error(transparent)]
+    Write(#[from] producer::Error),
+    #[error("another registry took over at the same time")]
+    Overtaken,
+}
+
+impl Error {
+    /// Whether a new claim may succeed. Changes are then planned against what others have written.
+    pub fn is_retriable(&self) -> bool {
+        match self {
+            Self::Kafka(e) => e.is_retriable(),
+            Self::Write(e) => e.is_retriable(),
+            Self::Overtaken => true,
+        }
+    }
+
+    pub fn is_too_large(&self) -> bool {
+        matches!(self, Self::Write(e) if e.is_too_large())
+    }
+}
 
 /// The registry that writes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -59,9 +86,8 @@ impl Writer {
 /// The right to write, and the state that changes are planned against.
 pub(super) struct Claim {
     writer: Writer,
-    producer_id: i64,
-    epoch: i16,
-    sequence: i32,
+    producer: Producer,
+    timeout: Duration,
     /// Includes changes that are not durable yet.
     pub state: State,
     /// The offset of the next record.
@@ -74,24 +100,22 @@ impl Claim {
     ///
     /// # Errors
     /// Kafka does not answer, or another registry took over at the same time.
-    pub async fn take(shared: &Shared, producer: &mut Producer, url: &str) -> Result<Self, ApiError> {
-        let (producer_id, epoch) = next_epoch(producer).await?;
+    pub async fn take(shared: &Shared, admin: &Admin, url: &str) -> Result<Self, Error> {
+        let (mut producer, timeout) = (start(admin, next_epoch(admin).await?).await?, admin.timeout());
         let writer = Writer {
             id: uuid::Uuid::new_v4().to_string(),
             url: url.to_owned(),
         };
-        let end = producer.write(&noop(producer_id, epoch, Some(&writer))).await? + 1;
-        shared.wait_for(end, producer.admin.timeout()).await?;
+        let end = write(&mut producer, noop(Some(&writer))).await? + 1;
+        shared.wait_for(end, timeout).await?;
         let loaded = shared.loaded.read();
         if loaded.writer.as_ref() != Some(&writer) {
-            let text = "Another registry took over at the same time";
-            return Err(ApiError::with_text(ErrorCode::CONCURRENT_TRANSACTIONS, text));
+            return Err(Error::Overtaken);
         }
         Ok(Self {
             writer,
-            producer_id,
-            epoch,
-            sequence: 1,
+            producer,
+            timeout,
             state: loaded.state.clone(),
             end: loaded.end,
             last_write: Instant::now(),
@@ -104,39 +128,26 @@ impl Claim {
         loaded.writer.as_ref() == Some(&self.writer) && loaded.end == self.end && self.last_write.elapsed() < IDLE_LIMIT
     }
 
-    /// Starts the next batch.
-    pub fn batch(&self) -> RecordBatchBuilder {
-        batch(self.producer_id, self.epoch, self.sequence)
-    }
-
     /// Writes a batch, and waits until the reader has applied its records.
     ///
     /// # Errors
-    /// See [`Producer::write`]. The claim is void then.
-    pub async fn write(
-        &mut self,
-        shared: &Shared,
-        producer: &mut Producer,
-        batch: RecordBatchBuilder,
-    ) -> Result<(), ApiError> {
-        let count = batch.record_count();
-        let offset = producer.write(&batch.build()).await?;
-        self.sequence = kt_formats::record::batch::increment_sequence(self.sequence, count);
-        self.end += i64::from(count);
+    /// The broker refuses the batch, or does not answer in time. The claim is void then.
+    pub async fn write(&mut self, shared: &Shared, batch: RecordBatchBuilder) -> Result<(), Error> {
+        let count = i64::from(batch.record_count());
+        let offset = write(&mut self.producer, batch.build()).await?;
+        self.end += count;
         self.last_write = Instant::now();
-        shared
-            .wait_for(offset + i64::from(count), producer.admin.timeout())
-            .await
+        Ok(shared.wait_for(offset + count, self.timeout).await?)
     }
 }
 
 /// Finds the first epoch that nobody has used. The last epoch of a producer id only fences the others, before the next
 /// id is used.
-async fn next_epoch(producer: &mut Producer) -> Result<(i64, i16), ApiError> {
-    let described = producer.admin.describe_producers(&[partition()], None).await;
+async fn next_epoch(admin: &Admin) -> Result<ProducerId, Error> {
+    let described = admin.describe_producers(&[partition()], None).await;
     let missing = || ApiError::kafka("The broker did not report the topic's producers");
     // The error goes to a client of the registry, not to the command line.
-    let with_release = |e: ApiError| match producer.admin.observer().advice() {
+    let with_release = |e: ApiError| match admin.observer().advice() {
         Some(advice) if e.code == ErrorCode::UNSUPPORTED_VERSION => ApiError::with_text(e.code, advice),
         _ => e,
     };
@@ -149,28 +160,48 @@ async fn next_epoch(producer: &mut Producer) -> Result<(i64, i16), ApiError> {
     let registries = known.iter().filter(|known| PRODUCER_IDS.contains(&known.producer_id));
     let latest = registries.map(|known| (known.producer_id, known.producer_epoch)).max();
     let Some((id, epoch)) = latest else {
-        return Ok((PRODUCER_ID, 0));
+        return Ok(ProducerId {
+            id: PRODUCER_ID,
+            epoch: 0,
+        });
     };
     match i16::try_from(epoch + 1) {
-        Ok(next) if next < i16::MAX => Ok((id, next)),
+        Ok(epoch) if epoch < i16::MAX => Ok(ProducerId { id, epoch }),
         _ => {
-            producer.write(&noop(id, i16::MAX, None)).await?;
-            Ok((id + 1, 0))
+            let mut last = start(admin, ProducerId { id, epoch: i16::MAX }).await?;
+            write(&mut last, noop(None)).await?;
+            Ok(ProducerId { id: id + 1, epoch: 0 })
         }
     }
 }
 
-fn batch(producer_id: i64, producer_epoch: i16, base_sequence: i32) -> RecordBatchBuilder {
-    RecordBatchBuilder::new(BatchOptions {
-        producer_id,
-        producer_epoch,
-        base_sequence,
-        ..BatchOptions::default()
-    })
+async fn start(admin: &Admin, id: ProducerId) -> Result<Producer, producer::Error> {
+    let options = Options {
+        identity: Identity::Given,
+        timeout: Some(admin.timeout()),
+        // The records of a change count together or not at all.
+        keeps_batches_whole: true,
+        ..Options::default()
+    };
+    let mut producer = Producer::start(admin.clone(), options).await?;
+    producer.resume(
+        &partition(),
+        Sequence {
+            producer: id,
+            number: 0,
+        },
+    );
+    Ok(producer)
 }
 
-fn noop(producer_id: i64, epoch: i16, writer: Option<&Writer>) -> Bytes {
-    let mut batch = batch(producer_id, epoch, 0);
+/// Returns the offset of a batch once all in-sync replicas have it.
+async fn write(producer: &mut Producer, batch: Bytes) -> Result<i64, producer::Error> {
+    producer.push(&partition(), batch);
+    Ok(producer.flush().await.remove(0).result?.offset)
+}
+
+fn noop(writer: Option<&Writer>) -> Bytes {
+    let mut batch = RecordBatchBuilder::new(BatchOptions::default());
     let value = writer.map(|writer| format!("{} {}", writer.id, writer.url));
     let header = value.as_ref().map(|value| (HEADER, Some(value.as_bytes())));
     batch.append_with_headers(now_ms(), Some(NOOP_KEY), None, header.as_slice());

@@ -6,7 +6,7 @@
 //! - [`setup`] creates the topic, or refuses one that would lose schemas
 
 mod claim;
-mod producer;
+
 mod reader;
 mod setup;
 mod writer;
@@ -109,11 +109,7 @@ impl Store {
         });
         let reader = tokio::spawn(reader::follow(shared.clone(), connect.clone(), admin.clone()));
         let (changes, waiting) = mpsc::unbounded_channel();
-        // The client would try a dead leader again and again. The writer looks for a new one.
-        let mut once = connect.clone();
-        once.props.set("retries", "0");
-        let once = Admin::connect(&once).await?.with_timeout(CHANGE_TIMEOUT);
-        let writer = writer::Queue::new(shared.clone(), once, url.clone());
+        let writer = writer::Queue::new(shared.clone(), admin.with_timeout(CHANGE_TIMEOUT), url.clone());
         let store = Self {
             shared,
             changes,

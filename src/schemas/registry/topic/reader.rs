@@ -2,62 +2,85 @@
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::time::Duration;
 
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
-use kt_client::fetch::{FetchSettings, Fetched, Fetcher, Start};
+use kt_client::consumer::{Assignment, Chunk, Event, Follower, Scope, Settings, Start};
+use kt_client::fetch::FetchSettings;
 use kt_client::{ApiError, ConnectConfig};
 
 use super::claim::Writer;
 use super::{Loaded, Shared, TOPIC, partition};
 use crate::registry::state::{Record, State};
 
-/// How long to wait before the topic is read again after an error.
-const BACKOFF: Duration = Duration::from_millis(200);
-
-/// Reads the topic forever. After an error that the fetcher cannot handle, it starts over: the topic may have been
-/// recreated. Until it has been read again, everybody sees the old state.
+/// Reads the topic forever. It starts over after an error, and if the topic no longer has what was read. Until it has been
+/// read again, everybody sees the old state.
 pub(super) async fn follow(shared: Arc<Shared>, connect: ConnectConfig, admin: Admin) {
+    let mut backoff = admin.backoff();
     loop {
         // Whatever the error is, what was read stays valid, and writers have their own timeouts.
-        if let Err(e) = read(&shared, &connect, &admin).await {
-            tracing::debug!("cannot read the topic {TOPIC}: {}", e.text());
+        match read(&shared, &connect, &admin).await {
+            Ok(()) => backoff.reset(),
+            Err(e) => {
+                tracing::debug!("cannot read the topic {TOPIC}: {}", e.text());
+                backoff.wait_after(&e).await;
+            }
         }
-        tokio::time::sleep(BACKOFF).await;
     }
 }
 
-/// Reads the topic from its start until an error.
+/// Reads the topic from its start, for as long as it is the same.
 async fn read(shared: &Shared, connect: &ConnectConfig, admin: &Admin) -> Result<(), ApiError> {
-    let settings = FetchSettings {
-        reset: None,
-        ..FetchSettings::default()
+    let settings = Settings {
+        fetch: FetchSettings {
+            reset: None,
+            ..FetchSettings::default()
+        },
+        ..Settings::of(connect)
     };
-    let mut fetcher = Fetcher::start(connect, settings, vec![(partition(), Start::Earliest)])?;
+    let start = vec![Assignment::new(partition(), Start::Earliest)];
+    let mut follower = Follower::assigned(settings, start, Scope::Assigned, &[])?;
     let mut fresh = Loaded {
         state: State::new(shared.initial_level, shared.cache.clone()),
         ..Loaded::default()
     };
     let end = end_offset(admin).await?;
     while fresh.end < end {
-        fresh.apply(&next(&mut fetcher).await?)?;
+        let Some(chunk) = next(&mut follower).await? else {
+            return Ok(());
+        };
+        fresh.apply(&chunk)?;
     }
+    let end = fresh.end;
     *shared.loaded.write() = fresh;
     shared.end.send_replace(end);
-    loop {
-        let fetched = next(&mut fetcher).await?;
+    while let Some(chunk) = next(&mut follower).await? {
         let end = {
             let mut loaded = shared.loaded.write();
-            loaded.apply(&fetched)?;
+            loaded.apply(&chunk)?;
             loaded.end
         };
         shared.end.send_replace(end);
     }
+    Ok(())
 }
 
-async fn next(fetcher: &mut Fetcher) -> Result<Fetched, ApiError> {
-    let ended = || ApiError::kafka("The fetcher has ended");
-    fetcher.next().await.ok_or_else(ended)?
+/// `None` if the topic has to be read again.
+async fn next(follower: &mut Follower) -> Result<Option<Chunk>, ApiError> {
+    loop {
+        match follower.next().await? {
+            Event::Records(chunk) => return Ok(Some(chunk)),
+            Event::Recreated(_) => {
+                tracing::warn!("topic {TOPIC} was deleted and created again; the registry has only what is in it now");
+                return Ok(None);
+            }
+            Event::Gap(gap) => {
+                tracing::warn!("{gap}");
+                return Ok(None);
+            }
+            Event::NewPartition(change) | Event::Deleted(change) => tracing::warn!("{change}"),
+            Event::NewTopic(_) | Event::Assigned(_) | Event::End => {}
+        }
+    }
 }
 
 async fn end_offset(admin: &Admin) -> Result<i64, ApiError> {
@@ -68,8 +91,8 @@ async fn end_offset(admin: &Admin) -> Result<i64, ApiError> {
 }
 
 impl Loaded {
-    fn apply(&mut self, fetched: &Fetched) -> Result<(), ApiError> {
-        self.end = fetched.visit(|record| {
+    fn apply(&mut self, chunk: &Chunk) -> Result<(), ApiError> {
+        self.end = chunk.visit_raw(&mut |record| {
             let key = record.key.unwrap_or_default();
             if let Some(change) = Record::decode(key, record.value) {
                 self.state.apply(change, record.timestamp);

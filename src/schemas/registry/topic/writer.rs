@@ -2,26 +2,20 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::Duration;
 
-use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_formats::wire::ErrorCode;
+use kt_formats::record::{BatchOptions, RecordBatchBuilder};
 use kt_java::lang::now_ms;
 use serde_json::Value;
 use tokio::sync::{mpsc, oneshot};
 
-use super::claim::Claim;
-use super::producer::Producer;
+use super::claim::{Claim, Error};
 use super::{Plan, Shared};
 use crate::registry::state::Refusal;
 
 /// Batches of several changes stay below this size. Kafka refuses batches above `max.message.bytes`, a little more than a
 /// mebibyte by default.
 const BATCH_BYTES: usize = 512 << 10;
-
-/// How long to wait after an error that may pass.
-const BACKOFF: Duration = Duration::from_millis(100);
 
 /// A change that somebody waits for.
 pub(super) struct Change {
@@ -35,7 +29,7 @@ type Answered = (Change, Result<Value, Refusal>);
 /// Writes changes in the order in which they come.
 pub(super) struct Queue {
     shared: Arc<Shared>,
-    producer: Producer,
+    admin: Admin,
     url: String,
     claim: Option<Claim>,
 }
@@ -44,7 +38,7 @@ impl Queue {
     pub fn new(shared: Arc<Shared>, admin: Admin, url: String) -> Self {
         Self {
             shared,
-            producer: Producer::new(admin),
+            admin,
             url,
             claim: None,
         }
@@ -52,7 +46,7 @@ impl Queue {
 
     /// Writes changes until the registry ends.
     pub async fn run(mut self, mut waiting: mpsc::UnboundedReceiver<Change>) {
-        let mut changes = VecDeque::new();
+        let (mut changes, mut backoff) = (VecDeque::new(), self.admin.backoff());
         loop {
             if changes.is_empty() {
                 match waiting.recv().await {
@@ -63,12 +57,15 @@ impl Queue {
             while let Ok(change) = waiting.try_recv() {
                 changes.push_back(change);
             }
-            if let Err(e) = self.write(&mut changes).await {
-                self.claim = None;
-                if e.is_retriable() || is_fenced(&e) {
-                    tracing::debug!("a change is not stored yet: {}", e.text());
-                    tokio::time::sleep(BACKOFF).await;
-                } else {
+            let written = self.write(&mut changes).await;
+            self.claim.take_if(|_| written.is_err());
+            match written {
+                Ok(()) => backoff.reset(),
+                Err(e) if e.is_retriable() => {
+                    tracing::debug!("a change is not stored yet: {e}");
+                    backoff.wait().await;
+                }
+                Err(e) => {
                     tracing::warn!("{}", refusal(&e).message);
                     for change in changes.drain(..) {
                         let _ = change.answer.send(Err(refusal(&e)));
@@ -81,17 +78,17 @@ impl Queue {
     }
 
     /// Writes the first changes, as many as fit into a batch. After an error, they are in the queue again.
-    async fn write(&mut self, changes: &mut VecDeque<Change>) -> Result<(), ApiError> {
+    async fn write(&mut self, changes: &mut VecDeque<Change>) -> Result<(), Error> {
         let claim = match self.claim.take().filter(|claim| claim.is_valid(&self.shared)) {
             Some(claim) => claim,
             None => {
-                let claim = Claim::take(&self.shared, &mut self.producer, &self.url).await?;
+                let claim = Claim::take(&self.shared, &self.admin, &self.url).await?;
                 tracing::debug!("this registry writes the changes from now on");
                 claim
             }
         };
         let claim = self.claim.insert(claim);
-        let mut batch = claim.batch();
+        let mut batch = RecordBatchBuilder::new(BatchOptions::default());
         let mut answered: Vec<Answered> = Vec::new();
         while let Some(change) = changes.pop_front() {
             let planned = match (change.plan)(&claim.state) {
@@ -118,9 +115,9 @@ impl Queue {
             answered.push((change, Ok(planned.answer)));
         }
         if batch.record_count() > 0
-            && let Err(e) = claim.write(&self.shared, &mut self.producer, batch).await
+            && let Err(e) = claim.write(&self.shared, batch).await
         {
-            if matches!(e.code, ErrorCode::MESSAGE_TOO_LARGE | ErrorCode::RECORD_LIST_TOO_LARGE) {
+            if e.is_too_large() {
                 // Only a change that is alone can be that large.
                 for (change, _) in answered {
                     let _ = change.answer.send(Err(Refusal::new(42209, "Schema is too large")));
@@ -141,18 +138,6 @@ impl Queue {
     }
 }
 
-/// Whether another registry has taken over, so that changes must be planned against what it wrote.
-fn is_fenced(e: &ApiError) -> bool {
-    matches!(
-        e.code,
-        ErrorCode::INVALID_PRODUCER_EPOCH
-            | ErrorCode::PRODUCER_FENCED
-            | ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER
-            | ErrorCode::DUPLICATE_SEQUENCE_NUMBER
-            | ErrorCode::UNKNOWN_PRODUCER_ID
-    )
-}
-
-fn refusal(e: &ApiError) -> Refusal {
-    Refusal::store(format!("Kafka refuses to store the change: {}", e.text()))
+fn refusal(e: &Error) -> Refusal {
+    Refusal::store(format!("Kafka refuses to store the change: {e}"))
 }

@@ -3,9 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-use kt_client::ApiError;
-use kt_client::admin::Admin;
-use kt_client::props::Properties;
+use crate::ApiError;
+use crate::admin::Admin;
+use crate::props::Properties;
 
 #[derive(Clone, Debug)]
 pub enum Topics {
@@ -31,19 +31,26 @@ impl Pattern {
         Self(Arc::new(matches))
     }
 
+    pub(super) fn matches(&self, name: &str) -> Result<bool, ApiError> {
+        self.0(name).map_err(ApiError::kafka)
+    }
+
     /// Returns the names that match now, sorted. `props` are a consumer's.
     ///
     /// # Errors
     /// The cluster does not answer, or the pattern cannot decide.
     pub async fn find(&self, admin: &Admin, props: &Properties) -> Result<Vec<String>, ApiError> {
-        let excludes = props.get("exclude.internal.topics");
-        let with_internal = excludes.is_some_and(|v| v.eq_ignore_ascii_case("false"));
         let mut names = Vec::new();
-        for topic in admin.list_topics(with_internal).await? {
-            if self.0(&topic.name).map_err(ApiError::kafka)? {
+        for topic in admin.list_topics(includes_internal(props)).await? {
+            if self.matches(&topic.name)? {
                 names.push(topic.name);
             }
         }
         Ok(names)
     }
+}
+
+pub(super) fn includes_internal(props: &Properties) -> bool {
+    let excludes = props.get("exclude.internal.topics");
+    excludes.is_some_and(|v| v.eq_ignore_ascii_case("false"))
 }

@@ -2,11 +2,12 @@
 
 use std::ops::ControlFlow;
 
-use kt_client::ApiError;
-use kt_client::fetch::{self, Fetched};
-use kt_formats::TopicPartition;
+use kt_formats::{TopicPartition, record};
 
+use super::catalog::Incarnation;
+use super::fetch::{self, Fetched};
 use super::record::Record;
+use crate::error::ApiError;
 
 /// Bounds on timestamps, in ms since 1970. Producers set timestamps, so they may be in any order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -32,6 +33,7 @@ impl Times {
 #[derive(Debug)]
 pub struct Chunk {
     pub(super) fetched: Fetched,
+    pub(super) incarnation: Incarnation,
     /// Exclusive.
     pub(super) end: i64,
     pub(super) times: Times,
@@ -61,6 +63,24 @@ impl Chunk {
         self.fetched.from..self.fetched.next_offset.min(self.end).max(self.fetched.from)
     }
 
+    /// The size as received, before decompression.
+    #[doc(hidden)]
+    pub fn size_in_bytes(&self) -> usize {
+        self.fetched.size_in_bytes()
+    }
+
+    /// Leaves out the records before an offset.
+    #[doc(hidden)]
+    pub fn skip_to(&mut self, offset: i64) {
+        self.fetched.from = self.fetched.from.max(offset);
+    }
+
+    /// Leaves out the records of other times.
+    #[doc(hidden)]
+    pub fn keep_times(&mut self, times: Times) {
+        self.times = times;
+    }
+
     /// The batches that hold its records, as they are. They may hold more, also from other times.
     ///
     /// # Errors
@@ -76,15 +96,28 @@ impl Chunk {
     /// A batch is corrupt. The records before it have been visited.
     pub fn visit(&self, each: &mut dyn FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
         let (partition, mut spare) = (self.partition(), Vec::new());
+        self.walk(|raw| Record::reusing(&mut spare, partition, raw, &mut *each))
+    }
+
+    /// Like [`Chunk::visit`], with the records as they are in their batches.
+    ///
+    /// # Errors
+    /// A batch is corrupt. The records before it have been visited.
+    #[doc(hidden)]
+    pub fn visit_raw(&self, each: &mut dyn FnMut(&record::Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
+        self.walk(each)
+    }
+
+    fn walk(&self, mut each: impl FnMut(&record::Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
         let visited = self.fetched.read(&mut |raw| match raw.offset < self.end {
-            true if self.times.contains(raw.timestamp) => Record::reusing(&mut spare, partition, raw, &mut *each),
+            true if self.times.contains(raw.timestamp) => each(raw),
             true => ControlFlow::Continue(()),
             false => ControlFlow::Break(()),
         });
         match visited {
             Ok(next) => Ok(next.min(self.end)),
             Err(damage) if damage.offset >= self.end => Ok(self.end),
-            Err(damage) => Err(fetch::corrupt(partition, damage.offset, damage.error)),
+            Err(damage) => Err(fetch::corrupt(self.partition(), damage.offset, damage.error)),
         }
     }
 }

@@ -1,38 +1,40 @@
 //! Group membership without reading: librdkafka joins the group, sends heartbeats and commits, while a
 //! [`Fetcher`] reads the records. Feature `librdkafka`.
 
-use std::collections::BTreeMap;
+mod positions;
+mod watch;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::task::{self, Poll};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext, Rebalance};
-use rdkafka::error::KafkaError;
-use rdkafka::topic_partition_list::TopicPartitionListElem;
-use rdkafka::types::RDKafkaErrorCode;
+
 use rdkafka::{Offset, TopicPartitionList};
 use tokio::sync::mpsc;
 
+use self::positions::{Positions, partition_of};
+use self::watch::Watch;
 use crate::config::{Address, Bootstrap, ConnectConfig};
+use crate::consumer::background::Shared;
+use crate::consumer::catalog::Incarnation;
 use crate::consumer::fetch::{FetchSettings, Fetcher, Start};
+use crate::consumer::{GroupSettings, Policy};
 use crate::error::ApiError;
-use crate::librdkafka::consume::to_fatal_error;
+
 use crate::librdkafka::produce::to_api_error;
 use crate::librdkafka::{self, Callbacks};
 use crate::needs::Need;
 use crate::props::Properties;
 use crate::too_old;
 use kt_formats::TopicPartition;
-use kt_formats::wire::ErrorCode;
 
-/// How often the member's thread checks whether to stop.
-const POLL: Duration = Duration::from_millis(100);
-/// Timeout for fetching committed offsets. Shorter than `default.api.timeout.ms`, as nothing is read in the meantime.
-const COMMITTED_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) use self::positions::Position;
 
-/// Timeout for what the fetcher can do without: start offsets, and the addresses of brokers.
+/// Timeout for what a member can do without: start offsets, the ids of topics, and the addresses of brokers.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 /// How many brokers a fetcher is told about, besides the bootstrap servers.
 const MAX_KNOWN_BROKERS: usize = 10;
@@ -47,30 +49,32 @@ pub enum Change {
     Failed(ApiError),
 }
 
-fn partition_of(p: &TopicPartitionListElem<'_>) -> TopicPartition {
-    TopicPartition {
-        topic: p.topic().into(),
-        partition: p.partition(),
-    }
+/// A partition of an assignment.
+#[derive(Debug)]
+pub(crate) struct Assigned {
+    pub partition: TopicPartition,
+    pub start: Start,
+    /// The life of the topic that `start` belongs to.
+    pub incarnation: Incarnation,
 }
 
-/// The next offset of each partition, as reported by the reader.
-type Positions = Arc<Mutex<BTreeMap<TopicPartition, Position>>>;
-
-#[derive(Clone, Copy, Debug)]
-struct Position {
-    offset: i64,
-    /// That of the record before the offset.
-    leader_epoch: Option<i32>,
+/// An assignment, or the error that ends the member.
+#[derive(Debug)]
+struct News {
+    assignment: Result<Vec<Assigned>, ApiError>,
+    /// How many rebalances had begun before it.
+    rebalances: u64,
 }
 
-impl Position {
-    fn at(offset: i64) -> Self {
-        Self {
-            offset,
-            leader_epoch: None,
-        }
-    }
+/// Where a member starts in its partitions, and what it commits.
+#[derive(Debug)]
+pub(crate) struct Rules {
+    /// Where to start without a committed offset. `None` makes that an error.
+    pub fallback: Option<Start>,
+    pub policy: Policy,
+    pub group: GroupSettings,
+    /// The follower that reads for it, and knows which topics have been created again.
+    pub follower: Option<Arc<Shared>>,
 }
 
 /// Lets rebalances and the reader take turns, as they do in Java, where both happen in `poll`.
@@ -102,33 +106,9 @@ type Context = Callbacks<Membership>;
 #[derive(Clone)]
 struct Membership {
     changed: Arc<AtomicBool>,
-    positions: Positions,
+    positions: Arc<Positions>,
     turns: Arc<Turns>,
     commits: bool,
-}
-
-/// Commits the reader's positions in the partitions that are still assigned.
-fn commit(consumer: &BaseConsumer<Context>, positions: &Positions, mode: CommitMode) -> Result<(), ApiError> {
-    let mut list = TopicPartitionList::new();
-    let assigned = consumer.assignment().map_err(|e| to_api_error(&e))?;
-    for partition in assigned.elements().iter().map(partition_of) {
-        let Some(position) = positions.lock().get(&partition).copied() else {
-            continue;
-        };
-        list.add_partition_offset(&partition.topic, partition.partition, Offset::Offset(position.offset))
-            .map_err(|e| to_api_error(&e))?;
-        if let Some(epoch) = position.leader_epoch {
-            // SAFETY: the list is alive, and its last element was just added. rdkafka has no method for the epoch.
-            unsafe {
-                let last = (*list.ptr()).elems.add(list.count() - 1);
-                rdkafka_sys::rd_kafka_topic_partition_set_leader_epoch(last, epoch);
-            }
-        }
-    }
-    if list.count() == 0 {
-        return Ok(());
-    }
-    consumer.commit(&list, mode).map_err(|e| to_api_error(&e))
 }
 
 impl ConsumerContext for Context {
@@ -137,7 +117,7 @@ impl ConsumerContext for Context {
         drop(self.own.turns.reading.lock());
         if let (Rebalance::Revoke(_), true) = (rebalance, self.own.commits) {
             // If the group has already removed us, the next owner reads these records again.
-            let _ = commit(consumer, &self.own.positions, CommitMode::Sync);
+            let _ = self.own.positions.commit(consumer, CommitMode::Sync);
         }
     }
 
@@ -145,11 +125,9 @@ impl ConsumerContext for Context {
         if let Rebalance::Assign(partitions) = rebalance {
             // Keep librdkafka from fetching. If this fails, its fetches are merely wasted.
             let _ = consumer.pause(partitions);
-            // Drop positions from an earlier assignment: another member may have read on since.
-            let mut positions = self.own.positions.lock();
-            for partition in partitions.elements().iter().map(partition_of) {
-                positions.remove(&partition);
-            }
+            self.own
+                .positions
+                .reassign(partitions.elements().iter().map(partition_of));
         }
         self.own.changed.store(true, Ordering::Release);
     }
@@ -158,14 +136,13 @@ impl ConsumerContext for Context {
 /// A member of a group. Dropping it leaves the group without a commit.
 pub struct Member {
     consumer: Arc<BaseConsumer<Context>>,
-    /// Each with the number of rebalances before it.
-    changes: mpsc::UnboundedReceiver<(Change, u64)>,
-    /// That number for the last change that was returned.
+    changes: mpsc::UnboundedReceiver<News>,
+    /// How many rebalances had begun before the last change that was returned.
     assignment: u64,
     turns: Arc<Turns>,
     stop: Arc<AtomicBool>,
     poller: Option<JoinHandle<()>>,
-    positions: Positions,
+    positions: Arc<Positions>,
     commits: bool,
     props: Properties,
 }
@@ -198,6 +175,16 @@ impl Member {
     /// # Errors
     /// Kafka's `ConfigException`, or librdkafka's error for a setting or a topic name.
     pub fn join(props: &Properties, topics: &[&str], fallback: Option<Start>) -> Result<Self, ApiError> {
+        let rules = Rules {
+            fallback,
+            policy: Policy::AsKafka,
+            group: GroupSettings::default(),
+            follower: None,
+        };
+        Self::join_with(props, topics, rules)
+    }
+
+    pub(crate) fn join_with(props: &Properties, topics: &[&str], rules: Rules) -> Result<Self, ApiError> {
         let mut config = librdkafka::consumer(props)?;
         let props = &config.props.clone();
         if topics.iter().any(|topic| topic.starts_with('^')) {
@@ -209,7 +196,7 @@ impl Member {
         // We commit explicitly, in `commit`.
         config.rdkafka.set("enable.auto.commit", "false");
         config.rdkafka.set("enable.auto.offset.store", "false");
-        let (positions, turns) = (Positions::default(), Arc::<Turns>::default());
+        let (positions, turns) = (Arc::new(Positions::new(rules)), Arc::<Turns>::default());
         let context = Context {
             data: config.context()?,
             own: Membership {
@@ -232,7 +219,7 @@ impl Member {
         let (refused, properties) = (out.clone(), props.clone());
         let check = async move {
             tokio::select! {
-                refusal = too_old::member_refusal(&properties) => drop(refused.send((Change::Failed(refusal), 0))),
+                refusal = too_old::member_refusal(&properties) => drop(refused.send(News { assignment: Err(refusal), rebalances: 0 })),
                 () = refused.closed() => {}
             }
         };
@@ -243,7 +230,6 @@ impl Member {
             consumer: consumer.clone(),
             context,
             group: props.get("group.id").unwrap_or_default().to_owned(),
-            fallback,
             out,
             stop: stop.clone(),
             commit_interval: Duration::from_millis(
@@ -275,11 +261,16 @@ impl Member {
     /// # Errors
     /// librdkafka rejects a name.
     pub fn subscribe(&self, topics: &[&str]) -> Result<(), ApiError> {
-        if topics.is_empty() {
-            self.consumer.unsubscribe();
-            return Ok(());
+        subscribe(&self.consumer, topics)
+    }
+
+    /// [`Member::subscribe`] for another thread. It does nothing once the member has left.
+    pub(crate) fn subscriber(&self) -> impl Fn(&[&str]) -> Result<(), ApiError> + Send + Sync + use<> {
+        let (consumer, stop) = (Arc::downgrade(&self.consumer), self.stop.clone());
+        move |topics| match consumer.upgrade() {
+            Some(consumer) if !stop.load(Ordering::Acquire) => subscribe(&consumer, topics),
+            _ => Ok(()),
         }
-        self.consumer.subscribe(topics).map_err(|e| to_api_error(&e))
     }
 
     /// Starts to read an assignment, unless it is empty. The fetcher also gets the brokers that this member knows,
@@ -318,12 +309,29 @@ impl Member {
 
     /// Waits for the next change. Returns `None` after [`Change::Failed`]. Cancel safe.
     pub async fn changed(&mut self) -> Option<Change> {
-        let (change, assignment) = self.changes.recv().await?;
-        self.assignment = assignment;
-        if matches!(change, Change::Failed(_)) {
+        let assignment = std::future::poll_fn(|context| self.poll_assignment(context)).await?;
+        Some(match assignment {
+            Ok(all) => Change::Assigned(all.into_iter().map(|own| (own.partition, own.start)).collect()),
+            Err(e) => Change::Failed(e),
+        })
+    }
+
+    pub(crate) fn poll_assignment(
+        &mut self,
+        context: &mut task::Context<'_>,
+    ) -> Poll<Option<Result<Vec<Assigned>, ApiError>>> {
+        let Some(news) = task::ready!(self.changes.poll_recv(context)) else {
+            return Poll::Ready(None);
+        };
+        self.assignment = news.rebalances;
+        if news.assignment.is_err() {
             self.changes.close();
         }
-        Some(change)
+        Poll::Ready(Some(news.assignment))
+    }
+
+    pub(crate) fn is_alive(&self) -> bool {
+        !self.changes.is_closed()
     }
 
     /// Whether [`Member::changed`] would return at once.
@@ -356,8 +364,15 @@ impl Member {
     /// Like [`Member::set_position`], with the leader epoch of the record before the offset. With it, the next reader
     /// notices if the log was truncated.
     pub fn set_position_in_epoch(&self, partition: &TopicPartition, offset: i64, leader_epoch: Option<i32>) {
-        let position = Position { offset, leader_epoch };
-        self.positions.lock().insert(partition.clone(), position);
+        let position = Position {
+            leader_epoch,
+            ..Position::at(offset, Incarnation::default())
+        };
+        self.advance(partition, position);
+    }
+
+    pub(crate) fn advance(&self, partition: &TopicPartition, position: Position) {
+        self.positions.set(partition, position);
     }
 
     /// Commits these offsets and waits for the coordinator, regardless of `enable.auto.commit`.
@@ -402,12 +417,12 @@ impl Member {
 
     fn commit_and_leave(&mut self) -> Result<(), ApiError> {
         let committed = if self.commits {
-            commit(&self.consumer, &self.positions, CommitMode::Sync)
+            self.positions.commit(&self.consumer, CommitMode::Sync)
         } else {
             Ok(())
         };
         // Already committed: do not commit again when leaving revokes the partitions.
-        self.positions.lock().clear();
+        self.positions.clear();
         self.leave();
         committed
     }
@@ -431,148 +446,10 @@ impl Drop for Member {
     }
 }
 
-fn is_away(e: &KafkaError) -> bool {
-    use RDKafkaErrorCode::{BrokerTransportFailure, OperationTimedOut, TimedOutQueue, WaitingForCoordinator};
-    let is_local = |code| {
-        [
-            BrokerTransportFailure,
-            OperationTimedOut,
-            TimedOutQueue,
-            WaitingForCoordinator,
-        ]
-        .contains(&code)
-    };
-    e.rdkafka_error_code()
-        .is_some_and(|code| match i16::try_from(code as i32) {
-            Ok(n) if n > 0 => ErrorCode::from(n).is_retriable(),
-            _ => is_local(code),
-        })
-}
-
-/// The thread that serves librdkafka's callbacks.
-struct Watch {
-    consumer: Arc<BaseConsumer<Context>>,
-    context: Context,
-    group: String,
-    fallback: Option<Start>,
-    out: mpsc::UnboundedSender<(Change, u64)>,
-    stop: Arc<AtomicBool>,
-    /// `auto.commit.interval.ms`.
-    commit_interval: Duration,
-}
-
-impl Watch {
-    fn run(self) {
-        let mut committed = Instant::now();
-        while !self.stop.load(Ordering::Acquire) {
-            if self.context.own.commits && committed.elapsed() >= self.commit_interval {
-                committed = Instant::now();
-                // If this fails, the next commit covers these offsets as well.
-                let _ = commit(&self.consumer, &self.context.own.positions, CommitMode::Async);
-            }
-            // Partitions are paused, so this returns only errors. It also runs the callbacks.
-            let polled = self.consumer.poll(POLL);
-            let failed = match polled {
-                Some(Err(e)) => self.fatal(&e),
-                _ => self.context.data.fatal(),
-            };
-            let change = match failed {
-                Some(e) => Change::Failed(e),
-                None if self.context.own.changed.swap(false, Ordering::AcqRel) => match self.starts() {
-                    Ok(starts) => Change::Assigned(starts),
-                    Err(e) => Change::Failed(e),
-                },
-                None => continue,
-            };
-            let is_fatal = matches!(change, Change::Failed(_));
-            let rebalances = self.context.own.turns.rebalances.load(Ordering::SeqCst);
-            if self.out.send((change, rebalances)).is_err() || is_fatal {
-                return;
-            }
-        }
+fn subscribe(consumer: &BaseConsumer<Context>, topics: &[&str]) -> Result<(), ApiError> {
+    if topics.is_empty() {
+        consumer.unsubscribe();
+        return Ok(());
     }
-
-    fn fatal(&self, e: &KafkaError) -> Option<ApiError> {
-        if let Some(seen) = self.context.data.fatal() {
-            return Some(seen);
-        }
-        let topics = || {
-            let list = self.consumer.subscription().ok();
-            let names = |l: TopicPartitionList| l.elements().iter().map(|t| t.topic().to_owned()).collect();
-            list.map(names).unwrap_or_default()
-        };
-        to_fatal_error(e, &self.group, topics)
-    }
-
-    /// Sets the positions of partitions without a committed offset. Like Java's consumer, the member commits them even if
-    /// it reads nothing.
-    fn look_up_positions(&self, committed: &TopicPartitionList) {
-        let reset = match self.fallback {
-            Some(Start::Earliest) => Offset::Beginning,
-            Some(Start::Latest) => Offset::End,
-            Some(Start::Offset(_)) | None => return,
-        };
-        let mut unknown = TopicPartitionList::new();
-        for p in committed.elements() {
-            let is_known = matches!(p.offset(), Offset::Offset(_))
-                || self.context.own.positions.lock().contains_key(&partition_of(&p));
-            // Fails only for offsets that librdkafka does not have.
-            if !is_known && unknown.add_partition_offset(p.topic(), p.partition(), reset).is_err() {
-                return;
-            }
-        }
-        if unknown.count() == 0 {
-            return;
-        }
-        // `offsets_for_times` passes `Beginning` and `End` on to ListOffsets, where their numbers mean the same.
-        // It fails if one leader is missing. Then the fetcher looks them up, and only partitions that are read get a
-        // commit.
-        if let Ok(found) = self.consumer.offsets_for_times(unknown, LOOKUP_TIMEOUT) {
-            let mut positions = self.context.own.positions.lock();
-            for p in found.elements() {
-                if let (Offset::Offset(n), Ok(())) = (p.offset(), p.error()) {
-                    positions.entry(partition_of(&p)).or_insert(Position::at(n));
-                }
-            }
-        }
-    }
-
-    /// Returns the assigned partitions and where to start in each.
-    fn starts(&self) -> Result<Vec<(TopicPartition, Start)>, ApiError> {
-        let assigned = self.consumer.assignment().map_err(|e| to_api_error(&e))?;
-        if assigned.count() == 0 {
-            return Ok(Vec::new());
-        }
-        let mut committed = match self.consumer.committed_offsets(assigned, COMMITTED_TIMEOUT) {
-            Ok(committed) => committed,
-            // Another rebalance is in progress. Its assignment will replace this one.
-            Err(e) if e.rdkafka_error_code() == Some(RDKafkaErrorCode::RebalanceInProgress) => return Ok(Vec::new()),
-            // Like Java's consumer, waits for the coordinator however long it is away.
-            Err(e) if is_away(&e) => {
-                self.context.own.changed.store(true, Ordering::Release);
-                return Ok(Vec::new());
-            }
-            Err(e) => return Err(to_api_error(&e)),
-        };
-        self.context.data.reset_by_duration(&*self.consumer, &mut committed)?;
-        self.look_up_positions(&committed);
-        // Partitions retained in a cooperative rebalance keep their positions.
-        let positions = self.context.own.positions.lock().clone();
-        let start = |p: &TopicPartitionListElem<'_>| {
-            let partition = partition_of(p);
-            let start = match (p.offset(), self.fallback) {
-                _ if positions.contains_key(&partition) => Start::Offset(positions[&partition].offset),
-                (Offset::Offset(n), _) => Start::Offset(n),
-                (_, Some(fallback)) => fallback,
-                (_, None) => {
-                    return Err(ApiError::with_class(
-                        "org.apache.kafka.clients.consumer.NoOffsetForPartitionException",
-                        format!("Undefined offset with no reset policy for partitions: [{partition}]"),
-                    ));
-                }
-            };
-            Ok((partition, start))
-        };
-        committed.elements().iter().map(start).collect()
-    }
+    consumer.subscribe(topics).map_err(|e| to_api_error(&e))
 }

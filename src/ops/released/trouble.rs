@@ -10,22 +10,12 @@ pub fn passing(text: impl Into<String>) -> ApiError {
 
 /// Whether starting again, with a new producer, may help.
 pub fn passes(e: &ApiError) -> bool {
-    let is_about_the_producer = matches!(
-        e.code,
-        ErrorCode::PRODUCER_FENCED
-            | ErrorCode::INVALID_PRODUCER_EPOCH
-            | ErrorCode::INVALID_PRODUCER_ID_MAPPING
-            | ErrorCode::INVALID_TXN_STATE
-            | ErrorCode::TRANSACTION_ABORTABLE
-            | ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER
-            | ErrorCode::UNKNOWN_PRODUCER_ID
-    );
-    is_about_the_producer || (e.is_retriable() && e.code != ErrorCode::CORRUPT_MESSAGE)
+    kt_client::producer::is_about_the_producer(e) || (e.is_retriable() && e.code != ErrorCode::CORRUPT_MESSAGE)
 }
 
 /// The text of an error with those of its causes.
 pub fn describe(e: &ApiError) -> String {
-    Vec::from_iter(e.chain().map(|e| e.text().trim_end_matches('.'))).join(": ")
+    e.full_text()
 }
 
 /// Says what an error is about. It passes if the original does.

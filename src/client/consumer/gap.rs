@@ -3,8 +3,9 @@
 use std::fmt;
 use std::ops::Range;
 
-use kt_client::waits;
 use kt_formats::TopicPartition;
+
+use crate::waits;
 
 /// Records that a reader was asked for and does not return.
 #[derive(Clone, Debug, PartialEq, Eq)]

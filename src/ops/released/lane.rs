@@ -31,14 +31,6 @@ impl Lane {
         }
     }
 
-    /// A lane with an id that it has got already. It keeps that until it forgets a partition.
-    pub(super) fn with_id(admin: Admin, id: (i64, i16)) -> Self {
-        Self {
-            id: Some(id),
-            ..Self::new(admin, true)
-        }
-    }
-
     /// To be called between requests.
     pub fn tidy(&mut self) {
         if self.next.len() > MAX_PARTITIONS {
@@ -73,13 +65,6 @@ impl Lane {
     pub fn advance(&mut self, partition: &TopicPartition, records: usize) {
         if let Some((_, sequence)) = self.next.get_mut(partition) {
             *sequence = batch::increment_sequence(*sequence, i32::try_from(records).unwrap_or(i32::MAX));
-        }
-    }
-
-    /// Takes back the numbers of a batch that was refused.
-    pub(super) fn rewind(&mut self, partition: &TopicPartition, base_sequence: i32) {
-        if let Some((_, sequence)) = self.next.get_mut(partition) {
-            *sequence = base_sequence;
         }
     }
 

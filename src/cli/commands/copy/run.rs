@@ -1,0 +1,238 @@
+//! Runs a copy: one job, or with `--follow` another one each time that the source has changed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use chrono::{DateTime, Utc};
+use kt_copy::{Ending, Job, SchemaIds, Sequel, Source, Summary, Target, Watcher};
+use kt_ops::records::Pattern;
+use serde_json::json;
+
+use super::{Args, COPIED, Registries, Side};
+use crate::connect::changes;
+use crate::process::shutdown::{self, ShutdownSignal};
+use crate::ui::edits;
+use crate::ui::progress::{self, Progress, Work};
+use crate::ui::table::Sheet;
+use crate::{CliError, CliResult, Ui};
+
+pub(super) struct Run<'a> {
+    args: &'a Args,
+    /// What times such as `2h ago` are relative to.
+    started: DateTime<Utc>,
+    from: Side,
+    to: Side,
+    registries: Registries,
+    /// By the topics' names in the source.
+    rows: BTreeMap<String, Row>,
+}
+
+struct Row {
+    target: String,
+    records: i64,
+    /// `None` in a dry run.
+    bytes: Option<u64>,
+}
+
+/// A job, and what it takes to run it.
+struct Planned {
+    job: Job,
+    names: Vec<String>,
+    ids: Vec<SchemaIds>,
+}
+
+impl From<kt_copy::Error> for CliError {
+    fn from(e: kt_copy::Error) -> Self {
+        match e {
+            kt_copy::Error::Kafka(e) => e.into(),
+            other => Self::failed(other.to_string()),
+        }
+    }
+}
+
+impl Watcher for Progress {
+    fn advance(&self, offsets: u64) {
+        Progress::advance(self, offsets);
+    }
+
+    fn tell(&self, line: &str) {
+        progress::tell(line);
+    }
+}
+
+/// Where copies note how far they have come. Without it, they work all the same.
+fn state_dir(ui: &mut Ui, is_dry_run: bool) -> CliResult<Option<PathBuf>> {
+    let create = |dir: PathBuf| match is_dry_run {
+        true => Ok(dir),
+        false => kt_formats::files::create_dir_for_owner(&dir)
+            .and_then(|()| tempfile::tempfile_in(&dir))
+            .map(|_| dir.clone())
+            .map_err(|e| format!("{}: {e}", dir.display())),
+    };
+    let journal = changes::journal().map_err(|e| e.to_string());
+    let journal = journal.and_then(|journal| journal.ok_or_else(|| format!("{} is off", changes::JOURNAL_VARIABLE)));
+    match journal.and_then(|journal| create(journal.dir().join("copies"))) {
+        Ok(dir) => Ok(Some(dir)),
+        Err(why) => ui
+            .print_err(&format!("warning: this copy cannot be resumed: {why}"))
+            .map(|()| None),
+    }
+}
+
+impl<'a> Run<'a> {
+    pub fn new(args: &'a Args, started: DateTime<Utc>, from: Side, to: Side, registries: Registries) -> Self {
+        Self {
+            args,
+            started,
+            from,
+            to,
+            registries,
+            rows: BTreeMap::new(),
+        }
+    }
+
+    pub async fn run(mut self, ui: &mut Ui) -> CliResult {
+        let mut state = match self.to {
+            Side::Cluster(_) => state_dir(ui, self.args.dry_run)?,
+            Side::Directory(_) => None,
+        };
+        // Even if no later run can go on from it, the next job of this one has to.
+        let scratch = (state.is_none() && self.args.follow)
+            .then(tempfile::tempdir)
+            .transpose()?;
+        state = state.or_else(|| Some(scratch.as_ref()?.path().to_owned()));
+
+        let mut planned = self.plan(ui, state.clone(), None).await?;
+        let offsets = planned.job.offsets();
+        if self.args.dry_run {
+            for (row, offsets) in self.rows.values_mut().zip(offsets) {
+                (row.records, row.bytes) = (offsets, None);
+            }
+            self.print(ui)?;
+            edits::fail_with(planned.job.gaps().to_vec(), "dry run: the copy would be incomplete")?;
+            return ui.print_err("dry run: nothing was changed");
+        }
+
+        let mut signal = ShutdownSignal::listen()?;
+        let total = (!self.args.follow).then(|| offsets.iter().sum::<i64>().unsigned_abs());
+        let (bar, mut gaps, mut is_first) = (ui.progress(Work::Items("records", total)), Vec::new(), true);
+        let failure = loop {
+            let summary = match self.execute(planned, &bar, signal.clone()).await {
+                Ok(summary) => summary,
+                Err(e) if is_first => return Err(e),
+                Err(e) => break Some(e),
+            };
+            gaps.extend(summary.gaps);
+            let sequel = match summary.ending {
+                Ending::Done | Ending::Stopped => break None,
+                Ending::Failed(e) => break Some(e.into()),
+                Ending::Changed(sequel) => sequel,
+            };
+            is_first = false;
+            planned = tokio::select! {
+                biased;
+                _ = signal.requested() => break None,
+                next = self.plan(ui, state.clone(), Some(sequel)) => match next {
+                    Ok(next) => next,
+                    Err(e) => break Some(e),
+                },
+            };
+        };
+        drop(bar);
+        self.print(ui)?;
+        let records: i64 = self.rows.values().map(|row| row.records).sum();
+        let progress = format!("{records} records were copied; the same command goes on from there");
+        shutdown::report_progress({
+            let progress = progress.clone();
+            move || progress.clone()
+        });
+        match failure {
+            Some(e) => edits::fail_with([gaps, vec![e.plain_text()]].concat(), &progress),
+            None => edits::fail_with(gaps, "the copy is incomplete"),
+        }
+    }
+
+    /// Chooses the topics, checks both sides, and registers the schemas.
+    async fn plan(&mut self, ui: &mut Ui, state: Option<PathBuf>, sequel: Option<Sequel>) -> CliResult<Planned> {
+        let (args, is_first) = (self.args, sequel.is_none());
+        let mut options = args.options(self.started)?;
+        options.restarts &= is_first;
+        if !options.selection.filters.is_empty() {
+            options.selection.decoders.extend(self.registries.decoder(ui)?);
+        }
+        let source = match &self.from {
+            Side::Cluster(cluster) => Source::cluster(cluster.clone()),
+            Side::Directory(dir) => Source::open_backup(dir)?,
+        };
+        let names = match &self.from {
+            Side::Cluster(cluster) if !is_first => self.pattern().await?.find(&cluster.admin, &cluster.props).await?,
+            side => args.topics.choose(&source, matches!(side, Side::Directory(_))).await?,
+        };
+        let targets = args.topics.rename(&names, is_first)?;
+        options.names.clone_from(&targets);
+        let survey = source.survey(&names, args.with(), &progress::tell);
+        let mut inventory = ui.waiting("asking the source", survey).await?;
+        self.registries.read(&mut inventory.topics)?;
+        let target = match self.to.clone() {
+            Side::Cluster(cluster) => Target::Cluster { cluster, state },
+            Side::Directory(dir) => Target::Backup(dir),
+        };
+        let job = Job::prepare(source, inventory, target, options, sequel, &progress::tell);
+        let job = ui.waiting("checking", job).await?;
+        let (ids, registered) = self.registries.write(job.topics(), &targets, args.dry_run)?;
+        ui.announce(|ui| {
+            let mut all = registered.into_iter().chain(job.edits());
+            all.try_for_each(|edit| ui.print_err(&edits::line(&edit)))
+        })?;
+        for (name, target) in names.iter().zip(targets) {
+            self.rows.entry(name.clone()).or_insert(Row {
+                target,
+                records: 0,
+                bytes: Some(0),
+            });
+        }
+        Ok(Planned { job, names, ids })
+    }
+
+    /// Within one cluster, the copies may match `--include` as well, and would be copied again and again.
+    async fn pattern(&self) -> CliResult<Pattern> {
+        let mut own = BTreeSet::new();
+        if let (Side::Cluster(from), Side::Cluster(to)) = (&self.from, &self.to)
+            && from.admin.cluster().await?.cluster_id == to.admin.cluster().await?.cluster_id
+        {
+            let targets = self.rows.values().map(|row| row.target.clone());
+            own.extend(targets.filter(|target| !self.rows.contains_key(target)));
+        }
+        self.args.topics.pattern(own)
+    }
+
+    async fn execute(&mut self, planned: Planned, bar: &Progress, mut signal: ShutdownSignal) -> CliResult<Summary> {
+        let Planned { job, names, ids } = planned;
+        let pattern = match self.args.follow && self.args.topics.may_grow(&names) {
+            true => Some(self.pattern().await?),
+            false => None,
+        };
+        let stop = Box::pin(async move { drop(signal.requested().await) });
+        let summary = job.execute(ids, pattern, bar, stop).await?;
+        for (name, count) in names.iter().zip(&summary.counts) {
+            if let Some(row) = self.rows.get_mut(name) {
+                row.records += count.records;
+                row.bytes = row.bytes.map(|bytes| bytes + count.bytes);
+            }
+        }
+        Ok(summary)
+    }
+
+    fn print(&self, ui: &mut Ui) -> CliResult {
+        let mut sheet = Sheet::new(&COPIED);
+        for (name, row) in &self.rows {
+            sheet.push(vec![
+                json!(name),
+                json!(row.target),
+                json!(row.records),
+                json!(row.bytes),
+            ]);
+        }
+        ui.announce(|ui| sheet.print(ui))
+    }
+}

@@ -1,0 +1,248 @@
+//! A follower's thread. It reads the sockets while the caller is busy, and keeps the catalog up to date even if the caller
+//! asks for nothing, as a paused connector does.
+
+use std::sync::{Arc, OnceLock};
+use std::time::Instant;
+
+use parking_lot::{Mutex, MutexGuard};
+use tokio::runtime::Handle;
+use tokio::sync::{OnceCell, mpsc, oneshot};
+use tokio::task::JoinHandle;
+
+use super::catalog::{Catalog, Change, KnownTopic};
+use super::fetch::{FetchStatistics, Fetched};
+use super::settings::Settings;
+use super::topics::{self, Pattern};
+use crate::admin::Admin;
+use crate::error::ApiError;
+use crate::net::backoff::Backoff;
+use crate::net::metadata::{Answer, Metadata, Topic, Wanted};
+
+/// What the thread has for the follower, in the order in which it happened.
+#[derive(Debug)]
+pub(super) enum Message {
+    /// With the number of the [`super::fetch::Reading`], which may have been replaced since.
+    Read(u64, Result<Fetched, ApiError>),
+    Changed(Change),
+    /// The topics of the pattern cannot be found.
+    Failed(ApiError),
+}
+
+/// Gets the topics that match the pattern, whenever they change.
+pub(super) type Subscriber = Box<dyn Fn(&[Arc<str>]) -> Result<(), ApiError> + Send + Sync>;
+
+/// What the tasks of the thread share with each other, with the follower, and with its group member.
+pub(crate) struct Shared {
+    pub(super) settings: Settings,
+    pub(super) statistics: Mutex<FetchStatistics>,
+    pub(super) runtime: Handle,
+    pub(super) subscriber: OnceLock<Subscriber>,
+    pattern: Option<Pattern>,
+    /// What the subscriber has got last.
+    subscribed: Mutex<Vec<Arc<str>>>,
+    admin: OnceCell<Admin>,
+    catalog: Mutex<Catalog>,
+    out: mpsc::UnboundedSender<Message>,
+}
+
+impl std::fmt::Debug for Shared {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Shared").finish_non_exhaustive()
+    }
+}
+
+/// The thread ends when this is dropped.
+#[derive(Debug)]
+pub(super) struct Background {
+    pub shared: Arc<Shared>,
+    pub messages: mpsc::UnboundedReceiver<Message>,
+    _alive: oneshot::Sender<()>,
+}
+
+/// A task of the thread, which ends when this is dropped.
+#[derive(Debug)]
+pub(super) struct Task<T>(pub JoinHandle<T>);
+
+impl<T> Drop for Task<T> {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+impl Background {
+    pub fn start(mut settings: Settings, catalog: Catalog, pattern: Option<Pattern>) -> Result<Self, ApiError> {
+        let no_thread = |e: std::io::Error| ApiError::kafka(format!("Cannot start the fetch thread: {e}"));
+        let mut builder = tokio::runtime::Builder::new_current_thread();
+        let runtime = builder.enable_all().build().map_err(no_thread)?;
+        let (out, messages) = mpsc::unbounded_channel();
+        settings.connect = settings.connect.inside_client();
+        let shared = Arc::new(Shared {
+            settings,
+            statistics: Mutex::default(),
+            runtime: runtime.handle().clone(),
+            subscriber: OnceLock::new(),
+            pattern,
+            subscribed: Mutex::default(),
+            admin: OnceCell::new(),
+            catalog: Mutex::new(catalog),
+            out,
+        });
+        let (alive, dropped) = oneshot::channel();
+        let run = move || {
+            let _ = runtime.block_on(dropped);
+            runtime.shutdown_background();
+        };
+        let thread = std::thread::Builder::new().name("kt-fetch".to_owned());
+        thread.spawn(run).map_err(no_thread)?;
+        Ok(Self {
+            shared,
+            messages,
+            _alive: alive,
+        })
+    }
+
+    /// Looks at the topics again and again: the first time at once, or after an interval.
+    pub fn watch(&self, at_once: bool) -> Task<()> {
+        let shared = self.shared.clone();
+        Task(self.shared.runtime.spawn(async move {
+            if !at_once {
+                tokio::time::sleep(shared.settings.look_interval(0)).await;
+            }
+            shared.watch().await;
+        }))
+    }
+}
+
+impl Shared {
+    pub(super) async fn admin(&self) -> Result<&Admin, ApiError> {
+        let connect = async || Admin::connect(&self.settings.connect).await.map(Admin::read_only);
+        self.admin.get_or_try_init(connect).await
+    }
+
+    pub fn catalog(&self) -> MutexGuard<'_, Catalog> {
+        self.catalog.lock()
+    }
+
+    pub(super) fn send(&self, message: Message) {
+        // Fails only if the follower is being dropped.
+        let _ = self.out.send(message);
+    }
+
+    async fn watch(&self) {
+        let mut backoff = Backoff::of_effective(&self.settings.connect.props);
+        loop {
+            match self.look().await {
+                Ok(partitions) => {
+                    backoff.reset();
+                    tokio::time::sleep(self.settings.look_interval(partitions)).await;
+                }
+                Err(e) if e.is_retriable() => backoff.wait_after(&e).await,
+                Err(e) if self.pattern.is_some() => return self.send(Message::Failed(e)),
+                // Whoever reads the named topics gets the same error.
+                Err(_) => tokio::time::sleep(self.settings.look_interval(0)).await,
+            }
+        }
+    }
+
+    /// Brings the catalog up to date. Returns how many partitions the answer had.
+    pub(super) async fn look(&self) -> Result<usize, ApiError> {
+        let metadata = match &self.pattern {
+            Some(pattern) => self.list(pattern).await?,
+            None => {
+                let names = self.catalog().names();
+                self.look_up(&names).await?
+            }
+        };
+        let count = |answer: &Answer| match answer {
+            Answer::Exists(topic) => topic.leaders.len(),
+            _ => 0,
+        };
+        Ok(metadata.topics.values().map(count).sum())
+    }
+
+    /// Asks about topics, and enters the answers in the catalog.
+    pub(super) async fn look_up(&self, names: &[Arc<str>]) -> Result<Metadata, ApiError> {
+        if names.is_empty() {
+            return Ok(Metadata::default());
+        }
+        let metadata = Metadata::fetch(self.admin().await?, Wanted::Named(names)).await?;
+        let mut catalog = self.catalog();
+        for (name, answer) in &metadata.topics {
+            self.enter(&mut catalog, name, answer);
+        }
+        Ok(metadata)
+    }
+
+    /// Like [`Shared::look_up`], for another thread. If the cluster takes too long, the catalog stays as it is.
+    #[cfg(feature = "librdkafka")]
+    pub fn look_up_blocking(self: &Arc<Self>, names: Vec<Arc<str>>, limit: std::time::Duration) {
+        let (shared, (done, is_done)) = (self.clone(), std::sync::mpsc::channel::<()>());
+        let _task = Task(self.runtime.spawn(async move {
+            let _ = shared.look_up(&names).await;
+            drop(done);
+        }));
+        let _ = is_done.recv_timeout(limit);
+    }
+
+    async fn list(&self, pattern: &Pattern) -> Result<Metadata, ApiError> {
+        // A topic that is entered while the answer is under way is not missing from it.
+        let known = self.catalog().names();
+        let metadata = Metadata::fetch(self.admin().await?, Wanted::All).await?;
+        let with_internal = topics::includes_internal(&self.settings.connect.props);
+        let mut answers = Vec::new();
+        for (name, answer) in &metadata.topics {
+            let is_excluded = matches!(answer, Answer::Exists(topic) if topic.is_internal && !with_internal);
+            if known.binary_search(name).is_ok() || (!is_excluded && pattern.matches(name)?) {
+                answers.push((name, answer));
+            }
+        }
+        let missing = known.iter().filter(|name| !metadata.topics.contains_key(*name));
+        answers.extend(missing.map(|name| (name, &Answer::Absent)));
+
+        let mut catalog = self.catalog();
+        for (name, answer) in answers {
+            self.enter(&mut catalog, name, answer);
+        }
+        catalog.complete();
+        let names = catalog.names();
+        drop(catalog);
+        self.subscribe(names)?;
+        Ok(metadata)
+    }
+
+    fn subscribe(&self, names: Vec<Arc<str>>) -> Result<(), ApiError> {
+        let mut subscribed = self.subscribed.lock();
+        if let Some(subscriber) = self.subscriber.get().filter(|_| *subscribed != names) {
+            subscriber(&names)?;
+            *subscribed = names;
+        }
+        Ok(())
+    }
+
+    /// The catalog stays locked until a change is sent, so that changes arrive in their order.
+    fn enter(&self, catalog: &mut Catalog, name: &Arc<str>, answer: &Answer) {
+        let change = match answer {
+            Answer::Exists(topic) => catalog.found(&known(name, topic), Instant::now()),
+            Answer::Absent => catalog.missed(name, Instant::now()),
+            Answer::Pending | Answer::Refused(_) => None,
+        };
+        if let Some(change) = change {
+            self.send(Message::Changed(change));
+        }
+    }
+
+    /// For a topic without an id whose records have shown that it was created again.
+    pub(super) fn note_recreated(&self, name: &Arc<str>, topic: &Topic) {
+        let mut catalog = self.catalog();
+        let change = catalog.recreated(&known(name, topic), Instant::now());
+        self.send(Message::Changed(change));
+    }
+}
+
+fn known(name: &Arc<str>, topic: &Topic) -> KnownTopic {
+    KnownTopic {
+        name: name.clone(),
+        id: topic.id,
+        partitions: topic.partitions(),
+    }
+}

@@ -1,0 +1,92 @@
+//! The position in a partition while it is being fetched. It passes between the task that looks up leaders and those that
+//! fetch.
+
+use std::time::Instant;
+
+use kt_formats::TopicPartition;
+use uuid::Uuid;
+
+use super::data::NO_EPOCH;
+use super::position::Start;
+use crate::consumer::catalog::Incarnation;
+use crate::consumer::ledger::Position;
+use crate::net::backoff::Backoff;
+
+/// An offset that has to be looked up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reset {
+    To(Start),
+    /// To where `auto.offset.reset=by_duration` says.
+    ByDuration {
+        ms: i64,
+    },
+}
+
+/// Whether the log is the one that the offset belongs to. See [`super::evidence`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Trust {
+    /// Nothing has interrupted the fetches.
+    Trusted,
+    Doubted,
+    /// It has just been checked.
+    Checked,
+    /// It is not. A later leader may have truncated it, or else the topic was created again.
+    Replaced {
+        has_later_leader: bool,
+    },
+}
+
+/// A replica that the leader has named to read from (KIP-392).
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PreferredReplica {
+    pub broker: i32,
+    pub since: Instant,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Cursor {
+    pub partition: TopicPartition,
+    pub incarnation: Incarnation,
+    pub offset: i64,
+    /// While there is one, `offset` means nothing.
+    pub reset: Option<Reset>,
+    pub end: Option<i64>,
+    /// The leader epoch of the record before `offset`; -1 if unknown. Lets the leader detect a diverging log.
+    pub fetched_epoch: i32,
+    pub topic_id: Uuid,
+    pub leader_epoch: i32,
+    pub replica: Option<PreferredReplica>,
+    pub trust: Trust,
+    /// Whether the catalog knows that a fetch has succeeded.
+    pub is_noted: bool,
+    pub backoff: Backoff,
+}
+
+impl Cursor {
+    pub fn new(partition: TopicPartition, position: Position, backoff: Backoff) -> Self {
+        let offset = position.next.offset();
+        Self {
+            partition,
+            incarnation: position.incarnation,
+            offset: offset.unwrap_or(0),
+            reset: offset.is_none().then_some(Reset::To(position.next)),
+            end: position.end,
+            fetched_epoch: NO_EPOCH,
+            topic_id: Uuid::nil(),
+            leader_epoch: NO_EPOCH,
+            replica: None,
+            trust: Trust::Doubted,
+            is_noted: false,
+            backoff,
+        }
+    }
+
+    pub fn is_finished(&self) -> bool {
+        self.end.is_some_and(|end| self.offset >= end)
+    }
+
+    pub fn reset_to(&mut self, reset: Reset) {
+        self.reset = Some(reset);
+        self.fetched_epoch = NO_EPOCH;
+    }
+}

@@ -1,0 +1,111 @@
+//! Tells whether a log is still the one that was read, on clusters that fetch by name (before Kafka 3.1). There, a
+//! fetch from a topic that was created again succeeds, and returns other records.
+//!
+//! So a recent record of each partition is remembered, and fetched again after each interruption.
+
+use kt_formats::record::{Batch, Record};
+
+use super::data::{is_legacy, next_batch, parse};
+
+/// A record by which a log is known again. It is no batch, because compaction and some brokers rebuild those.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Mark {
+    pub(super) offset: i64,
+    timestamp: i64,
+    checksum: u32,
+    /// The size of its batch.
+    pub(super) batch_bytes: usize,
+    /// That of the partition when it was read.
+    pub(super) leader_epoch: i32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Verdict {
+    Same,
+    /// Another record has its offset.
+    Other,
+    /// The record is gone, for example by compaction.
+    Unknown,
+}
+
+fn checksum(record: &Record<'_>) -> u32 {
+    let key = crc32c::crc32c(record.key.unwrap_or_default());
+    crc32c::crc32c_append(key, record.value.unwrap_or_default())
+}
+
+/// The complete batches, up to one that is damaged or of an old format.
+fn batches(mut rest: &[u8]) -> impl Iterator<Item = Batch<'_>> {
+    std::iter::from_fn(move || {
+        let bytes = next_batch(&mut rest).ok()??;
+        parse(bytes).ok().filter(|_| !is_legacy(bytes))
+    })
+}
+
+impl Mark {
+    /// Takes the first record of the last batch that begins before `end`, which needs little decompression.
+    pub(super) fn of(records: &[u8], end: i64, leader_epoch: i32) -> Option<Self> {
+        let is_fit = |batch: &Batch<'_>| batch.header.record_count > 0 && batch.header.base_offset < end;
+        let batch = batches(records).filter(is_fit).last()?;
+        let mut records = batch.records().ok()?;
+        let record = records.next()?.ok()?;
+        Some(Self {
+            offset: record.offset,
+            timestamp: record.timestamp,
+            checksum: checksum(&record),
+            batch_bytes: batch.header.size_in_bytes(),
+            leader_epoch,
+        })
+    }
+
+    /// `records` were fetched from the mark's offset on.
+    pub(super) fn compare(&self, records: &[u8]) -> Verdict {
+        let Some(batch) = batches(records).next() else {
+            return Verdict::Unknown;
+        };
+        let Ok(mut records) = batch.records() else {
+            return Verdict::Unknown;
+        };
+        while let Some(Ok(record)) = records.next() {
+            if record.offset == self.offset {
+                let is_same = record.timestamp == self.timestamp && checksum(&record) == self.checksum;
+                return if is_same { Verdict::Same } else { Verdict::Other };
+            }
+        }
+        Verdict::Unknown
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kt_formats::record::{BatchOptions, Compression, RecordBatchBuilder};
+
+    use super::*;
+
+    fn batch(base_offset: i64, compression: Compression, values: &[&str]) -> Vec<u8> {
+        let mut batch = RecordBatchBuilder::new(BatchOptions {
+            base_offset,
+            compression,
+            ..BatchOptions::default()
+        });
+        for value in values {
+            batch.append(1000, None, Some(value.as_bytes()));
+        }
+        batch.build().to_vec()
+    }
+
+    #[test]
+    fn a_record_is_known_again_in_any_batch() {
+        let read = [
+            batch(0, Compression::None, &["a"]),
+            batch(1, Compression::Gzip, &["b", "c"]),
+        ]
+        .concat();
+        let mark = Mark::of(&read, 3, 0).unwrap();
+
+        assert_eq!(mark.offset, 1);
+        assert_eq!(mark.compare(&batch(0, Compression::Lz4, &["a", "b"])), Verdict::Same);
+        assert_eq!(mark.compare(&batch(0, Compression::None, &["x", "y"])), Verdict::Other);
+        assert_eq!(mark.compare(&batch(2, Compression::None, &["c"])), Verdict::Unknown);
+        assert_eq!(mark.compare(&[]), Verdict::Unknown);
+    }
+}

@@ -1,0 +1,86 @@
+//! Fetch requests, and the answers for their partitions.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic};
+use kt_formats::wire::messages::fetch_response::PartitionData;
+use kt_formats::wire::messages::{FetchResponse, TopicName};
+use kt_formats::wire::protocol::StrBytes;
+use uuid::Uuid;
+
+use super::cursor::Cursor;
+
+/// The first Fetch version with the consumer's rack (KIP-392).
+pub(super) const FIRST_WITH_RACK: i16 = 11;
+/// The first Fetch version with the last fetched epoch (KIP-595).
+pub(super) const FIRST_WITH_FETCHED_EPOCH: i16 = 12;
+/// The first Fetch version that identifies topics by id instead of name.
+pub(super) const FIRST_WITH_IDS: i16 = 13;
+
+/// The topics of a request, in the order in which their partitions are added.
+pub(super) struct FetchTopics {
+    version: i16,
+    pub topics: Vec<FetchTopic>,
+    indexes: HashMap<Arc<str>, usize>,
+}
+
+impl FetchTopics {
+    pub fn new(version: i16) -> Self {
+        Self {
+            version,
+            topics: Vec::new(),
+            indexes: HashMap::new(),
+        }
+    }
+
+    pub fn add(&mut self, cursor: &Cursor, partition: FetchPartition) {
+        let name = &cursor.partition.topic;
+        let index = *self.indexes.entry(name.clone()).or_insert(self.topics.len());
+        if index == self.topics.len() {
+            self.topics.push(match self.version >= FIRST_WITH_IDS {
+                true => FetchTopic::default().with_topic_id(cursor.topic_id),
+                false => FetchTopic::default().with_topic(TopicName(StrBytes::from_string(name.to_string()))),
+            });
+        }
+        let partition = partition
+            .with_partition(cursor.partition.partition)
+            .with_current_leader_epoch(cursor.leader_epoch);
+        self.topics[index].partitions.push(partition);
+    }
+}
+
+#[derive(PartialEq, Eq, Hash)]
+enum TopicKey {
+    Id(Uuid),
+    Name(Arc<str>),
+}
+
+/// A response, by partition.
+pub(super) struct Answers {
+    version: i16,
+    partitions: HashMap<TopicKey, HashMap<i32, PartitionData>>,
+}
+
+impl Answers {
+    pub fn new(response: FetchResponse, version: i16) -> Self {
+        let mut partitions = HashMap::<_, HashMap<_, _>>::new();
+        for topic in response.responses {
+            let key = match version >= FIRST_WITH_IDS {
+                true => TopicKey::Id(topic.topic_id),
+                false => TopicKey::Name(topic.topic.as_str().into()),
+            };
+            let numbered = topic.partitions.into_iter().map(|data| (data.partition_index, data));
+            partitions.entry(key).or_default().extend(numbered);
+        }
+        Self { version, partitions }
+    }
+
+    pub fn take(&mut self, cursor: &Cursor) -> Option<PartitionData> {
+        let key = match self.version >= FIRST_WITH_IDS {
+            true => TopicKey::Id(cursor.topic_id),
+            false => TopicKey::Name(cursor.partition.topic.clone()),
+        };
+        self.partitions.get_mut(&key)?.remove(&cursor.partition.partition)
+    }
+}

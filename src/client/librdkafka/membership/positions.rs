@@ -1,0 +1,143 @@
+//! How far a member's reader has come, and its commits.
+//!
+//! A coordinator stores offsets by the names of topics. So before each commit, the member has its follower look at them,
+//! and leaves out the positions in a topic that has been deleted or created again.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kt_formats::TopicPartition;
+use parking_lot::Mutex;
+use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _};
+use rdkafka::topic_partition_list::TopicPartitionListElem;
+use rdkafka::{Offset, TopicPartitionList};
+
+use super::{Context, LOOKUP_TIMEOUT, Rules};
+use crate::consumer::Policy;
+use crate::consumer::catalog::Incarnation;
+use crate::error::ApiError;
+use crate::librdkafka::produce::to_api_error;
+
+pub(super) fn partition_of(p: &TopicPartitionListElem<'_>) -> TopicPartition {
+    TopicPartition::new(p.topic(), p.partition())
+}
+
+/// The next offset of a partition, as reported by the reader.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Position {
+    pub offset: i64,
+    /// That of the record before the offset.
+    pub leader_epoch: Option<i32>,
+    pub incarnation: Incarnation,
+}
+
+impl Position {
+    pub fn at(offset: i64, incarnation: Incarnation) -> Self {
+        Self {
+            offset,
+            leader_epoch: None,
+            incarnation,
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Positions {
+    pub rules: Rules,
+    current: Mutex<BTreeMap<TopicPartition, Position>>,
+    /// What this member has committed last.
+    committed: Mutex<BTreeMap<TopicPartition, Position>>,
+}
+
+impl Positions {
+    pub fn new(rules: Rules) -> Self {
+        Self {
+            rules,
+            current: Mutex::default(),
+            committed: Mutex::default(),
+        }
+    }
+
+    pub fn set(&self, partition: &TopicPartition, position: Position) {
+        self.current.lock().insert(partition.clone(), position);
+    }
+
+    pub fn clear(&self) {
+        self.current.lock().clear();
+    }
+
+    /// Drops the positions of an earlier assignment: another member may have read on since.
+    pub fn reassign(&self, partitions: impl Iterator<Item = TopicPartition>) {
+        if !self.rules.group.is_private {
+            let mut current = self.current.lock();
+            for partition in partitions {
+                current.remove(&partition);
+            }
+        }
+    }
+
+    /// The position to go on from, if the member has one.
+    pub fn kept(&self, partition: &TopicPartition) -> Option<i64> {
+        let position = self.current.lock().get(partition).copied()?;
+        let goes_on = self.rules.policy == Policy::AsKafka || self.is_alive(partition, position);
+        goes_on.then_some(position.offset)
+    }
+
+    /// Whether a partition is to be read from its start, whatever `auto.offset.reset` says. A commit of this member that
+    /// was meant for an earlier topic does not count. It can have slipped through before Kafka 2.8.
+    pub fn is_unread(&self, partition: &TopicPartition, committed: Option<i64>) -> bool {
+        let Some(follower) = &self.rules.follower else {
+            return false;
+        };
+        let own = self.committed.lock().get(partition).copied();
+        let is_stale = own.is_some_and(|own| Some(own.offset) == committed && !self.is_alive(partition, own));
+        let is_new = follower.catalog().is_new(partition);
+        self.rules.policy == Policy::SkipNothing && is_new && (committed.is_none() || is_stale)
+    }
+
+    pub fn incarnation(&self, partition: &TopicPartition) -> Incarnation {
+        match &self.rules.follower {
+            Some(follower) => follower.catalog().incarnation(&partition.topic),
+            None => Incarnation::default(),
+        }
+    }
+
+    fn is_alive(&self, partition: &TopicPartition, position: Position) -> bool {
+        let follower = self.rules.follower.as_ref();
+        follower.is_none_or(|follower| follower.catalog().is_alive(&partition.topic, position.incarnation))
+    }
+
+    /// Blocks until the follower has looked at the topics of these partitions.
+    pub fn look_at<'a>(&self, partitions: impl Iterator<Item = &'a TopicPartition>) {
+        let names = BTreeSet::from_iter(partitions.map(|partition| partition.topic.clone()));
+        if let Some(follower) = self.rules.follower.as_ref().filter(|_| !names.is_empty()) {
+            follower.look_up_blocking(Vec::from_iter(names), LOOKUP_TIMEOUT);
+        }
+    }
+
+    /// Commits the positions in the partitions that are still assigned.
+    pub fn commit(&self, consumer: &BaseConsumer<Context>, mode: CommitMode) -> Result<(), ApiError> {
+        let assigned = consumer.assignment().map_err(|e| to_api_error(&e))?;
+        let assigned = BTreeSet::from_iter(assigned.elements().iter().map(partition_of));
+        let mut positions = self.current.lock().clone();
+        positions.retain(|partition, _| assigned.contains(partition));
+        self.look_at(positions.keys());
+        positions.retain(|partition, position| self.is_alive(partition, *position));
+        if positions.is_empty() {
+            return Ok(());
+        }
+        let mut list = TopicPartitionList::new();
+        for (partition, position) in &positions {
+            list.add_partition_offset(&partition.topic, partition.partition, Offset::Offset(position.offset))
+                .map_err(|e| to_api_error(&e))?;
+            if let Some(epoch) = position.leader_epoch {
+                // SAFETY: the list is alive, and its last element was just added. rdkafka has no method for the epoch.
+                unsafe {
+                    let last = (*list.ptr()).elems.add(list.count() - 1);
+                    rdkafka_sys::rd_kafka_topic_partition_set_leader_epoch(last, epoch);
+                }
+            }
+        }
+        self.committed.lock().extend(positions);
+        consumer.commit(&list, mode).map_err(|e| to_api_error(&e))
+    }
+}

@@ -1,0 +1,139 @@
+//! Topics and the leaders of their partitions, as the consumer and the producer look them up.
+
+use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
+
+use kt_formats::wire::ErrorCode;
+use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
+use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
+use kt_formats::wire::messages::{MetadataRequest, TopicName};
+use kt_formats::wire::protocol::StrBytes;
+use uuid::Uuid;
+
+use super::router::{Target, Verdict};
+use crate::admin::Admin;
+use crate::error::ApiError;
+
+/// Whether two ids are known to be those of different topics. Before Kafka 2.8, ids are nil.
+pub fn is_other_topic(one: Uuid, other: Uuid) -> bool {
+    one != other && !one.is_nil() && !other.is_nil()
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Leader {
+    pub broker: i32,
+    /// -1 before Kafka 2.1.
+    pub epoch: i32,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Topic {
+    pub id: Uuid,
+    pub is_internal: bool,
+    /// One for each partition.
+    pub leaders: Vec<Option<Leader>>,
+}
+
+impl Topic {
+    pub fn partitions(&self) -> i32 {
+        i32::try_from(self.leaders.len()).unwrap_or(i32::MAX)
+    }
+
+    pub fn leader(&self, partition: i32) -> Option<Leader> {
+        *self.leaders.get(usize::try_from(partition).ok()?)?
+    }
+}
+
+/// What a broker says about a name.
+#[derive(Clone, Debug)]
+pub(crate) enum Answer {
+    Exists(Topic),
+    /// The broker has no such topic. It may lag behind the others.
+    Absent,
+    /// It cannot tell yet, for example because the topic is being created.
+    Pending,
+    Refused(ApiError),
+}
+
+/// Which topics to look up.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Wanted<'a> {
+    All,
+    Named(&'a [Arc<str>]),
+    /// Brokers with `auto.create.topics.enable` create those that are missing.
+    NamedOrNew(&'a [Arc<str>]),
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Metadata {
+    pub brokers: HashSet<i32>,
+    pub topics: BTreeMap<Arc<str>, Answer>,
+}
+
+impl Metadata {
+    pub async fn fetch(admin: &Admin, wanted: Wanted<'_>) -> Result<Self, ApiError> {
+        let topic = |name: &Arc<str>| {
+            let name = TopicName(StrBytes::from_string(name.to_string()));
+            MetadataRequestTopic::default().with_name(Some(name))
+        };
+        let topics = match wanted {
+            Wanted::All => None,
+            Wanted::Named(names) | Wanted::NamedOrNew(names) => Some(names.iter().map(topic).collect()),
+        };
+        let request = MetadataRequest::default()
+            .with_topics(topics)
+            .with_allow_auto_topic_creation(!matches!(wanted, Wanted::Named(_)));
+        let call = admin.request("metadata", Target::Any, |_| request.clone(), |_| Verdict::Done);
+        let response = call.await?;
+
+        // A broker that has just started knows neither brokers nor topics.
+        if response.brokers.is_empty() {
+            return Err(ErrorCode::BROKER_NOT_AVAILABLE.into());
+        }
+        let mut metadata = Self::default();
+        metadata.brokers.extend(response.brokers.iter().map(|b| b.node_id.0));
+        for topic in &response.topics {
+            if let Some(name) = &topic.name {
+                metadata.topics.insert(name.as_str().into(), answer(name, topic));
+            }
+        }
+        Ok(metadata)
+    }
+}
+
+fn answer(name: &str, topic: &MetadataResponseTopic) -> Answer {
+    match ErrorCode::from(topic.error_code) {
+        ErrorCode::NONE if !topic.partitions.is_empty() => {}
+        ErrorCode::NONE => return Answer::Pending,
+        ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Answer::Absent,
+        code if code.is_retriable() => return Answer::Pending,
+        code => return Answer::Refused(refusal(code, name)),
+    }
+    let mut leaders = vec![None; topic.partitions.len()];
+    for partition in &topic.partitions {
+        let is_led = partition.leader_id.0 >= 0 && partition.error_code != ErrorCode::LEADER_NOT_AVAILABLE.code();
+        let index = usize::try_from(partition.partition_index).unwrap_or(usize::MAX);
+        if let Some(leader) = leaders.get_mut(index).filter(|_| is_led) {
+            *leader = Some(Leader {
+                broker: partition.leader_id.0,
+                epoch: partition.leader_epoch,
+            });
+        }
+    }
+    Answer::Exists(Topic {
+        id: topic.topic_id,
+        is_internal: topic.is_internal,
+        leaders,
+    })
+}
+
+/// A broker's error about a topic, in the words of Java's clients.
+pub(crate) fn refusal(code: ErrorCode, topic: &str) -> ApiError {
+    match code {
+        ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
+            ApiError::with_text(code, format!("Not authorized to access topics: [{topic}]"))
+        }
+        ErrorCode::INVALID_TOPIC_EXCEPTION => ApiError::with_text(code, format!("Invalid topics: [{topic}]")),
+        _ => code.into(),
+    }
+}

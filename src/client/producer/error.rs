@@ -1,0 +1,176 @@
+//! Why records are not written, and the one table of what the brokers' errors mean to a producer.
+
+use std::sync::Arc;
+
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+use crate::error::ApiError;
+use crate::waits;
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    /// A broker refuses a record for what is in it, such as its size.
+    #[error("partition {partition} refuses a record{}", explain_refusal(.cause))]
+    Record { partition: TopicPartition, cause: ApiError },
+    #[error("a record for {topic} has {bytes} bytes, more than the producer's max.request.size of {limit}")]
+    ExceedsRequestSize {
+        topic: Arc<str>,
+        bytes: usize,
+        limit: usize,
+    },
+    /// `cause` is the last obstacle. The records may have been written.
+    #[error("partition {partition} takes no records: {}", waits::obstacle(.cause))]
+    TimedOut { partition: TopicPartition, cause: ApiError },
+    #[error("topic {0} does not exist")]
+    NoTopic(Arc<str>),
+    #[error("topic {} has no partition {}", .0.topic, .0.partition)]
+    NoPartition(TopicPartition),
+    #[error("topic {0} was deleted and created again")]
+    TopicRecreated(Arc<str>),
+    /// Any other error of a broker, such as a missing ACL, or a producer that has been fenced.
+    #[error("cannot write to partition {partition}: {}", .cause.full_text())]
+    Refused {
+        partition: TopicPartition,
+        cause: ApiError,
+        may_be_written: bool,
+    },
+    #[error("cannot look up topic {topic}: {}", .cause.full_text())]
+    Lookup { topic: Arc<str>, cause: ApiError },
+    #[error("cannot get a producer id: {}{}", .0.full_text(), explain_no_id(.0))]
+    NoProducerId(ApiError),
+    #[error("cannot write as {transactional_id}: {}", .cause.full_text())]
+    Transaction { transactional_id: String, cause: ApiError },
+    /// The transaction may have been committed.
+    #[error("cannot commit a transaction: {}", .0.full_text())]
+    Commit(ApiError),
+    #[error("cannot commit offsets of group {group}: {}", .cause.full_text())]
+    Offsets { group: String, cause: ApiError },
+}
+
+fn explain_refusal(cause: &ApiError) -> String {
+    match cause.code {
+        ErrorCode::MESSAGE_TOO_LARGE => ": it is too large; raise the topic's max.message.bytes".to_owned(),
+        _ => format!(": {}", cause.full_text()),
+    }
+}
+
+fn explain_no_id(cause: &ApiError) -> &'static str {
+    match cause.code {
+        ErrorCode::CLUSTER_AUTHORIZATION_FAILED => {
+            "; that takes the right to write to some topic, or before Kafka 2.8 an ACL for IdempotentWrite. \
+             enable.idempotence=false does without, but may write a record twice"
+        }
+        _ => "",
+    }
+}
+
+impl Error {
+    /// What the cluster has said, if it has.
+    pub fn cause(&self) -> Option<&ApiError> {
+        match self {
+            Self::Record { cause, .. }
+            | Self::TimedOut { cause, .. }
+            | Self::Refused { cause, .. }
+            | Self::Lookup { cause, .. }
+            | Self::Transaction { cause, .. }
+            | Self::Offsets { cause, .. }
+            | Self::NoProducerId(cause)
+            | Self::Commit(cause) => Some(cause),
+            Self::ExceedsRequestSize { .. } | Self::NoTopic(_) | Self::NoPartition(_) | Self::TopicRecreated(_) => None,
+        }
+    }
+
+    /// Whether the record itself is at fault. It was not written, and others can be.
+    pub fn is_about_the_record(&self) -> bool {
+        matches!(self, Self::Record { .. } | Self::ExceedsRequestSize { .. })
+    }
+
+    pub fn is_too_large(&self) -> bool {
+        match self {
+            Self::Record { cause, .. } => meaning(cause) == Meaning::TooLarge,
+            other => matches!(other, Self::ExceedsRequestSize { .. }),
+        }
+    }
+
+    /// Whether another producer has taken over, or the broker has lost track of this one.
+    pub fn is_fenced(&self) -> bool {
+        self.cause().is_some_and(is_about_the_producer)
+    }
+
+    /// Whether starting again, with a new producer and a new look at the topics, may help.
+    pub fn is_retriable(&self) -> bool {
+        match self {
+            Self::Record { .. } | Self::ExceedsRequestSize { .. } => false,
+            Self::TimedOut { .. } | Self::NoTopic(_) | Self::NoPartition(_) | Self::TopicRecreated(_) => true,
+            _ => self.is_fenced() || self.cause().is_some_and(ApiError::is_retriable),
+        }
+    }
+}
+
+impl From<Error> for ApiError {
+    /// With the code that a broker has used, or would.
+    fn from(e: Error) -> Self {
+        let code = match &e {
+            Error::ExceedsRequestSize { .. } => ErrorCode::MESSAGE_TOO_LARGE,
+            Error::NoTopic(_) | Error::NoPartition(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+            Error::TopicRecreated(_) => ErrorCode::UNKNOWN_TOPIC_ID,
+            _ => e.cause().map_or(ErrorCode::UNKNOWN_SERVER_ERROR, |cause| cause.code),
+        };
+        Self::with_text(code, e.to_string())
+    }
+}
+
+/// What a broker's error says about a batch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Meaning {
+    /// It was not written. Smaller batches may be.
+    TooLarge,
+    /// It was not written, because of one of its records.
+    BadRecord,
+    /// It can be sent again as it is.
+    Retriable {
+        may_be_written: bool,
+    },
+    /// The broker has forgotten the producer, as Kafka before 2.4 does once retention has removed its records.
+    Forgotten,
+    /// The broker expects other numbers, or another epoch.
+    OutOfStep,
+    /// The transaction cannot go on.
+    Fenced,
+    Fatal {
+        may_be_written: bool,
+    },
+}
+
+pub(super) fn meaning(error: &ApiError) -> Meaning {
+    use ErrorCode as E;
+    match error.code {
+        E::MESSAGE_TOO_LARGE | E::RECORD_LIST_TOO_LARGE => Meaning::TooLarge,
+        // Older brokers call a record corrupt that has no key for a compacted topic.
+        E::INVALID_RECORD | E::INVALID_TIMESTAMP | E::CORRUPT_MESSAGE => Meaning::BadRecord,
+        E::UNKNOWN_PRODUCER_ID => Meaning::Forgotten,
+        E::OUT_OF_ORDER_SEQUENCE_NUMBER | E::INVALID_PRODUCER_EPOCH => Meaning::OutOfStep,
+        E::PRODUCER_FENCED
+        | E::INVALID_PRODUCER_ID_MAPPING
+        | E::INVALID_TXN_STATE
+        | E::TRANSACTION_ABORTABLE
+        | E::DUPLICATE_SEQUENCE_NUMBER => Meaning::Fenced,
+        // These come before the batch is appended.
+        E::UNKNOWN_TOPIC_OR_PARTITION | E::UNKNOWN_TOPIC_ID | E::NOT_ENOUGH_REPLICAS => {
+            Meaning::Retriable { may_be_written: false }
+        }
+        _ if error.is_retriable() => Meaning::Retriable { may_be_written: true },
+        code => Meaning::Fatal {
+            may_be_written: code == E::UNKNOWN_SERVER_ERROR,
+        },
+    }
+}
+
+/// Whether an error is about the producer's id, epoch or transaction, so that a new producer would not get it.
+pub fn is_about_the_producer(error: &ApiError) -> bool {
+    matches!(
+        meaning(error),
+        Meaning::Forgotten | Meaning::OutOfStep | Meaning::Fenced
+    )
+}

@@ -1,0 +1,112 @@
+//! A producer's id, and its transactions. They are those before KIP-890, which all brokers take.
+
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use kt_formats::TopicPartition;
+
+use super::settings::{Identity, Settings};
+use super::{Error, Producer, ProducerId};
+use crate::admin::{Admin, Transactor};
+use crate::error::ApiError;
+
+pub(super) async fn new_id(admin: &Admin) -> Result<ProducerId, Error> {
+    let (id, epoch) = admin.new_producer().await.map_err(Error::NoProducerId)?;
+    Ok(ProducerId { id, epoch })
+}
+
+/// The id that a producer starts with, if it needs one.
+pub(super) async fn identify(admin: &Admin, settings: &Settings) -> Result<Option<ProducerId>, Error> {
+    match &settings.identity {
+        Identity::Own if settings.is_idempotent => new_id(admin).await.map(Some),
+        Identity::Own | Identity::Given => Ok(None),
+        Identity::Transactional(name) => {
+            let (_, fenced) = admin.fence_producers(std::slice::from_ref(name)).await.remove(0);
+            let (id, epoch) = fenced.map_err(|cause| refusal(name, cause))?;
+            Ok(Some(ProducerId { id, epoch }))
+        }
+    }
+}
+
+fn refusal(transactional_id: &str, cause: ApiError) -> Error {
+    Error::Transaction {
+        transactional_id: transactional_id.to_owned(),
+        cause,
+    }
+}
+
+/// What calls to the coordinator need.
+pub(super) struct Transaction {
+    admin: Admin,
+    transactional_id: String,
+    producer: ProducerId,
+}
+
+impl Transaction {
+    fn transactor(&self) -> Transactor<'_> {
+        Transactor {
+            transactional_id: &self.transactional_id,
+            producer_id: self.producer.id,
+            epoch: self.producer.epoch,
+        }
+    }
+
+    pub async fn add(&self, partitions: &[TopicPartition]) -> Result<(), Error> {
+        let added = self.admin.add_to_transaction(self.transactor(), partitions).await;
+        added.map_err(|cause| refusal(&self.transactional_id, cause))
+    }
+
+    async fn commit(&self) -> Result<(), Error> {
+        let committed = self.admin.commit_transaction(self.transactor()).await;
+        committed.map_err(Error::Commit)
+    }
+}
+
+impl Producer {
+    pub(super) fn transaction(&self) -> Option<Transaction> {
+        Some(Transaction {
+            admin: self.admin.clone(),
+            transactional_id: self.settings.transactional_id()?.to_owned(),
+            producer: self.id?,
+        })
+    }
+
+    /// After an error that is not about a record, such a producer has to be replaced, which aborts its transaction.
+    pub fn is_transactional(&self) -> bool {
+        self.settings.transactional_id().is_some()
+    }
+
+    /// Commits the open transaction, if there is one. All batches must have their outcomes.
+    pub fn commit(&mut self) -> BoxFuture<'_, Result<(), Error>> {
+        async move {
+            if let Some(transaction) = self.transaction().filter(|_| !self.joined.is_empty()) {
+                transaction.commit().await?;
+                self.joined.clear();
+            }
+            Ok(())
+        }
+        .boxed()
+    }
+
+    /// Commits a transaction together with offsets of a group.
+    pub fn commit_with_offsets<'a>(
+        &'a mut self,
+        group: &'a str,
+        offsets: &'a [(TopicPartition, i64)],
+    ) -> BoxFuture<'a, Result<(), Error>> {
+        let refused = |cause| Error::Offsets {
+            group: group.to_owned(),
+            cause,
+        };
+        async move {
+            let no_id = || refused(ApiError::config("offsets need a transactional id"));
+            let transaction = self.transaction().ok_or_else(no_id)?;
+            let admin = &transaction.admin;
+            let added = admin.add_offsets_to_transaction(transaction.transactor(), group, offsets);
+            added.await.map_err(refused)?;
+            transaction.commit().await?;
+            self.joined.clear();
+            Ok(())
+        }
+        .boxed()
+    }
+}

@@ -1,0 +1,93 @@
+//! Why a copy or a mirror cannot go on.
+
+use std::fmt::Display;
+use std::path::{Path, PathBuf};
+
+use kt_client::{ApiError, producer};
+use kt_formats::TopicPartition;
+use kt_formats::record::RecordError;
+use kt_ops::storage;
+
+pub(crate) type Result<T = (), E = Error> = std::result::Result<T, E>;
+
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum Error {
+    #[error("{}", .0.full_text())]
+    Kafka(#[from] ApiError),
+    /// A mirror cannot read or write a topic.
+    #[error(transparent)]
+    Storage(#[from] storage::Error),
+    /// The target of a copy does not take records. `offset` is that of the first one in the source.
+    #[error("the records from offset {offset} on cannot be written to the target: {cause}")]
+    Write { offset: i64, cause: Box<producer::Error> },
+    #[error("{}: {why}", .path.display())]
+    File { path: PathBuf, why: String },
+    /// A file of a backup is not as it was written.
+    #[error("{} is damaged: {why}; {advice}", .path.display())]
+    Damaged {
+        path: PathBuf,
+        why: String,
+        advice: &'static str,
+    },
+    #[error("the same copy is running already; it holds {}", .0.display())]
+    Running(PathBuf),
+    /// A record of the source cannot be read, filtered, masked or translated, or is too large.
+    #[error("offset {offset} of partition {partition}: {why}")]
+    Record {
+        partition: TopicPartition,
+        offset: i64,
+        why: String,
+    },
+    #[error("topic {0} of the source was deleted and created again")]
+    SourceRecreated(String),
+    #[error("partition {partition} of the source was truncated: it no longer reaches offset {offset}")]
+    SourceTruncated { partition: TopicPartition, offset: i64 },
+    /// What was asked for does not fit the source, the target or an earlier run. The text says what to do.
+    #[error("{0}")]
+    Refused(String),
+}
+
+impl Error {
+    /// Whether a mirror should start again from its stored positions.
+    pub(crate) fn is_retriable(&self) -> bool {
+        match self {
+            Self::Kafka(e) => storage::Error::Kafka(e.clone()).is_retriable(),
+            Self::Storage(e) => e.is_retriable(),
+            Self::SourceRecreated(_) => true,
+            _ => false,
+        }
+    }
+}
+
+impl From<producer::Error> for Error {
+    fn from(e: producer::Error) -> Self {
+        Self::Storage(e.into())
+    }
+}
+
+impl From<RecordError> for Error {
+    fn from(e: RecordError) -> Self {
+        Self::Kafka(e.into())
+    }
+}
+
+impl From<Error> for ApiError {
+    fn from(e: Error) -> Self {
+        match e {
+            Error::Kafka(e) => e,
+            other => Self::kafka(other.to_string()),
+        }
+    }
+}
+
+pub(crate) fn refused(text: impl Into<String>) -> Error {
+    Error::Refused(text.into())
+}
+
+/// Names the file that an error is about.
+pub(crate) fn about<E: Display>(path: &Path) -> impl Fn(E) -> Error {
+    move |e| Error::File {
+        path: path.to_owned(),
+        why: e.to_string(),
+    }
+}

@@ -1,0 +1,41 @@
+//! Why a service cannot read or write its topics.
+
+use kt_client::{ApiError, producer};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+use crate::records::Gap;
+
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum Error {
+    #[error("{}", .0.full_text())]
+    Kafka(#[from] ApiError),
+    #[error(transparent)]
+    Write(#[from] producer::Error),
+    #[error("partition {0} has an open transaction")]
+    OpenTransaction(TopicPartition),
+    #[error("{0}")]
+    Unread(Gap),
+}
+
+impl Error {
+    /// Whether starting again from what is stored, with a new producer, may help.
+    pub fn is_retriable(&self) -> bool {
+        match self {
+            Self::Kafka(e) => e.is_retriable() && e.code != ErrorCode::CORRUPT_MESSAGE,
+            Self::Write(e) => e.is_retriable(),
+            Self::OpenTransaction(_) | Self::Unread(_) => true,
+        }
+    }
+}
+
+impl From<Error> for ApiError {
+    fn from(e: Error) -> Self {
+        match e {
+            Error::Kafka(e) => e,
+            Error::Write(e) => e.into(),
+            // Either has been waited for in vain.
+            Error::OpenTransaction(_) | Error::Unread(_) => Self::timeout(e.to_string()),
+        }
+    }
+}
