@@ -1,8 +1,7 @@
 //! Keeps batches within a topic's `max.message.bytes`.
 //!
 //! Java's producer splits a batch that the broker finds too large. librdkafka fails all its records. So the limit is
-//! looked up before the first record, which keeps the order. If that is not allowed, [`crate::librdkafka::produce::Producer`] sends
-//! refused records again in smaller batches.
+//! looked up before the first record, which keeps the order. If that is not allowed, `produce::in_order` finds a size that fits.
 
 use std::ffi::CString;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -12,6 +11,9 @@ use rdkafka::client::{Client, ClientContext};
 
 use crate::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
 use crate::props::Properties;
+
+/// The default of `batch.size`.
+pub(crate) const KAFKAS_BATCH_BYTES: usize = 16_384;
 
 /// A producer can do without the limit, so it does not wait long.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -45,7 +47,7 @@ pub(crate) struct BatchSize(AtomicUsize);
 impl BatchSize {
     pub fn new(props: &Properties) -> Self {
         let given = props.get("batch.size").and_then(|v| v.parse().ok());
-        Self(AtomicUsize::new(given.unwrap_or(16_384)))
+        Self(AtomicUsize::new(given.unwrap_or(KAFKAS_BATCH_BYTES)))
     }
 
     pub fn bytes(&self) -> usize {

@@ -4,12 +4,14 @@
 //! leader. They also change partitions by time, not when a batch is full.
 
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use rdkafka::client::{Client, ClientContext};
 
 use super::DataConfig;
+use super::batch_size::KAFKAS_BATCH_BYTES;
 use crate::java_class::ROUND_ROBIN_PARTITIONER;
 use crate::props::Properties;
 
@@ -37,7 +39,7 @@ impl Strategy {
 const RECORD_OVERHEAD: usize = 7;
 
 /// How long the first record of a topic waits for its metadata.
-const METADATA_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const METADATA_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long librdkafka may take from learning of a leader until it calls the partition available: the thread of that
 /// broker has to take it over first.
@@ -47,7 +49,8 @@ const HANDOVER: Duration = Duration::from_secs(2);
 #[derive(Debug)]
 pub struct Partitioner {
     strategy: Strategy,
-    batch_bytes: usize,
+    /// How much a partition gets of the records that may go anywhere, before another one is chosen.
+    stay_bytes: AtomicUsize,
     topics: Mutex<HashMap<String, Topic>>,
     /// How many partitions each topic had when a key was last hashed for it.
     counts: Mutex<HashMap<String, i32>>,
@@ -73,10 +76,18 @@ impl Partitioner {
         let batch_bytes = config.props.get("batch.size").and_then(|v| v.parse().ok());
         Self {
             strategy: Strategy::of(&config.props),
-            batch_bytes: batch_bytes.unwrap_or(16_384),
+            stay_bytes: AtomicUsize::new(batch_bytes.unwrap_or(KAFKAS_BATCH_BYTES)),
             topics: Mutex::default(),
             counts: Mutex::default(),
         }
+    }
+
+    pub(crate) fn stay_bytes(&self) -> usize {
+        self.stay_bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn stay_at_most(&self, bytes: usize) {
+        self.stay_bytes.fetch_min(bytes, Ordering::Relaxed);
     }
 
     /// Whether a record with this key may go to any partition.
@@ -148,7 +159,7 @@ impl Partitioner {
         } else if let Some(current) = state.current.filter(|p| state.left_bytes > 0 && has_leader(p)) {
             current
         } else {
-            state.left_bytes = self.batch_bytes;
+            state.left_bytes = self.stay_bytes();
             match (0..count).filter(has_leader).collect::<Vec<_>>().as_slice() {
                 // As in Java, the record then waits for a leader.
                 [] => rand::random_range(0..count),
@@ -194,7 +205,7 @@ mod tests {
     fn chosen(strategy: Strategy, state: &mut Topic, records: usize, available: &[i32]) -> Vec<i32> {
         let partitioner = Partitioner {
             strategy,
-            batch_bytes: 30,
+            stay_bytes: 30.into(),
             topics: Mutex::default(),
             counts: Mutex::default(),
         };

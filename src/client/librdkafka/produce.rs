@@ -1,10 +1,11 @@
 //! A producer built on librdkafka, with the errors of Java's producer. Feature `librdkafka`.
 
+mod in_order;
 mod many;
+mod reports;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use kt_formats::TopicPartition;
@@ -13,20 +14,21 @@ use parking_lot::Mutex;
 use rdkafka::IntoOpaque;
 use rdkafka::client::{Client, ClientContext};
 use rdkafka::error::KafkaError;
-use rdkafka::message::{BorrowedMessage, DeliveryResult, Header, Message, OwnedHeaders, OwnedMessage};
+use rdkafka::message::{BorrowedMessage, DeliveryResult, Header, OwnedHeaders};
 use rdkafka::producer::{BaseRecord, Producer as _, ProducerContext, ThreadedProducer};
 use rdkafka::types::RDKafkaErrorCode;
-use tokio::sync::Notify;
 
 use crate::error::ApiError;
 use crate::librdkafka::backlog::Backlog;
-use crate::librdkafka::batch_size::BatchSize;
+use crate::librdkafka::batch_size::{BatchSize, KAFKAS_BATCH_BYTES};
 use crate::librdkafka::partitioner::Partitioner;
 use crate::librdkafka::record_size;
 use crate::librdkafka::{self, Callbacks, DataConfig};
 use crate::props::Properties;
 
+use self::in_order::Round;
 pub use self::many::KeyAndValue;
+use self::reports::Reports;
 pub use crate::librdkafka::destination::{Destination, max_block, wait_on_metadata};
 
 /// A record that could not be delivered.
@@ -52,62 +54,6 @@ pub struct OutgoingRecord<'a> {
     pub timestamp: Option<i64>,
 }
 
-#[derive(Default)]
-struct Reports {
-    failed: Mutex<Vec<FailedRecord>>,
-    new_failure: Notify,
-    acknowledged: AtomicU64,
-    failed_partitions: Mutex<BTreeSet<TopicPartition>>,
-    /// Whether `refused` has records.
-    has_refused: AtomicBool,
-    refused: Mutex<Refused>,
-}
-
-/// Records whose batch was too large, and that wait to be sent again.
-#[derive(Default)]
-struct Refused {
-    records: Vec<OwnedMessage>,
-    partitions: BTreeSet<TopicPartition>,
-    /// Partitions that took later records in the meantime.
-    reordered: BTreeSet<TopicPartition>,
-}
-
-impl Reports {
-    fn push(&self, failed: FailedRecord) {
-        self.failed.lock().push(failed);
-        self.new_failure.notify_one();
-    }
-
-    fn fail(&self, m: &impl Message, error: ApiError) {
-        let partition = (m.partition() >= 0).then(|| TopicPartition::new(m.topic(), m.partition()));
-        self.failed_partitions.lock().extend(partition);
-        self.push(FailedRecord {
-            topic: m.topic().to_string(),
-            key_len: m.key().map(<[u8]>::len),
-            value_len: m.payload().map(<[u8]>::len),
-            error,
-        });
-    }
-
-    fn refuse(&self, m: &BorrowedMessage<'_>) {
-        let mut refused = self.refused.lock();
-        refused.partitions.insert(TopicPartition::new(m.topic(), m.partition()));
-        refused.records.push(m.detach());
-        self.has_refused.store(true, Ordering::Release);
-        self.new_failure.notify_one();
-    }
-
-    fn acknowledge(&self, m: &BorrowedMessage<'_>) {
-        self.acknowledged.fetch_add(1, Ordering::Relaxed);
-        if self.has_refused.load(Ordering::Acquire) {
-            let (mut refused, partition) = (self.refused.lock(), TopicPartition::new(m.topic(), m.partition()));
-            if refused.partitions.contains(&partition) {
-                refused.reordered.insert(partition);
-            }
-        }
-    }
-}
-
 /// What every producer does with a record before librdkafka gets it, as Java's settings say.
 #[derive(Debug)]
 pub(crate) struct Sending {
@@ -115,6 +61,9 @@ pub(crate) struct Sending {
     pub limits: record_size::Limits,
     batch_size: BatchSize,
     is_transactional: bool,
+    /// Whether the records of a batch that is too large can be sent again. A transaction has failed by then, and with
+    /// `acks=0` nobody learns of it.
+    can_resend: bool,
     /// `max.block.ms`
     max_block: Duration,
 }
@@ -122,11 +71,13 @@ pub(crate) struct Sending {
 impl Sending {
     /// Also makes `config` leave all records to the partitioner.
     pub fn new(config: &mut DataConfig) -> Self {
+        let is_transactional = config.props.contains_key("transactional.id");
         Self {
+            can_resend: !is_transactional && config.props.get("acks").map(str::trim) != Some("0"),
             partitioner: Partitioner::new(config),
             limits: record_size::Limits::new(&config.props),
             batch_size: BatchSize::new(&config.props),
-            is_transactional: config.props.contains_key("transactional.id"),
+            is_transactional,
             max_block: max_block(&config.props),
         }
     }
@@ -138,10 +89,9 @@ impl Sending {
         }
     }
 
-    /// Whether a record that the broker found too large may have shared its batch. A transaction has failed by then.
-    fn may_split(&self, m: &BorrowedMessage<'_>) -> bool {
-        let bytes = record_size::of_value(m.key_len() + m.payload_len());
-        !self.is_transactional && bytes < self.batch_size.bytes()
+    /// Whether a record that the broker found too large may have shared its batch.
+    fn may_split(&self, m: &BorrowedMessage<'_>, header_bytes: usize) -> bool {
+        self.can_resend && record_size::of_value(m.key_len() + m.payload_len() + header_bytes) < self.batch_size.bytes()
     }
 
     /// Waits a moment, because the buffer has had no room for a record of `size` bytes since `full_since`.
@@ -177,18 +127,21 @@ pub(crate) type ProducerCallbacks<T> = Callbacks<(Sending, T)>;
 type Context = ProducerCallbacks<Arc<Reports>>;
 
 impl ProducerContext<Partitioner> for Context {
-    type DeliveryOpaque = ();
+    /// The size of the record's headers.
+    type DeliveryOpaque = usize;
 
     fn get_custom_partitioner(&self) -> Option<&Partitioner> {
         Some(&self.own.0.partitioner)
     }
 
-    fn delivery(&self, result: &DeliveryResult<'_>, (): ()) {
+    fn delivery(&self, result: &DeliveryResult<'_>, header_bytes: usize) {
         let (sending, reports) = &self.own;
         match result {
-            Ok(m) => reports.acknowledge(m),
-            Err((KafkaError::MessageProduction(RDKafkaErrorCode::MessageSizeTooLarge), m)) if sending.may_split(m) => {
-                reports.refuse(m);
+            Ok(m) => reports.acknowledge(m, header_bytes),
+            Err((KafkaError::MessageProduction(RDKafkaErrorCode::MessageSizeTooLarge), m))
+                if sending.may_split(m, header_bytes) =>
+            {
+                reports.refuse(m, header_bytes);
             }
             Err((e, m)) => reports.fail(m, to_api_error(e)),
         }
@@ -213,6 +166,9 @@ pub fn to_api_error(e: &KafkaError) -> ApiError {
 pub struct Producer {
     inner: Arc<ThreadedProducer<Context, Partitioner>>,
     reports: Arc<Reports>,
+    /// How many records librdkafka's buffer holds.
+    buffer_records: usize,
+    round: Mutex<Option<Round>>,
 }
 
 impl std::fmt::Debug for Producer {
@@ -230,8 +186,10 @@ impl Producer {
         let mut config = librdkafka::producer(props)?;
         // librdkafka counts only values for `buffer.memory`, but needs more than 200 bytes for any record.
         let records = record_size::Limits::new(&config.props).buffer_memory() / 256;
-        let records = records.clamp(1000, 10_000_000).to_string();
-        config.rdkafka.set("queue.buffering.max.messages", records);
+        let buffer_records = records.clamp(1000, 10_000_000);
+        config
+            .rdkafka
+            .set("queue.buffering.max.messages", buffer_records.to_string());
         let reports = Arc::new(Reports::default());
         let context = Context {
             data: config.context()?,
@@ -241,6 +199,8 @@ impl Producer {
         Ok(Self {
             inner: Arc::new(inner),
             reports,
+            buffer_records,
+            round: Mutex::default(),
         })
     }
 
@@ -265,45 +225,36 @@ impl Producer {
             value_len: record.value.map(<[u8]>::len),
             error,
         };
-        if let Err(e) = enqueue(&self.inner, &record, headers, ()) {
+        let header_bytes = record_size::of_headers(headers);
+        self.make_room(&record, header_bytes);
+        if let Err(e) = enqueue(&self.inner, &record, headers, header_bytes) {
             self.reports.push(failed(e));
         }
     }
 
-    /// Waits until every queued record is acknowledged or has failed, at most `delivery.timeout.ms`.
+    /// Waits until every queued record is acknowledged or has failed, at most `delivery.timeout.ms`. In a transaction,
+    /// it only waits until the first has failed: librdkafka sends no more after that.
     pub fn flush(&self) {
-        flush(&self.inner);
+        self.send_held();
+        flush_until(&self.inner, || self.is_doomed());
         self.resend_refused();
     }
 
-    /// Sends the records of batches that were too large again, in batches of half the size, until none is left.
-    fn resend_refused(&self) {
-        while self.reports.has_refused.load(Ordering::Acquire) {
-            flush(&self.inner);
-            let records = {
-                let mut refused = self.reports.refused.lock();
-                self.reports.has_refused.store(false, Ordering::Release);
-                refused.partitions.clear();
-                std::mem::take(&mut refused.records)
-            };
-            let size = &self.sending().batch_size;
-            size.lower_to(self.inner.client(), size.bytes() / 2);
-            for m in &records {
-                let mut base = BaseRecord::to(m.topic()).partition(m.partition());
-                (base.key, base.payload) = (m.key(), m.payload());
-                (base.timestamp, base.headers) = (m.timestamp().to_millis(), m.headers().cloned());
-                let bytes = [m.key(), m.payload()].iter().flatten().map(|b| b.len()).sum();
-                if let Err(e) = queue(&self.inner, base, record_size::of_value(bytes)) {
-                    self.reports.fail(m, e);
-                }
-            }
-            flush(&self.inner);
-        }
+    /// Whether a record of a transaction has failed, so that it can only be aborted.
+    #[doc(hidden)]
+    pub fn is_doomed(&self) -> bool {
+        self.sending().is_transactional && self.reports.has_failed()
+    }
+
+    /// Lets records without a key change their partition as often as with Kafka's `batch.size`, however large batches are.
+    #[doc(hidden)]
+    pub fn spread_keyless(&self) {
+        self.sending().partitioner.stay_at_most(KAFKAS_BATCH_BYTES);
     }
 
     /// The partitions in which records were written before earlier ones, whose batch had been too large.
     pub fn reordered_partitions(&self) -> Vec<TopicPartition> {
-        self.reports.refused.lock().reordered.iter().cloned().collect()
+        self.reports.reordered_partitions()
     }
 
     fn sending(&self) -> &Sending {
@@ -444,10 +395,17 @@ where
 
 /// Waits until every queued record is acknowledged or has failed.
 pub(crate) fn flush<C: ProducerContext<Partitioner> + 'static>(producer: &ThreadedProducer<C, Partitioner>) {
-    while producer.in_flight_count() > 0 {
+    flush_until(producer, || false);
+}
+
+fn flush_until<C: ProducerContext<Partitioner> + 'static>(
+    producer: &ThreadedProducer<C, Partitioner>,
+    is_over: impl Fn() -> bool,
+) {
+    while producer.in_flight_count() > 0 && !is_over() {
         // librdkafka ignores `linger.ms` only during this call, which rust-rdkafka's own flush makes with a timeout
         // of 0.
         // SAFETY: the client lives as long as `producer`.
-        unsafe { rdkafka_sys::rd_kafka_flush(producer.client().native_ptr(), 1000) };
+        unsafe { rdkafka_sys::rd_kafka_flush(producer.client().native_ptr(), 100) };
     }
 }

@@ -25,11 +25,15 @@ pub fn upper_bound(record: &OutgoingRecord<'_>) -> usize {
 
 /// Like [`upper_bound`], with these headers instead of the record's.
 pub(crate) fn with_headers(record: &OutgoingRecord<'_>, headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usize {
-    let header_bytes: usize = (headers.iter())
-        .map(|(key, value)| field(Some(key.as_ref().len())) + field(value.as_ref().map(Vec::len)))
-        .sum();
     let [key, value] = [record.key, record.value].map(|bytes| field(bytes.map(<[u8]>::len)));
-    OVERHEAD + key + value + length(headers.len()) + header_bytes
+    OVERHEAD + key + value + length(headers.len()) + of_headers(headers)
+}
+
+pub(crate) fn of_headers(headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usize {
+    let sizes = headers
+        .iter()
+        .map(|(key, value)| field(Some(key.as_ref().len())) + field(value.as_ref().map(Vec::len)));
+    sizes.sum()
 }
 
 /// Like [`upper_bound`], for a record with only a value of this size.
@@ -76,6 +80,10 @@ impl Limits {
             max_request_size: max_request_size(props),
             buffer_memory: buffer_memory.unwrap_or(32 << 20),
         }
+    }
+
+    pub(crate) fn max_request_size(&self) -> usize {
+        self.max_request_size
     }
 
     pub(crate) fn buffer_memory(&self) -> usize {

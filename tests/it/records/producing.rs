@@ -41,8 +41,8 @@ fn all_producers_fit_their_batches() {
     assert_eq!(b.ok("get-offsets --topic small", ""), "small:0:6000\n");
 }
 
-#[test]
-fn batches_are_split_if_the_limit_may_not_be_read() {
+/// Its topics `small` and `wide` take batches of 2000 bytes, but the user may not know that.
+fn with_a_hidden_limit() -> Setup {
     let b = with_small_batches(Broker::with(&[
         (
             "authorizer.class.name",
@@ -51,21 +51,60 @@ fn batches_are_split_if_the_limit_may_not_be_read() {
         ("allow.everyone.if.no.acl.found", "true"),
     ]));
     b.ok(
-        "acls --add --allow-principal User:ANONYMOUS --operation Read --operation Write --topic small",
+        "topics --create --topic wide --partitions 5 --config max.message.bytes=2000",
         "",
     );
-    let done = b.run("console-producer small", &lines(0..5000));
-    assert_eq!(done.exit, 0, "{}", done.err());
-    let out = b.ok("console-consumer small --stop-at-end", "");
-    assert_eq!(
-        out != lines(0..5000),
-        done.err().contains("out of order"),
-        "{}",
-        done.err()
+    b.ok(
+        "acls --add --allow-principal User:ANONYMOUS --operation Read --operation Write --topic small --topic wide",
+        "",
     );
-    let mut numbers: Vec<i64> = out.lines().map(|line| line.parse().unwrap()).collect();
-    numbers.sort_unstable();
-    assert!(numbers.into_iter().eq(0..5000));
+    b
+}
+
+#[test]
+fn batches_keep_their_order_if_the_limit_may_not_be_read() {
+    let b = with_a_hidden_limit();
+    let mut expected = String::new();
+    for how in ["", " -X linger.ms=0", " -X acks=1", " -z lz4", " -H name=value"] {
+        b.ok(&format!("produce small{how}"), &lines(0..3000));
+        expected += &lines(0..3000);
+    }
+    assert!(b.ok("consume small", "") == expected);
+
+    let keyed: String = (0..5000).map(|n| format!("{}:{n}\n", n % 37)).collect();
+    b.ok("produce wide -K:", &keyed);
+    b.ok("produce wide", &lines(5000..10_000));
+    let read = |partition| {
+        let out = b.ok(&format!("consume wide -p{partition}"), "");
+        Vec::from_iter(out.lines().map(|line| line.parse::<i64>().unwrap()))
+    };
+    let partitions = Vec::from_iter((0..5).map(read));
+    assert!(partitions.iter().all(|numbers| numbers.is_sorted()));
+    assert_eq!(partitions.concat().len(), 10_000);
+}
+
+#[test]
+fn a_transaction_ends_at_its_first_failure_and_names_only_that() {
+    let b = with_a_hidden_limit();
+    let too_large = lines(0..10) + &"x".repeat(3000) + "\n" + &lines(10..20);
+    for input in [too_large, lines(0..50_000)] {
+        let done = b.run("produce small --atomic", &input);
+        let said = done.err();
+        assert!(
+            done.exit == 1 && said.contains("batch.size") && said.lines().count() == 3,
+            "{said}"
+        );
+    }
+    assert_eq!(b.ok("consume small", ""), "");
+}
+
+#[test]
+fn records_without_keys_are_spread() {
+    let b = Setup::new();
+    b.ok("topics --create --topic six --partitions 6", "");
+    b.ok("produce six", &format!("{}\n", "x".repeat(99)).repeat(5000));
+    let ends = b.ok("get-offsets --topic six", "");
+    assert!(ends.lines().filter(|line| !line.ends_with(":0")).count() >= 3, "{ends}");
 }
 
 #[test]

@@ -90,6 +90,9 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
     sender.reports_line_numbers = json || record_format::options::has_format(opts);
     sender.partition = fixed.partition;
     sender.report_progress(atomic);
+    if rules.has_defaults {
+        sender.producer.spread_keyless();
+    }
     if atomic {
         sender.producer.begin_transaction()?;
         sender.in_transaction = true;
@@ -118,6 +121,12 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
     }
     let mut input_failed = false;
     let end = loop {
+        if sender.producer.is_doomed() || (atomic && sender.any_failed) {
+            break Ok(());
+        }
+        if batches.is_empty() {
+            sender.producer.send_held();
+        }
         let lines = tokio::select! {
             biased;
             signal = stop.requested() => break Err(signal),
@@ -151,28 +160,25 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         }
     };
     drop(progress);
-    sender.finish(ui)?;
     if atomic {
-        let commit = end.is_ok() && !sender.any_failed && !stop.is_requested();
-        if commit {
-            shutdown::report_progress(|| "the transaction may or may not be committed".to_owned());
-        }
-        sender.producer.end_transaction(commit)?;
-        if commit {
-            shutdown::report_progress(|| "the transaction was committed".to_owned());
-        }
+        sender.end_transaction(ui, end.is_ok())?;
+    } else {
+        sender.finish(ui)?;
     }
     let any_failed = sender.any_failed;
+    let reordered = sender.producer.reordered_partitions();
     if stop.is_requested() && (rules.stops_cleanly || any_failed) {
         ui.print_err(&shutdown::summary())?;
+    } else if any_failed && atomic {
+        ui.print_err("the transaction was aborted, so no record was sent")?;
     } else if let failed @ [_, ..] = &sender.producer.failed_partitions()[..] {
         ui.note(&format!("records are missing in {}", waits::list("partition", failed)))?;
     }
-    if let reordered @ [_, ..] = &sender.producer.reordered_partitions()[..] {
+    if !reordered.is_empty() {
         ui.print_err(&format!(
             "records in {} are out of order: their batches were too large for the topic and had to be sent again; set \
              batch.size below the topic's max.message.bytes",
-            waits::list("partition", reordered)
+            waits::list("partition", &reordered)
         ))?;
     }
     let sent = sender.sent.load(Ordering::Relaxed);
@@ -190,7 +196,9 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         }
         other => other,
     })?;
-    if any_failed {
+    if !reordered.is_empty() {
+        Err(CliError::reported())
+    } else if any_failed {
         Err(CliError::reported_with_exit_zero())
     } else {
         Ok(())

@@ -7,6 +7,7 @@ use kt_client::ApiError;
 use kt_client::produce::{Destination, FailedRecord, OutgoingRecord, Producer};
 use kt_client::props::Properties;
 use kt_formats::text::Block;
+use kt_formats::wire::ErrorCode;
 
 use super::parser::Parser;
 use crate::connect::log_producer_error;
@@ -72,11 +73,16 @@ impl Sender {
         self.stop.as_ref().is_some_and(ShutdownSignal::is_requested)
     }
 
+    /// Whether no more records are to be sent.
+    fn is_over(&self) -> bool {
+        self.is_interrupted() || self.producer.is_doomed()
+    }
+
     pub async fn send_lines(&mut self, ui: &mut Ui, block: &Block, parser: &mut Parser) -> CliResult {
         let mut lines = block.lines();
         // The first record finds the topic.
         while !(self.topic_is_known && !self.sync && parser.is_plain()) {
-            let Some(line) = lines.next().filter(|_| !self.is_interrupted()) else {
+            let Some(line) = lines.next().filter(|_| !self.is_over()) else {
                 return self.report_failures(ui);
             };
             self.lines += 1;
@@ -87,7 +93,7 @@ impl Sender {
         }
         let mut records = Vec::with_capacity(lines.len());
         let end = parser.split_all(lines, &mut records);
-        let sent = (self.producer).send_all(&self.topic, self.partition, &records, &|| self.is_interrupted());
+        let sent = (self.producer).send_all(&self.topic, self.partition, &records, &|| self.is_over());
         self.sent.fetch_add(sent as u64, Ordering::Relaxed);
         self.lines += records.len() as u64 + u64::from(end.is_err());
         end.map_err(|e| self.bad_line(&e))?;
@@ -121,7 +127,7 @@ impl Sender {
                     "there is no partition {partition} in topic '{topic}'; the last one is {last}"
                 )));
             }
-            if let Err(error) = destination.map(|found| self.producer.fit_batches(found)) {
+            if let Err(error) = destination.map(|found| self.producer.keep_order(&self.topic, found)) {
                 let failed = FailedRecord {
                     topic: self.topic.clone(),
                     key_len: record.key.as_ref().map(Vec::len),
@@ -149,8 +155,46 @@ impl Sender {
     }
 
     pub fn report_failures(&mut self, ui: &mut Ui) -> CliResult {
+        // One failure takes all others of its transaction along, so `report_abort` looks for their cause.
+        if self.in_transaction {
+            return Ok(());
+        }
         for failed in self.producer.take_failed() {
             self.report(ui, &failed)?;
+        }
+        Ok(())
+    }
+
+    /// Commits if the input `is_whole` and all of it has arrived, and aborts otherwise.
+    pub fn end_transaction(&mut self, ui: &mut Ui, is_whole: bool) -> CliResult {
+        self.producer.flush();
+        let is_doomed = self.producer.is_doomed();
+        if is_whole && !is_doomed && !self.any_failed && !self.is_interrupted() {
+            shutdown::report_progress(|| "the transaction may or may not be committed".to_owned());
+            self.producer.end_transaction(true)?;
+            shutdown::report_progress(|| "the transaction was committed".to_owned());
+            return Ok(());
+        }
+        let aborted = self.producer.end_transaction(false);
+        if is_doomed {
+            self.report_abort(ui)?;
+        }
+        Ok(aborted?)
+    }
+
+    /// Tells which failure has doomed the transaction.
+    fn report_abort(&mut self, ui: &mut Ui) -> CliResult {
+        let failed = self.producer.take_failed();
+        // These are librdkafka's own.
+        let is_consequence = |failed: &&FailedRecord| failed.error.code == ErrorCode::NETWORK_EXCEPTION;
+        let Some(cause) = failed.iter().find(|failed| !is_consequence(failed)).or(failed.first()) else {
+            return Ok(());
+        };
+        self.report(ui, cause)?;
+        if cause.error.code == ErrorCode::MESSAGE_TOO_LARGE && !self.is_interrupted() {
+            ui.print_err(
+                "raise the topic's max.message.bytes; if no single record exceeds it, a batch.size below it will do",
+            )?;
         }
         Ok(())
     }

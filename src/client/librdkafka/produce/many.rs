@@ -61,11 +61,23 @@ impl Producer {
         let is_free = |(key, _): &KeyAndValue<'_>| partition.is_none() && sending.partitioner.chooses(*key);
         let (mut run, mut done) = (Vec::new(), 0);
         while done < records.len() && !is_over() {
+            if self.is_in_rounds() {
+                let (key, value) = records[done];
+                self.send(OutgoingRecord {
+                    topic: name,
+                    partition,
+                    key,
+                    value,
+                    ..OutgoingRecord::default()
+                });
+                done += 1;
+                continue;
+            }
             self.resend_refused();
             // Records that may go anywhere stay together, but only while they can share a batch.
             let first_is_free = is_free(&records[done]);
             let mut room = if first_is_free {
-                sending.batch_size.bytes() / 4
+                (sending.batch_size.bytes() / 4).min(sending.partitioner.stay_bytes())
             } else {
                 usize::MAX
             };

@@ -1,0 +1,116 @@
+//! What librdkafka's thread has learned about a producer's records.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use kt_formats::TopicPartition;
+use parking_lot::Mutex;
+use rdkafka::message::{BorrowedMessage, Message, OwnedMessage};
+use tokio::sync::Notify;
+
+use super::FailedRecord;
+use crate::error::ApiError;
+
+/// The least that a record takes in a batch besides its key, value and headers.
+const RECORD_OVERHEAD: usize = 7;
+
+#[derive(Default)]
+pub(super) struct Reports {
+    pub failed: Mutex<Vec<FailedRecord>>,
+    pub new_failure: Notify,
+    pub acknowledged: AtomicU64,
+    pub failed_partitions: Mutex<BTreeSet<TopicPartition>>,
+    has_failed: AtomicBool,
+    /// Whether `refused` has records.
+    has_refused: AtomicBool,
+    refused: Mutex<Refused>,
+    is_counting: AtomicBool,
+    accepted_bytes: Mutex<HashMap<i32, usize>>,
+}
+
+/// A record whose batch was too large, and that waits to be sent again.
+pub(super) struct RefusedRecord {
+    pub message: OwnedMessage,
+    pub header_bytes: usize,
+}
+
+#[derive(Default)]
+struct Refused {
+    records: Vec<RefusedRecord>,
+    partitions: BTreeSet<TopicPartition>,
+    /// Partitions that took later records in the meantime.
+    reordered: BTreeSet<TopicPartition>,
+}
+
+impl Reports {
+    pub fn push(&self, failed: FailedRecord) {
+        self.failed.lock().push(failed);
+        self.has_failed.store(true, Ordering::Release);
+        self.new_failure.notify_one();
+    }
+
+    pub fn fail(&self, m: &impl Message, error: ApiError) {
+        let partition = (m.partition() >= 0).then(|| TopicPartition::new(m.topic(), m.partition()));
+        self.failed_partitions.lock().extend(partition);
+        self.push(FailedRecord {
+            topic: m.topic().to_string(),
+            key_len: m.key().map(<[u8]>::len),
+            value_len: m.payload().map(<[u8]>::len),
+            error,
+        });
+    }
+
+    /// Whether any record has ever failed.
+    pub fn has_failed(&self) -> bool {
+        self.has_failed.load(Ordering::Acquire)
+    }
+
+    pub fn refuse(&self, m: &BorrowedMessage<'_>, header_bytes: usize) {
+        let mut refused = self.refused.lock();
+        refused.partitions.insert(TopicPartition::new(m.topic(), m.partition()));
+        let message = m.detach();
+        refused.records.push(RefusedRecord { message, header_bytes });
+        self.has_refused.store(true, Ordering::Release);
+        self.new_failure.notify_one();
+    }
+
+    pub fn has_refused(&self) -> bool {
+        self.has_refused.load(Ordering::Acquire)
+    }
+
+    pub fn take_refused(&self) -> Vec<RefusedRecord> {
+        let mut refused = self.refused.lock();
+        self.has_refused.store(false, Ordering::Release);
+        refused.partitions.clear();
+        std::mem::take(&mut refused.records)
+    }
+
+    pub fn reordered_partitions(&self) -> Vec<TopicPartition> {
+        self.refused.lock().reordered.iter().cloned().collect()
+    }
+
+    pub fn acknowledge(&self, m: &BorrowedMessage<'_>, header_bytes: usize) {
+        self.acknowledged.fetch_add(1, Ordering::Relaxed);
+        if self.is_counting.load(Ordering::Acquire) {
+            let bytes = RECORD_OVERHEAD + m.key_len() + m.payload_len() + header_bytes;
+            *self.accepted_bytes.lock().entry(m.partition()).or_default() += bytes;
+        }
+        if self.has_refused() {
+            let (mut refused, partition) = (self.refused.lock(), TopicPartition::new(m.topic(), m.partition()));
+            if refused.partitions.contains(&partition) {
+                refused.reordered.insert(partition);
+            }
+        }
+    }
+
+    /// Begins to count the bytes that each partition accepts.
+    pub fn count_accepted(&self) {
+        self.is_counting.store(true, Ordering::Release);
+    }
+
+    /// Ends that, and returns the most that one has accepted.
+    pub fn largest_accepted(&self) -> Option<usize> {
+        self.is_counting.store(false, Ordering::Release);
+        self.accepted_bytes.lock().drain().map(|(_, bytes)| bytes).max()
+    }
+}
