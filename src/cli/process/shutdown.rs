@@ -1,4 +1,4 @@
-//! How Ctrl-C and SIGTERM end a command.
+//! How Ctrl-C, SIGTERM and SIGHUP end a command.
 //!
 //! The first signal ends it in an orderly way, and it says how much was done. The second Ctrl-C ends it at once. A
 //! thread of its own receives the signals, because a command may be blocked inside a client:
@@ -51,7 +51,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// SIGINT and SIGTERM, the signals that trigger Java's shutdown hooks.
+/// SIGINT, SIGTERM and SIGHUP, the signals that trigger Java's shutdown hooks.
 #[derive(Clone, Debug)]
 pub struct ShutdownSignal(watch::Receiver<Option<i32>>);
 
@@ -154,19 +154,20 @@ fn catch() -> CliResult {
         return Ok(());
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let (interrupt, terminate) = {
+    let (interrupt, terminate, hangup) = {
         let _entered = runtime.enter();
-        (system::interrupt()?, system::terminate()?)
+        (system::interrupt()?, system::terminate()?, system::Hangup::catch()?)
     };
     let thread = std::thread::Builder::new().name("signals".to_owned());
-    thread.spawn(move || runtime.block_on(supervise(interrupt, terminate)))?;
+    thread.spawn(move || runtime.block_on(supervise(interrupt, terminate, hangup)))?;
     Ok(())
 }
 
-async fn supervise(mut interrupt: system::Interrupt, mut terminate: system::Terminate) {
+async fn supervise(mut interrupt: system::Interrupt, mut terminate: system::Terminate, mut hangup: system::Hangup) {
     let signal = tokio::select! {
         _ = interrupt.recv() => libc::SIGINT,
         _ = terminate.recv() => libc::SIGTERM,
+        () = hangup.recv() => system::Hangup::NUMBER,
     };
     IS_SIGNALLED.store(true, Ordering::Release);
     STATE.signal.send_replace(Some(signal));

@@ -437,13 +437,14 @@ fn secret_at(option: &str, value: &str) -> Option<usize> {
     }
 }
 
-/// What ends a broker: SIGINT, SIGTERM and, if asked for, the end of standard input. Signals are caught from the moment
+/// What ends a broker: SIGINT, SIGTERM, SIGHUP and, if asked for, the end of standard input. Signals are caught from the moment
 /// this is created.
 #[derive(Debug)]
 pub struct StopCondition {
     ignores_interrupt: bool,
     interrupt: system::Interrupt,
     terminate: system::Terminate,
+    hangup: system::Hangup,
     /// Closes when standard input ends.
     eof: Option<tokio::sync::mpsc::Receiver<()>>,
 }
@@ -456,6 +457,7 @@ impl StopCondition {
             ignores_interrupt: false,
             interrupt: system::interrupt()?,
             terminate: system::terminate()?,
+            hangup: system::Hangup::catch()?,
             eof: until_eof.then(|| {
                 let (open, ended) = tokio::sync::mpsc::channel(1);
                 // The runtime would wait for one of its own threads, and thus for input, before the process could end.
@@ -490,6 +492,7 @@ impl StopCondition {
         tokio::select! {
             () = interrupt => {}
             _ = self.terminate.recv() => {}
+            () = self.hangup.recv() => {}
             () = eof => {}
         }
     }

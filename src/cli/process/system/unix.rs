@@ -24,6 +24,35 @@ pub fn terminate() -> io::Result<Terminate> {
     signal(SignalKind::terminate())
 }
 
+/// SIGHUP, which comes when the terminal closes.
+#[derive(Debug)]
+pub(crate) struct Hangup(Option<Signal>);
+
+impl Hangup {
+    pub const NUMBER: i32 = libc::SIGHUP;
+
+    /// Catches it from now on, unless it is ignored, as under `nohup`.
+    pub fn catch() -> io::Result<Self> {
+        // SAFETY: zeros are a valid `sigaction`, and without a new action the call only fills in the current one.
+        let is_ignored = unsafe {
+            let mut current: libc::sigaction = std::mem::zeroed();
+            libc::sigaction(libc::SIGHUP, std::ptr::null(), &raw mut current) == 0
+                && current.sa_sigaction == libc::SIG_IGN
+        };
+        (!is_ignored)
+            .then(|| signal(SignalKind::hangup()))
+            .transpose()
+            .map(Self)
+    }
+
+    pub async fn recv(&mut self) {
+        match &mut self.0 {
+            Some(caught) => drop(caught.recv().await),
+            None => std::future::pending().await,
+        }
+    }
+}
+
 /// Signals with their names, as in `kill -TERM`.
 pub const SIGNALS: &[(&str, i32)] = &[
     ("TERM", libc::SIGTERM),

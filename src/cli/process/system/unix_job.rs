@@ -13,7 +13,7 @@ use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{sleep, timeout};
 
-use super::{interrupt, send_signal, terminate, terminate_with_parent};
+use super::{Hangup, interrupt, send_signal, terminate, terminate_with_parent};
 
 /// How long the processes that a command leaves behind have to end after SIGTERM, before they are killed.
 const GRACE: Duration = Duration::from_secs(2);
@@ -25,6 +25,7 @@ const INTERVAL: Duration = Duration::from_millis(10);
 pub async fn run_job(command: &mut Command) -> io::Result<ExitStatus> {
     let (mut interrupt, mut terminate) = (interrupt()?, terminate()?);
     let (mut suspend, mut changed) = (signal(SignalKind::from_raw(SIGTSTP))?, signal(SignalKind::child())?);
+    let mut hangup = Hangup::catch()?;
     let mut terminal = Terminal::open();
     if let Some(terminal) = &mut terminal {
         terminal.lend_at_start(command);
@@ -38,6 +39,7 @@ pub async fn run_job(command: &mut Command) -> io::Result<ExitStatus> {
             status = child.wait() => break status?,
             _ = interrupt.recv() => group.signal_awake(SIGINT),
             _ = terminate.recv() => group.signal_awake(SIGTERM),
+            () = hangup.recv() => group.signal_awake(Hangup::NUMBER),
             _ = suspend.recv(), if terminal.is_some() => group.signal(SIGTSTP),
             _ = changed.recv() => if let (Some(terminal), Some(signal)) = (&mut terminal, group.stopped_by()) {
                 terminal.follow_stop(group, signal).await;

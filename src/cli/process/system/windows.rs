@@ -7,7 +7,7 @@ use std::os::windows::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, ExitStatus};
 
-use tokio::signal::windows::{CtrlBreak, CtrlC, ctrl_break, ctrl_c};
+use tokio::signal::windows::{CtrlBreak, CtrlC, CtrlClose, ctrl_break, ctrl_c, ctrl_close};
 
 pub type Interrupt = CtrlC;
 pub type Terminate = CtrlBreak;
@@ -19,6 +19,22 @@ pub fn interrupt() -> io::Result<Interrupt> {
 /// Windows has no SIGTERM. Supervisors send Ctrl-Break.
 pub fn terminate() -> io::Result<Terminate> {
     ctrl_break()
+}
+
+#[derive(Debug)]
+pub(crate) struct Hangup(CtrlClose);
+
+impl Hangup {
+    /// Windows has no SIGHUP.
+    pub const NUMBER: i32 = libc::SIGTERM;
+
+    pub fn catch() -> io::Result<Self> {
+        ctrl_close().map(Self)
+    }
+
+    pub async fn recv(&mut self) {
+        self.0.recv().await;
+    }
 }
 
 pub const SIGNALS: &[(&str, i32)] = &[("TERM", libc::SIGTERM)];
