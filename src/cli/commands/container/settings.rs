@@ -48,6 +48,13 @@ const PASSWORDS: &[(&str, &str)] = &[
     ("KAFKA_SSL_TRUSTSTORE_CREDENTIALS", "ssl.truststore.password"),
 ];
 
+const AUTHORIZER: &str = "authorizer.class.name";
+/// They decide as today's does, but kept their ACLs in ZooKeeper.
+const ZOOKEEPER_AUTHORIZERS: [&str; 2] = [
+    "kafka.security.authorizer.AclAuthorizer",
+    "kafka.security.auth.SimpleAclAuthorizer",
+];
+
 /// For a container without any address or role: a cluster of one node, for clients on the same machine.
 const SINGLE_NODE: &[(&str, &str)] = &[
     ("process.roles", "broker,controller"),
@@ -93,6 +100,14 @@ impl Container<'_> {
             }
         }
         let given = properties::parse(&lines.join("\n"));
+        if given
+            .get(AUTHORIZER)
+            .is_some_and(|class| ZOOKEEPER_AUTHORIZERS.contains(&class.trim()))
+        {
+            lines.push(format!(
+                "{AUTHORIZER}=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+            ));
+        }
         let has = |name: &str| given.contains_key(name);
         let mut add_default = |name: &str, value: &str| {
             if !has(name) {
@@ -160,6 +175,18 @@ mod tests {
 
     fn listed(settings: &BTreeMap<String, String>) -> Vec<String> {
         settings.iter().map(|(name, value)| format!("{name}={value}")).collect()
+    }
+
+    #[test]
+    fn the_authorizers_of_zookeeper_become_todays() {
+        let variable = |class: &str| format!("KAFKA_AUTHORIZER_CLASS_NAME={class}");
+        for class in ZOOKEEPER_AUTHORIZERS {
+            assert!(settings(&variable(class), "")[AUTHORIZER].ends_with(".StandardAuthorizer"));
+        }
+        assert_eq!(
+            settings(&variable("com.example.Own"), "")[AUTHORIZER],
+            "com.example.Own"
+        );
     }
 
     #[test]
