@@ -48,11 +48,36 @@ pub trait Host: Debug + Send + Sync {
     /// Why the change is refused.
     fn check_protection(&self, brokers: Option<&ConnectConfig>, workers: Option<&Workers>) -> Result<(), String>;
 
-    /// What turns the records of a cluster into text.
+    /// What turns the records of a cluster into text. By default the schemas of its registry.
     ///
     /// # Errors
     /// The settings for its registry are invalid.
-    fn decoders(&self, cluster: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String>;
+    fn decoders(&self, cluster: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String> {
+        schema_decoders(cluster)
+    }
+}
+
+#[cfg(feature = "schemas")]
+fn schema_decoders(cluster: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String> {
+    use kt_ops::records::decode::SchemaDecoder;
+    use kt_schemas::record::Dialect;
+    match registry_of(&cluster.props).map_err(|e| e.to_string())? {
+        Some(registry) => Ok(vec![Box::new(SchemaDecoder::automatic(registry, Dialect::Readable))]),
+        None => Ok(Vec::new()),
+    }
+}
+
+#[cfg(not(feature = "schemas"))]
+fn schema_decoders(_: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String> {
+    Ok(Vec::new())
+}
+
+#[cfg(feature = "schemas")]
+fn registry_of(props: &Properties) -> Result<Option<kt_schemas::client::Client>, kt_schemas::client::ClientError> {
+    let is_named = props.contains_key("schema.registry.url");
+    is_named
+        .then(|| kt_schemas::client::Client::from_properties(props))
+        .transpose()
 }
 
 /// The nodes of an embedded cluster.
@@ -141,10 +166,6 @@ impl Opened {
     /// `None` if the properties name none.
     #[cfg(feature = "schemas")]
     pub fn registry(&self) -> Result<Option<kt_schemas::client::Client>, kt_schemas::client::ClientError> {
-        let props = &self.given.connect.props;
-        props
-            .contains_key("schema.registry.url")
-            .then(|| kt_schemas::client::Client::from_properties(props))
-            .transpose()
+        registry_of(&self.given.connect.props)
     }
 }

@@ -8,6 +8,7 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use kt_client::consumer::Scope;
 use kt_formats::TopicPartition;
+use kt_ops::records::Filter;
 
 use kt_ops::plan::Edit;
 use kt_ops::records::{Pattern, Selection, Span, Times};
@@ -417,7 +418,9 @@ impl Job {
                 watcher,
                 sink,
             };
-            Ok(pump.run(stream, &self.work, stop).await)
+            let summary = pump.run(stream, &self.work, stop).await;
+            Filter::unseen_fields(&self.options.selection.filters).for_each(|note| watcher.tell(&note));
+            Ok(summary)
         }
         .boxed_local()
     }

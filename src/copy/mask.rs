@@ -4,6 +4,7 @@ use std::fmt;
 use std::ops::Range;
 use std::str::FromStr;
 
+use kt_ops::records::path::{Part, Path, Step};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
@@ -13,12 +14,6 @@ pub struct Mask {
     text: String,
     pub(crate) is_key: bool,
     steps: Vec<Step>,
-}
-
-#[derive(Clone, Debug)]
-enum Step {
-    Field(String),
-    Each,
 }
 
 impl fmt::Display for Mask {
@@ -31,30 +26,12 @@ impl FromStr for Mask {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let invalid = || format!("'{text}' is no path; write one like value.email, value.items[].card or key.id");
-        // As in jq, a leading dot stands for the value.
-        let whole = if text.starts_with('.') {
-            format!("value{text}")
-        } else {
-            text.to_owned()
-        };
-        let mut steps = Vec::new();
-        for part in whole.split('.') {
-            let name = part.trim_end_matches("[]");
-            if name.is_empty() || name.contains(['[', ']']) {
-                return Err(invalid());
-            }
-            steps.push(Step::Field(name.to_owned()));
-            steps.extend(std::iter::repeat_n(Step::Each, (part.len() - name.len()) / 2));
-        }
-        match steps.remove(0) {
-            Step::Field(side) if (side == "key" || side == "value") && !steps.is_empty() => Ok(Self {
-                text: text.to_owned(),
-                is_key: side == "key",
-                steps,
-            }),
-            _ => Err(invalid()),
-        }
+        let path = Path::from_str(text).map_err(|e| e.to_string())?;
+        Ok(Self {
+            text: text.to_owned(),
+            is_key: path.part == Part::Key,
+            steps: path.steps,
+        })
     }
 }
 
@@ -95,6 +72,13 @@ fn find<'a>(json: &'a RawValue, steps: &[Step], found: &mut Vec<&'a str>) -> ser
                 find(member, rest, found)?;
             }
         }
+        Some((Step::Index(index), rest)) if text.starts_with('[') => {
+            let items = serde_json::from_str::<Vec<&RawValue>>(text)?;
+            let from = if *index < 0 { items.len() } else { 0 };
+            if let Some(item) = from.checked_add_signed(*index).and_then(|at| items.get(at)) {
+                find(item, rest, found)?;
+            }
+        }
         // A path leads through a list even if it does not say so: the field must not slip through.
         Some((step, rest)) if text.starts_with('[') => {
             for item in serde_json::from_str::<Vec<&RawValue>>(text)? {
@@ -102,7 +86,7 @@ fn find<'a>(json: &'a RawValue, steps: &[Step], found: &mut Vec<&'a str>) -> ser
             }
         }
         Some((Step::Each, rest)) => find(json, rest, found)?,
-        Some((Step::Field(_), _)) => {}
+        Some((Step::Field(_) | Step::Index(_), _)) => {}
     }
     Ok(())
 }
@@ -170,6 +154,7 @@ mod tests {
             ),
             ("value.a.b", r#"{"a":[{"b":-3e4}]}"#, r#"{"a":[{"b":0}]}"#),
             ("value.a[].b", r#"{"a":{"b":5}}"#, r#"{"a":{"b":0}}"#),
+            (r#"value."a.b"[-1]"#, r#"{"a.b":[1,2]}"#, r#"{"a.b":[1,0]}"#),
             ("key.a", "\0\0\0\0\u{7}{\"a\":5}", "\0\0\0\0\u{7}{\"a\":0}"),
         ] {
             assert_eq!(masked(path, json).as_deref(), Some(want), "{path}");
@@ -179,7 +164,7 @@ mod tests {
 
     #[test]
     fn bad_paths_and_other_data_are_refused() {
-        for path in ["", "value", "email", "value..a", "value.a[0]", "header.a"] {
+        for path in ["", "value", "email", "value..a", "value.a[x]", "header.a"] {
             assert!(path.parse::<Mask>().is_err(), "{path}");
         }
         assert!("value.a".parse::<Mask>().unwrap().apply(b"a=secret").is_err());

@@ -9,7 +9,6 @@ use kt_client::{Bootstrap, ConnectConfig};
 use kt_console::{Cluster, Console, Host, Nodes, Options};
 use kt_ops::connect::Workers;
 use kt_ops::journal::Origin;
-use kt_ops::records::Decoder;
 
 use super::broker::{LogArgs, StopCondition};
 use crate::connect::contexts_file::Contexts;
@@ -54,23 +53,6 @@ impl Host for AsCommands {
             .map_or(Ok(()), protection::check)
             .and_then(|()| workers.map_or(Ok(()), workers::check_protection));
         checked.map_err(|e| e.plain_text().replace("add --yes", "start kt ui with --yes"))
-    }
-
-    #[cfg(feature = "schemas")]
-    fn decoders(&self, cluster: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String> {
-        use super::schema::registry;
-        use crate::records::record_format::Reader;
-        use crate::scripts::console_consumer::decode::Schemas;
-        if !cluster.props.contains_key(registry::URL) {
-            return Ok(Vec::new());
-        }
-        let registry = registry::connect(&cluster.props).map_err(|e| e.plain_text())?;
-        Ok(vec![Box::new(Schemas(Arc::new(Reader::automatic(registry))))])
-    }
-
-    #[cfg(not(feature = "schemas"))]
-    fn decoders(&self, _: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String> {
-        Ok(Vec::new())
     }
 }
 

@@ -2,4 +2,6 @@
 
 pub mod json_record;
 pub mod record_format;
-pub mod windowed;
+
+#[doc(hidden)]
+pub use kt_ops::records::decode::windowed;

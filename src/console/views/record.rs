@@ -50,7 +50,8 @@ pub async fn read<T>(
         }
     }
     let missing = format!(
-        "Partition {}-{partition} has no record at offset {offset}. It may have been deleted or compacted away.",
+        "Partition {}-{partition} has no record at offset {offset}. It may have been deleted or compacted \
+         away, or be of a transaction that is not committed.",
         query.topic
     );
     Ok((

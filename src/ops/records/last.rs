@@ -39,6 +39,12 @@ impl Last {
         self.partitions.follow(self.later(), false)
     }
 
+    /// See [`Partitions::open_transactions`].
+    #[doc(hidden)]
+    pub fn open_transactions(&self) -> Option<String> {
+        self.partitions.open_transactions()
+    }
+
     fn later(&self) -> Vec<Span> {
         let span = |partition: &TopicPartition| Span {
             partition: partition.clone(),

@@ -23,10 +23,14 @@
 //! Nothing is skipped in silence: each offset of a range is visited, is known to hold no visible record, or is part of a
 //! [`Gap`] or an error.
 
+#[doc(hidden)]
+pub mod decode;
 mod filter;
 pub mod json;
 pub mod last;
 mod partitions;
+#[doc(hidden)]
+pub mod path;
 mod reader;
 pub mod scan;
 pub mod search;

@@ -47,6 +47,8 @@ pub struct Partitions {
     offline: HashSet<TopicPartition>,
     /// Those that were taken out of `all`, by the reason.
     left_out: BTreeMap<String, Vec<TopicPartition>>,
+    /// Where open transactions held back the ends, when those were last asked for.
+    held_back: BTreeMap<TopicPartition, i64>,
     admin: Admin,
     isolation: IsolationLevel,
     patience: Patience,
@@ -132,6 +134,7 @@ impl Partitions {
             scope: if only.is_some() { Scope::Assigned } else { Scope::Topics },
             offline,
             left_out: BTreeMap::new(),
+            held_back: BTreeMap::new(),
             admin,
             isolation: FetchSettings::from_props(props).isolation,
             patience,
@@ -182,7 +185,11 @@ impl Partitions {
     /// A leader refuses.
     pub(super) async fn offsets(&mut self, spec: OffsetSpec) -> Result<HashMap<TopicPartition, i64>, ApiError> {
         let mut offsets = HashMap::new();
-        for (partition, found) in self.ask(self.all.iter(), spec).await {
+        let answers = match (spec, self.isolation) {
+            (OffsetSpec::Latest, IsolationLevel::ReadCommitted) => self.stable_ends().await,
+            _ => self.ask(self.all.iter(), spec, self.isolation).await,
+        };
+        for (partition, found) in answers {
             match found {
                 Ok(offset) => drop(offsets.insert(partition, offset)),
                 Err(e) if e.code == ErrorCode::REQUEST_TIMED_OUT => {
@@ -196,14 +203,54 @@ impl Partitions {
         Ok(offsets)
     }
 
+    /// Also notes where an open transaction hides later records.
+    async fn stable_ends(&mut self) -> Vec<(TopicPartition, Result<i64, ApiError>)> {
+        let ask = |isolation| self.ask(self.all.iter(), OffsetSpec::Latest, isolation);
+        let (ends, stable) = tokio::join!(ask(IsolationLevel::ReadUncommitted), ask(IsolationLevel::ReadCommitted));
+        let ends: HashMap<TopicPartition, i64> =
+            ends.into_iter().filter_map(|(tp, end)| Some((tp, end.ok()?))).collect();
+        let behind = |answers: &[(TopicPartition, Result<i64, ApiError>)]| {
+            let known = answers
+                .iter()
+                .filter_map(|(tp, offset)| Some((tp.clone(), *offset.as_ref().ok()?)));
+            BTreeMap::from_iter(known.filter(|(tp, offset)| ends.get(tp).is_some_and(|end| offset < end)))
+        };
+        let mut held_back = behind(&stable);
+        // Records may have arrived between the two answers.
+        if !held_back.is_empty() {
+            let again = self.ask(held_back.keys(), OffsetSpec::Latest, self.isolation).await;
+            held_back = behind(&again);
+        }
+        self.held_back = held_back;
+        stable
+    }
+
+    /// What to tell the user if open transactions hide records. Known once the ends have been looked up.
+    #[doc(hidden)]
+    pub fn open_transactions(&self) -> Option<String> {
+        let places = self
+            .held_back
+            .iter()
+            .map(|(partition, offset)| format!("{partition} from offset {offset}"));
+        let places = Vec::from_iter(places);
+        let note = || {
+            format!(
+                "an open transaction hides the records of {} until it ends",
+                waits::brief(&places)
+            )
+        };
+        (!places.is_empty()).then(note)
+    }
+
     async fn ask(
         &self,
         partitions: impl Iterator<Item = &TopicPartition>,
         spec: OffsetSpec,
+        isolation: IsolationLevel,
     ) -> Vec<(TopicPartition, Result<i64, ApiError>)> {
         let specs = partitions.map(|tp| (tp.clone(), spec));
         let (offline, led): (Vec<_>, Vec<_>) = specs.partition(|(tp, _)| self.offline.contains(tp));
-        let ask = async |specs, limit| self.admin.with_timeout(limit).list_offsets(specs, self.isolation).await;
+        let ask = async |specs, limit| self.admin.with_timeout(limit).list_offsets(specs, isolation).await;
         let (led, offline) = tokio::join!(ask(&led, self.patience.silent), ask(&offline, self.patience.offline));
         let answers = led.into_iter().chain(offline);
         answers.map(|(tp, found)| (tp, found.map(|info| info.offset))).collect()

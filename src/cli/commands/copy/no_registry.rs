@@ -5,7 +5,7 @@ use kt_ops::plan::Edit;
 use kt_ops::records::Decoder;
 
 use super::{Args, Side};
-use crate::{CliError, CliResult, Ui};
+use crate::{CliError, CliResult};
 
 #[derive(Debug)]
 pub struct Registries;
@@ -26,7 +26,7 @@ impl Registries {
         }
     }
 
-    pub fn decoder(&self, _: &Ui) -> CliResult<Option<Box<dyn Decoder>>> {
+    pub fn decoder(&self) -> CliResult<Option<Box<dyn Decoder>>> {
         Ok(None)
     }
 

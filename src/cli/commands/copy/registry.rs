@@ -5,15 +5,14 @@ use kt_client::props::Properties;
 use kt_copy::{SchemaIds, Topic};
 use kt_ops::plan::{Edit, Gate};
 use kt_ops::records::Decoder;
+use kt_ops::records::decode::SchemaDecoder;
 use kt_schemas::client::Client;
+use kt_schemas::record::Dialect;
 
 use super::{Args, Side};
 use crate::commands::schema::registry::{self, URL};
-use crate::records::record_format::Reader;
-use crate::scripts::console_consumer::decode::Schemas;
-use crate::scripts::console_consumer::options::{DEFAULT_FORMATTER, opt};
 use crate::ui::progress;
-use crate::{CliError, CliResult, Parsed, Ui};
+use crate::{CliError, CliResult};
 
 #[derive(Debug)]
 pub struct Registries {
@@ -78,13 +77,12 @@ impl Registries {
     }
 
     /// Lets filters see the fields of records that have a schema.
-    pub fn decoder(&self, ui: &Ui) -> CliResult<Option<Box<dyn Decoder>>> {
+    pub fn decoder(&self) -> CliResult<Option<Box<dyn Decoder>>> {
         let Some(props) = &self.source else { return Ok(None) };
-        let mut options = Parsed::default();
-        options.set(opt::KEY_FORMAT, Some("auto".to_owned()));
-        options.set(opt::VALUE_FORMAT, Some("auto".to_owned()));
-        let reader = Reader::new(ui, &options, props, &Properties::new(), DEFAULT_FORMATTER)?;
-        Ok(Some(Box::new(Schemas(reader.into()))))
+        Ok(Some(Box::new(SchemaDecoder::automatic(
+            registry::connect(props)?,
+            Dialect::Exact,
+        ))))
     }
 
     pub fn read(&self, topics: &mut [Topic]) -> CliResult {

@@ -158,7 +158,7 @@ impl<'a> Run<'a> {
         let mut options = args.options(self.started)?;
         options.restarts &= is_first;
         if !options.selection.filters.is_empty() {
-            options.selection.decoders.extend(self.registries.decoder(ui)?);
+            options.selection.decoders.extend(self.registries.decoder()?);
         }
         let source = match &self.from {
             Side::Cluster(cluster) => Source::cluster(cluster.clone()),

@@ -4,10 +4,6 @@
 pub mod options;
 
 #[cfg(feature = "schemas")]
-mod given;
-#[cfg(feature = "schemas")]
-mod lookup;
-#[cfg(feature = "schemas")]
 mod properties;
 #[cfg(feature = "schemas")]
 mod proto_files;

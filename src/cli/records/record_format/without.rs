@@ -54,6 +54,10 @@ pub mod reader {
         pub fn take_warning(&self) -> Option<String> {
             None
         }
+
+        pub(crate) fn into_decoder(self) -> Option<Box<dyn kt_ops::records::Decoder>> {
+            None
+        }
     }
 }
 

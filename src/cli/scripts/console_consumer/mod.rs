@@ -5,7 +5,7 @@
 //! without a consumer group.
 
 pub mod coordinator;
-pub(crate) mod decode;
+
 pub mod filter;
 pub mod formatter;
 mod json_text;
@@ -78,7 +78,7 @@ pub(crate) enum Manner {
 
 pub(crate) async fn read(ui: &mut Ui, opts: &Parsed, manner: Manner) -> CliResult {
     options::check(ui, opts)?;
-    let (mut props, is_new_group) = options::consumer_props(ui, opts)?;
+    let (mut props, is_new_group) = options::consumer_props_as(ui, opts, manner)?;
     let start = options::start(opts)?;
     let timeout = match opts.parsed::<i64>(opt::TIMEOUT_MS)? {
         Some(ms) => u64::try_from(ms).ok().map(Duration::from_millis),

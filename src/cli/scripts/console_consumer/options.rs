@@ -1,5 +1,6 @@
 //! The options of `kafka-console-consumer.sh`, and the consumer and formatter properties that result from them.
 
+use super::Manner;
 use crate::args::key_values::{self, merge};
 use crate::args::opts::OUTPUT;
 use crate::connect::{Access, Choice, ConnectionOptions, Target, properties_file};
@@ -109,6 +110,10 @@ pub fn check(_ui: &Ui, options: &Parsed) -> CliResult {
 /// # Errors
 /// Conflicting options or group IDs, an unreadable file, or invalid values.
 pub fn consumer_props(ui: &mut Ui, options: &Parsed) -> CliResult<(Properties, bool)> {
+    consumer_props_as(ui, options, Manner::Console)
+}
+
+pub(super) fn consumer_props_as(ui: &mut Ui, options: &Parsed, manner: Manner) -> CliResult<(Properties, bool)> {
     let (choice, group) = choose(ui, options, opt::CONSUMER_CONFIG)?;
     if group.is_some() && options.has(opt::PARTITION) {
         return Err(CliError::usage_with_help(
@@ -116,6 +121,10 @@ pub fn consumer_props(ui: &mut Ui, options: &Parsed) -> CliResult<(Properties, b
         ));
     }
     let mut props = choice.props().clone();
+    if manner == Manner::Short {
+        props.set_default("auto.offset.reset", "earliest");
+        props.set_default("isolation.level", "read_committed");
+    }
     match props.get("auto.offset.reset") {
         Some(reset) if options.has(opt::FROM_BEGINNING) && reset != "earliest" => {
             let text = format!(

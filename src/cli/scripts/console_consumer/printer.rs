@@ -1,10 +1,8 @@
 //! Decodes, filters and prints records, as the options say.
 
 use std::io;
-use std::sync::Arc;
 
 use super::coordinator::Coordinator;
-use super::decode::{Deserializers, Schemas};
 use super::formatter::{DefaultFormatter, FormatError, Received};
 use super::options::{self, opt};
 use super::safe_text;
@@ -18,6 +16,7 @@ use crate::ui::table::csv_cell;
 use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::java_class;
 use kt_client::props::Properties;
+use kt_ops::records::decode::Deserializers;
 use kt_ops::records::{Filter, Record, Selection, SelectionError};
 
 /// What `--formatter` names.
@@ -51,7 +50,6 @@ pub enum PrintError {
 /// Prints records in the chosen layout.
 pub struct Printer {
     pub selection: Selection,
-    schemas: Arc<Reader>,
     layout: Layout,
     started: bool,
     /// For the record that is being printed.
@@ -71,19 +69,17 @@ impl Printer {
         let mut own = props.clone();
         // Kafka's formatter has its own ways with nulls and errors.
         let deserializers = match class {
-            Class::Default if !ui.rules().keeps_faults => Deserializers::take_from(&mut own)?,
+            Class::Default if !ui.rules().keeps_faults => Deserializers::take_from(&mut own).map_err(unusable)?,
             _ => None,
         };
         let layout = Layout::choose(ui, opts, class, &own)?;
-        let schemas = Arc::new(Reader::new(ui, opts, client, props, name)?);
+        let schemas = Reader::new(ui, opts, client, props, name)?.into_decoder();
         let filters = opts.values(opt::FILTER).map(Filter::parse);
         let mut selection = Selection {
-            decoders: Vec::new(),
+            decoders: Vec::from_iter(schemas),
             filters: filters.collect::<Result<_, _>>().map_err(CliError::usage)?,
         };
-        if !schemas.is_passthrough() {
-            selection.decoders.push(Box::new(Schemas(schemas.clone())));
-        }
+
         if let Some(deserializers) = deserializers {
             selection.decoders.push(Box::new(deserializers));
         }
@@ -99,7 +95,6 @@ impl Printer {
         }
         Ok(Self {
             selection,
-            schemas,
             layout,
             started: false,
             buffer: Vec::new(),
@@ -133,8 +128,11 @@ impl Printer {
 
     /// Writes the buffer, after the warnings about it.
     fn show(&mut self, ui: &mut Ui, has_binary_cell: bool) -> CliResult {
-        if !self.schemas.is_passthrough()
-            && let Some(warning) = self.schemas.take_warning()
+        for warning in self
+            .selection
+            .decoders
+            .iter()
+            .filter_map(|decoder| decoder.take_warning())
         {
             ui.print_err(&warning)?;
         }
@@ -151,8 +149,17 @@ impl Printer {
             (Layout::Json, false) => writeln!(ui.out(), "[]")?,
             _ => {}
         }
-        Ok(())
+        Filter::unseen_fields(&self.selection.filters).try_for_each(|note| ui.print_err(&note))
     }
+}
+
+fn unusable(why: Unusable) -> CliError {
+    const ADVICE: &str =
+        "Use a deserializer of org.apache.kafka.common.serialization, or --key-format and --value-format.";
+    CliError::failed(match why {
+        Unusable::UnknownClass(class) => java_class::cannot_run(&class, ADVICE),
+        Unusable::Setting(text) => format!("{text}, with --formatter-property"),
+    })
 }
 
 impl Class {

@@ -138,6 +138,7 @@ impl<'a> Session<'a> {
             for gap in &gaps {
                 self.report(gap).map_err(End::Fatal)?;
             }
+            self.note(partitions.open_transactions())?;
             return partitions.follow(spans, range.stop_at_end).map_err(failed);
         };
         let search = last::find(partitions, count, &self.printer.selection);
@@ -149,6 +150,7 @@ impl<'a> Session<'a> {
         for gap in &found.gaps {
             self.report(gap).map_err(End::Fatal)?;
         }
+        self.note(found.open_transactions())?;
         for record in &found.records {
             if self.is_complete() || record.with(|r| self.take(&r)) != Taken::Yes {
                 return Err(self.end.take().unwrap_or(End::Done));
@@ -158,6 +160,10 @@ impl<'a> Session<'a> {
             return Err(End::Done);
         }
         found.follower().map_err(failed)
+    }
+
+    fn note(&mut self, line: Option<String>) -> Result<(), End> {
+        line.map_or(Ok(()), |line| self.ui.note(&line)).map_err(End::Fatal)
     }
 
     async fn receive_all(&mut self, source: &mut Follower) -> End {

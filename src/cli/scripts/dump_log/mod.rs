@@ -74,7 +74,12 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let options = Options::new(line.options, reader)?;
     let selection = std::sync::Arc::clone(&options.selection);
     let dumped = ui.paged(|ui| dump(ui, options));
-    if let Some(warning) = selection.reader().take_warning() {
+    for warning in selection
+        .reader()
+        .take_warning()
+        .into_iter()
+        .chain(selection.unseen_fields())
+    {
         ui.print_err(&warning)?;
     }
     dumped

@@ -58,6 +58,10 @@ impl Selection {
         })
     }
 
+    pub(super) fn unseen_fields(&self) -> impl Iterator<Item = String> {
+        Filter::unseen_fields(&self.filters.all)
+    }
+
     /// Whether every record is selected, so none needs checking.
     pub(super) fn is_everything(&self) -> bool {
         self.everything

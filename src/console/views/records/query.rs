@@ -27,7 +27,7 @@ pub struct Query {
     /// Counts matches.
     pub limit: usize,
     /// What an earlier search has left: see [`cursor`].
-    rest: Option<Vec<Span>>,
+    pub rest: Option<Vec<Span>>,
     /// The id of the topic that a tail has stopped in.
     rest_topic_id: Uuid,
 }
@@ -52,10 +52,20 @@ fn as_filter(text: &str) -> String {
     {
         return text.to_owned();
     }
-    let escaped = text
-        .chars()
-        .flat_map(|c| r"\.+*?()|[]{}^$".contains(c).then_some('\\').into_iter().chain([c]));
-    format!("value~{}", String::from_iter(escaped))
+    format!("value~{}", as_regex(text))
+}
+
+fn as_regex(text: &str) -> String {
+    let escape = |c: char| r"\.+*?()|[]{}^$".contains(c).then_some('\\');
+    text.chars().flat_map(|c| escape(c).into_iter().chain([c])).collect()
+}
+
+/// A filter for exactly this key. After `=`, blanks, quotes and `null` would have a meaning.
+fn key_filter(key: &str) -> String {
+    match key != "null" && key.chars().all(|c| c.is_alphanumeric() || "-_.:@/".contains(c)) {
+        true => format!("key={key}"),
+        false => format!("key~^{}$", as_regex(key).replace('=', r"\x3d").replace(' ', r"\x20")),
+    }
 }
 
 /// `0:5-9,2:0-3`: partitions with their offsets.
@@ -98,10 +108,7 @@ impl Query {
                 "Each partition has its own offsets, so name a partition, too.",
             ));
         }
-        let key = params
-            .exact("key")
-            .filter(|key| !key.is_empty())
-            .map(|key| format!("key={key}"));
+        let key = params.exact("key").filter(|key| !key.is_empty()).map(key_filter);
         let filters = Vec::from_iter(key.into_iter().chain(params.get("filter").map(as_filter)));
         filters
             .iter()
@@ -175,6 +182,8 @@ impl Query {
             visit.cluster.consumer_props(),
         );
         props.set_default("fetch.max.bytes", "2097152");
+        // As in `kt consume`.
+        props.set_default("isolation.level", "read_committed");
         // The reader's own client would wait a minute for a topic that does not exist.
         kt_ops::topics::partitions(&visit.cluster.admin().await?, &self.topic).await?;
         let patience = Patience {
@@ -259,6 +268,10 @@ fn a_plain_text_is_looked_for_as_it_is() {
     assert_eq!(
         filters,
         [r"value~a\.b \(c\)", "value~<b>", "value.n>1", "key=a", ".paid"]
+    );
+    assert_eq!(
+        ["a-1", " a", "null"].map(key_filter),
+        ["key=a-1", r"key~^\x20a$", "key~^null$"]
     );
     assert_eq!(cursor(&parse_cursor("t", "0:5-9,2:0-3").unwrap()), "0:5-9,2:0-3");
     assert_eq!(parse_cursor("t", "0:-5-9"), None);

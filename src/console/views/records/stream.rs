@@ -12,6 +12,7 @@ use axum::response::{IntoResponse, Response, Sse, sse};
 use futures_util::{Stream, StreamExt};
 use kt_client::consumer::Event as Followed;
 use kt_formats::TopicPartition;
+use kt_ops::records::Filter;
 use kt_ops::records::search::Found;
 use kt_ops::records::{Event, Reader, Received, Record, Span, scan};
 use maud::html;
@@ -96,6 +97,7 @@ async fn send(out: &mpsc::Sender<Update>, update: &mut Update) {
 async fn search(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sender<Update>) -> Result<(), Failure> {
     let opened = query.open(visit).await?;
     update.notes.extend(opened.gaps.iter().map(ToString::to_string));
+    update.notes.extend(opened.partitions.open_transactions());
     let (mut search, keep) = (opened.search(query), |_: &Record<'_>, decoded: &Received<'_>| {
         row(visit, decoded)
     });
@@ -115,7 +117,12 @@ async fn search(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::S
                 None
             }
             Ok(Found::Progress) => None,
-            Ok(Found::End) => Some(Ok(())),
+            Ok(Found::End) => {
+                // A search that goes on has not seen the earlier records.
+                let unseen = Filter::unseen_fields(&opened.selection.filters);
+                update.notes.extend(unseen.filter(|_| query.rest.is_none()));
+                Some(Ok(()))
+            }
             Err(e) => Some(Err(e.into())),
         };
         if end.is_some() || Instant::now() >= due {

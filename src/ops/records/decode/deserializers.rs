@@ -1,36 +1,12 @@
-//! What turns keys, values and headers into text before filters and printers see them.
+//! Kafka's deserializers of numbers, UUIDs and windows.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
-use kt_client::java_class;
 use kt_client::props::Properties;
-use kt_ops::records::Decoder;
-
-use super::formatter::{FormatError, Received};
-use crate::records::record_format::Reader;
-use crate::records::windowed::{Configured, Unusable};
-use crate::{CliError, CliResult};
 use kt_java::deserialize::Deserializer;
 
-/// Decodes with schemas.
-#[derive(Debug)]
-pub struct Schemas(pub Arc<Reader>);
-
-impl Decoder for Schemas {
-    fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
-        let texts = self.0.read(record).map_err(|e| match e {
-            FormatError::Data(text) => text,
-            FormatError::Io(e) => e.to_string(),
-        })?;
-        then(&texts.replace_in(record));
-        Ok(())
-    }
-
-    fn take_warning(&self) -> Option<String> {
-        self.0.take_warning()
-    }
-}
+use super::windowed::{Configured, Unusable};
+use crate::records::{Decoder, Received};
 
 /// Decodes with Kafka's deserializers. Unlike Kafka's formatter, it leaves nulls alone.
 #[derive(Debug)]
@@ -46,10 +22,10 @@ impl Deserializers {
     ///
     /// # Errors
     /// A class is unknown or lacks a setting.
-    pub fn take_from(props: &mut Properties) -> CliResult<Option<Self>> {
-        let mut take = |name: &str| -> CliResult<Option<Configured>> {
+    pub fn take_from(props: &mut Properties) -> Result<Option<Self>, Unusable> {
+        let mut take = |name: &str| -> Result<Option<Configured>, Unusable> {
             use Deserializer::{ByteArray, ByteBuffer, String};
-            let found = Configured::of(props, name).map_err(unusable)?;
+            let found = Configured::of(props, name)?;
             let found = found.filter(|d| !matches!(d.plain(), Some(String | ByteArray | ByteBuffer)));
             if found.is_some() {
                 props.remove(name);
@@ -63,15 +39,6 @@ impl Deserializers {
         );
         Ok(key.or(value).or(headers).map(|_| Self { key, value, headers }))
     }
-}
-
-fn unusable(why: Unusable) -> CliError {
-    const ADVICE: &str =
-        "Use a deserializer of org.apache.kafka.common.serialization, or --key-format and --value-format.";
-    CliError::failed(match why {
-        Unusable::UnknownClass(class) => java_class::cannot_run(&class, ADVICE),
-        Unusable::Setting(text) => format!("{text}, with --formatter-property"),
-    })
 }
 
 impl Decoder for Deserializers {

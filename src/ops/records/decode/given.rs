@@ -4,7 +4,7 @@
 //! in the one way that uses all its bytes. If there are two such ways, the user must choose with `--framing`.
 
 use std::collections::HashMap;
-use std::path::{Path, PathBuf};
+
 use std::sync::Arc;
 
 use kt_schemas::avro::Resolution;
@@ -14,17 +14,22 @@ use kt_schemas::{InvalidData, Schema, SchemaType};
 use parking_lot::Mutex;
 
 use super::lookup::{Lookup, Missing, Warnings};
-use super::options::Framing;
-use super::schema_file;
-use crate::{CliError, CliResult};
 
 /// After so many ids that the registry does not know, it is no longer asked about records that fit without an id.
 const MAX_VAIN_REQUESTS: usize = 100;
 
+/// Whether records begin with the id of a schema in a registry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Framing {
+    Registry,
+    None,
+}
+
+/// A schema from a file.
 #[derive(Debug)]
-pub(super) struct Given {
+pub struct Given {
     path: String,
-    pub schema: Schema,
+    pub(super) schema: Schema,
     /// The message type of records without an id.
     message: Vec<usize>,
     framing: Option<Framing>,
@@ -45,18 +50,20 @@ pub(super) struct Part<'a> {
 }
 
 impl Given {
+    /// `message` is the name of a Protobuf type.
+    ///
+    /// # Errors
+    /// The schema has no such message.
     pub fn new(
         path: &str,
-        kind: SchemaType,
-        proto_path: &[PathBuf],
+        schema: Schema,
         message: Option<&str>,
         framing: Option<Framing>,
         dialect: Dialect,
-    ) -> CliResult<Self> {
-        let schema = schema_file::parse(Path::new(path), kind, proto_path)?;
+    ) -> Result<Self, String> {
         Ok(Self {
             path: path.to_owned(),
-            message: record::message(&schema, message).map_err(|e| CliError::failed(format!("{path}: {e}")))?,
+            message: record::message(&schema, message).map_err(|e| format!("{path}: {e}"))?,
             schema,
             framing,
             dialect,
@@ -69,7 +76,7 @@ impl Given {
         self.framing != Some(Framing::None) && !matches!(self.schema, Schema::Json(_))
     }
 
-    pub fn read(&self, part: Part<'_>) -> Result<Decoded, String> {
+    pub(super) fn read(&self, part: Part<'_>) -> Result<Decoded, String> {
         let framed = Framed::read(part.data, part.header).filter(|_| self.framing != Some(Framing::None));
         let Some(framed) = framed else {
             return match self.framing {

@@ -13,7 +13,7 @@ const MAX_FAILURES: usize = 100_000;
 
 /// Why the schema of an id is not at hand.
 #[derive(Debug, Clone)]
-pub(super) enum Missing {
+pub enum Missing {
     NoRegistry,
     /// The registry does not know the id.
     Unknown,

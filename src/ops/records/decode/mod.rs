@@ -1,0 +1,18 @@
+//! What turns keys, values and headers into text before filters and people see them: schemas, and Kafka's deserializers.
+
+mod deserializers;
+#[cfg(feature = "schemas")]
+mod given;
+#[cfg(feature = "schemas")]
+mod lookup;
+#[cfg(feature = "schemas")]
+mod schemas;
+pub mod windowed;
+
+pub use deserializers::Deserializers;
+#[cfg(feature = "schemas")]
+pub use {
+    given::{Framing, Given},
+    lookup::Missing,
+    schemas::{SchemaDecoder, Settings, Side, Source, Texts},
+};

@@ -1,0 +1,303 @@
+//! Decodes keys and values to JSON, with their schemas.
+
+use std::borrow::Cow;
+use std::collections::HashMap;
+use std::fmt::Display;
+
+use kt_schemas::client::Client;
+use kt_schemas::framing::{self, SchemaId};
+use kt_schemas::json::Validator;
+use kt_schemas::record::{self, Dialect, Framed};
+use kt_schemas::value::{self, Comments};
+use kt_schemas::{Schema, SchemaType};
+use parking_lot::Mutex;
+
+use super::given::{self, Given, Part};
+use super::lookup::{Lookup, Missing, Warnings};
+use crate::records::{Decoded, Decoder, Received};
+
+/// Where the schema of a key or value comes from.
+#[derive(Debug)]
+pub enum Source {
+    /// No schema: the data is left as it is.
+    AsIs,
+    /// The registry, if it knows the id in the record.
+    Auto,
+    /// The registry, which must know it.
+    Registry(SchemaType),
+    File(Box<Given>),
+}
+
+/// How to read the keys, or the values.
+#[derive(Debug)]
+pub struct Side {
+    pub source: Source,
+    /// Whether subjects are named after topics.
+    pub has_topic_subject: bool,
+}
+
+#[derive(Debug)]
+pub struct Settings {
+    pub key: Side,
+    pub value: Side,
+    pub dialect: Dialect,
+    /// Whether to word errors like Confluent's deserializers, and to keep the quotes around strings.
+    pub is_confluent: bool,
+    /// Whether a record that breaks its JSON Schema is an error. `None` if nobody has said.
+    pub validates: Option<bool>,
+}
+
+/// What the keys, or the values, are called.
+struct Names {
+    part: &'static str,
+    /// The header that may have the schema's id.
+    header: &'static str,
+}
+
+const KEY: Names = Names {
+    part: "key",
+    header: framing::KEY_HEADER,
+};
+const VALUE: Names = Names {
+    part: "value",
+    header: framing::VALUE_HEADER,
+};
+
+#[derive(Debug)]
+pub struct SchemaDecoder {
+    settings: Settings,
+    lookup: Lookup,
+    /// By the address of their schema, which the client or a [`Given`] keeps. `None` if it cannot be compiled.
+    validators: Mutex<HashMap<usize, Option<Validator>>>,
+    warnings: Warnings,
+}
+
+/// A key or value as text.
+#[derive(Debug)]
+struct Text {
+    text: String,
+    id: Option<SchemaId>,
+    is_json: bool,
+}
+
+/// The decoded key and value of a record. `None` if the data is left as it is.
+#[derive(Debug, Default)]
+pub struct Texts {
+    key: Option<Text>,
+    value: Option<Text>,
+}
+
+impl Texts {
+    /// The record with these texts in place of its bytes.
+    pub fn replace_in<'a>(&'a self, r: &'a Received<'a>) -> Cow<'a, Received<'a>> {
+        if self.key.is_none() && self.value.is_none() {
+            return Cow::Borrowed(r);
+        }
+        let decoded = |text: &'a Text| Decoded {
+            schema: text.id.as_ref().map(|id| id as &dyn Display),
+            is_json: text.is_json,
+        };
+        let mut r = r.clone();
+        if let Some(key) = &self.key {
+            r.key = Some(key.text.as_bytes());
+            r.key_decoded = decoded(key);
+        }
+        if let Some(value) = &self.value {
+            r.value = Some(value.text.as_bytes());
+            r.value_decoded = decoded(value);
+        }
+        Cow::Owned(r)
+    }
+}
+
+impl SchemaDecoder {
+    pub fn new(settings: Settings, registry: Result<Client, Missing>) -> Self {
+        Self {
+            settings,
+            lookup: Lookup::new(registry),
+            validators: Mutex::default(),
+            warnings: Warnings::default(),
+        }
+    }
+
+    /// Decodes whatever the registry knows, and leaves the rest as it is.
+    pub fn automatic(registry: Client, dialect: Dialect) -> Self {
+        let side = || Side {
+            source: Source::Auto,
+            has_topic_subject: true,
+        };
+        let settings = Settings {
+            key: side(),
+            value: side(),
+            dialect,
+            is_confluent: false,
+            validates: None,
+        };
+        Self::new(settings, Ok(registry))
+    }
+
+    /// Whether records are left as they are.
+    pub fn is_passthrough(&self) -> bool {
+        matches!(
+            (&self.settings.key.source, &self.settings.value.source),
+            (Source::AsIs, Source::AsIs)
+        )
+    }
+
+    /// Reads the key and value of a record.
+    ///
+    /// # Errors
+    /// The record does not have the requested format.
+    pub fn read(&self, r: &Received<'_>) -> Result<Texts, String> {
+        if self.is_passthrough() {
+            return Ok(Texts::default());
+        }
+        Ok(Texts {
+            key: self.side(&self.settings.key, &KEY, r, r.key)?,
+            value: self.side(&self.settings.value, &VALUE, r, r.value)?,
+        })
+    }
+
+    fn side(&self, side: &Side, names: &Names, r: &Received<'_>, data: Option<&[u8]>) -> Result<Option<Text>, String> {
+        let Some(data) = data.filter(|_| !matches!(side.source, Source::AsIs)) else {
+            return Ok(None);
+        };
+        let name = names.part;
+        // dump-log knows no topic, and names the file instead.
+        let place = || match r.topic.is_empty() {
+            true => format!("the {name} at offset {}", r.offset),
+            false => format!("the {name} at offset {} of {}-{}", r.offset, r.topic, r.partition),
+        };
+        let subject = (side.has_topic_subject && !r.topic.is_empty()).then(|| format!("{}-{name}", r.topic));
+        let part = Part {
+            data,
+            header: r
+                .headers
+                .iter()
+                .rfind(|(name, _)| *name == names.header)
+                .and_then(|(_, v)| *v),
+            subject: subject.as_deref(),
+            lookup: &self.lookup,
+            warnings: &self.warnings,
+        };
+        let read = match &side.source {
+            Source::File(given) => given.read(part).and_then(|read| {
+                self.warnings.pass_on(&given.schema);
+                let checked = self.check(&given.schema, read, self.settings.validates != Some(false))?;
+                Ok(Some((checked, None)))
+            }),
+            Source::Registry(kind) => self.by_registry(part, *kind).map(Some),
+            _ => Ok(self.if_known(part)),
+        };
+        let read = read.map_err(|why| match self.settings.is_confluent {
+            true => why,
+            false => format!("{}: {why}", place()),
+        })?;
+        Ok(read.map(|(read, id)| {
+            if let Some(flaw) = read.flaw.filter(|_| !self.settings.is_confluent) {
+                let text = || format!("{} is shown, as are others like it, although {flaw}", place());
+                self.warnings.add("flaw", text);
+            }
+            self.text(read.json, id)
+        }))
+    }
+
+    fn by_registry(&self, part: Part<'_>, kind: SchemaType) -> Result<(record::Decoded, Option<SchemaId>), String> {
+        let framed = Framed::read(part.data, part.header).ok_or(match self.settings.is_confluent {
+            true => "Unknown magic byte!",
+            false => {
+                "it was not written with a schema of a registry; name its schema's file with --avsc, --proto, \
+                 --json-schema or --key-schema, or show it as it is with the format 'auto'"
+            }
+        })?;
+        let registry = self.lookup.client().ok_or("no schema registry is configured")?;
+        let schema = registry.schema_of(&framed.id, part.subject);
+        let schema = schema.map_err(|e| e.to_string())?;
+        if schema.schema_type() != kind {
+            return Err(given::other_type(&framed.id, &schema, kind));
+        }
+        let read = framed
+            .decode(&schema, self.settings.dialect)
+            .map_err(|e| e.to_string())?;
+        self.warnings.pass_on(&schema);
+        Ok((
+            self.check(&schema, read, self.settings.validates == Some(true))?,
+            Some(framed.id),
+        ))
+    }
+
+    /// Binary data may begin like an id by chance, so it must fit that schema to the last byte.
+    fn if_known(&self, part: Part<'_>) -> Option<(record::Decoded, Option<SchemaId>)> {
+        let framed = Framed::read(part.data, part.header)?;
+        let id = &framed.id;
+        let read = match self.lookup.schema(id, part.subject) {
+            Ok(schema) => {
+                given::whole(framed.decode(&schema, self.settings.dialect)).inspect(|_| self.warnings.pass_on(&schema))
+            }
+            Err(Missing::Failed(why)) => {
+                let text = || format!("showing records without decoding them: {why}");
+                self.warnings.add("undecoded", text);
+                return None;
+            }
+            Err(_) => return None,
+        };
+        let warn = |why: &String| {
+            let text =
+                || format!("showing records as they are that begin with id {id} and do not fit its schema: {why}");
+            self.warnings.add("misfit", text);
+        };
+        Some((read.inspect_err(warn).ok()?, Some(framed.id)))
+    }
+
+    /// Compares a record with its JSON Schema, if that `is_wanted`. A broken rule is an error or a flaw.
+    fn check(&self, schema: &Schema, mut read: record::Decoded, is_wanted: bool) -> Result<record::Decoded, String> {
+        let (Schema::Json(schema), true) = (schema, is_wanted) else {
+            return Ok(read);
+        };
+        let compile = || {
+            let warn = |e: &_| {
+                self.warnings.add("unchecked", || {
+                    format!("records are not checked with their schema: {e}")
+                })
+            };
+            Validator::new(schema, self.settings.dialect).inspect_err(warn).ok()
+        };
+        let json = value::read(&read.json, Comments::Refused).map_err(|e| e.to_string())?;
+        let mut validators = self.validators.lock();
+        let validator = validators
+            .entry(std::ptr::from_ref(schema).addr())
+            .or_insert_with(compile);
+        if let Some(Err(e)) = validator.as_ref().map(|validator| validator.check(&json)) {
+            let why = format!("it breaks its schema: {e}");
+            if self.settings.validates == Some(true) {
+                return Err(format!("{why}; json.fail.invalid.schema=false shows it"));
+            }
+            read.flaw = Some(why);
+        }
+        Ok(read)
+    }
+
+    /// Strings are easier to read, and to filter, without quotes.
+    fn text(&self, json: String, id: Option<SchemaId>) -> Text {
+        let string = match json.starts_with('"') && !self.settings.is_confluent {
+            true => serde_json::from_str::<String>(&json).ok(),
+            false => None,
+        };
+        Text {
+            is_json: string.is_none(),
+            text: string.unwrap_or(json),
+            id,
+        }
+    }
+}
+
+impl Decoder for SchemaDecoder {
+    fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
+        then(&self.read(record)?.replace_in(record));
+        Ok(())
+    }
+
+    fn take_warning(&self) -> Option<String> {
+        self.warnings.take()
+    }
+}

@@ -1,0 +1,161 @@
+use super::*;
+
+#[test]
+fn filters_work_on_all_fields() {
+    let r = Received {
+        key: Some(b"k"),
+        value: Some(b"error: 1"),
+        headers: vec![("h", Some(b"x=y"))],
+        ..Received::default()
+    };
+    for (text, passes) in [
+        ("key=k", true),
+        ("key!=k", false),
+        ("value~^err", true),
+        ("value !~ ^err", false),
+        ("value!~^err", false),
+        ("header.h=x=y", true),
+        ("header.other=x", false),
+        ("header.other!=x", true),
+    ] {
+        assert_eq!(Filter::parse(text).unwrap().test(&r), Ok(passes), "{text}");
+    }
+}
+
+#[test]
+fn a_regular_expression_matches_or_gives_up_aloud() {
+    let test = |text, value: &str| {
+        let value = Some(value.as_bytes());
+        Filter::parse(text).unwrap().test(&Received {
+            value,
+            ..Received::default()
+        })
+    };
+    assert_eq!(
+        test("value~(?<!no )error", &("x".repeat(1_000_000) + " error")),
+        Ok(true)
+    );
+    for text in [r"value~(a|a)*\1b", r"value!~(a|a)*\1b"] {
+        assert!(
+            test(text, &"a".repeat(64)).unwrap_err().contains("too costly"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn errors_explain_invalid_filters() {
+    assert!(Filter::parse("key").unwrap_err().contains("expected =, !=, ~ or !~"));
+    assert!(Filter::parse("topic=a").unwrap_err().contains("not 'topic'"));
+    assert!(Filter::parse("key~[").is_err());
+}
+
+#[test]
+fn fields_of_json_are_compared() {
+    let passes = |filter: &str, value: &str| {
+        let record = Received {
+            key: Some(br#"{"id":7}"#),
+            value: Some(value.as_bytes()),
+            ..Received::default()
+        };
+        Filter::parse(filter).unwrap().test(&record).unwrap()
+    };
+    let order = r#"{"id":9007199254740993,"total":10.0,"a=b":"x","day":"2026-03-01","zip":"01","items":[{"sku":"a"},{"sku":"b"}]}"#;
+    for filter in [
+        "value.total=10",
+        "value.total>9.5",
+        "value.total<=10",
+        "value.id>9007199254740992",
+        "value.day>=2026-02-28",
+        "value.items[].sku=b",
+        "value.items[0].sku~^a$",
+        r#"value."a=b"=x"#,
+        "value.none!=1",
+        "key.id=7",
+        r#".total > 9 and .zip == "01""#,
+    ] {
+        assert!(passes(filter, order), "{filter}");
+    }
+    for filter in [
+        "value.total>10",
+        "value.zip=1",
+        "value.total=null",
+        "value.day>1",
+        "value.total.x=1",
+        ".none",
+    ] {
+        assert!(!passes(filter, order), "{filter}");
+    }
+    assert!(!passes("value.total=10", "total=10") && passes("value.total!=10", "total=10"));
+    // The last of two fields counts, names may be escaped, and an index may be another field.
+    assert!(passes("value.a=2", r#"{"a":1,"a":2}"#) && passes("value.a=1", r#"{"\u0061":1}"#));
+    assert!(passes("value.a[.i]=y", r#"{"a":["x","y"],"i":1}"#));
+    assert!(Filter::parse("value.a]=1").is_err() && Filter::parse("values=1").is_err());
+}
+
+fn sample() -> Received<'static> {
+    Received {
+        key: Some(b"alice"),
+        value: Some(br#"{"n":1,"s":"x","content-type":"K\u00f6ln","eq":"=1","list":[1,2]}"#),
+        headers: vec![("env", Some(b"prod")), ("try", Some(b"3"))],
+        ..Received::default()
+    }
+}
+
+#[test]
+fn conditions_may_be_spelled_as_elsewhere() {
+    let pairs = [
+        ("value.n==1", "value.n!==1"),
+        ("value.n === 1", "value.n <> 1"),
+        ("key = alice", "header.env != prod"),
+        (r#"value.s="x""#, "value.s != 'x'"),
+        (r#"key =~ "^al""#, r#"value.s !~ "x""#),
+        ("value.eq==1", "value.n=2"),
+        ("value.none=null", "header.none != null"),
+        ("header.try >= 3", "header.try>3"),
+        (r#"value.s >= "x""#, "value.s < 'x'"),
+        ("value.content-type=Köln", "value!~Köln"),
+        ("value.list|length=2", r#"value~"öl""#),
+        (r#".s == "x" and "a=b" != .s"#, ".n >= 2"),
+    ];
+    for (true_one, false_one) in pairs {
+        let results = [true_one, false_one].map(|text| Filter::parse(text).unwrap().test(&sample()));
+        assert_eq!(results, [Ok(true), Ok(false)], "{true_one}, {false_one}");
+    }
+}
+
+#[test]
+fn what_cannot_be_meant_is_refused() {
+    for (text, advice) in [
+        (".n = 1", "=="),
+        ("(.n=1)", "=="),
+        ("value.n=>1", ">="),
+        ("value.n=1 and key=alice", "one condition"),
+        ("key=a || header.env=b", "one condition"),
+        ("value.n!>1", "<="),
+    ] {
+        let why = Filter::parse(text).unwrap_err();
+        assert!(why.split_once("': ").unwrap().1.contains(advice), "{why}");
+    }
+}
+
+#[test]
+fn a_field_that_no_record_had_is_named() {
+    let texts = [
+        "key=bob",
+        "value.n=2",
+        "value.m=1",
+        "header.evn!=prod",
+        ".totl > 1",
+        ".n > 1",
+    ];
+    let filters = texts.map(|text| Filter::parse(text).unwrap());
+    assert_eq!(Filter::unseen_fields(&filters).count(), 0);
+    assert_eq!(Filter::test_all(&filters, &sample()), Ok(false));
+    let expected = [
+        "filter 'value.m=1': no record had JSON with the field value.m",
+        "filter 'header.evn!=prod': no record had the header evn",
+        "filter '.totl > 1': no record had JSON with the field .totl",
+    ];
+    assert_eq!(Vec::from_iter(Filter::unseen_fields(&filters)), expected);
+}
