@@ -218,6 +218,12 @@ fn find(name: &str) -> Option<&'static Key> {
     KEYS.binary_search_by(|k| k.name.cmp(name)).ok().map(|i| &KEYS[i])
 }
 
+/// The keys of Kafka's clients.
+#[doc(hidden)]
+pub fn names() -> impl Iterator<Item = &'static str> {
+    KEYS.iter().map(|key| key.name)
+}
+
 /// Whether one of Kafka's clients has this key.
 pub fn is_defined(name: &str) -> bool {
     find(name).is_some()

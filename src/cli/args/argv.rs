@@ -1,5 +1,6 @@
 //! Hides passwords given on the command line from `ps`.
 
+use crate::connect::kcat;
 use std::ffi::OsString;
 
 use kt_client::config_def;
@@ -38,7 +39,7 @@ pub fn client_secret_at(option: &str, value: &str) -> Option<usize> {
         let start = at;
         at += part.len();
         let (key, _) = part.split_once('=')?;
-        let is_secret = key == "password" || config_def::is_password(key.trim());
+        let is_secret = key == "password" || config_def::is_password(key.trim()) || kcat::is_secret(key.trim());
         is_secret.then_some(start + key.len() + 1)
     })
 }

@@ -3,7 +3,7 @@
 //! Options start with one dash or two, and may be written `--name value` or `--name=value`. A required value consumes
 //! the next word whatever it looks like, an optional one only if the word does not look like an option. Positional
 //! words are ignored. Values are converted when they are read. `kt TOOL` also accepts unique prefixes of names, and
-//! extensions: options that the script does not have.
+//! extensions: options that the script does not have. Its one-letter options are written as with getopt: `-n1`, `-HF`.
 
 use std::fmt;
 
@@ -285,7 +285,16 @@ pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> R
             Some((name, value)) => (name, Some(value)),
             None => (word.strip_prefix("--").or(word.strip_prefix('-')).unwrap_or(word), None),
         };
-        let opt = lookup(opts, rules, word, name)?;
+        let (opt, inline) = match lookup(opts, rules, word, name) {
+            // `-K=`
+            Ok(opt) if inline == Some("") && rules.has_extensions && word.len() == 3 => (opt, Some("=")),
+            Ok(opt) => (opt, inline),
+            Err(e) => {
+                let cluster = Cluster::of(opts, rules, word).ok_or(e)?;
+                parsed.given.extend(cluster.flags.into_iter().map(|flag| (flag, None)));
+                (cluster.last, cluster.value)
+            }
+        };
         let value = match (opt.arity, inline) {
             (Arity::Flag, _) => None,
             (_, Some(v)) => Some(v.to_string()),
@@ -306,6 +315,30 @@ pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> R
         }
     }
     Ok(parsed)
+}
+
+/// One-letter options in one word.
+struct Cluster<'a> {
+    flags: Vec<&'static Opt>,
+    last: &'static Opt,
+    /// What is attached to the last one.
+    value: Option<&'a str>,
+}
+
+impl<'a> Cluster<'a> {
+    fn of(opts: &'static [Opt], rules: &Rules, word: &'a str) -> Option<Self> {
+        let mut letters = word.strip_prefix('-').filter(|_| rules.has_extensions)?.chars();
+        let mut flags = Vec::new();
+        loop {
+            let letter = letters.next()?;
+            let last = opts.iter().chain(COMMON).find(|opt| opt.short == Some(letter))?;
+            let value = Some(letters.as_str()).filter(|rest| !rest.is_empty());
+            if last.arity != Arity::Flag || value.is_none() {
+                return Some(Self { flags, last, value });
+            }
+            flags.push(last);
+        }
+    }
 }
 
 fn looks_like_option(word: &str) -> bool {

@@ -1,10 +1,11 @@
 //! `kt consume`: the console consumer with short options. Unless told otherwise, it prints what a topic has, and ends.
 
-use crate::args::escapes;
+use crate::args::{escapes, opts};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::scripts::console_consumer::options::opt as console;
 use crate::scripts::console_consumer::{self, Manner};
-use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
+use crate::scripts::consumer_groups;
+use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
 
 pub static TOOL: Tool = Tool {
     names: &["consume"],
@@ -50,7 +51,9 @@ crate::options! {
     FILTER = *console::FILTER,
     FROM_TIME = *console::FROM_TIME,
     UNTIL_TIME = console::UNTIL_TIME.help("Print only records before this time."),
-    ISOLATION_LEVEL = *console::ISOLATION_LEVEL,
+    ISOLATION_LEVEL = console::ISOLATION_LEVEL.default("read_committed").help(
+        "read_uncommitted also prints the records of open and aborted transactions.",
+    ),
     SKIP_MESSAGE_ON_ERROR = *console::SKIP_MESSAGE_ON_ERROR,
     TIMEOUT_MS = *console::TIMEOUT_MS,
     KEY_FORMAT = *console::KEY_FORMAT,
@@ -70,13 +73,27 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     console_consumer::read(ui, &translate(&line.options)?, Manner::Short).await
 }
 
+/// Whether the words of `kt consume` have an action of `kt consumer-groups`, which the name is also short for.
+pub(crate) fn means_groups(tool: &Tool, words: &[String]) -> bool {
+    let parse = |tool: &Tool| opts::parse(tool.opts, Invocation::Kt, words);
+    let groups = &consumer_groups::TOOL;
+    let has_action = |parsed: Parsed| groups.verbs.iter().any(|action| parsed.has(action));
+    tool.names == TOOL.names && parse(tool).is_err() && parse(groups).is_ok_and(has_action)
+}
+
 /// Returns the options of the console consumer that mean the same.
 fn translate(given: &Parsed) -> CliResult<Parsed> {
     if given.has(opt::TOPIC) == given.has(opt::INCLUDE) || given.values(opt::TOPIC).count() > 1 {
         return Err(CliError::usage("name one topic, or several with --include REGEX"));
     }
-    given.forbid(opt::GROUP, &[opt::PARTITION, opt::OFFSET])?;
+    if given.has(opt::INCLUDE) && given.has(opt::PARTITION) {
+        return Err(CliError::usage("--partition cannot be used with --include"));
+    }
+    // Here, because the options of the console consumer would name what nobody has typed.
+    let starts = [opt::PARTITION, opt::OFFSET, opt::LAST, opt::FROM_TIME, opt::UNTIL_TIME];
+    given.forbid(opt::GROUP, &starts)?;
     given.forbid(opt::OFFSET, &[opt::LAST, opt::FROM_TIME])?;
+    given.forbid(opt::FOLLOW, &[opt::UNTIL_TIME])?;
     given.forbid(opt::FORMAT, &[opt::KEY_SEPARATOR, opt::HEADERS])?;
     let mut p = given.clone();
     let text = |text: &str| Some(text.to_owned());
@@ -109,9 +126,10 @@ fn translate(given: &Parsed) -> CliResult<Parsed> {
             }
         },
     }
-    if p.has(opt::GROUP) {
-        p.set(console::FROM_BEGINNING, None);
-    } else {
+    if p.has(opt::LAST) {
+        given.forbid(opt::OFFSET, &[opt::UNTIL_TIME])?;
+    }
+    if !p.has(opt::GROUP) {
         // The properties may name a group, whose offsets must stay as they are.
         p.set(console::COMMAND_PROPERTY, text("enable.auto.commit=false"));
         if !p.has(opt::FOLLOW) && !p.has(opt::LAST) {

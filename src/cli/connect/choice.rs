@@ -5,7 +5,7 @@ use std::fmt;
 use super::{Access, ConnectionOptions, Target, servers_of};
 use crate::args::opts::{self, Parsed};
 use crate::connect::contexts_file::Contexts;
-use crate::connect::{patience, properties_file, protection};
+use crate::connect::{kcat, patience, properties_file, protection};
 use crate::process::shutdown;
 use crate::{CliError, CliResult, Rules, Ui};
 use kt_client::probe::Servers;
@@ -57,6 +57,8 @@ pub struct Choice {
     /// Where its properties come from, for the journal.
     context: Option<String>,
     config_file: Option<String>,
+    /// About its properties.
+    warnings: Vec<String>,
 }
 
 impl Choice {
@@ -87,9 +89,13 @@ impl Choice {
     /// # Errors
     /// See [`Choice::new`].
     pub fn with_context(rules: &Rules, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        let load = |file: &str| properties_file::load(rules, file);
+        let load = |file: &str| properties_file::load_for_client(rules, file);
         let mut own = given.config_file.map(load).transpose()?.unwrap_or_default();
-        own.override_with(&given.overrides);
+        let mut typed = given.overrides;
+        if rules.has_extensions {
+            kcat::rename_typed(&mut typed);
+        }
+        own.override_with(&typed);
         let by_option = match (given.servers, given.controllers) {
             (Some(list), _) => Some(Bootstrap::Servers(list.to_owned())),
             (None, Some(list)) => Some(Bootstrap::Controllers(list.to_owned())),
@@ -128,6 +134,11 @@ impl Choice {
             }
         }
         props.override_with(&own);
+        let mut warnings = Vec::new();
+        if rules.has_extensions {
+            kcat::combine(&mut props, &typed)?;
+            warnings = kcat::unused(&props, &typed);
+        }
         let default = || (Bootstrap::Servers(DEFAULT_BOOTSTRAP_SERVER.to_owned()), Source::Default);
         let (bootstrap, source) = found.unwrap_or_else(default);
         Ok(Self {
@@ -137,6 +148,7 @@ impl Choice {
             waits_by_itself: false,
             context: context_name,
             config_file: given.config_file.map(str::to_owned),
+            warnings,
         })
     }
 
@@ -164,9 +176,9 @@ impl Choice {
     /// # Errors
     /// The command would change a protected cluster, and `--yes` is missing.
     pub fn open(mut self, ui: &Ui, access: Access) -> CliResult<Target> {
-        java_class::left_out(self.props())
-            .iter()
-            .try_for_each(|line| ui.warn(line))?;
+        for line in self.warnings.iter().chain(&java_class::left_out(self.props())) {
+            ui.warn(line)?;
+        }
         let rules = ui.rules();
         if rules.limits_waits {
             let limit = patience::limit(&ui.common, self.props())?;

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use toml_edit::{DocumentMut, Item, Table, Value};
 
+use super::kcat;
 use super::properties_file;
 use crate::process::files::write_atomically;
 use crate::{CliError, CliResult, Rules};
@@ -116,6 +117,7 @@ impl Context {
         for (key, value) in &self.properties {
             props.set(key, value);
         }
+        kcat::rename_in_file(&mut props);
         Ok(props)
     }
 

@@ -9,6 +9,7 @@ mod choice;
 mod client_log;
 pub mod contexts_file;
 mod deprecated;
+pub(crate) mod kcat;
 pub(crate) mod opened;
 pub mod patience;
 pub mod properties_file;

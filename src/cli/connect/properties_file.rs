@@ -33,6 +33,15 @@ pub fn load(rules: &Rules, path: impl AsRef<Path>) -> Result<Properties, ApiErro
     }
 }
 
+/// Like [`load`], for the settings of a client. `kt TOOL` also takes librdkafka's names.
+pub(super) fn load_for_client(rules: &Rules, path: impl AsRef<Path>) -> Result<Properties, ApiError> {
+    let mut props = load(rules, path)?;
+    if rules.has_extensions {
+        super::kcat::rename_in_file(&mut props);
+    }
+    Ok(props)
+}
+
 /// Finds a value that Java takes literally although nobody means it so.
 fn mistake(key: &str, value: &str) -> Option<&'static str> {
     if key == "sasl.jaas.config" {

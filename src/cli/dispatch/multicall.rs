@@ -98,8 +98,14 @@ fn run(argv: &[OsString]) -> u8 {
         Some(tool) => {
             let mut ui = Ui::stdio(Invocation::Script);
             let (tool, words) = run_class::resolve(tool, words[1..].to_vec());
-            let end = run_tool(&mut ui, tool, words);
-            (Invocation::Script, conclude(&mut ui, Some(tool), end))
+            let end = run_tool(&mut ui, tool, words.clone());
+            let end = conclude(&mut ui, Some(tool), end);
+            if end.is_err() && ui.err_is_terminal() {
+                for advice in old_options::advice(tool, words) {
+                    crate::ui::progress::tell(&format!("kt: {advice}"));
+                }
+            }
+            (Invocation::Script, end)
         }
         None => {
             let mut ui = Ui::stdio(Invocation::Kt);
@@ -135,6 +141,11 @@ fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResu
         );
     }
     match lookup::find(words) {
+        Ok(Command::Tool(tool, words)) if commands::consume::means_groups(tool, &words) => {
+            let tool = &scripts::consumer_groups::TOOL;
+            let noted = ui.print_err("running 'kt consumer-groups', since 'kt consume' has no such action");
+            (Some(tool), noted.and_then(|()| run_tool(ui, tool, words)))
+        }
         Ok(Command::Tool(tool, words)) => {
             let (tool, words) = run_class::resolve(tool, words);
             (Some(tool), run_tool(ui, tool, words))
@@ -153,7 +164,11 @@ fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResu
 /// Prints the error of a failed command and flushes its output.
 fn conclude(ui: &mut Ui, tool: Option<&Tool>, end: CliResult) -> CliResult {
     shutdown::end_if_dropped(ui);
-    let end = report_gaps(ui, end);
+    let mut end = report_gaps(ui, end);
+    // A full disk often shows only now.
+    if let Err(unwritten) = ui.flush() {
+        end = end.and(Err(unwritten));
+    }
     let printed = match &end {
         Ok(()) | Err(CliError::Reported { .. } | CliError::Exit(_)) => Ok(()),
         Err(CliError::Io(e)) if e.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
@@ -348,6 +363,10 @@ fn verb_of(tool: &Tool, word: &str) -> Option<&'static Opt> {
 /// A parse error in plain words, with the option that was probably meant.
 fn plain_error(tool: &Tool, e: &OptError) -> String {
     match e {
+        OptError::Unrecognized(name) if name.chars().count() == 1 => {
+            let hint = old_options::instead_of_kcats(tool, name).map(|advice| format!("; {advice}"));
+            format!("there is no option -{name}{}", hint.unwrap_or_default())
+        }
         OptError::Unrecognized(name) => {
             let names = tool.opts.iter().chain(opts::COMMON).map(|o| o.name);
             let hint = closest(name, names).map(|near| format!("; did you mean --{near}?"));
@@ -409,6 +428,22 @@ mod tests {
             parsed_options(groups, "validate-regex"),
             "--validate-regex needs a value"
         );
+    }
+
+    #[test]
+    fn letters_are_read_as_by_getopt() {
+        let consume = &commands::consume::TOOL;
+        for (line, parsed) in [
+            ("-n1 -K:", "--count 1 --key-separator :"),
+            ("-HFl5 -O-3", "--headers --follow --last 5 --offset -3"),
+            ("-Hn 2 -K=", "--headers --count 2 --key-separator ="),
+            ("-Xa=b=c -n=1 -top t", "--command-property a=b=c --count 1 --topic t"),
+            ("-Hy", "there is no option --Hy"),
+            ("-y", "there is no option -y"),
+        ] {
+            assert_eq!(parsed_options(consume, line), parsed);
+        }
+        assert!(parsed_options(consume, "-e").starts_with("there is no option -e; leave it out"));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Options and class names that earlier releases of Kafka had, and that runbooks and web pages still show.
 //!
 //! `kt TOOL` takes those that have one meaning today, and names the replacement of the others. Scripts refuse them all,
-//! as Kafka's do.
+//! as Kafka's do, and name the replacement only on a terminal.
 
 use super::tool::Tool;
 use crate::args::opts::{self, Arity, Opt};
@@ -91,6 +91,29 @@ pub fn update(ui: &mut Ui, tool: &Tool, words: Vec<String>) -> CliResult<Vec<Str
     let words = rewrite(tool, words, &mut notes).map_err(CliError::usage)?;
     notes.iter().try_for_each(|note| ui.print_err(note))?;
     Ok(words)
+}
+
+/// What to type instead of the old options and classes of a script's command line.
+pub(super) fn advice(tool: &Tool, words: Vec<String>) -> Vec<String> {
+    let mut notes = Vec::new();
+    let refusal = rewrite(tool, words, &mut notes).err();
+    notes.extend(refusal);
+    notes
+}
+
+/// What takes the place of one of kcat's options in `kt consume` or `kt produce`.
+pub(super) fn instead_of_kcats(tool: &Tool, letter: &str) -> Option<&'static str> {
+    match (tool.names[0], letter) {
+        ("consume", "e") => Some("leave it out, because without -F and -g, kt ends after the last record"),
+        ("consume", "c") => Some("-n N ends after N records"),
+        ("consume", "G") => Some("-g GROUP reads in a group"),
+        ("consume", "J") => Some("-o jsonl prints JSON"),
+        ("consume", "C" | "q" | "u") | ("produce", "P" | "q") => Some("leave it out"),
+        ("produce", "l") => Some("--file FILE reads a file"),
+        ("produce", "Z") => Some("--null '' makes empty values null"),
+        ("produce", "F") => Some("--command-config FILE reads settings"),
+        _ => None,
+    }
 }
 
 fn rewrite(tool: &Tool, words: Vec<String>, notes: &mut Vec<String>) -> Result<Vec<String>, String> {

@@ -27,7 +27,7 @@ pub fn print(ui: &mut Ui) -> CliResult {
         .collect();
     let tools = with_tables().map(|t| (t.purpose, t.names[0].to_owned(), t.summary.to_owned()));
     let mut all: Vec<_> = tools.chain(own).collect();
-    all.sort();
+    all.sort_by_key(|(_, name, _)| (rank(name), name.clone()));
     let width = all.iter().map(|(_, name, _)| name.len()).max().unwrap_or(0);
     for purpose in Purpose::ALL {
         let mut commands = all.iter().filter(|(p, ..)| *p == purpose).peekable();
@@ -44,6 +44,18 @@ pub fn print(ui: &mut Ui) -> CliResult {
          'kt COMMAND --help' shows a command's options and examples."
     )?;
     Ok(())
+}
+
+/// The commands of daily work come first in their group.
+fn rank(name: &str) -> usize {
+    const FIRST: [&str; 5] = [
+        "produce",
+        "consume",
+        "console-producer",
+        "console-consumer",
+        "console-share-consumer",
+    ];
+    FIRST.iter().position(|first| *first == name).unwrap_or(FIRST.len())
 }
 
 /// Prints all commands and their options as JSON.

@@ -72,6 +72,23 @@ pub struct Ui {
     format: Option<Format>,
 }
 
+/// Says in its errors what could not be written.
+struct Stdout(io::Stdout);
+
+fn unwritable(e: &io::Error) -> io::Error {
+    io::Error::new(e.kind(), format!("cannot write to standard output: {e}"))
+}
+
+impl Write for Stdout {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.write(bytes).map_err(|e| unwritable(&e))
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush().map_err(|e| unwritable(&e))
+    }
+}
+
 impl fmt::Debug for Ui {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Ui")
@@ -86,7 +103,7 @@ impl Ui {
     pub fn stdio(invocation: Invocation) -> Self {
         let screen = Screen::of_stdout();
         let adapts = invocation.rules().adapts_to_terminal;
-        let out = Output::new(Box::new(BufWriter::with_capacity(64 * 1024, io::stdout())));
+        let out = Output::new(Box::new(BufWriter::with_capacity(64 * 1024, Stdout(io::stdout()))));
         Self {
             invocation,
             common: Parsed::default(),
@@ -295,12 +312,16 @@ impl Ui {
         if self.err_is_terminal && self.out.inner.inner.is_in_page() {
             return Ok(writeln!(self.out.inner, "{line}")?);
         }
-        self.out.flush()?;
+        // If stdout's disk is full, the line may say just that.
+        let flushed = self.out.flush();
+        if flushed.as_ref().is_err_and(|e| e.kind() == io::ErrorKind::BrokenPipe) {
+            return Ok(flushed?);
+        }
         match self.err_is_terminal {
             true => progress::suspend(|| writeln!(self.err, "{line}"))?,
             false => writeln!(self.err, "{line}")?,
         }
-        Ok(())
+        Ok(flushed?)
     }
 
     /// Prints a line to stderr without flushing stdout. Does nothing with streams other than the process's.

@@ -6,6 +6,7 @@ mod container;
 mod contexts;
 mod dev;
 mod dump_log_file;
+mod everyday;
 mod examples;
 mod extensions;
 mod find_records;

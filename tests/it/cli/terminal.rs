@@ -66,3 +66,16 @@ fn long_output_goes_to_the_pager_of_a_person() {
         StartedBy::Person
     ));
 }
+
+#[test]
+fn a_script_names_the_replacement_of_an_old_option_only_on_a_terminal() {
+    let user = crate::support::user::User::of("");
+    user.succeed("kt install-links bin");
+    let line = "bin/kafka-topics.sh --zookeeper 127.0.0.1:1 --list";
+    assert_eq!(user.fail(line, "zookeeper"), "zookeeper is not a recognized option\n");
+    let seen = screen(user.command(&format!("{line} 2>&1")), (200, 24), StartedBy::Person);
+    assert!(
+        seen.contains("kt: Kafka no longer has --zookeeper") && seen.contains("--bootstrap-server"),
+        "{seen}"
+    );
+}

@@ -1,0 +1,320 @@
+//! The settings of kcat and other programs on librdkafka, as those of Java's clients. Scripts ignore them, as Kafka's do.
+
+use kt_client::config_def;
+use kt_client::props::Properties;
+
+use crate::{CliError, CliResult};
+
+/// Other names for what says where a cluster is, and how to log in.
+#[rustfmt::skip] // one per line
+const CONNECTING: &[(&str, &str)] = &[
+    ("metadata.broker.list", "bootstrap.servers"),
+    ("sasl.mechanisms", "sasl.mechanism"),
+    ("sasl.oauthbearer.client.id", "sasl.oauthbearer.client.credentials.client.id"),
+    ("sasl.oauthbearer.client.secret", "sasl.oauthbearer.client.credentials.client.secret"),
+];
+
+/// These only count on the command line. In a file they may be a broker's.
+#[rustfmt::skip] // one per line
+const TUNING: &[(&str, &str)] = &[
+    ("auto.commit.enable", "enable.auto.commit"),
+    ("compression.codec", "compression.type"),
+    ("fetch.message.max.bytes", "max.partition.fetch.bytes"),
+    ("fetch.wait.max.ms", "fetch.max.wait.ms"),
+    ("max.in.flight", "max.in.flight.requests.per.connection"),
+    ("message.max.bytes", "max.request.size"),
+    ("message.send.max.retries", "retries"),
+    ("message.timeout.ms", "delivery.timeout.ms"),
+    ("queue.buffering.max.ms", "linger.ms"),
+    ("request.required.acks", "acks"),
+    ("socket.receive.buffer.bytes", "receive.buffer.bytes"),
+    ("socket.send.buffer.bytes", "send.buffer.bytes"),
+    ("socket.timeout.ms", "request.timeout.ms"),
+    ("topic.metadata.refresh.interval.ms", "metadata.max.age.ms"),
+];
+
+/// A key, librdkafka's value, and Java's.
+#[rustfmt::skip] // one per line
+const VALUES: &[(&str, &str, &str)] = &[
+    ("auto.offset.reset", "beginning", "earliest"),
+    ("auto.offset.reset", "end", "latest"),
+    ("auto.offset.reset", "error", "none"),
+    ("auto.offset.reset", "largest", "latest"),
+    ("auto.offset.reset", "smallest", "earliest"),
+    ("partition.assignment.strategy", "cooperative-sticky", "org.apache.kafka.clients.consumer.CooperativeStickyAssignor"),
+    ("partition.assignment.strategy", "range", "org.apache.kafka.clients.consumer.RangeAssignor"),
+    ("partition.assignment.strategy", "roundrobin", "org.apache.kafka.clients.consumer.RoundRobinAssignor"),
+    ("ssl.endpoint.identification.algorithm", "none", ""),
+];
+
+/// What the client of a schema registry reads from the same properties.
+const REGISTRY_PREFIXES: [&str; 3] = ["schema.registry.", "basic.auth.", "bearer.auth."];
+
+const JAAS: &str = "sasl.jaas.config";
+const SECURITY: &str = "org.apache.kafka.common.security";
+
+pub(crate) fn is_secret(key: &str) -> bool {
+    ["sasl.password", "sasl.oauthbearer.client.secret", "ssl.key.pem"].contains(&key)
+}
+
+/// Renames the settings of a file, unless it has Java's name as well.
+pub(super) fn rename_in_file(props: &mut Properties) {
+    rename(props, CONNECTING);
+}
+
+/// Renames the settings of a command line.
+pub(super) fn rename_typed(props: &mut Properties) {
+    // kcat takes the settings of a topic with this prefix, too.
+    let prefixed = props
+        .iter()
+        .filter_map(|(key, _)| Some((key.to_owned(), key.strip_prefix("topic.")?.to_owned())));
+    for (key, bare) in Vec::from_iter(prefixed) {
+        if config_def::is_defined(&bare) || TUNING.iter().any(|(name, _)| *name == bare) {
+            rename(props, &[(&key, &bare)]);
+        }
+    }
+    rename(props, TUNING);
+    rename(props, CONNECTING);
+}
+
+fn rename(props: &mut Properties, names: &[(&str, &str)]) {
+    for (librdkafkas, javas) in names {
+        if let Some(value) = props.remove(librdkafkas) {
+            props.set_default(*javas, value);
+        }
+    }
+    for (key, librdkafkas, javas) in VALUES {
+        if props.get(key) == Some(librdkafkas) {
+            props.set(*key, *javas);
+        }
+    }
+}
+
+/// The properties of a command, while librdkafka's logins and PEM files become Java's.
+struct Translation<'a> {
+    props: &'a mut Properties,
+    typed: &'a Properties,
+}
+
+/// Sets the login and the stores that several settings describe together. `typed` are those of the command line, which
+/// win over a file's.
+///
+/// # Errors
+/// A half of a pair is missing, or a file cannot be read.
+pub(super) fn combine(props: &mut Properties, typed: &Properties) -> CliResult {
+    let mut translation = Translation { props, typed };
+    translation.password()?;
+    translation.keytab();
+    translation.oidc();
+    translation.trust_store();
+    translation.key_store()
+}
+
+impl Translation<'_> {
+    /// Removes librdkafka's keys. Returns their values if any has one, and Java's key does not say the same already.
+    fn take<const N: usize>(&mut self, keys: [&str; N], javas: &[&str]) -> Option<[Option<String>; N]> {
+        let is_typed = |keys: &[&str]| keys.iter().any(|key| self.typed.contains_key(key));
+        let has_javas = javas.iter().any(|key| self.props.contains_key(key));
+        let wins = !has_javas || (is_typed(&keys) && !is_typed(javas));
+        let values = keys.map(|key| self.props.remove(key));
+        if !wins || values.iter().all(Option::is_none) {
+            return None;
+        }
+        for key in javas {
+            self.props.remove(key);
+        }
+        Some(values)
+    }
+
+    fn password(&mut self) -> CliResult {
+        let Some(pair) = self.take(["sasl.username", "sasl.password"], &[JAAS]) else {
+            return Ok(());
+        };
+        let [Some(name), Some(password)] = pair else {
+            return Err(CliError::failed(
+                "sasl.username and sasl.password go together; set both",
+            ));
+        };
+        let module = match self.props.get("sasl.mechanism").map(str::trim) {
+            Some("PLAIN") => "plain.PlainLoginModule",
+            Some("SCRAM-SHA-256" | "SCRAM-SHA-512") => "scram.ScramLoginModule",
+            _ => {
+                let advice = "sasl.username needs sasl.mechanism=PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512";
+                return Err(CliError::failed(advice));
+            }
+        };
+        let (name, password) = (quoted(name.trim()), quoted(&password));
+        let login = format!("{SECURITY}.{module} required username={name} password={password};");
+        self.props.set(JAAS, login);
+        Ok(())
+    }
+
+    fn keytab(&mut self) {
+        let Some([principal, keytab]) = self.take(["sasl.kerberos.principal", "sasl.kerberos.keytab"], &[JAAS]) else {
+            return;
+        };
+        let principal = principal.map_or_else(String::new, |name| format!(" principal={}", quoted(&name)));
+        let source = match keytab {
+            Some(file) => format!("useKeyTab=true storeKey=true keyTab={}", quoted(&file)),
+            None => "useTicketCache=true".to_owned(),
+        };
+        let login = format!("com.sun.security.auth.module.Krb5LoginModule required {source}{principal};");
+        self.props.set(JAAS, login);
+        self.props.set_default("sasl.kerberos.service.name", "kafka");
+    }
+
+    fn oidc(&mut self) {
+        if !self
+            .props
+            .get("sasl.oauthbearer.method")
+            .is_some_and(|method| method.eq_ignore_ascii_case("oidc"))
+        {
+            return;
+        }
+        let Some([_, extensions]) = self.take(["sasl.oauthbearer.method", "sasl.oauthbearer.extensions"], &[JAAS])
+        else {
+            return;
+        };
+        let mut login = format!("{SECURITY}.oauthbearer.OAuthBearerLoginModule required");
+        let extensions = extensions.unwrap_or_default();
+        for (name, value) in extensions.split(',').filter_map(|pair| pair.split_once('=')) {
+            login = format!("{login} extension_{}={}", name.trim(), quoted(value.trim()));
+        }
+        self.props.set(JAAS, login + ";");
+        let handler = format!("{SECURITY}.oauthbearer.OAuthBearerLoginCallbackHandler");
+        self.props.set_default("sasl.login.callback.handler.class", handler);
+    }
+
+    fn trust_store(&mut self) {
+        const LOCATION: &str = "ssl.truststore.location";
+        const CERTIFICATES: &str = "ssl.truststore.certificates";
+        match self.take(["ssl.ca.location", "ssl.ca.pem"], &[LOCATION, CERTIFICATES]) {
+            Some([_, Some(text)]) => self.props.set(CERTIFICATES, text),
+            // That stands for the system's certificates, which are the default.
+            Some([Some(file), None]) if file != "probe" => self.props.set(LOCATION, file),
+            _ => return,
+        }
+        self.props.set("ssl.truststore.type", "PEM");
+        self.props.remove("ssl.truststore.password");
+    }
+
+    fn key_store(&mut self) -> CliResult {
+        const KEYS: [&str; 4] = [
+            "ssl.certificate.location",
+            "ssl.certificate.pem",
+            "ssl.key.location",
+            "ssl.key.pem",
+        ];
+        const CHAIN: &str = "ssl.keystore.certificate.chain";
+        const KEY: &str = "ssl.keystore.key";
+        let Some([chain_file, chain, key_file, key]) = self.take(KEYS, &["ssl.keystore.location", CHAIN, KEY]) else {
+            return Ok(());
+        };
+        self.props.set(CHAIN, pem(KEYS[0], chain, chain_file)?);
+        self.props.set(KEY, pem(KEYS[2], key, key_file)?);
+        self.props.set("ssl.keystore.type", "PEM");
+        self.props.remove("ssl.keystore.password");
+        Ok(())
+    }
+}
+
+fn pem(key: &str, text: Option<String>, file: Option<String>) -> CliResult<String> {
+    match (text, file) {
+        (Some(text), _) => Ok(text),
+        (None, Some(file)) => {
+            kt_formats::text::read_settings(file.trim()).map_err(|e| CliError::failed(format!("{key}: {file}: {e}")))
+        }
+        (None, None) => Err(CliError::failed(format!(
+            "{key} is missing: a client's certificate and its key go together"
+        ))),
+    }
+}
+
+fn quoted(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
+}
+
+/// A warning for each setting of the command line that nothing reads.
+pub(super) fn unused(props: &Properties, typed: &Properties) -> Vec<String> {
+    let is_unused = |key: &String| {
+        props.contains_key(key) && !key.is_empty() && !REGISTRY_PREFIXES.iter().any(|prefix| key.starts_with(prefix))
+    };
+    let warning = |key: String| {
+        // Many keys begin alike, so only a slip of the finger counts.
+        let near = config_def::names().find(|name| strsim::osa_distance(&key, name) <= 2);
+        let hint = near.map(|near| format!("; did you mean {near}?"));
+        format!("warning: the property {key} has no effect{}", hint.unwrap_or_default())
+    };
+    config_def::unknown_keys(typed)
+        .into_iter()
+        .filter(is_unused)
+        .map(warning)
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::args::key_values;
+
+    fn translated(file: &str, typed: &str) -> CliResult<(Properties, Vec<String>)> {
+        let [mut props, mut typed] = [file, typed].map(|words| key_values::parse(words.split_whitespace()));
+        rename_in_file(&mut props);
+        rename_typed(&mut typed);
+        props.override_with(&typed);
+        combine(&mut props, &typed)?;
+        let warnings = unused(&props, &typed);
+        Ok((props, warnings))
+    }
+
+    #[test]
+    fn a_login_is_put_together_from_a_file_and_the_command_line() {
+        let (props, warnings) = translated(
+            "sasl.mechanisms=SCRAM-SHA-512 sasl.username=al",
+            r#"sasl.password=a"\b"#,
+        )
+        .unwrap();
+        let login = props.get(JAAS).unwrap();
+        assert!(
+            login.ends_with(r#"ScramLoginModule required username="al" password="a\"\\b";"#),
+            "{login}"
+        );
+        assert_eq!(warnings, [""; 0]);
+        assert!(translated("sasl.mechanisms=PLAIN", "sasl.username=al").is_err());
+        assert!(translated("", "sasl.username=al sasl.password=x").is_err());
+    }
+
+    #[test]
+    fn javas_settings_win_unless_only_librdkafkas_are_typed() {
+        let pair = "sasl.mechanism=PLAIN sasl.username=al sasl.password=x";
+        let login = |file: &str, typed: &str| translated(file, typed).unwrap().0.get(JAAS).unwrap().to_owned();
+        assert_eq!(login(&format!("{JAAS}=own {pair}"), ""), "own");
+        assert_eq!(login(pair, &format!("{JAAS}=own")), "own");
+        assert!(login(&format!("{JAAS}=own"), pair).contains("PlainLoginModule"));
+    }
+
+    #[test]
+    fn tuning_counts_only_on_the_command_line() {
+        let typed = "topic.request.required.acks=1 auto.offset.reset=smallest topic.metadata.refresh.interval.ms=5";
+        let (props, _) = translated("message.max.bytes=7", typed).unwrap();
+        let keys = ["acks", "auto.offset.reset", "metadata.max.age.ms", "max.request.size"];
+        assert_eq!(
+            keys.map(|key| props.get(key)),
+            [Some("1"), Some("earliest"), Some("5"), None]
+        );
+    }
+
+    #[test]
+    fn what_nothing_reads_is_named() {
+        let (_, warnings) = translated(
+            "debug=all",
+            "enable.partition.eof=true lingr.ms=1 schema.registry.url=x",
+        )
+        .unwrap();
+        let expected = [
+            "warning: the property enable.partition.eof has no effect",
+            "warning: the property lingr.ms has no effect; did you mean linger.ms?",
+        ];
+        assert_eq!(warnings, expected);
+    }
+}
