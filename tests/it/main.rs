@@ -13,6 +13,7 @@ mod cluster;
 mod connectors;
 mod console;
 mod copy;
+mod every_stream;
 mod every_tool;
 mod golden;
 mod interop;

@@ -2,10 +2,13 @@
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::consumer::WorkGroup;
+use kt_client::waits;
+use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
@@ -213,6 +216,7 @@ impl Running<'_> {
             Warnings::default(),
             self.place.target.backoff(),
         );
+        let mut counts = HashMap::new();
         while !is_over() {
             let current = topics.borrow_and_update().clone();
             let end = async { while !is_over() && tokio::time::timeout(GLANCE, topics.changed()).await.is_err() {} };
@@ -220,6 +224,19 @@ impl Running<'_> {
                 end.await;
                 continue;
             };
+            for Mirrored { name, partitions, .. } in current.iter() {
+                if let Some(before) = counts
+                    .insert(name.clone(), *partitions)
+                    .filter(|before| before < partitions)
+                {
+                    let new = Vec::from_iter((before..*partitions).map(|n| TopicPartition::new(name.clone(), n)));
+                    tracing::info!(
+                        "{}: topic {name} has the new {}",
+                        self.place.flow,
+                        waits::list("partition", &new)
+                    );
+                }
+            }
             let began = Instant::now();
             let shift = Shift::new(&self.place, &current, slots, slot_count);
             match shift.run(end).await {

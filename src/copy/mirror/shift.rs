@@ -257,10 +257,8 @@ impl<'a> Shift<'a> {
             match follower.next().await? {
                 Event::Records(chunk) => self.pass_on(chunk, &routes, &mut detours, room).await?,
                 // The next shift gets it, once the target has it, too.
-                Event::NewPartition(change) | Event::NewTopic(change) => {
+                Event::NewPartition(_) | Event::NewTopic(_) => {
                     if flow.refresh_topics.is_some() {
-                        let (topic, count) = (change.topic, change.partitions.end);
-                        tracing::info!("{flow}: topic {topic} has {count} partitions now");
                         self.place.survey_now.notify_one();
                     }
                 }

@@ -112,10 +112,7 @@ impl Feed {
             Event::Records(chunk) => return Ok(Some(Fed::Chunks(vec![chunk]))),
             Event::Recreated(change) => return Ok(Some(Fed::Recreated(change))),
             Event::End => return Ok(Some(Fed::End)),
-            Event::NewPartition(change) | Event::NewTopic(change) => {
-                let (topic, count) = (change.topic, change.partitions.end);
-                self.run.tell(&format!("topic {topic} has {count} partitions now"));
-            }
+            Event::NewPartition(change) | Event::NewTopic(change) => self.run.tell(&change.to_string()),
             Event::Deleted(change) => self.run.tell(&format!("warning: {change}")),
             Event::Gap(gap) => self.run.missing(&gap)?,
             Event::Assigned(_) => {}

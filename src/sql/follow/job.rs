@@ -7,6 +7,7 @@
 //! A job with state has one id for all partitions. The member that gets partition 0 does the work, and the others stand by.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_util::future::{join_all, try_join_all};
 use kt_client::admin::{Admin, OffsetAndMetadata};
@@ -14,6 +15,7 @@ use kt_client::consumer::{Scope, WorkGroup};
 use kt_client::net::backoff::Backoff;
 use kt_client::net::metadata::is_other_topic;
 use kt_client::producer::{Identity, Options, Outbox, Producer};
+use kt_client::waits;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::records::{Chunk, Span};
@@ -37,6 +39,8 @@ pub struct Job {
     /// The one that has shown the query to be right. The first assignment takes it.
     pub first_pipeline: Mutex<Option<Pipeline>>,
     pub last_commit: Mutex<Commit>,
+    /// How many partitions the source had when this member last looked.
+    pub partition_count: AtomicUsize,
 }
 
 /// Offsets that this process has committed. The group stores them by the topic's name, even if that was another by then.
@@ -240,6 +244,15 @@ impl Job {
             None => of.pipeline().await?,
         };
         let (mut partitions, mut spans) = of.source.cluster.extents(&of.run, self.topic(), None, |_| true).await?;
+        let known = self.partition_count.swap(spans.len(), Ordering::Relaxed);
+        if !self.has_state && (1..spans.len()).contains(&known) {
+            let new = Vec::from_iter(spans[known..].iter().map(|span| &span.partition));
+            of.run.tell(&format!(
+                "topic {} has the new {}",
+                self.topic(),
+                waits::list("partition", &new)
+            ));
+        }
         let is_own = |n: i32| self.has_state || own.contains(&n);
         spans.retain(|span| is_own(span.partition.partition));
         partitions.retain(is_own);

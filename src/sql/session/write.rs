@@ -165,6 +165,7 @@ impl Session {
             has_state,
             fingerprint: query.fingerprint(),
             last_commit: Default::default(),
+            partition_count: Default::default(),
             first_pipeline: Some(pipeline).into(),
         };
         job.mark_start().await?;

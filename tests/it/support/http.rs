@@ -29,9 +29,13 @@ pub fn ask_with(url: &str, request: &str, headers: &str, body: &str) -> io::Resu
     let address = url.trim_start_matches("http://");
     let mut stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(LIMIT))?;
+    let kind = match headers.contains("Content-Type") {
+        true => "",
+        false => "Content-Type: application/json\r\n",
+    };
     write!(
         stream,
-        "{request} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\nContent-Type: application/json\r\n\
+        "{request} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n{kind}\
          Content-Length: {}\r\n{headers}\r\n{body}",
         body.len()
     )?;

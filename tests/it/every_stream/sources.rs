@@ -1,0 +1,85 @@
+//! Keeps a new follower or writer from staying out of the table.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use super::table::ROWS;
+use crate::support::root;
+
+/// How code begins to follow a topic, or to write to one.
+const STARTS: [&str; 5] = [
+    "Follower::assigned(",
+    "Follower::in_group(",
+    "WorkGroup::join(",
+    "partitions.follow(",
+    "Producer::start(",
+];
+
+/// What the releases have offered besides. These know no events, and retry nothing.
+const DETOURS: [&str; 6] = [
+    "Fetcher::start",
+    "Member::join",
+    "Reader::follow",
+    "Subscription::join",
+    "admin.produce(",
+    ".produce_as(",
+];
+
+/// Those that no numbered records can pass through, and why.
+const WITHOUT_A_ROW: [(&str, &str); 6] = [
+    (
+        "cli/scripts/perf_test/e2e_latency.rs",
+        "it reads only what it has just written",
+    ),
+    ("cli/scripts/perf_test/group_reader.rs", "it prints no records"),
+    (
+        "ops/lag/commits.rs",
+        "it reads __consumer_offsets, which only brokers write",
+    ),
+    ("ops/records/reader.rs", "it is a release's wrapper of the follower"),
+    (
+        "schemas/registry/topic/claim.rs",
+        "there is one _schemas in a cluster; see registry::cluster",
+    ),
+    (
+        "schemas/registry/topic/reader.rs",
+        "there is one _schemas in a cluster; see registry::cluster",
+    ),
+];
+
+fn sources(dir: &Path) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(dir).expect("a directory");
+    let paths = entries.map(|entry| entry.expect("an entry").path());
+    let below = |path: PathBuf| if path.is_dir() { sources(&path) } else { vec![path] };
+    let is_rust = |path: &PathBuf| path.extension().is_some_and(|extension| extension == "rs");
+    paths.flat_map(below).filter(is_rust).collect()
+}
+
+/// The files above the client that have one of these texts.
+fn files_with(texts: &[&str]) -> BTreeSet<String> {
+    let src = root().join("src");
+    let mut found = BTreeSet::new();
+    for path in sources(&src) {
+        let name = path.strip_prefix(&src).expect("a path below src").to_string_lossy();
+        let is_exempt = ["client/", "broker/", "testing/"]
+            .iter()
+            .any(|dir| name.starts_with(dir));
+        let code = std::fs::read_to_string(&path).expect("a text");
+        if !is_exempt && !name.contains("released") && texts.iter().any(|text| code.contains(text)) {
+            found.insert(name.into_owned());
+        }
+    }
+    found
+}
+
+#[test]
+fn every_follower_and_writer_has_a_row() {
+    let in_rows = ROWS.iter().flat_map(|row| row.files);
+    let listed = in_rows.chain(WITHOUT_A_ROW.iter().map(|(file, _)| file));
+    assert_eq!(files_with(&STARTS), listed.map(ToString::to_string).collect());
+}
+
+#[test]
+fn nothing_goes_around_the_follower_and_the_producer() {
+    assert_eq!(files_with(&DETOURS), BTreeSet::new());
+}
