@@ -13,9 +13,41 @@ pub struct Window {
     pub unread: Option<(i64, i64)>,
     /// Hidden until the next commit.
     pub is_forgotten: bool,
+    /// The offset that the coordinator has told in this round.
+    fetched: Option<i64>,
+    /// Offsets and times from the log that may be newer than that.
+    held: Vec<(i64, i64)>,
 }
 
 impl Window {
+    /// Begins a round. What the last one has held back is older than its offset.
+    pub fn begin_round(&mut self, fetched: i64, rules: &Rules) {
+        self.release(rules);
+        self.fetched = Some(fetched);
+    }
+
+    /// Adds a commit from the log. The log is read after the offsets were fetched, and a verdict must not know a commit that
+    /// the lag does not. So those after the fetched offset wait for the next round.
+    pub fn add_logged(&mut self, offset: i64, time_ms: i64, rules: &Rules) {
+        self.held.push((offset, time_ms));
+        if self.fetched == Some(offset) {
+            self.release(rules);
+        }
+    }
+
+    /// Ends the reading of the log. If that has not come to the fetched offset, all that it has brought is older.
+    pub fn end_of_log(&mut self, rules: &Rules) {
+        if self.commits.last().map(|last| last.offset) != self.fetched {
+            self.release(rules);
+        }
+    }
+
+    fn release(&mut self, rules: &Rules) {
+        for (offset, time_ms) in std::mem::take(&mut self.held) {
+            self.add(offset, time_ms, rules);
+        }
+    }
+
     pub fn add(&mut self, offset: i64, mut time_ms: i64, rules: &Rules) {
         let commits = Arc::make_mut(&mut self.commits);
         if let Some(last) = commits.pop_if(|last| (0..rules.min_distance_ms).contains(&(time_ms - last.time_ms))) {
@@ -96,6 +128,23 @@ mod tests {
             Vec::from_iter(window.commits.iter().map(|c| (c.offset, c.time_ms))),
             [(2, 10), (4, 20)]
         );
+    }
+
+    #[test]
+    fn a_commit_after_the_fetched_offset_waits_for_the_next_round() {
+        let (mut window, rules) = (Window::default(), Rules::default());
+        let mut round = |fetched: i64, logged: &[i64]| {
+            window.begin_round(fetched, &rules);
+            logged
+                .iter()
+                .for_each(|offset| window.add_logged(*offset, *offset, &rules));
+            window.end_of_log(&rules);
+            Vec::from_iter(window.commits.iter().map(|commit| commit.offset))
+        };
+        assert_eq!(round(2, &[1, 2, 3]), [1, 2]);
+        assert_eq!(round(3, &[4]), [1, 2, 3]);
+        // The log is behind.
+        assert_eq!(round(9, &[5]), [1, 2, 3, 4, 5]);
     }
 
     #[test]

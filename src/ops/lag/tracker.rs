@@ -171,7 +171,8 @@ impl Tracker {
                 windows.retain(|tp, _| group.partitions.binary_search_by(|p| p.partition.cmp(tp)).is_ok());
             }
             for p in &group.partitions {
-                windows.entry(p.partition.clone()).or_default();
+                let window = windows.entry(p.partition.clone()).or_default();
+                window.begin_round(p.offset, &self.options.rules);
             }
         }
         let read: HashSet<&TopicPartition> = self.groups.values().flat_map(|known| known.windows.keys()).collect();
@@ -208,7 +209,7 @@ impl Tracker {
                 .entry(TopicPartition::new(topic.name.clone(), logged.partition))
                 .or_default();
             match logged.commit {
-                Some((offset, time_ms)) => window.add(offset, time_ms, rules),
+                Some((offset, time_ms)) => window.add_logged(offset, time_ms, rules),
                 None => *window = Window::default(),
             }
             known.commits += 1;
@@ -231,6 +232,7 @@ impl Tracker {
         let known = self.groups.entry(group.name.clone()).or_default();
         group.partitions.retain_mut(|p| {
             let window = known.windows.entry(p.partition.clone()).or_default();
+            window.end_of_log(&self.options.rules);
             let has_moved = window.commits.last().is_none_or(|last| last.offset != p.offset);
             let time_ms = match known_since_ms {
                 // The last commit is older than what was read.

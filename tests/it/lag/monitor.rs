@@ -184,8 +184,6 @@ fn each_change_of_a_verdict_is_posted_until_it_is_taken() {
     );
     assert_eq!([next("503 Busy"), next("204 Taken")], ["g OK ERR 5"; 2]);
     reset("latest");
-    // A round asks for the offsets before it reads the commits. One that lands in between shows in the lag a round later.
-    let recovery = next("200 OK");
-    assert!(["g ERR OK 0", "g ERR OK 5"].contains(&recovery.as_str()), "{recovery}");
+    assert_eq!(next("200 OK"), "g ERR OK 0");
     user.fail("kt monitor --alert-webhook hooks.example/secret", "must be a URL");
 }
