@@ -95,7 +95,8 @@ async fn wait_for_brokers(
     min_brokers: usize,
     deadline: Instant,
 ) -> Result<usize, String> {
-    const RETRY_DELAY: Duration = Duration::from_millis(50);
+    /// Without a back-off, because whoever waits for this wants to start at once.
+    const POLL_INTERVAL: Duration = Duration::from_millis(50);
     /// How long the command is silent, and how often it says that something else is wrong.
     const SILENCE: Duration = Duration::from_secs(3);
     let (mut said, mut said_at) = (String::new(), Instant::now());
@@ -112,7 +113,7 @@ async fn wait_for_brokers(
             Finding::Up(view) => format!("{} of {min_brokers} brokers", view.nodes.len()),
             _ => finding.lines().join("; "),
         };
-        if finding.is_final() || Instant::now() + RETRY_DELAY >= deadline {
+        if finding.is_final() || Instant::now() + POLL_INTERVAL >= deadline {
             return Err(why);
         }
         if why != said && said_at.elapsed() >= SILENCE {
@@ -120,7 +121,7 @@ async fn wait_for_brokers(
             let _ = ui.print_err(&format!("not ready yet: {why}"));
             (said, said_at) = (why, Instant::now());
         }
-        tokio::time::sleep(RETRY_DELAY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

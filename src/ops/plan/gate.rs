@@ -153,7 +153,7 @@ impl Gate {
         }
         self.identify(&reader).await;
         self.announce(&Vec::from_iter(plan.edits().into_iter().filter(Edit::is_change)));
-        let done = C::send(admin, &plan.changes).await;
+        let done = plan.send(admin).await;
         let mut outcomes = plan.outcomes(&done);
         outcomes.retain(|outcome| outcome.edit.is_change());
         self.conclude(&Vec::from_iter(outcomes.iter().map(Outcome::is_refused)));
@@ -206,18 +206,23 @@ async fn settle<C: Change>(admin: &Admin, changes: &[C], outcomes: &[Outcome]) {
         };
         !shows && awaited.contains(&edit.thing)
     };
+    let is_shown = || async {
+        let now = Plan::of(changes.iter().cloned()).with_present(admin).await;
+        !now.edits().iter().any(is_missing)
+    };
+    if !awaited.is_empty() {
+        // If it does not show in time, it is made all the same.
+        shows_soon(admin, is_shown).await;
+    }
+}
+
+/// Asks until a broker shows something that the controller has done. Kafka has no event for this.
+pub(super) async fn shows_soon<F: Future<Output = bool>>(admin: &Admin, is_shown: impl Fn() -> F) -> bool {
+    let mut backoff = admin.backoff().for_polling();
     let shown = async {
-        let mut pause = Duration::from_millis(2);
-        while !awaited.is_empty() {
-            let now = Plan::of(changes.iter().cloned()).with_present(admin).await;
-            if !now.edits().iter().any(is_missing) {
-                return;
-            }
-            // Kafka has no event for this.
-            tokio::time::sleep(pause).await;
-            pause *= 2;
+        while !is_shown().await {
+            backoff.wait().await;
         }
     };
-    // If it does not show in time, it is made all the same.
-    let _ = tokio::time::timeout(SETTLE_LIMIT, shown).await;
+    tokio::time::timeout(SETTLE_LIMIT, shown).await.is_ok()
 }

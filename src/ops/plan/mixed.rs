@@ -47,6 +47,7 @@ impl<C: Change> Plan<C> {
         Self {
             changes: busy.iter().map(|n| self.changes[*n].clone()).collect(),
             present: busy.iter().filter_map(|n| self.present.get(*n).cloned()).collect(),
+            is_declared: true,
         }
     }
 }

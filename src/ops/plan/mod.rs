@@ -77,6 +77,13 @@ pub trait Change: Clone + Debug + Send + Sync {
     fn refusals(&self, _done: &Self::Done) -> Vec<(Thing, ApiError)> {
         Vec::new()
     }
+
+    /// What stands for the answer if an error only says that the change is made already. A request is sent again if its
+    /// answer is lost, as it is when the controller changes, and the cluster then refuses it.
+    #[doc(hidden)]
+    fn made_already(&self, _admin: &Admin, _error: &ApiError) -> impl Future<Output = Option<Self::Done>> + Send {
+        async { None }
+    }
 }
 
 /// Changes of one kind.
@@ -85,6 +92,8 @@ pub struct Plan<C: Change> {
     changes: Vec<C>,
     /// Empty until the present has been read.
     present: Each<C::Present>,
+    /// Whether only the resulting state counts, and not who has brought it about.
+    is_declared: bool,
 }
 
 impl<C: Change> Plan<C> {
@@ -92,6 +101,7 @@ impl<C: Change> Plan<C> {
         Self {
             changes: changes.into_iter().collect(),
             present: Vec::new(),
+            is_declared: false,
         }
     }
 
@@ -139,8 +149,22 @@ impl<C: Change> Plan<C> {
         match admin.attachment::<Gate>() {
             _ if self.changes.is_empty() => Vec::new(),
             Some(gate) => gate.pass(admin, self).await,
-            None => C::send(admin, &self.changes).await,
+            None => self.send(admin).await,
         }
+    }
+
+    async fn send(&self, admin: &Admin) -> Each<C::Done> {
+        let mut answers = C::send(admin, &self.changes).await;
+        if self.is_declared {
+            for (change, answer) in self.changes.iter().zip(&mut answers) {
+                if let Err(e) = answer
+                    && let Some(done) = change.made_already(admin, e).await
+                {
+                    *answer = Ok(done);
+                }
+            }
+        }
+        answers
     }
 
     /// Makes the changes, through the client's [`Gate`] if it has one. One that fails does not stop the others.

@@ -67,6 +67,11 @@ impl Change for AlterCredentials {
         })
     }
 
+    async fn made_already(&self, _: &Admin, error: &ApiError) -> Option<()> {
+        let only_deletes = matches!(self.alterations[..], [ScramAlteration::Delete { .. }]);
+        (only_deletes && error.code == ErrorCode::RESOURCE_NOT_FOUND).then_some(())
+    }
+
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
         let state = |is_set| if is_set { State::Secret } else { State::Absent };
         let edit = |alteration: &ScramAlteration| {

@@ -10,6 +10,7 @@ use kt_client::admin::{
 use kt_formats::wire::ErrorCode;
 use serde::{Deserialize, Serialize};
 
+use super::gate::shows_soon;
 use super::{Change, Each, Edit, State, Thing, by_present, in_requests, results};
 
 #[derive(Clone, Debug)]
@@ -46,6 +47,23 @@ impl Definition {
             State::Is(value) => Self::deserialize(value).ok(),
             _ => None,
         }
+    }
+
+    /// Whether a topic that exists has all that a new one is asked to have.
+    fn fulfils(&self, wanted: &NewTopic) -> bool {
+        let has_partitions = wanted
+            .partitions
+            .is_none_or(|count| count < 0 || usize::try_from(count) == Ok(self.replicas.len()));
+        let has_factor =
+            |factor: i16| factor < 0 || self.replicas.iter().all(|all| usize::try_from(factor) == Ok(all.len()));
+        let has_replicas = wanted.assignments.is_empty() || wanted.assignments.values().eq(&self.replicas);
+        let has_config = |(key, value): &(String, String)| {
+            State::of(self.configs.get(key).cloned()).equals(&State::of(Some(value.clone())))
+        };
+        has_partitions
+            && has_replicas
+            && wanted.replication_factor.is_none_or(has_factor)
+            && wanted.configs.iter().all(has_config)
     }
 
     pub fn new_topic(&self, name: &str) -> NewTopic {
@@ -131,6 +149,17 @@ impl Change for NewTopic {
         create(admin, changes, true).await
     }
 
+    async fn made_already(&self, admin: &Admin, error: &ApiError) -> Option<CreatedTopic> {
+        let is_as_wanted = || async {
+            match definitions(admin, std::slice::from_ref(&self.name)).await.pop() {
+                Some(Ok(Some(found))) => found.fulfils(self),
+                _ => false,
+            }
+        };
+        (error.code == ErrorCode::TOPIC_ALREADY_EXISTS && shows_soon(admin, is_as_wanted).await)
+            .then(CreatedTopic::default)
+    }
+
     fn edits(&self, exists: Option<&bool>) -> Vec<Edit> {
         let definition = Definition {
             partitions: self.partitions,
@@ -173,6 +202,14 @@ impl Change for AddPartitions {
         Self::create(admin, changes, true).await
     }
 
+    async fn made_already(&self, admin: &Admin, error: &ApiError) -> Option<()> {
+        let has_them = || async {
+            let count = Self::read(admin, std::slice::from_ref(self)).await.pop();
+            matches!(count, Some(Ok(count)) if i32::try_from(count) == Ok(self.partitions.total_count))
+        };
+        (error.code == ErrorCode::INVALID_PARTITIONS && shows_soon(admin, has_them).await).then_some(())
+    }
+
     fn edits(&self, present: Option<&usize>) -> Vec<Edit> {
         let (topic, before) = (self.topic.clone(), present.map(|count| State::Is((*count).into())));
         let after = State::Is(self.partitions.total_count.into());
@@ -205,6 +242,10 @@ impl Change for DeleteTopic {
                 .map(drop)
                 .ok_or_else(|| ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into())
         })
+    }
+
+    async fn made_already(&self, _: &Admin, error: &ApiError) -> Option<()> {
+        (error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION).then_some(())
     }
 
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {

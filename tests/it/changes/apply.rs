@@ -130,6 +130,31 @@ fn an_export_applies_without_a_change_and_rebuilds_a_cluster() {
     }
 }
 
+/// A controller that loses its quorum for a moment, as on a busy machine, makes a change without answering.
+#[test]
+fn a_change_whose_answer_is_lost_counts_as_made() {
+    let (user, _broker) = User::with_broker("--topic grown:1 --topic gone:1");
+    user.succeed("kt configs alter --user old --add-config 'SCRAM-SHA-256=[password=p]'");
+    let topic = |name: &str| {
+        format!(
+            "---\napiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {{name: {name}}}\n\
+             spec: {{partitions: 2, replicas: 1, config: {{retention.ms: 60000}}}}\n"
+        )
+    };
+    user.write("topics.yaml", topic("new") + &topic("grown"));
+    for api in [
+        "CreateTopics",
+        "CreatePartitions",
+        "DeleteTopics",
+        "AlterUserScramCredentials",
+    ] {
+        user.succeed(&format!("kt broker-ctl drop {api} probability=0.7"));
+    }
+    let apply = "kt apply topics.yaml --prune --topics '.*' --users old";
+    user.succeed(&format!("{apply} && kt broker-ctl heal && {apply} --check"));
+    assert_eq!(user.succeed("kt topics list"), "grown\nnew\n");
+}
+
 #[test]
 fn more_than_one_request_takes_is_applied() {
     let (user, _broker) = User::with_broker("");

@@ -154,11 +154,12 @@ async fn run(ui: &mut Ui, mut line: Line) -> CliResult {
         create_topic(ui, &admin, &test.topic).await?;
     }
     let deadline = Instant::now() + max_block(&producer_props);
+    let mut backoff = admin.backoff().for_polling();
     let end_offsets = loop {
         match end_offsets(&admin, &test.topic).await {
             // The controller answers before the brokers know a new topic.
             Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION && Instant::now() < deadline => {
-                tokio::time::sleep(Duration::from_millis(100)).await;
+                backoff.wait().await;
             }
             found => break found.map_err(|e| CliError::failed(e.text()))?,
         }
