@@ -15,3 +15,8 @@ pub mod pattern;
 pub mod properties;
 pub mod re2;
 pub mod regex;
+
+/// The Kafka version that the tools match.
+pub const KAFKA_VERSION: &str = "4.3.1";
+/// The commit that it was built from.
+pub const KAFKA_COMMIT: &str = "26b251a451ce941d";

@@ -9,10 +9,8 @@ use crate::ui::Ui;
 use crate::ui::error::CliResult;
 use crate::ui::table::Shape;
 
-/// The Kafka version that the tools match.
-pub const KAFKA_VERSION: &str = "4.3.1";
-/// The commit that it was built from.
-pub const KAFKA_COMMIT: &str = "26b251a451ce941d";
+#[doc(inline)]
+pub use kt_java::{KAFKA_COMMIT, KAFKA_VERSION};
 
 /// The future that a tool's run function returns.
 pub type Running<'a> = Pin<Box<dyn Future<Output = CliResult> + 'a>>;

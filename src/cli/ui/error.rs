@@ -104,6 +104,14 @@ impl CliError {
         }
     }
 
+    /// For an engine that lets the command print, and knows only that printing can fail.
+    pub(crate) fn into_io(self) -> io::Error {
+        match self {
+            Self::Io(e) => e,
+            other => io::Error::other(other.to_string()),
+        }
+    }
+
     /// Keeps only the message of an exception.
     #[must_use]
     pub fn without_causes(self) -> Self {

@@ -27,11 +27,8 @@ const DETOURS: [&str; 6] = [
 
 /// Those that no numbered records can pass through, and why.
 const WITHOUT_A_ROW: [(&str, &str); 6] = [
-    (
-        "cli/scripts/perf_test/e2e_latency.rs",
-        "it reads only what it has just written",
-    ),
-    ("cli/scripts/perf_test/group_reader.rs", "it prints no records"),
+    ("perf/round_trip.rs", "it reads only what it has just written"),
+    ("perf/group_reader.rs", "it prints no records"),
     (
         "ops/lag/commits.rs",
         "it reads __consumer_offsets, which only brokers write",

@@ -3,32 +3,26 @@
 //! `kt` extensions: files without `--files`, directories, `--verify`, `--from-offset`, `--to-offset`, `--from-time`,
 //! `--to-time`, `--filter`, `-o json|jsonl`. `kt dump-log` fails if a file is damaged.
 
-mod blocks;
-mod decoder;
-mod index;
-mod java;
-mod json;
-mod log;
 mod options;
-mod render;
-mod report;
-mod selection;
 pub(crate) mod shapes;
-mod survey;
 #[cfg(test)]
 mod tests;
-mod text;
 
+use std::io::{self, Write};
 use std::path::Path;
+use std::sync::Arc;
 
 use crate::connect::{Choice, ConnectionOptions};
 use crate::dispatch::tool::{Line, Purpose};
+use crate::process::system;
 use crate::records::record_format::{self, Reader};
 use crate::ui::Format;
+use crate::ui::progress::Work;
+use crate::ui::table::Sheet;
 use crate::{CliError, CliResult, Parsed, Tool, Ui};
 use kt_client::props::Properties;
-use options::Options;
-use report::Report;
+use kt_dump_log::{Dump, Json, Options, OutFile, Terminal};
+use serde_json::json;
 
 /// `kafka-dump-log.sh`.
 pub static TOOL: Tool = Tool {
@@ -47,7 +41,7 @@ pub static TOOL: Tool = Tool {
         &shapes::INDEX_CHECK,
         &shapes::TRANSACTION,
         &shapes::PRODUCER,
-        &survey::FILES,
+        &shapes::FILES,
     ],
     examples: &[
         ("kt dump-log --verify DIRECTORY", "Check the files of a partition"),
@@ -59,27 +53,12 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-/// One run: options, buffered output, and the findings to report at the end.
-struct Dump<'a> {
-    ui: &'a mut Ui,
-    options: Options,
-    report: Report,
-    /// Output not yet passed to `ui`.
-    buffer: Vec<u8>,
-    json: Option<json::Writer>,
-}
-
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let reader = schema_reader(ui, &line.options)?;
-    let options = Options::new(line.options, reader)?;
-    let selection = std::sync::Arc::clone(&options.selection);
-    let dumped = ui.paged(|ui| dump(ui, options));
-    for warning in selection
-        .reader()
-        .take_warning()
-        .into_iter()
-        .chain(selection.unseen_fields())
-    {
+    let parsed = &line.options;
+    let options = options::of(parsed, schema_reader(ui, parsed)?.into_decoder())?;
+    let selection = Arc::clone(&options.selection);
+    let dumped = ui.paged(|ui| dump(ui, parsed, options));
+    for warning in selection.warnings() {
         ui.print_err(&warning)?;
     }
     dumped
@@ -95,115 +74,91 @@ fn schema_reader(ui: &Ui, options: &Parsed) -> CliResult<Reader> {
     Reader::new(ui, options, &client, &Properties::new(), "")
 }
 
-fn dump(ui: &mut Ui, options: Options) -> CliResult {
-    if options.files.is_empty() && !options.has_files {
+fn dump(ui: &mut Ui, parsed: &Parsed, options: Options) -> CliResult {
+    let files = options::files(parsed)?;
+    // `--files ,` names none, and Kafka accepts that.
+    if files.is_empty() && !parsed.has(options::opt::FILES) {
         let error = CliError::usage_with_help("Missing required argument \"[files]\"");
         return Err(error.with_plain_message("say which files to dump"));
     }
     if ui.rules().checks_first
-        && let Some(missing) = options.files.iter().find(|f| !Path::new(f).exists())
+        && let Some(missing) = files.iter().find(|f| !Path::new(f).exists())
     {
         return Err(CliError::failed(format!("{missing}: no such file or directory")));
     }
-    let survey = options.verify || ui.rules().has_extensions && options.files.iter().any(|f| Path::new(f).is_dir());
-    if survey {
-        let files = options.files.clone();
-        return Dump {
-            ui,
-            options,
-            report: Report::default(),
-            buffer: Vec::new(),
-            json: None,
-        }
-        .survey(&files);
-    }
-    let json = match ui.format() {
-        Format::Json => Some(json::Writer::array()),
-        Format::Jsonl => Some(json::Writer::lines()),
-        Format::Kafka | Format::Table => None,
-        Format::Csv => {
-            return Err(CliError::usage(
-                "dump-log does not support csv. Use kafka, json or jsonl",
-            ));
+    let has_directory = ui.rules().has_extensions && files.iter().any(|f| Path::new(f).is_dir());
+    let is_damaged = match options.verify || has_directory {
+        true => survey(ui, options, &files)?,
+        false => {
+            let json = json_of(ui.format())?;
+            Dump::new(ui, options, json).print(&files)?
         }
     };
-    let files = options.files.clone();
-    let mut dump = Dump {
-        ui,
-        options,
-        report: Report::default(),
-        buffer: Vec::new(),
-        json,
-    };
-    let mut end = files.iter().try_for_each(|file| dump.file(file));
-    if let Some(json) = &mut dump.json {
-        json.finish(&mut dump.buffer);
-    }
-    // Keep the output from before a failure.
-    end = dump.flush().and(end);
-    end?;
-    let Dump { ui, report, .. } = dump;
-    report.print(ui)?;
-    match report.is_damaged() {
+    match is_damaged {
         true => Err(CliError::reported_with_exit_zero()),
         false => Ok(()),
     }
 }
 
-impl Dump<'_> {
-    /// Prints a line of text, except in JSON output.
-    fn print_line(&mut self, line: std::fmt::Arguments<'_>) {
-        if self.json.is_none() {
-            use std::io::Write as _;
-            let _ = writeln!(self.buffer, "{line}");
-        }
-    }
-
-    fn print_err(&mut self, line: &str) -> CliResult {
-        self.flush()?;
-        self.ui.print_err(line)
-    }
-
-    fn flush(&mut self) -> CliResult {
-        self.ui.out().write_all(&self.buffer)?;
-        self.buffer.clear();
-        Ok(())
-    }
-
-    fn flush_if_large(&mut self) -> CliResult {
-        if self.buffer.len() >= 256 * 1024 {
-            self.flush()
-        } else {
-            Ok(())
-        }
-    }
-
-    fn file(&mut self, name: &str) -> CliResult {
-        let file = java::normalize(name);
-        self.print_line(format_args!("Dumping {file}"));
-        let path = Path::new(&file);
-        let file_name = path
-            .file_name()
-            .map(|n| n.to_string_lossy().into_owned())
-            .unwrap_or_default();
-        let suffix = file_name.rfind('.').map_or("", |at| &file_name[at..]);
-        match suffix {
-            ".log" | ".checkpoint" => self.log(&file, &file_name),
-            ".index" => self.index(&file, &file_name),
-            ".timeindex" => self.time_index(&file, &file_name),
-            ".snapshot" => self.producer_snapshot(&file),
-            ".txnindex" => self.txn_index(&file, &file_name),
-            _ => {
-                self.report.note_failure();
-
-                self.print_err(&format!("Ignoring unknown file {file}"))
-            }
-        }
+fn json_of(format: Format) -> CliResult<Option<Json>> {
+    match format {
+        Format::Json => Ok(Some(Json::array())),
+        Format::Jsonl => Ok(Some(Json::lines())),
+        Format::Kafka | Format::Table => Ok(None),
+        Format::Csv => Err(CliError::usage(
+            "dump-log does not support csv. Use kafka, json or jsonl",
+        )),
     }
 }
 
-/// The base offset in a segment file's name: everything before the first dot.
-fn base_offset(file_name: &str) -> CliResult<i64> {
-    let stem = file_name.split('.').next().unwrap_or_default();
-    java::parse_long(stem).ok_or_else(|| CliError::failed(format!("For input string: \"{stem}\"")))
+/// Prints one row per file. Returns whether any is damaged.
+fn survey(ui: &mut Ui, options: Options, paths: &[String]) -> CliResult<bool> {
+    let files = Dump::new(ui, options, None).survey(paths)?;
+    let mut sheet = Sheet::new(&shapes::FILES);
+    for file in &files {
+        sheet.push(vec![
+            json!(file.path.display().to_string()),
+            json!(file.kind),
+            json!(file.first_offset),
+            json!(file.last_offset),
+            json!(file.entries),
+            json!(file.bytes),
+            json!(file.health()),
+        ]);
+    }
+    sheet.print(ui)?;
+    Ok(files.iter().any(|file| file.is_damaged()))
+}
+
+impl Terminal for Ui {
+    fn out(&mut self) -> &mut dyn Write {
+        Ui::out(self)
+    }
+
+    fn out_file(&self) -> io::Result<Option<OutFile>> {
+        let Some(file) = Ui::out_file(self)? else {
+            return Ok(None);
+        };
+        let is_append_mode = system::is_append_mode(&file)?;
+        Ok(Some(OutFile { file, is_append_mode }))
+    }
+
+    fn tell(&mut self, line: &str) -> io::Result<()> {
+        self.print_err(line).map_err(CliError::into_io)
+    }
+
+    fn progress(&self, total_bytes: u64, while_printing: bool) -> Box<dyn Fn(u64)> {
+        let is_shown = !(while_printing && self.out_is_terminal());
+        let bar = self.progress_if(is_shown, Work::Bytes(Some(total_bytes)));
+        Box::new(move |done| bar.set(done))
+    }
+}
+
+impl From<kt_dump_log::Error> for CliError {
+    fn from(e: kt_dump_log::Error) -> Self {
+        match e {
+            kt_dump_log::Error::Output(e) => Self::Io(e),
+            other => Self::failed(other.to_string()),
+        }
+    }
 }

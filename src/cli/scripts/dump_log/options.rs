@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::args::opts::OptError;
-use crate::records::record_format::{Reader, options as format};
+use crate::args::time::parse_time;
+use crate::records::record_format::options as format;
 use crate::{CliError, CliResult, Opt, Parsed};
 
-use super::decoder::Decoder;
-use super::selection::Selection;
+use kt_dump_log::{Decoder, Options, Plain, Selection};
+use kt_ops::records::{self, Filter};
 
 const STRING_DECODER: &str = "org.apache.kafka.tools.api.StringDecoder";
 
@@ -89,87 +89,75 @@ const DECODERS: &[(&Opt, Decoder)] = &[
     (opt::SHARE_GROUP_STATE_DECODER, Decoder::ShareGroupState),
 ];
 
-/// The command line. As in Kafka, values that only one kind of file needs are parsed when such a file is reached.
-#[derive(Debug)]
-pub(super) struct Options {
-    parsed: Parsed,
-    pub(super) files: Vec<String>,
-    /// Files were given, even if only as `--files ,`.
-    pub(super) has_files: bool,
-    pub(super) print_data: bool,
-    pub(super) deep: bool,
-    pub(super) skip_record_metadata: bool,
-    pub(super) verify_only: bool,
-    pub(super) sanity_only: bool,
-    pub(super) verify: bool,
-    pub(super) selection: Arc<Selection>,
+/// The files that `--files` and the words without dashes name.
+pub(super) fn files(parsed: &Parsed) -> CliResult<Vec<String>> {
+    let mut files = parsed
+        .value(opt::FILES)?
+        .map(kt_dump_log::split_commas)
+        .unwrap_or_default();
+    files.extend(parsed.positional.iter().cloned());
+    Ok(files)
 }
 
-impl Options {
-    pub(super) fn new(parsed: Parsed, reader: Reader) -> CliResult<Self> {
-        let print_data = parsed.has(opt::PRINT_DATA_LOG)
-            || parsed.has(opt::VALUE_DECODER_CLASS)
-            || parsed.has(opt::KEY_DECODER_CLASS)
-            || format::has_format(&parsed)
-            || DECODERS.iter().any(|(flag, _)| parsed.has(flag));
-        let mut files = parsed
-            .value(opt::FILES)?
-            .map(super::java::split_commas)
-            .unwrap_or_default();
-        files.extend(parsed.positional.iter().cloned());
-        Ok(Options {
-            has_files: !files.is_empty() || parsed.has(opt::FILES),
-            files,
-            print_data,
-            deep: print_data
-                || [opt::DEEP_ITERATION, opt::TO_TIME, opt::FILTER]
-                    .iter()
-                    .any(|name| parsed.has(name)),
-            skip_record_metadata: parsed.has(opt::SKIP_RECORD_METADATA),
-            verify_only: parsed.has(opt::VERIFY_INDEX_ONLY),
-            sanity_only: parsed.has(opt::INDEX_SANITY_CHECK),
-            verify: parsed.has(opt::VERIFY),
-            selection: Arc::new(Selection::new(&parsed, reader)?),
-            parsed,
+pub(super) fn of(parsed: &Parsed, schemas: Option<Box<dyn records::Decoder>>) -> CliResult<Options> {
+    let has_any = |options: &[&Opt]| options.iter().any(|option| parsed.has(option));
+    let print_data = has_any(&[opt::PRINT_DATA_LOG, opt::VALUE_DECODER_CLASS, opt::KEY_DECODER_CLASS])
+        || format::has_format(parsed)
+        || DECODERS.iter().any(|(flag, _)| parsed.has(flag));
+    let limit = |option| match parsed.parsed(option) {
+        Ok(given) => Ok(given.unwrap_or(i32::MAX)),
+        Err(e) => Err(e.to_string()),
+    };
+    Ok(Options {
+        print_data,
+        deep: print_data || has_any(&[opt::DEEP_ITERATION, opt::TO_TIME, opt::FILTER]),
+        skip_record_metadata: parsed.has(opt::SKIP_RECORD_METADATA),
+        verify_only: parsed.has(opt::VERIFY_INDEX_ONLY),
+        sanity_only: parsed.has(opt::INDEX_SANITY_CHECK),
+        verify: parsed.has(opt::VERIFY),
+        selection: Arc::new(selection(parsed, schemas)?),
+        max_message_size: limit(opt::MAX_MESSAGE_SIZE),
+        max_bytes: limit(opt::MAX_BYTES),
+        decoder: decoder(parsed),
+    })
+}
+
+fn selection(parsed: &Parsed, schemas: Option<Box<dyn records::Decoder>>) -> CliResult<Selection> {
+    let now = chrono::Utc::now();
+    let time = |option| -> CliResult<Option<i64>> {
+        let parse = |text| parse_time(text, now).map_err(CliError::usage);
+        parsed.value(option)?.map(parse).transpose()
+    };
+    let bounds = |from: Option<i64>, to: Option<i64>| from.unwrap_or(i64::MIN)..to.unwrap_or(i64::MAX);
+    let filters: Result<Vec<Filter>, String> = parsed.values(opt::FILTER).map(Filter::parse).collect();
+    Ok(Selection {
+        offsets: bounds(parsed.parsed(opt::FROM_OFFSET)?, parsed.parsed(opt::TO_OFFSET)?),
+        times: bounds(time(opt::FROM_TIME)?, time(opt::TO_TIME)?),
+        filters: filters.map_err(CliError::usage)?,
+        schemas,
+    })
+}
+
+/// The decoder for keys and values, unless a class is not one of Kafka's.
+fn decoder(parsed: &Parsed) -> Result<Decoder, String> {
+    const ADVICE: &str =
+        "Use StringDecoder, DefaultDecoder, IntegerDecoder or LongDecoder of org.apache.kafka.tools.api.";
+    if let Some((_, decoder)) = DECODERS.iter().find(|(flag, _)| parsed.has(flag)) {
+        return Ok(*decoder);
+    }
+    let class = |option: &Opt| {
+        let class = parsed
+            .value(option)
+            .map_err(|e| e.to_string())?
+            .unwrap_or(STRING_DECODER);
+        Plain::of_class(class).ok_or_else(|| {
+            let advice = kt_client::java_class::cannot_run(class, ADVICE);
+            format!("Failed to load decoder class\nCaused by: ClassNotFoundException: {class}\n{advice}")
         })
-    }
-
-    pub(super) fn max_message_size(&self) -> CliResult<i32> {
-        self.int(opt::MAX_MESSAGE_SIZE)
-    }
-
-    pub(super) fn max_bytes(&self) -> CliResult<i32> {
-        self.int(opt::MAX_BYTES)
-    }
-
-    fn int(&self, option: &Opt) -> CliResult<i32> {
-        let value: Result<Option<i32>, OptError> = self.parsed.parsed(option);
-        Ok(value?.unwrap_or(i32::MAX))
-    }
-
-    /// Returns the decoder for keys and values.
-    ///
-    /// # Errors
-    /// A decoder class is not one of Kafka's.
-    pub(super) fn decoder(&self) -> CliResult<Decoder> {
-        if let Some((_, decoder)) = DECODERS.iter().find(|(flag, _)| self.parsed.has(flag)) {
-            return Ok(*decoder);
-        }
-        let class = |option: &Opt| -> CliResult<_> {
-            let class = self.parsed.value(option)?.unwrap_or(STRING_DECODER);
-            super::decoder::Plain::of_class(class).ok_or_else(|| {
-                let advice =
-                    "Use StringDecoder, DefaultDecoder, IntegerDecoder or LongDecoder of org.apache.kafka.tools.api.";
-                CliError::failed(format!(
-                    "Failed to load decoder class\nCaused by: ClassNotFoundException: {class}\n{}",
-                    kt_client::java_class::cannot_run(class, advice)
-                ))
-            })
-        };
-        let value = class(opt::VALUE_DECODER_CLASS)?;
-        Ok(Decoder::Classes {
-            key: class(opt::KEY_DECODER_CLASS)?,
-            value,
-        })
-    }
+    };
+    let value = class(opt::VALUE_DECODER_CLASS)?;
+    Ok(Decoder::Classes {
+        key: class(opt::KEY_DECODER_CLASS)?,
+        value,
+    })
 }

@@ -109,3 +109,16 @@ pub static PRODUCER: Shape = Shape {
         table::number("offset_delta", "records in that batch, minus one"),
     ],
 };
+
+pub static FILES: Shape = Shape {
+    action: "--verify, or of a directory",
+    columns: &[
+        table::text("file", "path of the file").above_if_narrow(),
+        table::text("kind", "log, index and so on"),
+        table::number("first_offset", "first offset in it"),
+        table::number("last_offset", "last offset in it"),
+        table::number("entries", "batches, index entries or producers"),
+        table::number("bytes", "size of the file"),
+        table::text("health", "ok, or what is wrong"),
+    ],
+};

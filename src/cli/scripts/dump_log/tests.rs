@@ -1,8 +1,7 @@
 //! Runs the tool on files written by Kafka and compares its output with that of Kafka's tool (tests/fixtures/dump-log).
 
-use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
 use super::*;
 use crate::args::opts;
@@ -505,4 +504,25 @@ fn invalid_options_fail_before_any_output() {
     let done = dump(Invocation::Kt, &["--files", "no-such-directory"]);
     assert_eq!(done.exit, 1);
     assert!(done.err.contains("no such file or directory"), "{}", done.err);
+}
+
+#[test]
+fn every_object_has_one_of_the_documented_shapes() {
+    let mut objects = 0;
+    for dir in std::fs::read_dir(fixtures().join("dump-log"))
+        .expect("the fixtures")
+        .flatten()
+    {
+        for file in std::fs::read_dir(dir.path()).into_iter().flatten().flatten() {
+            let path = file.path().display().to_string();
+            for more in ["--no-pager", "--print-data-log", "--index-sanity-check"] {
+                for line in dump(Invocation::Kt, &["-o", "jsonl", more, &path]).out.lines() {
+                    let object = serde_json::from_str(line).expect("JSON");
+                    assert!(TOOL.shapes.iter().any(|shape| shape.check(&object).is_ok()), "{line}");
+                    objects += 1;
+                }
+            }
+        }
+    }
+    assert!(objects > 100, "{objects}");
 }

@@ -4,38 +4,24 @@
 //! `kt` extensions: the file without `--snapshot`, files of a running broker, and `-o json|jsonl|csv|table` for `ls`,
 //! `cat`, `find` and `tree`.
 
-mod cluster;
-mod columns;
-mod command;
-mod image;
-mod lines;
-mod load;
-mod paths;
 mod prompt;
-mod security;
-mod session;
-mod settings;
-#[cfg(test)]
-mod tests;
-mod topics;
-mod tree;
-mod values;
 
 use std::io::ErrorKind;
 use std::path::Path;
 
 use kt_formats::log::inspect::{InspectError, LogFile};
 use kt_formats::log::log_dir::{DirLock, LOCK_FILE};
+use kt_metadata_shell::command::{self, Request};
+use kt_metadata_shell::{Finding, Node, Session, load};
+use serde_json::json;
 
 use crate::args::argparse::Spec;
 use crate::args::extensions::take_value;
 use crate::args::help;
 use crate::dispatch::tool::{Grammar, Line, Purpose};
 use crate::ui::progress::Work;
+use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Opt, Tool, Ui};
-use command::Request;
-use load::{Finding, load};
-use session::Session;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-metadata-shell",
@@ -46,7 +32,7 @@ pub static TOOL: Tool = Tool {
     run: crate::runs!(run),
     summary: "Browse the metadata in a snapshot or log segment",
     purpose: Purpose::Files,
-    shapes: &[&session::NODES],
+    shapes: &[&NODES],
     examples: &[
         (
             "kt metadata-shell SNAPSHOT",
@@ -65,6 +51,15 @@ crate::options! {
         .short('s')
         .help("Snapshot (.checkpoint) or log segment (.log) of __cluster_metadata."),
 }
+
+static NODES: Shape = Shape {
+    action: "",
+    columns: &[
+        table::text("path", "path of the file or directory"),
+        table::text("type", "file or directory"),
+        table::text("value", "content of a file"),
+    ],
+};
 
 const SPEC: Spec = Spec {
     prog: "kafka-metadata-shell",
@@ -99,7 +94,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let spinner = ui.progress(Work::Waiting("reading the metadata"));
     let image = load(&log, &mut |finding| {
         rejected += u64::from(matches!(finding, Finding::Rejected { .. }));
-        report(ui, finding)
+        Ok(report(ui, finding).map_err(CliError::into_io)?)
     })?;
     drop(spinner);
     if rejected > 0 {
@@ -107,7 +102,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             "{rejected} records refer to metadata that is not in this file; it may be in earlier segments"
         ))?;
     }
-    let session = Session::new(&image, rules);
+    let session = Session::new(&image, rules.keeps_faults);
     if options.words.is_empty() {
         if format.is_some() {
             return Err(CliError::usage("--output needs a command, such as ls or tree"));
@@ -118,10 +113,10 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let all_found = match (command::parse(&options.words, false), format) {
         (Ok(Request::Run(command, arguments)), Some(format)) => {
             ui.set_format(&format)?;
-            session.rows(command, &arguments)?.print(ui)?;
+            sheet(session.rows(command, &arguments)?).print(ui)?;
             true
         }
-        (Ok(Request::Run(command, arguments)), None) => session.run(ui, command, &arguments, None)?,
+        (Ok(Request::Run(command, arguments)), None) => session.run(ui.out(), command, &arguments, None)?,
         (Ok(Request::Help(command)), _) => {
             command.print_help(ui.out())?;
             true
@@ -135,6 +130,24 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     match all_found {
         true => Ok(()),
         false => Err(CliError::reported_with_exit_zero()),
+    }
+}
+
+fn sheet(nodes: Vec<Node>) -> Sheet {
+    let mut sheet = Sheet::new(&NODES);
+    for Node { path, content } in nodes {
+        let kind = if content.is_some() { "file" } else { "directory" };
+        sheet.push(vec![json!(path), json!(kind), json!(content)]);
+    }
+    sheet
+}
+
+impl From<kt_metadata_shell::Error> for CliError {
+    fn from(e: kt_metadata_shell::Error) -> Self {
+        match e {
+            kt_metadata_shell::Error::Output(e) => Self::Io(e),
+            other => Self::failed(other.to_string()),
+        }
     }
 }
 

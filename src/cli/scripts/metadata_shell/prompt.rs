@@ -11,10 +11,10 @@ use rustyline::history::MemHistory;
 use rustyline::validate::Validator;
 use rustyline::{CompletionType, Config, Context, Editor, Helper};
 
-use super::command::{self, Action, COMMANDS, Request};
-use super::lines::{self, History};
-use super::session::Session;
 use crate::{CliError, CliResult, Ui};
+use kt_metadata_shell::command::{self, Action, COMMANDS, Request};
+use kt_metadata_shell::lines::{self, History};
+use kt_metadata_shell::{Found, Session};
 
 const PROMPT: &str = ">> ";
 
@@ -50,7 +50,7 @@ pub fn run(ui: &mut Ui, session: &Session<'_>) -> CliResult {
                     }
                 }
                 _ => {
-                    session.run(ui, command, &arguments, input.width())?;
+                    session.run(ui.out(), command, &arguments, input.width())?;
                 }
             },
             Err(message) => writeln!(ui.out(), "{message}")?,
@@ -156,7 +156,7 @@ impl Completer for Completion<'_> {
         let (directory, beginning) = word.split_at(in_directory);
         let found = self.0.find(if directory.is_empty() { "." } else { directory });
         let children = found.iter().flatten().flat_map(|found| found.children());
-        let pair = |child: super::paths::Found<'_>| {
+        let pair = |child: Found<'_>| {
             let name = child.name();
             let end = if child.entry.is_directory() { '/' } else { ' ' };
             // The editor writes to the terminal by itself.

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use kt_formats::text::json::parse_as;
+use kt_perf::setup::Setup;
+use kt_perf::summary::{FIGURES, Summary};
 use serde_json::json;
 
-use super::setup::Setup;
-use super::summary::{FIGURES, Summary};
 use crate::ui::OutputArgs;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
@@ -148,8 +148,8 @@ fn round(x: f64) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use super::super::recorder::Recorder;
     use super::*;
+    use kt_perf::recorder::Recorder;
 
     #[test]
     fn lower_latency_and_higher_throughput_are_better() {

@@ -6,12 +6,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use super::consumer_extensions::{CLIENTS_OPT, DURATION_OPT, ExtensionOptions};
-use super::consumer_options::{self, INVALID_INTERVAL, Test, opt as common, require_one};
-use super::group_reader::{Group, Reader, columns};
-use super::metrics::{self, Metrics};
-use super::reading::{Job, client_id};
-use super::setup::Setup;
-use super::{construction_error, recorder, summary};
+use super::consumer_options::{self, opt as common, require_one};
+use super::{Process, conclude, find_setup, recorder, stop_at, summary, warn_of_timeout};
 use crate::connect::Access;
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
@@ -24,6 +20,9 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::regex::JavaRegex;
 use kt_ops::records::Pattern;
+use kt_perf::group_reader::{Group, Reader, columns};
+use kt_perf::metrics::{self, Metrics};
+use kt_perf::reading::{INVALID_INTERVAL, Job, Test, client_id};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-consumer-perf-test",
@@ -85,7 +84,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let props = props(ui, opts)?;
     let test = Test {
         duration: extensions.and_then(|given| given.duration),
-        ..Test::of(ui, opts)?
+        ..consumer_options::test(ui, opts)?
     };
     if test.interval.is_none() {
         return Err(CliError::failed(INVALID_INTERVAL));
@@ -100,7 +99,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         _ => None,
     };
     let page = opts.value(opt::REPORT)?;
-    let mut setup = Setup::find(ui, page, &props, &topics).await;
+    let mut setup = find_setup(ui, page, &props, &topics).await;
     setup.set_option(opt::NUM_RECORDS, test.records);
     setup.set_option(opt::DURATION, test.duration.map(humantime::format_duration));
     let clients = extensions.map_or(1, |given| given.clients);
@@ -111,13 +110,19 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         test,
         props: &props,
         clients,
-        signal: Some(ShutdownSignal::listen()?),
+        host: &Process,
     };
     let join = |props: Properties| {
         let group = group.clone();
-        async move { Reader::join(&props, group).map_err(|e| construction_error("consumer", e)) }
+        async move {
+            Reader::join(&props, group).map_err(|cause| kt_perf::Error::Construction {
+                client: "consumer",
+                cause,
+            })
+        }
     };
-    let mut outcome = job.run(ui, join).await?;
+    let stop = stop_at(Some(ShutdownSignal::listen()?));
+    let mut outcome = job.run(ui.out(), stop, join).await?;
     let join = outcome
         .clients
         .iter()
@@ -125,7 +130,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         .max()
         .unwrap_or_default();
     outcome.summary.rebalance_ms = u64::try_from(join.as_millis()).ok();
-    outcome.warn_of_timeout(ui)?;
+    warn_of_timeout(ui, &outcome)?;
     let kafka_text = recorder::kafka_text(ui);
     if !opts.has(opt::SHOW_DETAILED_STATS) && kafka_text {
         let total = outcome.total();
@@ -144,7 +149,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             table.print(ui.out())?;
         }
     }
-    outcome.conclude(ui, &setup, page)
+    conclude(ui, &outcome, &setup, page)
 }
 
 fn check(ui: &mut Ui, opts: &Parsed) -> CliResult {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use kt_client::props::Properties;
 use kt_java::date_format::JavaDateFormat;
+use kt_perf::reading::Test;
 
 use super::recorder::kafka_text;
 use crate::args::key_values;
@@ -103,37 +104,17 @@ pub fn props(ui: &Ui, opts: &Parsed, access: fn(&Properties) -> Access, fetch_ke
     Ok(props)
 }
 
-/// Java's message if [`Test::interval`] is invalid.
-pub const INVALID_INTERVAL: &str = "Reporting interval must be greater than 0.";
-
-/// How long to read, and what to print meanwhile.
-#[derive(Debug)]
-pub struct Test {
-    /// How many records to read.
-    pub records: Option<u64>,
-    pub duration: Option<Duration>,
-    /// The test ends after this long without a record.
-    pub timeout_ms: i64,
-    /// `None` if the given interval is invalid.
-    pub interval: Option<Duration>,
-    /// Whether to print a line for each interval.
-    pub is_detailed: bool,
-    pub format: JavaDateFormat,
-}
-
-impl Test {
-    pub fn of(ui: &Ui, opts: &Parsed) -> CliResult<Self> {
-        let records = opts.parsed::<i64>(opt::NUM_RECORDS)?.or(opts.parsed(opt::MESSAGES)?);
-        let timeout_ms = opts.parsed(opt::TIMEOUT)?.unwrap_or_default();
-        let interval_ms: i64 = opts.parsed(opt::REPORTING_INTERVAL)?.unwrap_or_default();
-        let format = opts.value(opt::DATE_FORMAT)?.unwrap_or_default();
-        Ok(Self {
-            records: records.map(|n| n.max(0).unsigned_abs()),
-            duration: None,
-            timeout_ms,
-            interval: (interval_ms > 0).then(|| Duration::from_millis(interval_ms.unsigned_abs())),
-            is_detailed: opts.has(opt::SHOW_DETAILED_STATS) && kafka_text(ui),
-            format: JavaDateFormat::new(format).map_err(CliError::failed)?,
-        })
-    }
+pub fn test(ui: &Ui, opts: &Parsed) -> CliResult<Test> {
+    let records = opts.parsed::<i64>(opt::NUM_RECORDS)?.or(opts.parsed(opt::MESSAGES)?);
+    let timeout_ms = opts.parsed(opt::TIMEOUT)?.unwrap_or_default();
+    let interval_ms: i64 = opts.parsed(opt::REPORTING_INTERVAL)?.unwrap_or_default();
+    let format = opts.value(opt::DATE_FORMAT)?.unwrap_or_default();
+    Ok(Test {
+        records: records.map(|n| n.max(0).unsigned_abs()),
+        duration: None,
+        timeout_ms,
+        interval: (interval_ms > 0).then(|| Duration::from_millis(interval_ms.unsigned_abs())),
+        is_detailed: opts.has(opt::SHOW_DETAILED_STATS) && kafka_text(ui),
+        format: JavaDateFormat::new(format).map_err(CliError::failed)?,
+    })
 }

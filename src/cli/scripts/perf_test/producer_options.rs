@@ -8,6 +8,8 @@ use crate::connect::{Access, Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Opt, Ui};
 use kt_client::props::Properties;
 use kt_formats::text;
+pub use kt_perf::payloads::Payload;
+pub use kt_perf::producer::Plan;
 
 crate::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "BOOTSTRAP-SERVER").help("Brokers to connect to. Overrides bootstrap.servers."),
@@ -110,33 +112,6 @@ pub(super) fn parse(ui: &mut Ui, words: &[String]) -> CliResult<Option<Namespace
     let added = defaults.into_iter().chain([(opt::TOPIC, topic)]);
     let added = added.map(|(option, value)| format!("--{option}={value}"));
     KT_SPEC.parse(&added.chain(words.iter().cloned()).collect::<Vec<_>>())
-}
-
-/// The source of the records.
-#[derive(Debug)]
-pub enum Payload {
-    /// Random capital letters.
-    Random(usize),
-    /// One of these, at random.
-    Chosen(Vec<Vec<u8>>),
-    /// The record's number as text.
-    Monotonic,
-}
-
-/// A test to run.
-#[derive(Debug)]
-pub struct Plan {
-    pub topic: String,
-    pub records: u64,
-    /// Records per second. Negative for no limit.
-    pub throughput: f64,
-    pub warmup: u64,
-    pub reporting_interval_ms: i64,
-    pub payload: Payload,
-    pub props: Properties,
-    /// How long a transaction lasts, if records are sent in transactions.
-    pub transaction_ms: Option<i64>,
-    pub print_metrics: bool,
 }
 
 const DEFAULT_TRANSACTION_MS: i64 = 3000;

@@ -1,24 +1,22 @@
 //! `kafka-share-consumer-perf-test.sh` (Kafka: `ShareConsumerPerformance`).
 
-use std::ops::ControlFlow;
 use std::time::Duration;
 
-use chrono::Local;
+use kt_perf::share_reader::Reader;
 
-use super::consumer_options::{self, INVALID_INTERVAL, Test, opt as common, require_one};
-use super::reading::{Client, Interval, Job, Progress, Read, client_id};
+use super::consumer_options::{self, opt as common, require_one};
 use super::recorder::{self, float, megabytes};
-use super::setup::Setup;
-use super::stats::java_fixed;
-use super::{DEFAULT_RECORDS, add_defaults, summary};
+use super::{DEFAULT_RECORDS, Process, add_defaults, conclude, find_setup, stop_at, summary, warn_of_timeout};
 use crate::connect::{Access, log_invalid_topic};
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
 use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};
 use kt_client::props::Properties;
-use kt_client::share::{AcknowledgeType, ShareConsumer, ShareSettings};
+use kt_client::share::ShareSettings;
 use kt_client::{ApiError, ConnectConfig, topic_name};
 use kt_formats::wire::ErrorCode;
+use kt_perf::reading::{Job, Read, client_id};
+use kt_perf::stats::java_fixed;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-share-consumer-perf-test",
@@ -71,7 +69,7 @@ async fn run(ui: &mut Ui, mut line: Line) -> CliResult {
     let mut props = consumer_options::props(ui, opts, |_| Access::Change, "fetch.max.bytes")?;
     props.set("group.id", opts.value(opt::GROUP)?.unwrap_or_default());
     props.set_default("client.id", "perf-share-consumer-client");
-    let test = Test::of(ui, opts)?;
+    let test = consumer_options::test(ui, opts)?;
     let Ok(clients @ 1..) = usize::try_from(threads) else {
         // The error of Java's thread pool, which has no message.
         return Err(CliError::failed("null"));
@@ -79,7 +77,7 @@ async fn run(ui: &mut Ui, mut line: Line) -> CliResult {
     let topics = [opts.value(opt::TOPIC)?.unwrap_or_default().to_owned()];
     check_names(ui, &props, &topics[0])?;
     let page = opts.value(opt::REPORT)?;
-    let mut setup = Setup::find(ui, page, &props, &topics).await;
+    let mut setup = find_setup(ui, page, &props, &topics).await;
     setup.set_option(opt::NUM_RECORDS, test.records);
     let is_wanted = test.records != Some(0);
     let job = Job {
@@ -87,10 +85,11 @@ async fn run(ui: &mut Ui, mut line: Line) -> CliResult {
         test,
         props: &props,
         clients,
-        signal: ShutdownSignal::listen_for_result(ui)?,
+        host: &Process,
     };
+    let stop = stop_at(ShutdownSignal::listen_for_result(ui)?);
     let outcome = job
-        .run(ui, |props| Reader::join(props, topics.clone(), is_wanted))
+        .run(ui.out(), stop, |props| Reader::join(props, topics.clone(), is_wanted))
         .await?;
     let kafka_text = recorder::kafka_text(ui);
     let each = outcome.clients.iter().enumerate();
@@ -105,7 +104,7 @@ async fn run(ui: &mut Ui, mut line: Line) -> CliResult {
             )?;
         }
     }
-    outcome.warn_of_timeout(ui)?;
+    warn_of_timeout(ui, &outcome)?;
     if kafka_text {
         writeln!(ui.out(), "{}", columns(outcome.total()))?;
     }
@@ -117,7 +116,7 @@ async fn run(ui: &mut Ui, mut line: Line) -> CliResult {
             writeln!(ui.out(), "{name} : {}", java_fixed(float(read.records), 3))?;
         }
     }
-    outcome.conclude(ui, &setup, page)
+    conclude(ui, &outcome, &setup, page)
 }
 
 fn check(ui: &mut Ui, opts: &mut Parsed) -> CliResult {
@@ -128,98 +127,19 @@ fn check(ui: &mut Ui, opts: &mut Parsed) -> CliResult {
     consumer_options::check_deprecated(ui, opts)
 }
 
-fn connect_config(props: &Properties) -> ConnectConfig {
-    ConnectConfig {
-        props: props.clone(),
-        ..ConnectConfig::default()
-    }
-}
-
 /// Returns the errors of Java's share consumer when it is created and when it requests the topic's metadata.
 fn check_names(ui: &mut Ui, props: &Properties, topic: &str) -> CliResult {
-    ShareSettings::new(&connect_config(props)).map_err(CliError::Exception)?;
+    ShareSettings::new(&ConnectConfig {
+        props: props.clone(),
+        ..ConnectConfig::default()
+    })
+    .map_err(CliError::Exception)?;
     if !topic_name::is_legal(topic) {
         log_invalid_topic(ui, props, topic)?;
         let e = ApiError::with_text(ErrorCode::INVALID_TOPIC_EXCEPTION, format!("Invalid topics: [{topic}]"));
         return Err(CliError::failed(e.to_string()));
     }
     Ok(())
-}
-
-/// A share consumer. It has not joined its group if no records are wanted.
-struct Reader(Option<ShareConsumer>);
-
-fn failed(e: ApiError) -> CliError {
-    CliError::failed(e.to_string())
-}
-
-impl Reader {
-    async fn join(props: Properties, topics: [String; 1], is_wanted: bool) -> CliResult<Self> {
-        if !is_wanted {
-            return Ok(Self(None));
-        }
-        let connect = connect_config(&props);
-        let settings = ShareSettings {
-            fetch_ahead: true,
-            ..ShareSettings::new(&connect).map_err(failed)?
-        };
-        let consumer = ShareConsumer::join(&connect, settings, &topics).await;
-        Ok(Self(Some(consumer.map_err(failed)?)))
-    }
-}
-
-impl Client for Reader {
-    type Closed = ();
-
-    async fn poll(&mut self, progress: &mut Progress) -> CliResult {
-        let Some(consumer) = &mut self.0 else { return Ok(()) };
-        let batch = consumer.next().await.map_err(failed)?;
-        if progress.test().interval.is_none() {
-            // Java notices it only at the first record.
-            return Err(failed(ApiError::with_class(
-                "java.lang.IllegalArgumentException",
-                INVALID_INTERVAL,
-            )));
-        }
-        let (mut read, mut first) = (progress.read(), None);
-        let visited = batch.visit(|record, _| {
-            read.count(record);
-            first.get_or_insert(read);
-            ControlFlow::Continue(())
-        });
-        visited.map_err(|e| failed(e.into()))?;
-        // Java prints at the first record after the interval, before it counts the rest of the poll.
-        if let Some((first, interval)) = first.zip(progress.finished_interval()) {
-            progress.print_interval(line(progress, &interval, first), first);
-        }
-        progress.set_read(read);
-        consumer.acknowledge(&batch, AcknowledgeType::Accept);
-        Ok(())
-    }
-
-    async fn close(self) -> CliResult {
-        if let Some(consumer) = self.0 {
-            consumer.close().await;
-        }
-        Ok(())
-    }
-}
-
-/// The line of `--show-detailed-stats`.
-fn line(progress: &Progress, interval: &Interval, read: Read) -> String {
-    let (format, part) = (&progress.test().format, read.since(interval.before));
-    let ms = u64::try_from(interval.started.elapsed().as_millis()).unwrap_or(u64::MAX);
-    let rate = |x: f64| java_fixed(x * 1000.0 / float(ms.max(1)), 4);
-    format!(
-        "{}, {}, {}, {}, {}, {}, {ms} for share consumer {}",
-        format.format(&interval.start),
-        format.format(&Local::now()),
-        java_fixed(megabytes(read.bytes), 4),
-        rate(megabytes(part.bytes)),
-        rate(float(part.records)),
-        read.records,
-        progress.index + 1
-    )
 }
 
 /// The columns after the times.

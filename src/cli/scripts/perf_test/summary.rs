@@ -1,86 +1,25 @@
-//! The result of a performance test: `-o json` prints it, `--report` draws it, and `perf-test compare` reads it. Field
-//! names are stable.
+//! Prints the result of a performance test. Field names are stable.
 
 use std::path::Path;
 
-use serde::{Deserialize, Serialize};
+use kt_perf::report;
+use kt_perf::setup::Setup;
+use kt_perf::summary::Summary as Measured;
+pub use kt_perf::summary::{FIGURES, Latency, Percentile, Window};
+use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::report;
-use super::setup::Setup;
+#[doc(hidden)]
+pub use super::released::Summary;
 use crate::ui::Format;
 use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
-
-/// The result of one run. Times are in ms; `mb` is 2^20 bytes.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Summary {
-    /// `producer`, `consumer`, `share-consumer` or `e2e-latency`.
-    pub tool: String,
-    /// Since 1970.
-    pub started_ms: i64,
-    pub duration_ms: u64,
-    /// How many clients ran in parallel. The counts cover all of them.
-    pub clients: u64,
-    pub records: u64,
-    /// Size of all keys and values.
-    pub bytes: u64,
-    pub failed: u64,
-    pub records_per_sec: f64,
-    pub mb_per_sec: f64,
-    /// `send` or `intended` (`--latency-from`).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub latency_from: Option<String>,
-    /// From the start to the first assignment of partitions.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub rebalance_ms: Option<u64>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub latency: Option<Latency>,
-    /// One per second.
-    pub windows: Vec<Window>,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Latency {
-    pub min_ms: f64,
-    pub mean_ms: f64,
-    pub p50_ms: f64,
-    pub p90_ms: f64,
-    pub p95_ms: f64,
-    pub p99_ms: f64,
-    pub p999_ms: f64,
-    pub p9999_ms: f64,
-    pub max_ms: f64,
-    /// The percentile curve.
-    pub percentiles: Vec<Percentile>,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Percentile {
-    pub percent: f64,
-    pub ms: f64,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Window {
-    /// Since the start.
-    pub from_ms: u64,
-    pub length_ms: u64,
-    pub records: u64,
-    pub bytes: u64,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub p50_ms: Option<f64>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub p99_ms: Option<f64>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub max_ms: Option<f64>,
-}
 
 /// The JSON of a run.
 #[derive(Serialize)]
 struct Report<'a> {
     #[serde(flatten)]
-    summary: &'a Summary,
+    summary: &'a Measured,
     #[serde(flatten)]
     setup: &'a Setup,
 }
@@ -155,96 +94,57 @@ pub static RESULT: Shape = Shape {
     ],
 };
 
-/// The figures to compare: their names, and whether higher is better.
-pub const FIGURES: [(&str, bool); 9] = [
-    ("records_per_sec", true),
-    ("mb_per_sec", true),
-    ("mean_ms", false),
-    ("p50_ms", false),
-    ("p95_ms", false),
-    ("p99_ms", false),
-    ("p999_ms", false),
-    ("max_ms", false),
-    ("failed", false),
-];
-
-impl Summary {
-    /// Returns one of [`FIGURES`], or `None` if it was not measured.
-    pub fn figure(&self, name: &str) -> Option<f64> {
-        let latency = self.latency.as_ref();
-        match name {
-            "records_per_sec" => Some(self.records_per_sec),
-            "mb_per_sec" => Some(self.mb_per_sec),
-            "failed" => Some(super::recorder::float(self.failed)),
-            "mean_ms" => latency.map(|l| l.mean_ms),
-            "p50_ms" => latency.map(|l| l.p50_ms),
-            "p95_ms" => latency.map(|l| l.p95_ms),
-            "p99_ms" => latency.map(|l| l.p99_ms),
-            "p999_ms" => latency.map(|l| l.p999_ms),
-            "max_ms" => latency.map(|l| l.max_ms),
-            _ => None,
+/// Prints the result if `-o` asks for it, and writes the `--report` page to the file `page`.
+pub(super) fn write(ui: &mut Ui, summary: &Measured, setup: &Setup, page: Option<&str>) -> CliResult {
+    let whole = Report { summary, setup };
+    match ui.format() {
+        Format::Json => {
+            serde_json::to_writer_pretty(&mut *ui.out(), &whole).map_err(|e| CliError::Io(e.into()))?;
+            writeln!(ui.out())?;
         }
-    }
-
-    /// Prints the result if `-o` asks for it, and writes the `--report` page to the file `page`.
-    ///
-    /// # Errors
-    /// The page cannot be written.
-    pub fn write_output(&self, ui: &mut Ui, page: Option<&str>) -> CliResult {
-        self.write_report(ui, &Setup::default(), page)
-    }
-
-    /// Like [`Summary::write_output`], with what was measured.
-    pub(super) fn write_report(&self, ui: &mut Ui, setup: &Setup, page: Option<&str>) -> CliResult {
-        let whole = Report { summary: self, setup };
-        match ui.format() {
-            Format::Json => {
-                serde_json::to_writer_pretty(&mut *ui.out(), &whole).map_err(|e| CliError::Io(e.into()))?;
-                writeln!(ui.out())?;
-            }
-            Format::Jsonl => {
-                serde_json::to_writer(&mut *ui.out(), &whole).map_err(|e| CliError::Io(e.into()))?;
-                writeln!(ui.out())?;
-            }
-            Format::Csv => self.sheet(setup).print(ui)?,
-            Format::Kafka | Format::Table => {}
+        Format::Jsonl => {
+            serde_json::to_writer(&mut *ui.out(), &whole).map_err(|e| CliError::Io(e.into()))?;
+            writeln!(ui.out())?;
         }
-        if let Some(file) = page {
-            let html = report::page_of(self, setup);
-            std::fs::write(Path::new(file), html).map_err(|e| CliError::failed(format!("{file}: {e}")))?;
-            ui.print_err(&format!("wrote {file}"))?;
-        }
-        Ok(())
+        Format::Csv => sheet(summary, setup).print(ui)?,
+        Format::Kafka | Format::Table => {}
     }
+    if let Some(file) = page {
+        let html = report::page_of(summary, setup);
+        std::fs::write(Path::new(file), html).map_err(|e| CliError::failed(format!("{file}: {e}")))?;
+        ui.print_err(&format!("wrote {file}"))?;
+    }
+    Ok(())
+}
 
-    /// The result as one row, without the percentile curve and the windows.
-    fn sheet(&self, setup: &Setup) -> Sheet {
-        let mut row = vec![
-            json!(self.tool),
-            json!(self.started_ms),
-            json!(self.duration_ms),
-            json!(self.clients),
-            json!(self.records),
-            json!(self.bytes),
-        ];
-        for (name, _) in FIGURES {
-            row.push(self.figure(name).map_or(Value::Null, |x| json!(x)));
-        }
-        let settings: Vec<_> = setup
-            .settings
-            .iter()
-            .map(|(key, value)| format!("{key}={value}"))
-            .collect();
-        row.extend([json!(setup.cluster_id), json!(setup.topic), json!(settings.join(" "))]);
-        let mut sheet = Sheet::new(&RESULT);
-        sheet.push(row);
-        sheet
+/// The result as one row, without the percentile curve and the windows.
+fn sheet(summary: &Measured, setup: &Setup) -> Sheet {
+    let mut row = vec![
+        json!(summary.tool),
+        json!(summary.started_ms),
+        json!(summary.duration_ms),
+        json!(summary.clients),
+        json!(summary.records),
+        json!(summary.bytes),
+    ];
+    for (name, _) in FIGURES {
+        row.push(summary.figure(name).map_or(Value::Null, |x| json!(x)));
     }
+    let settings: Vec<_> = setup
+        .settings
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    row.extend([json!(setup.cluster_id), json!(setup.topic), json!(settings.join(" "))]);
+    let mut sheet = Sheet::new(&RESULT);
+    sheet.push(row);
+    sheet
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::recorder::Recorder;
+    use kt_perf::recorder::Recorder;
+
     use super::*;
 
     #[test]

@@ -3,10 +3,10 @@
 use fancy_regex::Regex;
 
 use super::tree::Entry;
-use crate::CliResult;
+use crate::Result;
 
 /// An entry and its names from the root.
-#[derive(Clone)]
+#[derive(Debug, Clone)]
 pub struct Found<'a> {
     pub path: Vec<String>,
     pub entry: Entry<'a>,
@@ -47,8 +47,8 @@ pub fn split(directory: &str, path: &str) -> Vec<String> {
 pub fn find<'a>(
     root: Entry<'a>,
     pattern: &[String],
-    listed_child: impl Fn(Entry<'a>, &str) -> CliResult<Option<Entry<'a>>>,
-) -> CliResult<Vec<Found<'a>>> {
+    listed_child: impl Fn(Entry<'a>, &str) -> Result<Option<Entry<'a>>>,
+) -> Result<Vec<Found<'a>>> {
     let mut found = vec![Found {
         path: Vec::new(),
         entry: root,

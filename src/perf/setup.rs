@@ -9,9 +9,6 @@ use kt_client::props::Properties;
 use kt_client::{ConnectConfig, config_def};
 use serde::{Deserialize, Serialize};
 
-use super::recorder::kafka_text;
-use crate::{Opt, Ui};
-
 /// The fields are null if the cluster did not tell, and missing in the results of earlier releases.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -39,10 +36,10 @@ fn is_reported(key: &str) -> bool {
 }
 
 impl Setup {
-    /// Describes a test with these properties. Asks the cluster only if the result is saved: with `-o`, or as a `page`.
-    pub async fn find(ui: &Ui, page: Option<&str>, props: &Properties, topics: &[String]) -> Self {
+    /// Describes a test with these properties. Asks the cluster only if the result `is_saved`.
+    pub async fn find(is_saved: bool, props: &Properties, topics: &[String]) -> Self {
         let mut setup = Self::of(props, topics);
-        if page.is_some() || !kafka_text(ui) {
+        if is_saved {
             // The test itself reports what is wrong with the cluster.
             let _ = setup.ask(props, topics).await;
         }
@@ -76,7 +73,7 @@ impl Setup {
     }
 
     /// Adds an option to the settings, if it has a value.
-    pub fn set_option(&mut self, option: &Opt, value: Option<impl Display>) {
+    pub fn set_option(&mut self, option: impl Display, value: Option<impl Display>) {
         self.settings
             .extend(value.map(|value| (option.to_string(), value.to_string())));
     }

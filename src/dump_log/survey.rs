@@ -6,38 +6,25 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult};
+use crate::{Error, Result};
 use kt_formats::log::inspect::{self, Format, InspectError, LogFile, OffsetIndexFile, TimeIndexFile};
 use kt_formats::log::{checkpoint, log_dir};
 
 use super::{Dump, base_offset};
-use crate::ui::progress::Work;
-use anyhow::Context as _;
 
 /// The latest batch format.
 const NEWEST_MAGIC: i8 = 2;
-pub(super) static FILES: Shape = Shape {
-    action: "--verify, or of a directory",
-    columns: &[
-        table::text("file", "path of the file").above_if_narrow(),
-        table::text("kind", "log, index and so on"),
-        table::number("first_offset", "first offset in it"),
-        table::number("last_offset", "last offset in it"),
-        table::number("entries", "batches, index entries or producers"),
-        table::number("bytes", "size of the file"),
-        table::text("health", "ok, or what is wrong"),
-    ],
-};
 
 /// What a survey finds in one file.
 #[derive(Debug, Default)]
-struct Found {
-    kind: &'static str,
-    first_offset: Option<i64>,
-    last_offset: Option<i64>,
+pub struct Found {
+    pub path: PathBuf,
+    pub bytes: u64,
+    pub kind: &'static str,
+    pub first_offset: Option<i64>,
+    pub last_offset: Option<i64>,
     /// Batches in a log, entries in an index or checkpoint, producers in a snapshot.
-    entries: Option<u64>,
+    pub entries: Option<u64>,
     problems: Problems,
 }
 
@@ -71,7 +58,12 @@ impl Found {
         }
     }
 
-    fn health(&self) -> String {
+    pub fn is_damaged(&self) -> bool {
+        !self.problems.is_empty()
+    }
+
+    /// `ok`, or what is wrong.
+    pub fn health(&self) -> String {
         match (&self.problems.first, self.problems.count) {
             (None, _) => "ok".to_owned(),
             (Some(one), 1) => one.clone(),
@@ -81,41 +73,25 @@ impl Found {
 }
 
 impl Dump<'_> {
-    /// Prints one row per file. Fails if any file is damaged.
-    pub(super) fn survey(&mut self, paths: &[String]) -> CliResult {
+    /// Looks at files, and at those in directories.
+    ///
+    /// # Errors
+    /// A directory cannot be read.
+    pub fn survey(mut self, paths: &[String]) -> Result<Vec<Found>> {
         let mut files = Vec::new();
         for path in paths {
-            list(Path::new(path), &mut files).with_context(|| path.clone())?;
+            list(Path::new(path), &mut files).map_err(|e| Error::Failed(format!("{path}: {e}")))?;
         }
-        let mut sheet = Sheet::new(&FILES);
-        let mut damaged = false;
         let size = |file: &PathBuf| fs::metadata(file).map(|m| m.len()).unwrap_or_default();
-        let total: u64 = files.iter().map(size).sum();
-        // Nothing is printed before the end, so the bar cannot garble the output.
-        let bar = self.ui.progress(Work::Bytes(Some(total)));
-        let mut done = 0;
-        for file in &files {
-            let bytes = size(file);
-            let found = self.inspect(file, &|position| bar.set(done + position));
+        let show_progress = self.terminal.progress(files.iter().map(size).sum(), false);
+        let (mut all, mut done) = (Vec::new(), 0);
+        for path in files {
+            let bytes = size(&path);
+            let found = self.inspect(&path, &|position| show_progress(done + position));
             done += bytes;
-            damaged |= !found.problems.is_empty();
-            sheet.push(vec![
-                file.display().to_string().into(),
-                found.kind.into(),
-                found.first_offset.into(),
-                found.last_offset.into(),
-                found.entries.into(),
-                bytes.into(),
-                found.health().into(),
-            ]);
+            all.push(Found { path, bytes, ..found });
         }
-        drop(bar);
-        sheet.print(self.ui)?;
-        if damaged {
-            Err(CliError::reported_with_exit_zero())
-        } else {
-            Ok(())
-        }
+        Ok(all)
     }
 
     fn inspect(&mut self, file: &Path, progress: &dyn Fn(u64)) -> Found {
@@ -179,7 +155,7 @@ impl Dump<'_> {
     }
 
     /// Compares an index with its log by running the normal dump of the index with its output turned off.
-    fn compare_with_log(&mut self, found: &mut Found, compare: impl FnOnce(&mut Self) -> CliResult) {
+    fn compare_with_log(&mut self, found: &mut Found, compare: impl FnOnce(&mut Self) -> Result) {
         if !self.options.verify || !found.problems.is_empty() {
             return;
         }

@@ -4,15 +4,14 @@
 use std::sync::Arc;
 use std::sync::mpsc::SyncSender;
 
-use crate::scripts::console_consumer::formatter::FormatError;
-use crate::{CliError, CliResult};
+use crate::{Error, Result};
 use kt_formats::log::inspect::{FileBatch, Format};
 use kt_formats::record::legacy::LegacyBatch;
 use kt_formats::record::{Batch, Compression, Record};
 
 use super::decoder::{Decoder, Fields};
 use super::selection::{Selection, received};
-use super::{json, shapes, text};
+use super::{json, text};
 
 /// Text is sent on once it exceeds this many bytes.
 const PIECE_BYTES: usize = 256 << 10;
@@ -41,7 +40,7 @@ pub(super) struct Piece {
     /// A checksum does not match.
     pub(super) damaged: bool,
     /// Why the output ends here.
-    pub(super) failure: Option<CliError>,
+    pub(super) failure: Option<Error>,
 }
 
 impl Default for Piece {
@@ -102,8 +101,8 @@ impl<'a> Renderer<'a> {
     }
 
     /// Sends the current piece. Fails if the receiver is gone.
-    pub(super) fn flush(&mut self) -> CliResult {
-        let closed = |_| CliError::Io(std::io::ErrorKind::BrokenPipe.into());
+    pub(super) fn flush(&mut self) -> Result {
+        let closed = |_| Error::Output(std::io::ErrorKind::BrokenPipe.into());
         self.to.send(std::mem::take(&mut self.piece)).map_err(closed)
     }
 
@@ -126,7 +125,7 @@ impl<'a> Renderer<'a> {
         }
     }
 
-    fn try_batch(&mut self, batch: &FileBatch<'_>) -> CliResult {
+    fn try_batch(&mut self, batch: &FileBatch<'_>) -> Result {
         if let Format::Default(header) = batch.format
             && !self.view.selection.is_everything()
             && self.view.selection.excludes_batch(&header)
@@ -140,12 +139,7 @@ impl<'a> Renderer<'a> {
         if !self.view.json {
             text::batch(&mut self.piece.text, batch, valid)?;
         } else if !self.view.deep {
-            json::line(
-                &mut self.piece.text,
-                &self.view.file,
-                &shapes::BATCH,
-                json::batch(batch),
-            );
+            json::line(&mut self.piece.text, &self.view.file, json::batch(batch));
         }
         let shown = match batch.format {
             _ if !self.view.deep => return Ok(()),
@@ -163,7 +157,7 @@ impl<'a> Renderer<'a> {
     ///
     /// Kafka reads a whole compressed batch before it prints any of its records. It checks for bytes after the last
     /// record before it prints that record.
-    fn records(&mut self, batch: &Batch<'_>) -> CliResult<bool> {
+    fn records(&mut self, batch: &Batch<'_>) -> Result<bool> {
         let mut records = batch.records()?;
         // Kafka does not look at the record bytes of a batch that claims to have no records.
         if batch.header.record_count == 0 {
@@ -211,34 +205,32 @@ impl<'a> Renderer<'a> {
         Ok(shown)
     }
 
-    fn record(&mut self, batch: &Batch<'_>, record: &Record<'_>) -> CliResult {
-        let reader = self.view.selection.reader();
+    fn record(&mut self, batch: &Batch<'_>, record: &Record<'_>) -> Result {
         let fields = Fields {
             offset: record.offset,
             key: record.key,
             value: record.value,
             ..Fields::default()
         };
-        if reader.is_passthrough() || batch.header.is_control() {
+        let view = self.view;
+        let Some(schemas) = view.selection.schemas.as_ref().filter(|_| !batch.header.is_control()) else {
             return self.fields(batch, record, &fields);
-        }
-        let received = received(record);
-        let texts = reader.read(&received).map_err(|e| match e {
-            FormatError::Data(text) => CliError::failed(text),
-            FormatError::Io(e) => CliError::Io(e),
-        })?;
-        let read = texts.replace_in(&received);
-        let fields = Fields {
-            key: read.key,
-            value: read.value,
-            json_key: read.key_decoded.is_json,
-            json_value: read.value_decoded.is_json,
-            ..fields
         };
-        self.fields(batch, record, &fields)
+        let mut printed = Ok(());
+        let decoded = schemas.decode(&received(record), &mut |read| {
+            let fields = Fields {
+                key: read.key,
+                value: read.value,
+                json_key: read.key_decoded.is_json,
+                json_value: read.value_decoded.is_json,
+                ..fields
+            };
+            printed = self.fields(batch, record, &fields);
+        });
+        decoded.map_err(Error::Failed).and(printed)
     }
 
-    fn fields(&mut self, batch: &Batch<'_>, record: &Record<'_>, fields: &Fields<'_>) -> CliResult {
+    fn fields(&mut self, batch: &Batch<'_>, record: &Record<'_>, fields: &Fields<'_>) -> Result {
         let header = &batch.header;
         let prefix = self.prefix();
         let out = &mut self.piece.text;
@@ -265,10 +257,10 @@ impl<'a> Renderer<'a> {
         if self.view.skip_record_metadata { "| " } else { " " }
     }
 
-    fn legacy_records(&mut self, batch: &LegacyBatch<'_>) -> CliResult<bool> {
+    fn legacy_records(&mut self, batch: &LegacyBatch<'_>) -> Result<bool> {
         let mut shown = false;
         let kind = batch.timestamp_type();
-        batch.records()?.for_each(|record| -> CliResult {
+        batch.records()?.for_each(|record| -> Result {
             self.piece.offsets.note(record.offset);
             if !self.view.selection.includes_legacy_record(&record)? {
                 return Ok(());
@@ -285,7 +277,6 @@ impl<'a> Renderer<'a> {
                 json::line(
                     out,
                     &self.view.file,
-                    &shapes::RECORD,
                     json::legacy_record(batch, &record, self.view.decoder)?,
                 );
                 return Ok(());
@@ -319,18 +310,15 @@ impl<'a> Renderer<'a> {
 }
 
 /// Appends the location of the damage to Kafka's message.
-fn with_location(e: CliError, file: &str, position: u64) -> CliError {
+fn with_location(e: Error, file: &str, position: u64) -> Error {
     match e {
-        CliError::Failed { message, script_exit } => CliError::Failed {
-            message: format!("{message} ({file}, batch at position {position})"),
-            script_exit,
-        },
-        other => other,
+        Error::Output(_) => e,
+        _ => Error::Failed(format!("{e} ({file}, batch at position {position})")),
     }
 }
 
 /// Makes room for the text of a large record, so that a lack of memory is an error and not the end of the process.
-fn reserve(out: &mut Vec<u8>, view: &View, offset: i64, record_bytes: usize) -> CliResult {
+fn reserve(out: &mut Vec<u8>, view: &View, offset: i64, record_bytes: usize) -> Result {
     // JSON has six bytes for a control character, and is copied once more. Text has three for a byte that is not UTF-8.
     let (text, with_copies) = match (view.json, view.print_data) {
         (true, _) => (6, 15),
@@ -345,7 +333,7 @@ fn reserve(out: &mut Vec<u8>, view: &View, offset: i64, record_bytes: usize) -> 
     if record_bytes <= PIECE_BYTES || has_memory() && out.try_reserve_exact(record_bytes * text + PIECE_BYTES).is_ok() {
         return Ok(());
     }
-    Err(CliError::failed(format!(
+    Err(Error::failed(format!(
         "the record at offset {offset} has {record_bytes} bytes, which is too large to print with the memory there is"
     )))
 }

@@ -5,14 +5,13 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 
-use crate::{CliError, CliResult};
+use crate::{Error, Result};
 use kt_client::allocator::keep_freed_memory;
 use kt_formats::log::inspect::{BatchCursor, Chunk, InspectError, LogFile};
 
 use super::blocks::Blocks;
 use super::render::{Offsets, Piece, Renderer, View};
 use super::{Dump, base_offset};
-use crate::ui::progress;
 
 /// Digits of the offset and epoch in a KRaft snapshot's file name.
 const OFFSET_WIDTH: usize = 20;
@@ -32,9 +31,9 @@ enum Queued {
 type Work = (Chunk, SyncSender<Piece>);
 
 impl Dump<'_> {
-    pub(super) fn log(&mut self, file: &str, file_name: &str) -> CliResult {
-        let decoder = self.options.decoder()?;
-        let max_bytes = self.options.max_bytes()?;
+    pub(super) fn log(&mut self, file: &str, file_name: &str) -> Result {
+        let decoder = self.options.decoder.clone().map_err(Error::Failed)?;
+        let max_bytes = self.options.max_bytes.clone().map_err(Error::Failed)?;
         if file_name.ends_with(".log") {
             let start = base_offset(file_name)?;
             self.print_line(format_args!("Log starting offset: {start}"));
@@ -67,9 +66,9 @@ impl Dump<'_> {
     }
 
     /// Prints all batches. Returns how many bytes before `end` are not a whole batch.
-    fn render(&mut self, batches: BatchCursor<'_>, end: u64, view: &View) -> CliResult<u64> {
+    fn render(&mut self, batches: BatchCursor<'_>, end: u64, view: &View) -> Result<u64> {
         self.flush()?;
-        self.ui.flush()?;
+        self.terminal.out().flush()?;
         keep_freed_memory();
         let workers = thread::available_parallelism().map_or(1, usize::from).min(MAX_WORKERS);
         thread::scope(|scope| {
@@ -88,31 +87,29 @@ impl Dump<'_> {
     }
 
     /// Writes the pieces in file order.
-    fn collect(&mut self, queue: Receiver<Queued>, size: u64, view: &View) -> CliResult<u64> {
-        let bar = self
-            .ui
-            .progress_if(!self.ui.out_is_terminal(), progress::Work::Bytes(Some(size)));
-        let mut blocks = self.ui.out_file()?.map(Blocks::new).transpose()?;
+    fn collect(&mut self, queue: Receiver<Queued>, size: u64, view: &View) -> Result<u64> {
+        let show_progress = self.terminal.progress(size, true);
+        let mut blocks = self.terminal.out_file()?.map(Blocks::new);
         let mut last_offset = -1;
         let end = queue.into_iter().find_map(|next| match next {
-            Queued::End(end) => Some(end.map_err(CliError::from)),
+            Queued::End(end) => Some(end.map_err(Error::from)),
             Queued::Pieces { pieces, read } => {
                 let written = pieces
                     .into_iter()
                     .try_for_each(|piece| self.piece(piece, view, blocks.as_mut(), &mut last_offset));
-                bar.set(read);
+                show_progress(read);
                 written.err().map(Err)
             }
         });
-        drop(bar);
+        drop(show_progress);
         // Keep the output from before a failure.
         let written = blocks.map_or(Ok(()), Blocks::finish);
-        let end = end.unwrap_or_else(|| Err(CliError::failed("the log reader stopped unexpectedly")))?;
+        let end = end.unwrap_or_else(|| Err(Error::failed("the log reader stopped unexpectedly")))?;
         written?;
         Ok(end)
     }
 
-    fn piece(&mut self, piece: Piece, view: &View, blocks: Option<&mut Blocks>, last_offset: &mut i64) -> CliResult {
+    fn piece(&mut self, piece: Piece, view: &View, blocks: Option<&mut Blocks>, last_offset: &mut i64) -> Result {
         let text = match &mut self.json {
             None => piece.text,
             Some(json) => {
@@ -122,7 +119,7 @@ impl Dump<'_> {
         };
         match blocks {
             Some(blocks) => blocks.push(text)?,
-            None => self.ui.out().write_all(&text)?,
+            None => self.terminal.out().write_all(&text)?,
         }
         if piece.damaged {
             self.report.note_failure();
@@ -190,13 +187,13 @@ fn render_chunks(work: &Mutex<Receiver<Work>>, view: &View) {
 }
 
 /// `Snapshots.parse`: end offset and epoch of `00000000000000002715-0000000001.checkpoint`.
-fn snapshot_id(file_name: &str) -> CliResult<(i64, i32)> {
+fn snapshot_id(file_name: &str) -> Result<(i64, i32)> {
     let offset = file_name.get(..OFFSET_WIDTH).and_then(|digits| digits.parse().ok());
     let epoch = file_name
         .get(OFFSET_WIDTH + 1..OFFSET_WIDTH + 1 + EPOCH_WIDTH)
         .and_then(|digits| digits.parse().ok());
     offset.zip(epoch).ok_or_else(|| {
-        CliError::failed(format!(
+        Error::failed(format!(
             "{file_name} is not the name of a snapshot: expected OFFSET-EPOCH.checkpoint"
         ))
     })

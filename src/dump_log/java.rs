@@ -30,7 +30,7 @@ pub(super) fn absolute(path: &str) -> String {
 }
 
 /// `String.split(",")`: drops trailing empty words, even if no others remain. Text without a comma is one word.
-pub(super) fn split_commas(list: &str) -> Vec<String> {
+pub fn split_commas(list: &str) -> Vec<String> {
     let mut words: Vec<String> = list.split(',').map(str::to_owned).collect();
     while list.contains(',') && words.last().is_some_and(String::is_empty) {
         words.pop();

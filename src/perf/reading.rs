@@ -1,24 +1,43 @@
 //! The loop of the tests of consumers and of share consumers: runs the clients side by side, counts what they read, and
 //! decides when the test is over.
 
+use std::io::Write;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use chrono::{DateTime, Local};
+use futures_util::FutureExt;
 use futures_util::future::join_all;
 use kt_client::props::Properties;
 use kt_formats::record::Record;
+use kt_java::date_format::JavaDateFormat;
 use parking_lot::Mutex;
 use tokio::runtime::{Handle, Runtime};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinError;
 
-use super::consumer_options::Test;
-use super::recorder::{Recorder, kafka_text};
-use super::setup::Setup;
+use super::recorder::Recorder;
 use super::summary::Summary;
-use crate::process::shutdown::{self, ShutdownSignal};
-use crate::{CliError, CliResult, Ui};
+
+use crate::{Error, Host, Result, Stop};
+
+/// What Java says about `--reporting-interval`.
+pub const INVALID_INTERVAL: &str = "Reporting interval must be greater than 0.";
+
+/// How long to read, and what to print meanwhile.
+#[derive(Debug)]
+pub struct Test {
+    /// How many records to read.
+    pub records: Option<u64>,
+    pub duration: Option<Duration>,
+    /// The test ends after this long without a record.
+    pub timeout_ms: i64,
+    /// `None` if the given interval is invalid.
+    pub interval: Option<Duration>,
+    /// Whether to print a line for each interval.
+    pub is_detailed: bool,
+    pub format: JavaDateFormat,
+}
 
 /// A member of the group that is tested.
 pub trait Client: Send + 'static {
@@ -26,10 +45,10 @@ pub trait Client: Send + 'static {
     type Closed: Send + 'static;
 
     /// Waits for the next records or other event, and tells `progress`. It may be cancelled while it waits.
-    fn poll(&mut self, progress: &mut Progress) -> impl Future<Output = CliResult> + Send;
+    fn poll(&mut self, progress: &mut Progress) -> impl Future<Output = Result> + Send;
 
     /// Commits and leaves the group.
-    fn close(self) -> impl Future<Output = CliResult<Self::Closed>> + Send;
+    fn close(self) -> impl Future<Output = Result<Self::Closed>> + Send;
 }
 
 /// What has been read.
@@ -65,13 +84,16 @@ enum End {
 }
 
 /// What all clients have read.
+#[derive(Debug)]
 struct Totals {
     recorder: Recorder,
     last_record: tokio::time::Instant,
 }
 
 /// State shared by all clients.
+#[derive(Debug)]
 struct Shared {
+    host: &'static dyn Host,
     test: Arc<Test>,
     started: Instant,
     totals: Mutex<Totals>,
@@ -121,6 +143,7 @@ impl Interval {
 }
 
 /// How far one client is.
+#[derive(Debug)]
 pub struct Progress {
     /// The number of the client, from 0.
     pub index: usize,
@@ -133,6 +156,10 @@ pub struct Progress {
 impl Progress {
     pub fn test(&self) -> &Test {
         &self.shared.test
+    }
+
+    pub fn tell(&self, line: &str) {
+        self.shared.host.tell(line);
     }
 
     /// Since the start of the test.
@@ -178,7 +205,7 @@ impl Progress {
     }
 
     /// Reads until the test is over.
-    async fn follow(&mut self, client: &mut impl Client) -> CliResult {
+    async fn follow(&mut self, client: &mut impl Client) -> Result {
         let shared = self.shared.clone();
         let mut end = shared.end.subscribe();
         // Joining does not count towards the timeout.
@@ -210,21 +237,21 @@ pub fn client_id(props: &Properties, clients: usize, index: usize) -> String {
 }
 
 /// A test to run.
+#[derive(Debug)]
 pub struct Job<'a> {
     /// The name in the result.
     pub tool: &'static str,
     pub test: Test,
     pub props: &'a Properties,
     pub clients: usize,
-    /// Ends the test with a result.
-    pub signal: Option<ShutdownSignal>,
+    pub host: &'static dyn Host,
 }
 
 /// The threads of the clients. A runtime must not wait for its tasks if it is dropped inside another.
 struct Threads(Option<Runtime>);
 
 impl Threads {
-    fn start(clients: usize) -> CliResult<(Self, Handle)> {
+    fn start(clients: usize) -> Result<(Self, Handle)> {
         let threads = clients.min(std::thread::available_parallelism().map_or(1, usize::from));
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(threads)
@@ -243,19 +270,25 @@ impl Drop for Threads {
     }
 }
 
-fn of_task<T>(ended: Result<CliResult<T>, JoinError>) -> CliResult<T> {
-    ended.map_err(|e| CliError::failed(e.to_string()))?
+fn of_task<T>(ended: Result<Result<T>, JoinError>) -> Result<T> {
+    ended.map_err(|e| Error::failed(e.to_string()))?
 }
 
 impl Job<'_> {
     /// Runs the clients that `join` makes of their properties, and prints their lines as they arrive.
-    pub async fn run<C: Client, F>(self, ui: &mut Ui, join: impl Fn(Properties) -> F) -> CliResult<Outcome<C::Closed>>
+    pub async fn run<C: Client, F>(
+        self,
+        out: &mut dyn Write,
+        stop: Stop,
+        join: impl Fn(Properties) -> F,
+    ) -> Result<Outcome<C::Closed>>
     where
-        F: Future<Output = CliResult<C>> + Send + 'static,
+        F: Future<Output = Result<C>> + Send + 'static,
     {
         let (_threads, threads) = Threads::start(self.clients)?;
         let whole = Interval::after(Read::default());
         let shared = Arc::new(Shared {
+            host: self.host,
             test: Arc::new(self.test),
             started: whole.started,
             totals: Mutex::new(Totals {
@@ -265,7 +298,9 @@ impl Job<'_> {
             end: watch::Sender::new(None),
         });
         let counted = shared.clone();
-        shutdown::report_progress(move || format!("{} records were read", counted.totals.lock().recorder.records()));
+        self.host.report_progress(Box::new(move || {
+            format!("{} records were read", counted.totals.lock().recorder.records())
+        }));
         let (lines, to_print) = mpsc::unbounded_channel();
         let start = |index| {
             let mut props = self.props.clone();
@@ -281,12 +316,13 @@ impl Job<'_> {
         };
         let tasks: Vec<_> = (0..self.clients).map(start).collect();
         drop(lines);
-        let printed = print_until_over(ui, &shared, to_print, self.signal).await;
+        let printed = print_until_over(out, &shared, to_print, stop).await;
         let (elapsed, format) = (whole.started.elapsed(), &shared.test.format);
         let times = format!("{}, {}", format.format(&whole.start), format.format(&Local::now()));
         let recorder = std::mem::replace(&mut shared.totals.lock().recorder, Recorder::new(self.tool));
         let summary = recorder.finish(self.clients as u64, 0);
-        shutdown::report_progress(move || format!("{} records were read", summary.records));
+        self.host
+            .report_progress(Box::new(move || format!("{} records were read", summary.records)));
         // All that have not failed leave the group, before an error ends the tool.
         let close = |task| {
             threads.spawn(async move {
@@ -295,7 +331,7 @@ impl Job<'_> {
             })
         };
         let closed = join_all(join_all(tasks).await.into_iter().map(close)).await;
-        let clients = closed.into_iter().map(of_task).collect::<CliResult<_>>()?;
+        let clients = closed.into_iter().map(of_task).collect::<Result<_>>()?;
         let end = shared.end.borrow().unwrap_or(End::Stopped);
         printed.map(|()| Outcome {
             clients,
@@ -309,7 +345,7 @@ impl Job<'_> {
 }
 
 /// Runs one client until the test is over. If it fails, that is at once.
-async fn read<C: Client>(join: impl Future<Output = CliResult<C>>, mut progress: Progress) -> CliResult<(Read, C)> {
+async fn read<C: Client>(join: impl Future<Output = Result<C>>, mut progress: Progress) -> Result<(Read, C)> {
     let read = async {
         let mut client = join.await?;
         progress.follow(&mut client).await?;
@@ -322,27 +358,25 @@ async fn read<C: Client>(join: impl Future<Output = CliResult<C>>, mut progress:
 
 /// Prints the lines of the clients, until all have stopped reading.
 async fn print_until_over(
-    ui: &mut Ui,
+    out: &mut dyn Write,
     shared: &Shared,
     mut lines: mpsc::UnboundedReceiver<String>,
-    mut signal: Option<ShutdownSignal>,
-) -> CliResult {
+    stop: Stop,
+) -> Result {
+    let mut stop = stop.fuse();
     loop {
         tokio::select! {
-            line = lines.recv() => {
-                let Some(line) = line else { return Ok(()) };
-                let printed = writeln!(ui.out(), "{line}").map_err(CliError::from).and_then(|()| ui.flush());
-                printed.inspect_err(|_| shared.end(End::Stopped))?;
-            }
-            Some(_) = async { Some(signal.as_mut()?.requested().await) } => {
-                shared.end(End::Stopped);
-                signal = None;
-            }
+        line = lines.recv() => {
+            let Some(line) = line else { return Ok(()) };
+            let printed = writeln!(out, "{line}").and_then(|()| out.flush());
+            printed.inspect_err(|_| shared.end(End::Stopped))?;
         }
+        () = &mut stop => shared.end(End::Stopped),}
     }
 }
 
 /// The result of a test.
+#[derive(Debug)]
 pub struct Outcome<Closed> {
     /// What each client has read.
     pub clients: Vec<(Read, Closed)>,
@@ -363,28 +397,12 @@ impl<Closed> Outcome<Closed> {
     }
 
     /// A test with a duration may read any number of records.
-    fn is_short(&self) -> bool {
+    pub fn is_short(&self) -> bool {
         self.end != End::Complete && self.test.duration.is_none()
     }
 
-    pub fn warn_of_timeout(&self, ui: &mut Ui) -> CliResult {
-        if self.is_short() && self.end == End::TimedOut {
-            writeln!(
-                if kafka_text(ui) { ui.out() } else { ui.err() },
-                "WARNING: Exiting before consuming the expected number of records: timeout ({} ms) exceeded. \
-                 You can use the --timeout option to increase the timeout.",
-                self.test.timeout_ms
-            )?;
-        }
-        Ok(())
-    }
-
-    /// Writes the report. Fails if too few records were read.
-    pub fn conclude(&self, ui: &mut Ui, setup: &Setup, page: Option<&str>) -> CliResult {
-        self.summary.write_report(ui, setup, page)?;
-        match self.is_short() {
-            true => Err(CliError::reported_with_exit_zero()),
-            false => Ok(()),
-        }
+    /// The timeout, if that has ended the test too early.
+    pub fn exceeded_timeout_ms(&self) -> Option<i64> {
+        (self.is_short() && self.end == End::TimedOut).then_some(self.test.timeout_ms)
     }
 }

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::{CliError, CliResult};
+use crate::{Error, Result};
 use kt_formats::internal_topic::keyed::{KeyedError, schemas, split_version};
 use kt_formats::internal_topic::record::{group, share, txn};
 use kt_formats::internal_topic::{self as internal, RecordType, java_utf8, metadata};
@@ -17,7 +17,7 @@ mod remote_log;
 
 /// How to decode the records of a log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Decoder {
+pub enum Decoder {
     /// Any data: one decoder class for keys and one for values.
     Classes {
         key: Plain,
@@ -32,7 +32,7 @@ pub(super) enum Decoder {
 
 /// One of Kafka's own decoder classes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Plain {
+pub enum Plain {
     Text,
     /// `DefaultDecoder`: Java prints the identity of the array, not its content.
     Bytes,
@@ -79,7 +79,7 @@ pub(super) type Pair = (Option<DecodedField>, Option<DecodedField>);
 
 impl Plain {
     /// Returns `None` if the class is not one of Kafka's.
-    pub(super) fn of_class(class: &str) -> Option<Plain> {
+    pub fn of_class(class: &str) -> Option<Plain> {
         Some(match class.strip_prefix("org.apache.kafka.tools.api.")? {
             "StringDecoder" => Plain::Text,
             "DefaultDecoder" => Plain::Bytes,
@@ -89,7 +89,7 @@ impl Plain {
         })
     }
 
-    fn write(self, out: &mut Vec<u8>, bytes: &[u8]) -> CliResult {
+    fn write(self, out: &mut Vec<u8>, bytes: &[u8]) -> Result {
         match self {
             Plain::Text => java_utf8::append(bytes, out),
             Plain::Bytes => out.extend_from_slice(format!("[B@{:x}", crc32c::crc32c(bytes)).as_bytes()),
@@ -99,7 +99,7 @@ impl Plain {
         Ok(())
     }
 
-    fn json(self, bytes: &[u8]) -> CliResult<Value> {
+    fn json(self, bytes: &[u8]) -> Result<Value> {
         Ok(match self {
             Plain::Text => super::json::text_or_base64(bytes),
             Plain::Bytes => super::json::base64(bytes),
@@ -109,9 +109,9 @@ impl Plain {
     }
 }
 
-fn head<const N: usize>(bytes: &[u8]) -> CliResult<[u8; N]> {
+fn head<const N: usize>(bytes: &[u8]) -> Result<[u8; N]> {
     bytes.first_chunk().copied().ok_or_else(|| {
-        CliError::failed(format!(
+        Error::failed(format!(
             "the decoder needs {N} bytes but got {} (java.nio.BufferUnderflowException)",
             bytes.len()
         ))
@@ -120,7 +120,7 @@ fn head<const N: usize>(bytes: &[u8]) -> CliResult<[u8; N]> {
 
 impl Decoder {
     /// Appends key and payload, with `prefix` before the first and a space before the second.
-    pub(super) fn write(self, out: &mut Vec<u8>, fields: &Fields<'_>, prefix: &str) -> CliResult {
+    pub(super) fn write(self, out: &mut Vec<u8>, fields: &Fields<'_>, prefix: &str) -> Result {
         let mut prefix = prefix;
         if let Decoder::Classes { key, value } = self {
             let mark = out.len();
@@ -172,7 +172,7 @@ impl Decoder {
     }
 
     /// Appends key and value as further fields of a JSON object.
-    pub(super) fn write_json(self, out: &mut Vec<u8>, fields: &Fields<'_>) -> CliResult {
+    pub(super) fn write_json(self, out: &mut Vec<u8>, fields: &Fields<'_>) -> Result {
         if let Decoder::Classes {
             key: Plain::Text,
             value: Plain::Text,
@@ -199,7 +199,7 @@ impl Decoder {
     }
 
     /// Returns key and value for JSON output. Bytes that are not text become base64.
-    pub(super) fn json(self, fields: &Fields<'_>) -> CliResult<(Option<Value>, Option<Value>)> {
+    pub(super) fn json(self, fields: &Fields<'_>) -> Result<(Option<Value>, Option<Value>)> {
         if let Decoder::Classes { key, value } = self {
             let key = fields.key.map(|bytes| key.json(bytes)).transpose()?;
             return Ok((key, fields.value.map(|bytes| value.json(bytes)).transpose()?));
@@ -208,7 +208,7 @@ impl Decoder {
         Ok((key.map(DecodedField::into_json), value.map(DecodedField::into_json)))
     }
 
-    fn decode(self, fields: &Fields<'_>) -> CliResult<Pair> {
+    fn decode(self, fields: &Fields<'_>) -> Result<Pair> {
         match self {
             Decoder::Classes { .. } => Ok((None, None)),
             Decoder::Offsets => coordinator(fields, group::TYPES, |record_type, value| {
@@ -225,10 +225,10 @@ impl Decoder {
 }
 
 /// `CoordinatorRecordMessageParser`: returns a decoding error in place of the key.
-fn coordinator(fields: &Fields<'_>, types: &[RecordType], expand: impl FnOnce(i16, &mut Value)) -> CliResult<Pair> {
+fn coordinator(fields: &Fields<'_>, types: &[RecordType], expand: impl FnOnce(i16, &mut Value)) -> Result<Pair> {
     let offset = fields.offset;
     let Some(key) = fields.key else {
-        return Err(CliError::failed(format!(
+        return Err(Error::failed(format!(
             "Failed to decode message at offset {offset} using the specified decoder (message had a missing key)"
         )));
     };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::{CliResult, Ui};
+use crate::{Result, Terminal};
 use kt_java::hash::hash_map_order;
 
 use super::java;
@@ -104,37 +104,37 @@ impl Report {
         index.chain(times).chain(order).chain(missing).collect()
     }
 
-    pub(super) fn print(&self, ui: &mut Ui) -> CliResult {
+    pub(super) fn print(&self, terminal: &mut dyn Terminal) -> Result {
         for (file, pairs) in self.index.in_kafka_order() {
-            ui.print_err(&format!("Mismatches in :{file}"))?;
+            terminal.tell(&format!("Mismatches in :{file}"))?;
             for (index, log) in pairs.iter().rev() {
-                ui.print_err(&format!("  Index offset: {index}, log offset: {log}"))?;
+                terminal.tell(&format!("  Index offset: {index}, log offset: {log}"))?;
             }
         }
         for (file, pairs) in self.timestamp_mismatch.in_kafka_order() {
-            ui.print_err(&format!("Found timestamp mismatch in :{file}"))?;
+            terminal.tell(&format!("Found timestamp mismatch in :{file}"))?;
             for (index, log) in pairs {
-                ui.print_err(&format!("  Index timestamp: {index}, log timestamp: {log}"))?;
+                terminal.tell(&format!("  Index timestamp: {index}, log timestamp: {log}"))?;
             }
         }
         for (file, pairs) in self.out_of_order.in_kafka_order() {
-            ui.print_err(&format!("Found out of order timestamp in :{file}"))?;
+            terminal.tell(&format!("Found out of order timestamp in :{file}"))?;
             for (index, previous) in pairs {
-                ui.print_err(&format!(
+                terminal.tell(&format!(
                     "  Index timestamp: {index}, Previously indexed timestamp: {previous}"
                 ))?;
             }
         }
         for (file, pairs) in self.not_found.in_kafka_order() {
-            ui.print_err(&format!("The following indexed offsets are not found in :{file}"))?;
+            terminal.tell(&format!("The following indexed offsets are not found in :{file}"))?;
             for (index, log) in pairs {
-                ui.print_err(&format!("Indexed offset: {index}, found log offset: {log}"))?;
+                terminal.tell(&format!("Indexed offset: {index}, found log offset: {log}"))?;
             }
         }
         for (file, pairs) in self.non_consecutive.in_kafka_order() {
-            ui.print_err(&format!("Non-consecutive offsets in {file}"))?;
+            terminal.tell(&format!("Non-consecutive offsets in {file}"))?;
             for (first, second) in pairs {
-                ui.print_err(&format!("  {first} is followed by {second}"))?;
+                terminal.tell(&format!("  {first} is followed by {second}"))?;
             }
         }
         Ok(())

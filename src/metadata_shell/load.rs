@@ -5,7 +5,7 @@ use kt_formats::internal_topic::metadata::{RawRecord, open_value, record_type};
 use kt_formats::log::inspect::LogFile;
 
 use super::image::{ApplyError, Image, Provenance};
-use crate::{CliError, CliResult};
+use crate::{Error, Result};
 
 /// Something in the file that is not part of the image.
 #[derive(Debug)]
@@ -25,14 +25,14 @@ struct Loader<'a> {
     /// The offsets and values of an unfinished transaction's records (KIP-868).
     pending: Option<Vec<(i64, Vec<u8>)>>,
     has_metadata: bool,
-    report: &'a mut dyn FnMut(Finding) -> CliResult,
+    report: &'a mut dyn FnMut(Finding) -> Result,
 }
 
 /// Reads a whole file. Calls `report` for what is not part of the image.
 ///
 /// # Errors
 /// The file cannot be read, is damaged, or has no metadata at all.
-pub fn load(log: &LogFile, report: &mut dyn FnMut(Finding) -> CliResult) -> CliResult<Image> {
+pub fn load(log: &LogFile, report: &mut dyn FnMut(Finding) -> Result) -> Result<Image> {
     let mut batches = log.batches(0, log.size());
     let mut loader = Loader {
         image: Image::default(),
@@ -69,7 +69,7 @@ pub fn load(log: &LogFile, report: &mut dyn FnMut(Finding) -> CliResult) -> CliR
         }
     }
     if !loader.has_metadata {
-        return Err(CliError::failed(format!(
+        return Err(Error::failed(format!(
             "{}: no metadata records found. Is it a snapshot or log segment of __cluster_metadata?",
             log.path().display()
         )));
@@ -78,7 +78,7 @@ pub fn load(log: &LogFile, report: &mut dyn FnMut(Finding) -> CliResult) -> CliR
 }
 
 impl Loader<'_> {
-    fn control(&mut self, key: &[u8], offset: i64) -> CliResult {
+    fn control(&mut self, key: &[u8], offset: i64) -> Result {
         match ControlType::from_key(key) {
             ControlType::LeaderChange => Ok(()),
             kind => (self.report)(Finding::Control { kind, offset }),
@@ -87,7 +87,7 @@ impl Loader<'_> {
 
     /// Applies a record, or keeps it until the end of its transaction. `before` describes the image without the record.
     /// It is `None` for the first record of a batch.
-    fn metadata(&mut self, value: &[u8], offset: i64, before: Option<Provenance>) -> CliResult {
+    fn metadata(&mut self, value: &[u8], offset: i64, before: Option<Provenance>) -> Result {
         let record = match open_value(value) {
             Ok(record) => record,
             Err(e) => {
@@ -131,7 +131,7 @@ impl Loader<'_> {
         (self.report)(Finding::Rejected { offset, why })
     }
 
-    fn apply(&mut self, record: RawRecord<'_>, offset: i64) -> CliResult {
+    fn apply(&mut self, record: RawRecord<'_>, offset: i64) -> Result {
         let finding = match self.image.apply(record) {
             Ok(()) => return Ok(()),
             Err(ApplyError::Unreadable(e)) => Finding::Unreadable {

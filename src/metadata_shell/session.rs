@@ -3,30 +3,29 @@
 use std::cell::RefCell;
 use std::io::Write;
 
-use serde_json::{Value, json};
-
 use super::columns::{self, Listing};
 use super::command::{self, Action, COMMANDS, Command};
 use super::image::Image;
 use super::paths::{self, Found};
 use super::tree::Entry;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Rules, Ui};
 
+use crate::{Error, Result};
+
+#[derive(Debug)]
 pub struct Session<'a> {
     root: Entry<'a>,
     directory: RefCell<String>,
-    rules: &'a Rules,
+    /// Whether a default quota is an error, as in Kafka's shell.
+    keeps_faults: bool,
 }
 
-pub static NODES: Shape = Shape {
-    action: "",
-    columns: &[
-        table::text("path", "path of the file or directory"),
-        table::text("type", "file or directory"),
-        table::text("value", "content of a file"),
-    ],
-};
+/// A file or a directory.
+#[derive(Debug)]
+pub struct Node {
+    pub path: String,
+    /// `None` for a directory.
+    pub content: Option<String>,
+}
 
 /// The paths that a command works on: its arguments, or else the current directory.
 fn targets(arguments: &[String]) -> Vec<&str> {
@@ -35,18 +34,23 @@ fn targets(arguments: &[String]) -> Vec<&str> {
 }
 
 impl<'a> Session<'a> {
-    pub fn new(image: &'a Image, rules: &'a Rules) -> Self {
+    pub fn new(image: &'a Image, keeps_faults: bool) -> Self {
         Self {
             root: Entry::Root(image),
             directory: RefCell::new("/".to_owned()),
-            rules,
+            keeps_faults,
         }
     }
 
     /// Runs a command that needs no prompt. `width` is that of the terminal, if there is one. Returns whether all targets
     /// were found.
-    pub fn run(&self, ui: &mut Ui, command: &Command, arguments: &[String], width: Option<usize>) -> CliResult<bool> {
-        let out = ui.out();
+    pub fn run(
+        &self,
+        out: &mut dyn Write,
+        command: &Command,
+        arguments: &[String],
+        width: Option<usize>,
+    ) -> Result<bool> {
         let mut all_found = true;
         match command.action {
             Action::Cat | Action::Tree => {
@@ -95,7 +99,7 @@ impl<'a> Session<'a> {
     }
 
     /// Finds what a path or pattern matches.
-    pub fn find(&self, pattern: &str) -> CliResult<Vec<Found<'a>>> {
+    pub fn find(&self, pattern: &str) -> Result<Vec<Found<'a>>> {
         let pattern = paths::split(&self.directory.borrow(), pattern);
         paths::find(self.root, &pattern, |parent, name| {
             self.listed_child(parent, name, "class org.apache.kafka.image.node.ClientQuotasImageNode")
@@ -103,17 +107,17 @@ impl<'a> Session<'a> {
     }
 
     /// Returns a child that its parent lists. Default quotas are listed but cannot be found, and Kafka's shell fails.
-    fn listed_child(&self, parent: Entry<'a>, name: &str, parent_name: &str) -> CliResult<Option<Entry<'a>>> {
+    fn listed_child(&self, parent: Entry<'a>, name: &str, parent_name: &str) -> Result<Option<Entry<'a>>> {
         let child = parent.child(name);
-        if child.is_none() && self.rules.keeps_faults {
-            return Err(CliError::failed(format!(
+        if child.is_none() && self.keeps_faults {
+            return Err(Error::failed(format!(
                 "Unexpected error: Expected {name} to be a valid child of {parent_name}, but it was not."
             )));
         }
         Ok(child)
     }
 
-    fn print_paths(&self, out: &mut dyn Write, path: &str, entry: Entry<'a>) -> CliResult {
+    fn print_paths(&self, out: &mut dyn Write, path: &str, entry: Entry<'a>) -> Result {
         writeln!(out, "{path}")?;
         for name in entry.names() {
             if let Some(child) = self.listed_child(entry, &name, path)? {
@@ -124,7 +128,7 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    fn list(&self, out: &mut dyn Write, arguments: &[String], width: Option<usize>) -> CliResult<bool> {
+    fn list(&self, out: &mut dyn Write, arguments: &[String], width: Option<usize>) -> Result<bool> {
         let (mut files, mut directories) = (Vec::new(), Vec::new());
         let mut all_found = true;
         for target in targets(arguments) {
@@ -147,7 +151,7 @@ impl<'a> Session<'a> {
         Ok(all_found)
     }
 
-    fn change_directory(&self, out: &mut dyn Write, target: &str) -> CliResult {
+    fn change_directory(&self, out: &mut dyn Write, target: &str) -> Result {
         let found = self.find(target)?;
         if found.is_empty() {
             writeln!(out, "cd: {target}: no such directory.")?;
@@ -166,39 +170,42 @@ impl<'a> Session<'a> {
     ///
     /// # Errors
     /// A target does not exist.
-    pub fn rows(&self, command: &Command, arguments: &[String]) -> CliResult<Sheet> {
-        let mut sheet = Sheet::new(&NODES);
+    pub fn rows(&self, command: &Command, arguments: &[String]) -> Result<Vec<Node>> {
+        let mut nodes = Vec::new();
         for target in targets(arguments) {
             let found = self.find(target)?;
             if found.is_empty() {
-                return Err(CliError::failed(format!("{target}: no such file or directory")));
+                return Err(Error::failed(format!("{target}: no such file or directory")));
             }
             for found in found {
                 match command.action {
                     Action::Ls if found.entry.is_directory() => {
-                        found.children().for_each(|child| push(&mut sheet, &child));
+                        found.children().for_each(|child| push(&mut nodes, &child));
                     }
                     Action::Cat if found.entry.is_directory() => {
-                        return Err(CliError::failed(format!("{}: is a directory", found.absolute_path())));
+                        return Err(Error::failed(format!("{}: is a directory", found.absolute_path())));
                     }
-                    Action::Ls | Action::Cat => push(&mut sheet, &found),
-                    _ => push_all(&mut sheet, &found),
+                    Action::Ls | Action::Cat => push(&mut nodes, &found),
+                    _ => push_all(&mut nodes, &found),
                 }
             }
         }
-        Ok(sheet)
+        Ok(nodes)
     }
 }
 
-fn push(sheet: &mut Sheet, found: &Found<'_>) {
-    let (kind, value) = match found.entry {
-        Entry::File(text) => ("file", text.to_string().into()),
-        _ => ("directory", Value::Null),
+fn push(nodes: &mut Vec<Node>, found: &Found<'_>) {
+    let content = match found.entry {
+        Entry::File(text) => Some(text.to_string()),
+        _ => None,
     };
-    sheet.push(vec![json!(found.absolute_path()), json!(kind), value]);
+    nodes.push(Node {
+        path: found.absolute_path(),
+        content,
+    });
 }
 
-fn push_all(sheet: &mut Sheet, found: &Found<'_>) {
-    push(sheet, found);
-    found.children().for_each(|child| push_all(sheet, &child));
+fn push_all(nodes: &mut Vec<Node>, found: &Found<'_>) {
+    push(nodes, found);
+    found.children().for_each(|child| push_all(nodes, &child));
 }

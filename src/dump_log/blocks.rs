@@ -4,10 +4,15 @@ use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{self, IoSlice, Seek, Write};
 
-use crate::process::system;
-
 /// Writes end at multiples of this.
 const BLOCK_BYTES: u64 = 1 << 20;
+
+#[derive(Debug)]
+pub struct OutFile {
+    pub file: File,
+    /// Whether all writes go to its end.
+    pub is_append_mode: bool,
+}
 
 /// A buffer of text for a file.
 #[derive(Debug)]
@@ -23,15 +28,15 @@ pub(super) struct Blocks {
 }
 
 impl Blocks {
-    pub(super) fn new(file: File) -> io::Result<Self> {
-        Ok(Blocks {
-            is_append_mode: system::is_append_mode(&file)?,
+    pub(super) fn new(OutFile { file, is_append_mode }: OutFile) -> Self {
+        Blocks {
+            is_append_mode,
             preallocates: reserve::is_cheap(&file),
             file,
             pending: VecDeque::new(),
             pending_bytes: 0,
             first_written: 0,
-        })
+        }
     }
 
     /// Buffers the next text and writes all whole blocks.
@@ -160,13 +165,20 @@ mod tests {
         all
     }
 
+    fn blocks_of(file: File) -> Blocks {
+        Blocks::new(OutFile {
+            file,
+            is_append_mode: false,
+        })
+    }
+
     #[test]
     fn texts_are_written_in_order_from_any_position() {
         for begin in [0, 5, BLOCK_BYTES, BLOCK_BYTES + 1] {
             let mut file = tempfile::tempfile().unwrap();
             let mut expected = vec![b'-'; begin as usize];
             file.write_all(&expected).unwrap();
-            let mut blocks = Blocks::new(file.try_clone().unwrap()).unwrap();
+            let mut blocks = blocks_of(file.try_clone().unwrap());
             for text in texts() {
                 expected.extend_from_slice(&text);
                 blocks.push(text).unwrap();
@@ -187,7 +199,10 @@ mod tests {
         let mut expected = b"before\n".to_vec();
         for _ in 0..2 {
             let file = File::options().append(true).open(&path).unwrap();
-            let mut blocks = Blocks::new(file).unwrap();
+            let mut blocks = Blocks::new(OutFile {
+                file,
+                is_append_mode: true,
+            });
             for text in texts() {
                 expected.extend_from_slice(&text);
                 blocks.push(text).unwrap();
@@ -202,7 +217,7 @@ mod tests {
         /// Allowance for the file system's own metadata.
         const METADATA_BYTES: u64 = 64 << 10;
         let file = tempfile::tempfile().unwrap();
-        let mut blocks = Blocks::new(file.try_clone().unwrap()).unwrap();
+        let mut blocks = blocks_of(file.try_clone().unwrap());
         texts().try_for_each(|text| blocks.push(text)).unwrap();
         blocks.finish().unwrap();
         file.sync_all().unwrap();
@@ -216,7 +231,7 @@ mod tests {
     #[test]
     fn writing_to_a_read_only_file_fails() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        let mut blocks = Blocks::new(File::open(file.path()).unwrap()).unwrap();
+        let mut blocks = blocks_of(File::open(file.path()).unwrap());
         assert!(texts().try_for_each(|text| blocks.push(text)).is_err());
     }
 }

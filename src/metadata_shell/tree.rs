@@ -9,7 +9,7 @@ use super::security::ScramCredential;
 use super::settings::Limits;
 use super::topics::Topic;
 use super::values::Id;
-use crate::dispatch::tool::{KAFKA_COMMIT, KAFKA_VERSION};
+use kt_java::{KAFKA_COMMIT, KAFKA_VERSION};
 
 /// A directory or a file.
 #[derive(Clone, Copy)]
@@ -42,6 +42,12 @@ pub enum Entry<'a> {
 
 const FINALIZED: &str = "finalized_";
 const SCRAM_MECHANISMS: [(&str, i8); 2] = [("SCRAM-SHA-256", 1), ("SCRAM-SHA-512", 2)];
+
+impl std::fmt::Debug for Entry<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("Entry").field(&self.names()).finish()
+    }
+}
 
 impl<'a> Entry<'a> {
     pub fn is_directory(self) -> bool {

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 
 use serde_json::json;
 
-use crate::CliResult;
+use crate::{Error, Result};
 use kt_formats::log::inspect::{
     self, BatchCursor, FileBatch, Format, InspectError, LogFile, OffsetIndexFile, TimeIndexEntry, TimeIndexFile,
 };
 use kt_formats::record::batch::decrement_sequence;
 
-use super::{Dump, base_offset, java, shapes, text};
+use super::{Dump, base_offset, java, text};
 
 const NO_TIMESTAMP: i64 = -1;
 
@@ -25,14 +25,14 @@ fn sibling(file: &str, file_name: &str, suffix: &str) -> PathBuf {
 impl Dump<'_> {
     fn passed_sanity_check(&mut self, file: &str) {
         match &mut self.json {
-            Some(json) => json.object(&mut self.buffer, file, &shapes::INDEX_CHECK, json!({"health": "ok"})),
+            Some(json) => json.object(&mut self.buffer, file, json!({"health": "ok"})),
             None => self.print_line(format_args!("{file} passed sanity check.")),
         }
     }
 
-    pub(super) fn index(&mut self, file: &str, file_name: &str) -> CliResult {
+    pub(super) fn index(&mut self, file: &str, file_name: &str) -> Result {
         let base = base_offset(file_name)?;
-        let max_message_size = self.options.max_message_size()?;
+        let max_message_size = self.options.max_message_size.clone().map_err(Error::Failed)?;
         let log = LogFile::open(&sibling(file, file_name, ".log"))?;
         let index = OffsetIndexFile::open(Path::new(file), base)?;
         if index.is_empty() {
@@ -64,7 +64,6 @@ impl Dump<'_> {
                 json.object(
                     &mut self.buffer,
                     file,
-                    &shapes::INDEX,
                     json!({"offset": entry.offset, "position": entry.position}),
                 );
             } else {
@@ -79,7 +78,7 @@ impl Dump<'_> {
         Ok(())
     }
 
-    pub(super) fn time_index(&mut self, file: &str, file_name: &str) -> CliResult {
+    pub(super) fn time_index(&mut self, file: &str, file_name: &str) -> Result {
         let base = base_offset(file_name)?;
         let log = LogFile::open(&sibling(file, file_name, ".log"))?;
         let offsets = OffsetIndexFile::open(&sibling(file, file_name, ".index"), base)?;
@@ -111,7 +110,6 @@ impl Dump<'_> {
                 json.object(
                     &mut self.buffer,
                     file,
-                    &shapes::INDEX,
                     json!({"timestamp": entry.timestamp, "offset": entry.offset}),
                 );
             } else {
@@ -133,7 +131,7 @@ impl Dump<'_> {
         entry: TimeIndexEntry,
         previous: i64,
         mut batches: BatchCursor<'_>,
-    ) -> CliResult {
+    ) -> Result {
         let found = loop {
             let before = batches.position();
             match batches.next_head()? {
@@ -164,7 +162,7 @@ impl Dump<'_> {
         Ok(())
     }
 
-    pub(super) fn txn_index(&mut self, file: &str, file_name: &str) -> CliResult {
+    pub(super) fn txn_index(&mut self, file: &str, file_name: &str) -> Result {
         base_offset(file_name)?;
         for txn in inspect::read_txn_index(Path::new(file))? {
             if let Some(json) = &mut self.json {
@@ -172,7 +170,7 @@ impl Dump<'_> {
                     "version": txn.version, "producer_id": txn.producer_id, "first_offset": txn.first_offset,
                     "last_offset": txn.last_offset, "last_stable_offset": txn.last_stable_offset,
                 });
-                json.object(&mut self.buffer, file, &shapes::TRANSACTION, object);
+                json.object(&mut self.buffer, file, object);
                 continue;
             }
             self.print_line(format_args!(
@@ -183,7 +181,7 @@ impl Dump<'_> {
         Ok(())
     }
 
-    pub(super) fn producer_snapshot(&mut self, file: &str) -> CliResult {
+    pub(super) fn producer_snapshot(&mut self, file: &str) -> Result {
         let entries = match inspect::read_producer_snapshot(Path::new(file)) {
             Ok(entries) => entries,
             Err(InspectError::Corrupt(why)) => {
@@ -203,7 +201,7 @@ impl Dump<'_> {
                     "last_sequence": entry.last_sequence, "last_offset": entry.last_offset,
                     "offset_delta": entry.offset_delta,
                 });
-                json.object(&mut self.buffer, file, &shapes::PRODUCER, object);
+                json.object(&mut self.buffer, file, object);
                 continue;
             }
             let mut txn = Vec::new();
@@ -240,10 +238,10 @@ fn read_to_end(mut batches: BatchCursor<'_>, unread: &mut HashSet<u64>) -> Resul
 }
 
 /// The largest timestamp of a batch's records. Ignores the one in the header.
-fn max_timestamp(batch: &FileBatch<'_>) -> CliResult<i64> {
+fn max_timestamp(batch: &FileBatch<'_>) -> Result<i64> {
     let mut largest = NO_TIMESTAMP;
     match batch.format {
-        Format::Legacy(legacy) => legacy.records()?.for_each(|record| -> CliResult {
+        Format::Legacy(legacy) => legacy.records()?.for_each(|record| -> Result {
             largest = largest.max(record.timestamp);
             Ok(())
         })?,

@@ -1,12 +1,12 @@
-//! `-o json` and `-o jsonl`: one object per record, or per batch without deep iteration, with the fields in
-//! [`super::shapes`]. Keys, values and headers are strings if they are UTF-8, otherwise `{"base64": "..."}`.
+//! `-o json` and `-o jsonl`: one object per record, or per batch without deep iteration.
+//! Keys, values and headers are strings if they are UTF-8, otherwise `{"base64": "..."}`.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value, json};
 
-use crate::CliResult;
-use crate::ui::table::Shape;
+use crate::Result;
+
 use kt_formats::internal_topic::control::{self, ControlType};
 use kt_formats::log::inspect::{FileBatch, Format};
 use kt_formats::record::legacy::{LegacyBatch, LegacyRecord};
@@ -16,8 +16,7 @@ use super::decoder::{Decoder, Fields};
 use super::{render, text};
 
 /// Appends a line with one object, with the file name as its first field.
-pub(super) fn line(out: &mut Vec<u8>, file: &str, shape: &Shape, object: Value) {
-    debug_assert_eq!(shape.check(&object), Ok(()));
+pub(super) fn line(out: &mut Vec<u8>, file: &str, object: Value) {
     let mut with_file = Map::new();
     with_file.insert("file".to_owned(), file.into());
     if let Value::Object(fields) = object {
@@ -29,14 +28,14 @@ pub(super) fn line(out: &mut Vec<u8>, file: &str, shape: &Shape, object: Value) 
 
 /// A writer of objects, one per line or as the elements of an array.
 #[derive(Debug)]
-pub(super) struct Writer {
+pub struct Writer {
     array: bool,
     objects: u64,
 }
 
 impl Writer {
     /// Writes one array of all objects.
-    pub(super) fn array() -> Self {
+    pub fn array() -> Self {
         Writer {
             array: true,
             objects: 0,
@@ -44,7 +43,7 @@ impl Writer {
     }
 
     /// Writes one object per line.
-    pub(super) fn lines() -> Self {
+    pub fn lines() -> Self {
         Writer {
             array: false,
             objects: 0,
@@ -64,9 +63,9 @@ impl Writer {
         }
     }
 
-    pub(super) fn object(&mut self, out: &mut Vec<u8>, file: &str, shape: &Shape, object: Value) {
+    pub(super) fn object(&mut self, out: &mut Vec<u8>, file: &str, object: Value) {
         let mut text = Vec::new();
-        line(&mut text, file, shape, object);
+        line(&mut text, file, object);
         self.append_lines(&text, out);
     }
 
@@ -139,7 +138,7 @@ pub(super) fn record_line(
     header: &BatchHeader,
     record: &Record<'_>,
     fields: &Fields<'_>,
-) -> CliResult {
+) -> Result {
     let number = |out: &mut Vec<u8>, name: &str, n: i64| {
         out.extend_from_slice(name.as_bytes());
         text::int(out, n);
@@ -198,7 +197,7 @@ pub(super) fn write_text_or_base64(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
     }
 }
 
-fn control_record(record: &Record<'_>) -> CliResult<Value> {
+fn control_record(record: &Record<'_>) -> Result<Value> {
     let id = text::control_type_id(record.key.unwrap_or_default())?;
     let kind = ControlType::from_id(id);
     let value = record.value.unwrap_or_default();
@@ -214,7 +213,7 @@ fn control_record(record: &Record<'_>) -> CliResult<Value> {
 }
 
 /// Returns the object of a record of magic 0 or 1.
-pub(super) fn legacy_record(batch: &LegacyBatch<'_>, record: &LegacyRecord<'_>, decoder: Decoder) -> CliResult<Value> {
+pub(super) fn legacy_record(batch: &LegacyBatch<'_>, record: &LegacyRecord<'_>, decoder: Decoder) -> Result<Value> {
     let fields = Fields {
         offset: record.offset,
         key: record.key()?,

@@ -17,10 +17,11 @@ use super::metrics::{Consumed, Fetches};
 use super::reading::{Client, Interval, Progress, Read};
 use super::recorder::{float, megabytes};
 use super::stats::java_fixed;
-use crate::ui::progress::tell;
-use crate::{CliError, CliResult};
+
+use crate::{Error, Result};
 
 /// What the members of the group share.
+#[derive(Debug)]
 pub struct Group {
     pub topics: Vec<String>,
     /// Only if there are several members.
@@ -45,7 +46,7 @@ impl Group {
 }
 
 /// The end of what has been counted in each partition. After a rebalance, uncommitted records are read again.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct Counted(BTreeMap<TopicPartition, i64>);
 
 impl Counted {
@@ -59,6 +60,7 @@ impl Counted {
 }
 
 /// A member of the group.
+#[derive(Debug)]
 pub struct Reader {
     follower: Follower,
     fetches: Fetches,
@@ -106,7 +108,7 @@ impl Reader {
     }
 
     /// Counts as many of the records as are wanted. The next consumer of the group continues after them.
-    fn count(&mut self, mut chunk: Chunk, progress: &mut Progress) -> CliResult {
+    fn count(&mut self, mut chunk: Chunk, progress: &mut Progress) -> Result {
         let (before, wanted) = (progress.read(), progress.remaining());
         if wanted == 0 {
             return Ok(());
@@ -125,7 +127,7 @@ impl Reader {
                 ControlFlow::Break(())
             }
         });
-        let next = next.map_err(|e| CliError::failed(e.to_string()))?;
+        let next = next.map_err(|e| Error::failed(e.to_string()))?;
         if let Some(turn) = self.follower.turn() {
             turn.advance(&chunk, next);
         }
@@ -167,6 +169,7 @@ pub fn columns(read: Read, part: Read, elapsed: Duration, join: Duration) -> Str
 }
 
 /// What a [`Reader`] leaves behind.
+#[derive(Debug)]
 pub struct Closed {
     pub join: Duration,
     pub fetches: Fetches,
@@ -175,8 +178,8 @@ pub struct Closed {
 impl Client for Reader {
     type Closed = Closed;
 
-    async fn poll(&mut self, progress: &mut Progress) -> CliResult {
-        match self.follower.next().await.map_err(|e| CliError::failed(e.text()))? {
+    async fn poll(&mut self, progress: &mut Progress) -> Result {
+        match self.follower.next().await.map_err(|e| Error::failed(e.text()))? {
             Event::Records(chunk) if chunk.is_empty() => {}
             Event::Records(chunk) => self.count(chunk, progress)?,
             Event::Assigned(assignments) => {
@@ -195,15 +198,15 @@ impl Client for Reader {
             | Event::NewTopic(change)
             | Event::Recreated(change)
             | Event::Deleted(change) => {
-                tell(&change.to_string());
+                progress.tell(&change.to_string());
             }
-            Event::Gap(gap) => tell(&gap.to_string()),
+            Event::Gap(gap) => progress.tell(&gap.to_string()),
             Event::End => {}
         }
         Ok(())
     }
 
-    async fn close(mut self) -> CliResult<Closed> {
+    async fn close(mut self) -> Result<Closed> {
         // Closing blocks the calling thread.
         let closed = tokio::task::spawn_blocking(move || {
             self.fetches.statistics = self.follower.statistics();
@@ -214,7 +217,7 @@ impl Client for Reader {
                 fetches: self.fetches,
             }
         });
-        closed.await.map_err(|e| CliError::failed(e.to_string()))
+        closed.await.map_err(|e| Error::failed(e.to_string()))
     }
 }
 

@@ -14,7 +14,7 @@ use kt_client::samples::Samples;
 
 /// Rows by `group:name:{tags}`, in Java's order.
 #[derive(Debug)]
-pub(super) struct Metrics {
+pub struct Metrics {
     client_id: String,
     seconds: f64,
     rows: BTreeMap<String, String>,
@@ -27,7 +27,7 @@ fn float(n: u64) -> f64 {
 
 impl Metrics {
     /// Metrics of a client that was created `age` ago.
-    pub(super) fn new(client_id: &str, age: Duration) -> Self {
+    pub fn new(client_id: &str, age: Duration) -> Self {
         let mut metrics = Metrics {
             client_id: client_id.to_owned(),
             seconds: age.as_secs_f64(),
@@ -44,7 +44,7 @@ impl Metrics {
         format!("{group}:{name}:{{client-id={}{tags}}}", self.client_id)
     }
 
-    pub(super) fn set(&mut self, (group, tags): MetricGroup<'_>, name: &str, value: f64) {
+    fn set(&mut self, (group, tags): MetricGroup<'_>, name: &str, value: f64) {
         let name = self.name(group, name, tags);
         let text = if value.is_nan() {
             "NaN".to_owned()
@@ -55,13 +55,13 @@ impl Metrics {
     }
 
     /// Sets `STEM-total`, and `STEM-rate` per second.
-    pub(super) fn total(&mut self, group: MetricGroup<'_>, stem: &str, total: u64) {
+    fn total(&mut self, group: MetricGroup<'_>, stem: &str, total: u64) {
         self.set(group, &format!("{stem}-total"), float(total));
         self.set(group, &format!("{stem}-rate"), float(total) / self.seconds);
     }
 
     /// Sets `STEM-avg` and `STEM-max`.
-    pub(super) fn samples(&mut self, group: MetricGroup<'_>, stem: &str, samples: &Samples, unit: f64) {
+    fn samples(&mut self, group: MetricGroup<'_>, stem: &str, samples: &Samples, unit: f64) {
         self.set(group, &format!("{stem}-avg"), samples.mean() / unit);
         self.set(group, &format!("{stem}-max"), samples.largest() / unit);
     }
@@ -80,7 +80,7 @@ impl Metrics {
         );
     }
 
-    pub(super) fn print(mut self, out: &mut dyn Write) -> io::Result<()> {
+    pub fn print(mut self, out: &mut dyn Write) -> io::Result<()> {
         // Counts itself too, as in Java.
         let count = self.rows.len() + 1;
         self.set(("kafka-metrics-count", &[]), "count", float(count as u64));
@@ -94,14 +94,14 @@ impl Metrics {
 }
 
 /// A group of metrics, and the tags after the client id.
-pub(super) type MetricGroup<'a> = (&'a str, &'a [(&'a str, &'a str)]);
+type MetricGroup<'a> = (&'a str, &'a [(&'a str, &'a str)]);
 
 const MICROS_IN_MILLI: f64 = 1000.0;
 const MILLIS_IN_SECOND: f64 = 1000.0;
 
 /// The tool's own counts of the records it sent.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Sent<'a> {
+pub struct Sent<'a> {
     pub topic: &'a str,
     pub records: u64,
     pub failed: u64,
@@ -110,7 +110,7 @@ pub(super) struct Sent<'a> {
 }
 
 /// `producer-metrics`, `producer-node-metrics` and `producer-topic-metrics`.
-pub(super) fn producer(metrics: &mut Metrics, statistics: &Statistics, sent: &Sent<'_>) {
+pub fn producer(metrics: &mut Metrics, statistics: &Statistics, sent: &Sent<'_>) {
     let group: MetricGroup<'_> = ("producer-metrics", &[]);
     let all = statistics.all_nodes();
     metrics.node(group, &all);
@@ -144,14 +144,14 @@ pub(super) fn producer(metrics: &mut Metrics, statistics: &Statistics, sent: &Se
 
 /// The records and bytes read from one topic.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Consumed {
+pub struct Consumed {
     pub records: u64,
     pub bytes: u64,
 }
 
 /// Statistics of a consumer's fetches.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Fetches {
+pub struct Fetches {
     pub by_topic: BTreeMap<String, Consumed>,
     /// The lag of each partition after its last fetch, and its largest lag so far.
     pub lag: BTreeMap<(String, i32), (u64, u64)>,
@@ -161,7 +161,7 @@ pub(super) struct Fetches {
 }
 
 /// `consumer-fetch-manager-metrics` and `consumer-coordinator-metrics`.
-pub(super) fn consumer(metrics: &mut Metrics, fetches: &Fetches) {
+pub fn consumer(metrics: &mut Metrics, fetches: &Fetches) {
     let group: MetricGroup<'_> = ("consumer-fetch-manager-metrics", &[]);
     let mut all = Consumed::default();
     for (topic, read) in &fetches.by_topic {

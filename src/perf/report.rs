@@ -25,13 +25,8 @@ svg { width: 100%; height: auto; } text { fill: var(--soft); font: 12px system-u
 .area { fill: var(--a); opacity: .12; stroke: none; }
 ";
 
-/// Returns the HTML page for one result.
-pub fn page(summary: &Summary) -> String {
-    page_of(summary, &Setup::default())
-}
-
 /// Like [`page`], with what was measured.
-pub(super) fn page_of(summary: &Summary, setup: &Setup) -> String {
+pub fn page_of(summary: &Summary, setup: &Setup) -> String {
     let mut html = String::new();
     let title = format!("kt perf-test {}", escape(&summary.tool));
     let when = chrono::DateTime::from_timestamp_millis(summary.started_ms).unwrap_or_default();
@@ -352,7 +347,7 @@ mod tests {
         recorder.add_latency(1500, 100);
         let mut summary = recorder.finish(1, 0);
         summary.tool = "<b>".to_owned();
-        let html = page(&summary);
+        let html = page_of(&summary, &Setup::default());
         assert!(html.contains("&lt;b&gt;") && !html.contains("<b>"));
         assert!(!html.contains("http") && !html.contains("<script"));
         assert_eq!(html.matches("<svg").count(), 3);

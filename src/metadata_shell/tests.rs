@@ -18,7 +18,7 @@ use super::image::Image;
 use super::load::{Finding, load};
 use super::paths;
 use super::tree::Entry;
-use crate::CliResult;
+use crate::Result;
 
 /// A type and a record of it.
 type Typed = (i16, Box<dyn Encodable>);
@@ -41,7 +41,7 @@ fn metadata(base_offset: i64, records: &[Typed]) -> Vec<u8> {
     batch(base_offset, false, &records.iter().map(encode).collect::<Vec<_>>())
 }
 
-fn read(bytes: &[u8]) -> (CliResult<Image>, Vec<String>) {
+fn read(bytes: &[u8]) -> (Result<Image>, Vec<String>) {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("00000000000000000000.log");
     fs::write(&path, bytes).unwrap();
@@ -159,7 +159,7 @@ fn transactions_count_once_they_end() {
         record_type::BEGIN_TRANSACTION,
         Box::new(BeginTransactionRecord::default()),
     );
-    let names = |image: CliResult<Image>| text(&image.unwrap(), "/image/topics/byName/*/name");
+    let names = |image: Result<Image>| text(&image.unwrap(), "/image/topics/byName/*/name");
     let open = [metadata(0, &[topic("a"), begin]), metadata(2, &[topic("b")])].concat();
     let (image, _) = read(&open);
     let image = image.unwrap();
@@ -187,7 +187,7 @@ fn transactions_count_once_they_end() {
 
 #[test]
 fn damaged_files_do_not_panic() {
-    let whole = include_bytes!("../../../../tests/golden/segments/__cluster_metadata-0/00000000000000000000.log");
+    let whole = include_bytes!("../../tests/golden/segments/__cluster_metadata-0/00000000000000000000.log");
     let mut rng = StdRng::seed_from_u64(7);
     let (mut readable, mut failed) = (0, 0);
     for _ in 0..500 {

@@ -1,0 +1,194 @@
+//! Prints and checks the files of a log directory (Kafka: `DumpLogSegments`).
+//!
+//! This package is an internal of `kt`, and may change with any release.
+#![doc(hidden)]
+#![warn(unused_crate_dependencies)]
+
+mod blocks;
+mod decoder;
+mod index;
+mod java;
+mod json;
+mod log;
+mod render;
+mod report;
+mod selection;
+mod survey;
+mod text;
+
+use std::io::{self, Write};
+use std::path::Path;
+use std::sync::Arc;
+
+use kt_formats::internal_topic::DecodeError;
+use kt_formats::log::inspect::InspectError;
+use kt_formats::record::RecordError;
+
+pub use blocks::OutFile;
+pub use decoder::{Decoder, Plain};
+pub use java::split_commas;
+pub use json::Writer as Json;
+use report::Report;
+pub use selection::Selection;
+pub use survey::Found;
+
+pub type Result<T = (), E = Error> = std::result::Result<T, E>;
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    Output(#[from] io::Error),
+    #[error(transparent)]
+    File(#[from] InspectError),
+    #[error(transparent)]
+    Record(#[from] RecordError),
+    #[error(transparent)]
+    Decode(#[from] DecodeError),
+    /// In the words of Kafka's tool.
+    #[error("{0}")]
+    Failed(String),
+}
+
+impl Error {
+    pub fn failed(text: impl Into<String>) -> Self {
+        Self::Failed(text.into())
+    }
+}
+
+/// Where a dump goes.
+pub trait Terminal {
+    fn out(&mut self) -> &mut dyn Write;
+
+    /// The file behind `out`, if it is one.
+    ///
+    /// # Errors
+    /// It cannot be opened again.
+    fn out_file(&self) -> io::Result<Option<OutFile>>;
+
+    /// Prints a line that is not data.
+    ///
+    /// # Errors
+    /// It cannot be written.
+    fn tell(&mut self, line: &str) -> io::Result<()>;
+
+    /// Shows how many bytes are done, until the function is dropped.
+    fn progress(&self, total_bytes: u64, while_printing: bool) -> Box<dyn Fn(u64)>;
+}
+
+/// As in Kafka, an invalid value that only one kind of file needs is an error once such a file is reached.
+#[derive(Debug)]
+pub struct Options {
+    pub print_data: bool,
+    pub deep: bool,
+    pub skip_record_metadata: bool,
+    /// Compares indexes with their logs, and prints no entries.
+    pub verify_only: bool,
+    pub sanity_only: bool,
+    /// Makes a survey read every batch.
+    pub verify: bool,
+    pub selection: Arc<Selection>,
+    pub max_message_size: Result<i32, String>,
+    pub max_bytes: Result<i32, String>,
+    pub decoder: Result<Decoder, String>,
+}
+
+/// One run: options, buffered output, and the findings to report at the end.
+pub struct Dump<'a> {
+    terminal: &'a mut dyn Terminal,
+    options: Options,
+    report: Report,
+    /// Output not yet passed to `terminal`.
+    buffer: Vec<u8>,
+    json: Option<Json>,
+}
+
+impl std::fmt::Debug for Dump<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Dump")
+            .field("options", &self.options)
+            .finish_non_exhaustive()
+    }
+}
+
+impl<'a> Dump<'a> {
+    /// Without `json`, it prints Kafka's text.
+    pub fn new(terminal: &'a mut dyn Terminal, options: Options, json: Option<Json>) -> Self {
+        Self {
+            terminal,
+            options,
+            report: Report::default(),
+            buffer: Vec::new(),
+            json,
+        }
+    }
+
+    /// Prints the files, and then the findings. Returns whether any file is damaged.
+    ///
+    /// # Errors
+    /// A file cannot be read to its end, or the output cannot be written.
+    pub fn print(mut self, files: &[String]) -> Result<bool> {
+        let end = files.iter().try_for_each(|file| self.file(file));
+        if let Some(json) = &mut self.json {
+            json.finish(&mut self.buffer);
+        }
+        // Keep the output from before a failure.
+        self.flush().and(end)?;
+        self.report.print(self.terminal)?;
+        Ok(self.report.is_damaged())
+    }
+
+    /// Prints a line of text, except in JSON output.
+    fn print_line(&mut self, line: std::fmt::Arguments<'_>) {
+        if self.json.is_none() {
+            let _ = writeln!(self.buffer, "{line}");
+        }
+    }
+
+    fn print_err(&mut self, line: &str) -> Result {
+        self.flush()?;
+        Ok(self.terminal.tell(line)?)
+    }
+
+    fn flush(&mut self) -> Result {
+        self.terminal.out().write_all(&self.buffer)?;
+        self.buffer.clear();
+        Ok(())
+    }
+
+    fn flush_if_large(&mut self) -> Result {
+        if self.buffer.len() >= 256 * 1024 {
+            self.flush()
+        } else {
+            Ok(())
+        }
+    }
+
+    fn file(&mut self, name: &str) -> Result {
+        let file = java::normalize(name);
+        self.print_line(format_args!("Dumping {file}"));
+        let path = Path::new(&file);
+        let file_name = path
+            .file_name()
+            .map(|n| n.to_string_lossy().into_owned())
+            .unwrap_or_default();
+        let suffix = file_name.rfind('.').map_or("", |at| &file_name[at..]);
+        match suffix {
+            ".log" | ".checkpoint" => self.log(&file, &file_name),
+            ".index" => self.index(&file, &file_name),
+            ".timeindex" => self.time_index(&file, &file_name),
+            ".snapshot" => self.producer_snapshot(&file),
+            ".txnindex" => self.txn_index(&file, &file_name),
+            _ => {
+                self.report.note_failure();
+
+                self.print_err(&format!("Ignoring unknown file {file}"))
+            }
+        }
+    }
+}
+
+/// The base offset in a segment file's name: everything before the first dot.
+fn base_offset(file_name: &str) -> Result<i64> {
+    let stem = file_name.split('.').next().unwrap_or_default();
+    java::parse_long(stem).ok_or_else(|| Error::failed(format!("For input string: \"{stem}\"")))
+}

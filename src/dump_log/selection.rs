@@ -1,0 +1,101 @@
+//! Selects records by offset, time and filters.
+
+use std::ops::Range;
+
+use kt_formats::record::legacy::LegacyRecord;
+use kt_formats::record::{BatchHeader, Header, Record};
+use kt_ops::records::{Decoder, Filter, Received};
+
+use crate::{Error, Result};
+
+/// Bounds and filters. A record must match all of them.
+#[derive(Debug)]
+pub struct Selection {
+    pub offsets: Range<i64>,
+    /// In milliseconds since 1970.
+    pub times: Range<i64>,
+    pub filters: Vec<Filter>,
+    /// What reads keys and values before they are filtered and shown.
+    pub schemas: Option<Box<dyn Decoder>>,
+}
+
+impl Selection {
+    /// What to tell the user at the end.
+    pub fn warnings(&self) -> Vec<String> {
+        let of_schemas = self.schemas.as_ref().and_then(|schemas| schemas.take_warning());
+        of_schemas
+            .into_iter()
+            .chain(Filter::unseen_fields(&self.filters))
+            .collect()
+    }
+
+    /// Whether every record is selected, so none needs checking.
+    pub(super) fn is_everything(&self) -> bool {
+        const ALL: Range<i64> = i64::MIN..i64::MAX;
+        self.offsets == ALL && self.times == ALL && self.filters.is_empty()
+    }
+
+    /// Whether the header alone rules out every record of the batch.
+    pub(super) fn excludes_batch(&self, header: &BatchHeader) -> bool {
+        // The first timestamp is usually, but not always, the smallest in the batch, so it cannot rule anything out.
+        header.last_offset() < self.offsets.start
+            || header.base_offset >= self.offsets.end
+            || header.max_timestamp < self.times.start
+    }
+
+    /// # Errors
+    /// A filter gave up.
+    pub(super) fn includes_record(&self, record: &Record<'_>) -> Result<bool> {
+        self.includes(record.offset, record.timestamp, || received(record))
+    }
+
+    fn includes<'a>(&self, offset: i64, timestamp: i64, record: impl FnOnce() -> Received<'a>) -> Result<bool> {
+        match self.is_everything() || self.in_bounds(offset, timestamp) {
+            true if !self.filters.is_empty() => self.matches(&record()).map_err(Error::Failed),
+            is_included => Ok(is_included),
+        }
+    }
+
+    /// A record that cannot be decoded matches, so that printing it reports the error.
+    fn matches(&self, record: &Received<'_>) -> Result<bool, String> {
+        let Some(schemas) = &self.schemas else {
+            return Filter::test_all(&self.filters, record);
+        };
+        let mut matches = Ok(true);
+        let _ = schemas.decode(record, &mut |decoded| {
+            matches = Filter::test_all(&self.filters, decoded)
+        });
+        matches
+    }
+
+    /// Like [`Selection::includes_record`], for records of magic 0 and 1, which have no headers.
+    pub(super) fn includes_legacy_record(&self, record: &LegacyRecord<'_>) -> Result<bool> {
+        self.includes(record.offset, record.timestamp, || Received {
+            offset: record.offset,
+            key: record.key().unwrap_or_default(),
+            value: record.value().unwrap_or_default(),
+            ..Received::default()
+        })
+    }
+
+    /// Whether to show an index entry. Filters do not apply: an entry has no key, value or headers.
+    pub(super) fn includes_index_entry(&self, offset: i64, timestamp: Option<i64>) -> bool {
+        self.in_bounds(offset, timestamp.unwrap_or(self.times.start))
+    }
+
+    fn in_bounds(&self, offset: i64, timestamp: i64) -> bool {
+        self.offsets.contains(&offset) && self.times.contains(&timestamp)
+    }
+}
+
+/// A record as filters see it.
+pub(super) fn received<'a>(record: &Record<'a>) -> Received<'a> {
+    let header = |h: Header<'a>| (std::str::from_utf8(h.key).unwrap_or_default(), h.value);
+    Received {
+        offset: record.offset,
+        key: record.key,
+        value: record.value,
+        headers: record.headers.map(header).collect(),
+        ..Received::default()
+    }
+}
