@@ -5,8 +5,9 @@
 #![warn(unused_crate_dependencies)]
 
 pub mod args;
+pub mod cluster;
 pub mod commands;
-pub mod connect;
+
 pub mod dispatch;
 pub mod process;
 pub mod records;
@@ -16,6 +17,8 @@ pub mod shared;
 pub mod ui;
 
 pub use args::opts::{Opt, Parsed};
+#[doc(hidden)]
+pub use cluster as connect;
 pub use dispatch::multicall::main;
 pub use dispatch::tool::Tool;
 pub use rules::Rules;

@@ -1,6 +1,6 @@
 //! Hides passwords given on the command line from `ps`.
 
-use crate::connect::kcat;
+use crate::cluster::kcat;
 use std::ffi::OsString;
 
 use kt_client::config_def;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::connect::ServerArgs;
-use crate::connect::opened::Pool;
+use crate::cluster::ServerArgs;
+use crate::cluster::opened::Pool;
 use crate::dispatch::lookup::{self, Command};
 use crate::dispatch::multicall;
 use crate::process::runtime;

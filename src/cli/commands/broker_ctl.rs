@@ -12,7 +12,7 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use serde_json::{Value, json};
 
-use crate::connect::{Access, ServerArgs};
+use crate::cluster::{Access, ServerArgs};
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
 use kt_broker::control::{self, CLIENT_ID, Command, OPTIONS, VOCABULARY};

@@ -11,8 +11,8 @@ use kt_ops::connect::Workers;
 use kt_ops::journal::Origin;
 
 use super::broker::{LogArgs, StopCondition};
-use crate::connect::contexts_file::Contexts;
-use crate::connect::{Choice, ConnectionOptions, ServerArgs, Source, changes, protection, workers};
+use crate::cluster::contexts_file::Contexts;
+use crate::cluster::{Choice, ConnectionOptions, ServerArgs, Source, changes, protection, workers};
 use crate::process::system;
 use crate::{CliError, CliResult, Rules, Ui};
 

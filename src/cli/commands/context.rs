@@ -7,8 +7,8 @@ use std::time::Duration;
 use serde_json::json;
 use toml_edit::Table;
 
-use crate::connect::contexts_file::{self, Contexts};
-use crate::connect::{Choice, ConnectionOptions, Source};
+use crate::cluster::contexts_file::{self, Contexts};
+use crate::cluster::{Choice, ConnectionOptions, Source};
 use crate::dispatch::completions;
 use crate::process::runtime;
 use crate::ui::Format;

@@ -6,7 +6,7 @@ use tokio::process::Command;
 
 use super::broker;
 use super::broker_ctl::CONTROL_VARIABLE;
-use crate::connect::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
+use crate::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
 use crate::process::system;
 use crate::{CliError, CliResult, Ui};
 

@@ -9,7 +9,7 @@ use kt_ops::apply::export::{self, Export};
 
 use super::apply::registry;
 use super::apply::scope::ScopeArgs;
-use crate::connect::{Access, ServerArgs};
+use crate::cluster::{Access, ServerArgs};
 use crate::process::files::write_atomically;
 use crate::{CliError, CliResult, Ui};
 

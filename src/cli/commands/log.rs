@@ -3,7 +3,7 @@
 use kt_ops::journal::{Entry, Journal};
 use kt_ops::rows;
 
-use crate::connect::changes::{self, JOURNAL_VARIABLE};
+use crate::cluster::changes::{self, JOURNAL_VARIABLE};
 use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{OutputArgs, edits};
 use crate::{CliError, CliResult, Ui};

@@ -8,7 +8,7 @@ use kt_ops::lag;
 
 use super::broker::{LogArgs, StopCondition};
 use crate::args::time::parse_duration;
-use crate::connect::{Choice, ConnectionOptions, Source};
+use crate::cluster::{Choice, ConnectionOptions, Source};
 use crate::{CliError, CliResult, Rules, Ui};
 
 #[derive(Debug, clap::Args)]

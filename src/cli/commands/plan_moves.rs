@@ -13,7 +13,7 @@ use kt_ops::reassign::survey;
 use serde_json::json;
 
 use crate::args::opts;
-use crate::connect::{Access, Target};
+use crate::cluster::{Access, Target};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::process::files::write_atomically;
 use crate::scripts::reassign_partitions::options::opt as script;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::args::time::parse_duration;
-use crate::connect::patience::{self, MAX_LIMIT};
-use crate::connect::{Access, ServerArgs, Target};
+use crate::cluster::patience::{self, MAX_LIMIT};
+use crate::cluster::{Access, ServerArgs, Target};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::ui::count;
 use crate::ui::progress::Work;

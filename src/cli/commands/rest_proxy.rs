@@ -7,7 +7,7 @@ use super::broker::{LogArgs, StopCondition};
 use super::schema::registry;
 use crate::args::argv;
 use crate::args::opts::WAIT;
-use crate::connect::{Access, ServerArgs};
+use crate::cluster::{Access, ServerArgs};
 use crate::process::system;
 use crate::{CliError, CliResult, Ui};
 

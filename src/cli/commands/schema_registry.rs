@@ -2,7 +2,7 @@
 
 use super::broker::{LogArgs, StopCondition};
 use crate::args::opts::WAIT;
-use crate::connect::{Access, ServerArgs};
+use crate::cluster::{Access, ServerArgs};
 use crate::{CliError, CliResult, Ui};
 use kt_schemas::registry::{Level, Registry, RegistryOptions};
 

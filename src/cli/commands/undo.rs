@@ -12,8 +12,8 @@ use kt_ops::reassign::mover::Pace;
 use kt_ops::reassign::survey;
 
 use super::log;
-use crate::connect::workers::{self, Connect};
-use crate::connect::{Access, ServerArgs, Source};
+use crate::cluster::workers::{self, Connect};
+use crate::cluster::{Access, ServerArgs, Source};
 use crate::shared::moving;
 use crate::ui::{OutputArgs, edits};
 use crate::{CliError, CliResult, Ui};

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use crate::connect::{Access, Target, log_failed_login, warn_unused};
+use crate::cluster::{Access, Target, log_failed_login, warn_unused};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::args::argparse::{Command, Invoked, Number, Program, Spec};
 use crate::args::opts;
-use crate::connect::{Target, report_request};
+use crate::cluster::{Target, report_request};
 use crate::dispatch::tool::{Grammar, Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};

@@ -5,8 +5,8 @@ use kt_connect::{Mode, Worker};
 use kt_formats::text;
 
 use crate::args::help;
+use crate::cluster::properties_file;
 use crate::commands::broker::LogArgs;
-use crate::connect::properties_file;
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
 use crate::{CliError, CliResult, Ui, runs};

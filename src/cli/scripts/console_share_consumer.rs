@@ -104,7 +104,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let timeout = u64::try_from(timeout_ms).ok().map(Duration::from_millis);
     let topic = opts.value(opt::TOPIC)?.unwrap_or_default();
     let mut signal = ShutdownSignal::listen()?;
-    crate::connect::log_invalid_topic(ui, &connect.props, topic)?;
+    crate::cluster::log_invalid_topic(ui, &connect.props, topic)?;
     let consumer = match join(&connect, topic).await {
         Ok(consumer) => consumer,
         Err(e) => return unknown_error(ui, &e),

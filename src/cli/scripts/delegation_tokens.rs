@@ -10,7 +10,7 @@ use chrono::{DateTime, Local, SecondsFormat};
 use serde_json::{Value, json};
 
 use crate::args::opts::OptError;
-use crate::connect::{Target, log_client_error};
+use crate::cluster::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};

@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::args::time::{describe_time, parse_time};
-use crate::connect::{Access, Target};
+use crate::cluster::{Access, Target};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::json_layouts::{Deletion, Partitions};
 use crate::shared::plan_file;

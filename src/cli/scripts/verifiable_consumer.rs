@@ -9,7 +9,7 @@ use serde_json::json;
 use super::perf_test::construction_error;
 use super::verifiable_producer::config_file;
 use crate::args::argparse::{Namespace, Number, Spec};
-use crate::connect::{Access, Choice, ConnectionOptions};
+use crate::cluster::{Access, Choice, ConnectionOptions};
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::shared::verifiable_events as events;

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::perf_test::construction_error;
 use crate::args::argparse::{Namespace, Number, Spec};
-use crate::connect::{Access, Choice, ConnectionOptions};
+use crate::cluster::{Access, Choice, ConnectionOptions};
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::shared::verifiable_events as events;
@@ -158,7 +158,7 @@ fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
     props.set("acks", acks.to_string());
     props.set("retries", "0");
     props.override_with(&config);
-    let props = crate::connect::properties_file::effective(props);
+    let props = crate::cluster::properties_file::effective(props);
     Ok(Plan {
         topic: ns.value(opt::TOPIC).unwrap_or_default().to_owned(),
         records,
@@ -183,7 +183,7 @@ pub(super) fn config_file(ui: &mut Ui, spec: &Spec, ns: &Namespace, old: &Opt) -
         )?;
     }
     match ns.value(opt::COMMAND_CONFIG).or(ns.value(old)) {
-        Some(file) => crate::connect::properties_file::load(ui.rules(), file).map_err(|e| spec.error(e.text())),
+        Some(file) => crate::cluster::properties_file::load(ui.rules(), file).map_err(|e| spec.error(e.text())),
         None => Ok(Properties::new()),
     }
 }

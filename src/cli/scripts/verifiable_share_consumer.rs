@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 
 use crate::args::argparse::{Namespace, Number, Spec};
 use crate::args::time::java_duration_ms;
-use crate::connect::{Access, Choice, ConnectionOptions, log_invalid_topic};
+use crate::cluster::{Access, Choice, ConnectionOptions, log_invalid_topic};
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
 use crate::shared::verifiable_events as events;
@@ -143,7 +143,7 @@ fn mode(ns: &Namespace) -> CliResult<Mode> {
 
 fn connect_config(ui: &Ui, ns: &Namespace) -> CliResult<ConnectConfig> {
     let config = match ns.value(opt::COMMAND_CONFIG) {
-        Some(file) => crate::connect::properties_file::load(ui.rules(), file).map_err(|e| SPEC.error(e.text()))?,
+        Some(file) => crate::cluster::properties_file::load(ui.rules(), file).map_err(|e| SPEC.error(e.text()))?,
         None => Properties::new(),
     };
     let given = ConnectionOptions {

@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::args::time::short_duration;
-use crate::connect::changes;
+use crate::cluster::changes;
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::ui::progress::{self, Work};
 use crate::ui::table::{self, Column};

@@ -21,8 +21,8 @@ use std::io::{self, BufWriter, IsTerminal, Write};
 
 use super::{CliError, CliResult};
 use crate::args::opts::Parsed;
-use crate::connect::changes::Changes;
-use crate::connect::opened::Opened;
+use crate::cluster::changes::Changes;
+use crate::cluster::opened::Opened;
 use crate::process::system;
 use crate::ui::jq::Filtered;
 use crate::ui::pager::{Output, Pager};

@@ -192,12 +192,16 @@ struct WithRegistry {
 
 impl From<ClientError> for Error {
     fn from(error: ClientError) -> Self {
-        let passes = match error {
+        let is_retriable = match error {
             ClientError::Refused { code, .. } => matches!(code, 429 | 500..600 | 50000..60000),
             _ => matches!(error, ClientError::Unreachable { .. }),
         };
         Self::new(
-            if passes { class::RETRIABLE } else { class::SERIALIZATION },
+            if is_retriable {
+                class::RETRIABLE
+            } else {
+                class::SERIALIZATION
+            },
             error.to_string(),
         )
     }

@@ -255,7 +255,7 @@ impl Aggregate {
             );
             for (name, rows) in names.iter().zip(&members) {
                 let rows = match take_all(&condition, rows)?.first() {
-                    Some(passes) => filter(rows, passes.as_boolean())?.as_primitive().clone(),
+                    Some(matches) => filter(rows, matches.as_boolean())?.as_primitive().clone(),
                     None => rows.clone(),
                 };
                 if let Some(group) = self.changed.get_mut(name).filter(|_| !rows.is_empty()) {

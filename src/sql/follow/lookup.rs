@@ -238,9 +238,9 @@ impl Lookup {
 
         let mut matches = Vec::from_iter(places.iter().copied().zip((0_u32..).map(Some)));
         if !self.condition.is_empty() {
-            let passes = evaluate(&self.condition, &pair(&places.into(), right.clone())?)?.remove(0);
-            let mut passes = passes.as_boolean_opt().into_iter().flatten();
-            matches.retain(|_| passes.next() == Some(Some(true)));
+            let holds = evaluate(&self.condition, &pair(&places.into(), right.clone())?)?.remove(0);
+            let mut holds = holds.as_boolean_opt().into_iter().flatten();
+            matches.retain(|_| holds.next() == Some(Some(true)));
         }
         if self.is_left {
             let is_alone = |place: &u32| matches.binary_search_by_key(place, |(own, _)| *own).is_err();

@@ -2,7 +2,7 @@
 
 use rand::RngExt;
 
-use super::member::{Call, Lane, Member, TIMEOUTS};
+use super::member::{Call, Channel, Member, TIMEOUTS};
 use super::message::{self, Request};
 use super::{Event, FETCH_WAIT_MS, Quorum};
 use crate::sim::{FinalFault, Run, Violation};
@@ -26,10 +26,10 @@ impl Quorum {
                 let Some(member) = self.caller(&call) else {
                     return Ok(());
                 };
-                member.calls.remove(&call.lane);
+                member.calls.remove(&call.channel);
                 let (dir, next) = (member.dir.clone(), member.on_answer(&call, answer));
                 match next {
-                    Ok(Some(next)) => self.send(call.from, call.lane, call.to, next),
+                    Ok(Some(next)) => self.send(call.from, call.channel, call.to, next),
                     Err(why) if !self.disks.is_bad(&dir) => return Err(why),
                     _ => {}
                 }
@@ -37,19 +37,19 @@ impl Quorum {
             }
             Event::ConnectionRefused(call) => {
                 if let Some(member) = self.caller(&call)
-                    && call.lane == Lane::Fetch
+                    && call.channel == Channel::Fetch
                     && let Some(node) = &member.node
                 {
                     node.on_leader_unreachable();
                 }
                 self.act(call.from.id)
             }
-            Event::GiveUp(run, lane, call) => {
+            Event::GiveUp(run, channel, call) => {
                 if let Some(member) = self.members.get_mut(&run.id)
                     && member.run == run
-                    && member.calls.get(&lane) == Some(&call)
+                    && member.calls.get(&channel) == Some(&call)
                 {
-                    member.calls.remove(&lane);
+                    member.calls.remove(&channel);
                 }
                 self.act(run.id)
             }
@@ -75,7 +75,7 @@ impl Quorum {
     /// The sender of a call, if it still waits for the answer.
     fn caller(&mut self, call: &Call) -> Option<&mut Member> {
         let member = self.members.get_mut(&call.from.id)?;
-        (member.run == call.from && member.calls.get(&call.lane) == Some(&call.id)).then_some(member)
+        (member.run == call.from && member.calls.get(&call.channel) == Some(&call.id)).then_some(member)
     }
 
     /// Lets a node do what is due, after anything that happened to it.
@@ -111,34 +111,34 @@ impl Quorum {
         } else {
             Vec::new()
         };
-        for (lane, to, request) in requests {
-            self.send(run, lane, to, request);
+        for (channel, to, request) in requests {
+            self.send(run, channel, to, request);
         }
         waiting.into_iter().try_for_each(|call| self.serve(call, false))
     }
 
-    fn send(&mut self, from: Run, lane: Lane, to: i32, request: Request) {
+    fn send(&mut self, from: Run, channel: Channel, to: i32, request: Request) {
         self.calls += 1;
         let id = self.calls;
         let call = Call {
             id,
             from,
-            lane,
+            channel,
             to,
             request,
         };
         if let Some(member) = self.members.get_mut(&from.id) {
-            member.calls.insert(lane, id);
+            member.calls.insert(channel, id);
         }
         if let Some(wait_ms) = self.network.travel_ms(from.id, to, &mut self.rng) {
             self.timeline.after(wait_ms, Event::Request(call));
         }
-        let patience_ms = if lane == Lane::Fetch {
+        let patience_ms = if channel == Channel::Fetch {
             FETCH_WAIT_MS + TIMEOUTS.fetch_ms
         } else {
             TIMEOUTS.election_ms
         };
-        self.timeline.after(patience_ms, Event::GiveUp(from, lane, id));
+        self.timeline.after(patience_ms, Event::GiveUp(from, channel, id));
     }
 
     /// Answers a request, or lets it wait.

@@ -23,9 +23,9 @@ pub(super) const TIMEOUTS: Timeouts = Timeouts {
     fetch_ms: 200,
 };
 
-/// A node sends one request at a time on each lane.
+/// A node sends one request at a time on each channel.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Lane {
+pub(super) enum Channel {
     /// Elections, to each voter.
     Voter(i32),
     /// Copies the leader's log.
@@ -37,7 +37,7 @@ pub(super) enum Lane {
 pub(super) struct Call {
     pub id: u64,
     pub from: Run,
-    pub lane: Lane,
+    pub channel: Channel,
     pub to: i32,
     pub request: Request,
 }
@@ -50,7 +50,7 @@ pub(super) struct Member {
     pub node: Option<Arc<RaftNode>>,
     pub dir: PathBuf,
     /// The calls without an answer.
-    pub calls: BTreeMap<Lane, u64>,
+    pub calls: BTreeMap<Channel, u64>,
     /// Fetches that wait for records.
     pub waiting: Vec<Call>,
     /// The epoch, end and high watermark that `waiting` was last checked for.
@@ -133,21 +133,21 @@ impl Member {
     }
 
     /// What this node wants to send now.
-    pub(super) fn requests(&self, max_bytes: usize) -> Vec<(Lane, i32, Request)> {
+    pub(super) fn requests(&self, max_bytes: usize) -> Vec<(Channel, i32, Request)> {
         let Some(node) = &self.node else { return Vec::new() };
         let mut requests = Vec::new();
         for voter in node.voters().into_keys() {
-            let lane = Lane::Voter(voter);
-            if !self.calls.contains_key(&lane)
+            let channel = Channel::Voter(voter);
+            if !self.calls.contains_key(&channel)
                 && let Some(due) = node.request_for(voter)
                 && let Some(request) = self.election_request(node, due)
             {
-                requests.push((lane, voter, request));
+                requests.push((channel, voter, request));
             }
         }
         let status = node.status();
         if let Some(leader) = status.leader_id.filter(|id| *id != self.run.id)
-            && !self.calls.contains_key(&Lane::Fetch)
+            && !self.calls.contains_key(&Channel::Fetch)
         {
             let fetch = Fetch {
                 replica: node.me(),
@@ -156,7 +156,7 @@ impl Member {
                 high_watermark: status.high_watermark,
                 max_bytes,
             };
-            requests.push((Lane::Fetch, leader, Request::Fetch(fetch)));
+            requests.push((Channel::Fetch, leader, Request::Fetch(fetch)));
         }
         requests
     }

@@ -19,7 +19,7 @@ use super::timeline::Timeline;
 use super::{FinalFault, Run, Violation};
 use crate::metadata::log::MetadataLogConfig;
 use judge::Judge;
-use member::{Call, Lane, Member};
+use member::{Call, Channel, Member};
 use message::Answer;
 
 /// How long things go wrong.
@@ -40,7 +40,7 @@ enum Event {
     /// The node that was called is down.
     ConnectionRefused(Call),
     /// The caller stops waiting.
-    GiveUp(Run, Lane, u64),
+    GiveUp(Run, Channel, u64),
     /// A fetch has waited long enough.
     FetchDue(Call),
     Change,

@@ -26,7 +26,7 @@ pub struct Invoked {
     pub global: Namespace,
     pub command: &'static str,
     pub options: Namespace,
-    /// The options that choose a cluster, for [`Target::open`](crate::connect::Target::open).
+    /// The options that choose a cluster, for [`Target::open`](crate::cluster::Target::open).
     pub connection: Parsed,
 }
 

@@ -6,9 +6,9 @@ use kt_ops::apply::wanted::Wanted;
 use kt_ops::connect::{Step, Target, drift};
 use kt_ops::plan::Edit;
 
+use crate::cluster::Choice;
+use crate::cluster::workers::Connect;
 use crate::commands::connect::Running;
-use crate::connect::Choice;
-use crate::connect::workers::Connect;
 use crate::{CliResult, Ui};
 
 #[derive(Debug, clap::Args)]

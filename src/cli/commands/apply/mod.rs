@@ -17,7 +17,7 @@ use kt_ops::reassign::mover::Pace;
 use kt_ops::reassign::planner::Move;
 
 use crate::args::opts;
-use crate::connect::{Access, ServerArgs, Source};
+use crate::cluster::{Access, ServerArgs, Source};
 use crate::process::shutdown;
 use crate::shared::moving;
 use crate::ui::{OutputArgs, count, edits};

@@ -6,7 +6,7 @@ use kt_ops::connect::offsets::Offset;
 use kt_ops::connect::{Error, Restart, Spec, Step, Target, Workers};
 
 use crate::args::time::parse_duration;
-use crate::connect::workers::Connect;
+use crate::cluster::workers::Connect;
 use crate::process::shutdown;
 use crate::ui::edits;
 use crate::ui::progress::Work;

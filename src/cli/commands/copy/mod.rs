@@ -13,7 +13,7 @@ use kt_ops::records::{Filter, Selection};
 use self::registry::Registries;
 use self::side::Side;
 use crate::args::time;
-use crate::connect::{Access, ServerArgs};
+use crate::cluster::{Access, ServerArgs};
 
 use crate::shared::moving;
 

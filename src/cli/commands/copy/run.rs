@@ -9,7 +9,7 @@ use kt_ops::records::Pattern;
 use serde_json::json;
 
 use super::{Args, COPIED, Registries, Side};
-use crate::connect::changes;
+use crate::cluster::changes;
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::ui::edits;
 use crate::ui::progress::{self, Progress, Work};

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use kt_client::props::Properties;
 use kt_copy::Cluster;
 
-use crate::connect::contexts_file::Contexts;
-use crate::connect::{Access, Choice, ConnectionOptions};
+use crate::cluster::contexts_file::Contexts;
+use crate::cluster::{Access, Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Ui};
 
 #[derive(Clone, Debug)]

@@ -9,7 +9,7 @@ use kt_ops::lag::{self, Report, Rules, Tracker, Verdict};
 use kt_ops::rows;
 
 use super::monitor::parse_interval;
-use crate::connect::{Access, ServerArgs, patience};
+use crate::cluster::{Access, ServerArgs, patience};
 use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{Format, OutputArgs, live};
 use crate::{CliError, CliResult, Ui};

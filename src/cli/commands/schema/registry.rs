@@ -1,7 +1,7 @@
 //! Which registry a command talks to.
 
-use crate::connect::contexts_file::{Context, Contexts};
-use crate::connect::{Choice, ConnectionOptions};
+use crate::cluster::contexts_file::{Context, Contexts};
+use crate::cluster::{Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Ui};
 use kt_client::props::Properties;
 use kt_schemas::client::Client;

@@ -14,7 +14,7 @@ use bytesize::ByteSize;
 
 #[cfg(feature = "sql")]
 pub use self::shell::run;
-use crate::connect::ServerArgs;
+use crate::cluster::ServerArgs;
 use crate::ui::OutputArgs;
 
 /// DataFusion reserves 10 MiB for each sort.

@@ -15,7 +15,7 @@ use rustyline::{CompletionType, Config, Context, Editor, Helper};
 
 use super::STATEMENTS_HELP;
 use super::shell::Shell;
-use crate::connect::changes;
+use crate::cluster::changes;
 use crate::process::system;
 use crate::{CliError, CliResult, Ui};
 

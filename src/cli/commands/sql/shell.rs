@@ -9,8 +9,8 @@ use kt_sql::{Answer, Options, Session, Statement};
 
 use super::{Args, print, prompt};
 use crate::args::{argv, opts};
+use crate::cluster::{Access, protection};
 use crate::commands::schema::registry;
-use crate::connect::{Access, protection};
 use crate::process::runtime;
 use crate::process::shutdown::{self, ShutdownSignal, interruptible};
 use crate::ui::progress::{self, Work};

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::args::time::parse_duration;
-use crate::connect::workers::{self, Connect};
-use crate::connect::{Access, ServerArgs, patience};
+use crate::cluster::workers::{self, Connect};
+use crate::cluster::{Access, ServerArgs, patience};
 use crate::ui::{Format, OutputArgs, live};
 use crate::{CliError, CliResult, Ui};
 use kt_ops::health;

@@ -11,7 +11,7 @@ use tokio::process::Command;
 
 use super::broker::{ClusterArgs, start};
 use super::broker_ctl::CONTROL_VARIABLE;
-use crate::connect::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
+use crate::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
 use crate::process::shutdown::ShutdownSignal;
 use crate::process::system;
 use crate::{CliError, CliResult, Ui};
@@ -157,7 +157,7 @@ impl Tour<'_> {
             .env_remove(CONFIG_VARIABLE)
             .env_remove(CONTROL_VARIABLE)
             .env("KT_PAGER", "")
-            .env(crate::connect::changes::JOURNAL_VARIABLE, "off")
+            .env(crate::cluster::changes::JOURNAL_VARIABLE, "off")
             .stdin(Stdio::piped())
             // Commands print tables if they write to a terminal themselves.
             .stdout(if ui.out_is_terminal() {

@@ -17,8 +17,8 @@ use quoting::Line;
 
 use super::native;
 use super::tool::Tool;
-use crate::connect::contexts_file::Contexts;
-use crate::connect::{Access, Choice, ConnectionOptions, Target};
+use crate::cluster::contexts_file::Contexts;
+use crate::cluster::{Access, Choice, ConnectionOptions, Target};
 use crate::process::files::write_atomically;
 use crate::process::runtime;
 use crate::scripts::configs::{self, EntityType};

@@ -1,7 +1,7 @@
 //! Parses `--add-config`, `--add-config-file` and `--delete-config` (Kafka: `ConfigCommand.parseConfigsToBeAdded`).
 
 use super::options::opt;
-use crate::connect::properties_file;
+use crate::cluster::properties_file;
 use crate::{CliError, CliResult, Parsed, Rules};
 use kt_client::admin::ScramMechanism;
 use kt_client::props::Properties;

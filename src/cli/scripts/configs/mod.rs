@@ -15,7 +15,7 @@ mod quotas;
 use std::future::Future;
 use std::time::Duration;
 
-use crate::connect::{Target, log_client_error};
+use crate::cluster::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::{CliError, CliResult, Tool, Ui, runs};
 use kt_client::ApiError;

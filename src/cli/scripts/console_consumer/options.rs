@@ -3,7 +3,7 @@
 use super::Manner;
 use crate::args::key_values::{self, merge};
 use crate::args::opts::OUTPUT;
-use crate::connect::{Access, Choice, ConnectionOptions, Target, properties_file};
+use crate::cluster::{Access, Choice, ConnectionOptions, Target, properties_file};
 use crate::records::record_format::options as format;
 use crate::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_client::props::Properties;

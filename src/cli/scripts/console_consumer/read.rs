@@ -278,7 +278,7 @@ impl Sink for Session<'_> {
             return Taken::No;
         }
         match self.printer.print(self.ui, record) {
-            Ok(passes) => self.read += u64::from(passes),
+            Ok(is_printed) => self.read += u64::from(is_printed),
             Err(PrintError::Fatal(e)) => {
                 self.end = Some(End::Fatal(e));
                 return Taken::No;

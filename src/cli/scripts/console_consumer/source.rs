@@ -8,7 +8,7 @@ use kt_client::consumer::{self, Assignment, Follower, GroupSettings, Policy, Sco
 use super::options::{Start, opt};
 use crate::args::spelling::closest;
 use crate::args::time::parse_time;
-use crate::connect::patience;
+use crate::cluster::patience;
 use crate::{CliError, CliResult, Opt, Parsed};
 use kt_client::admin::Admin;
 use kt_client::produce::wait_on_metadata;

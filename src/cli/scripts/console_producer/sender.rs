@@ -10,7 +10,7 @@ use kt_formats::text::Block;
 use kt_formats::wire::ErrorCode;
 
 use super::parser::Parser;
-use crate::connect::log_producer_error;
+use crate::cluster::log_producer_error;
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::records::json_record::JsonRecord;
 use crate::{CliError, CliResult, Ui};

@@ -12,7 +12,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::connect::{Choice, ConnectionOptions};
+use crate::cluster::{Choice, ConnectionOptions};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::process::system;
 use crate::records::record_format::{self, Reader};

@@ -5,7 +5,7 @@ mod update;
 
 use serde_json::json;
 
-use crate::connect::{Access, Target, report_request};
+use crate::cluster::{Access, Target, report_request};
 use crate::dispatch::tool::{Grammar, Line, Purpose};
 use crate::shared::feature_levels;
 use crate::ui::Format;

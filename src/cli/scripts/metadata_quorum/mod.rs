@@ -7,7 +7,7 @@ mod options;
 
 use std::path::Path;
 
-use crate::connect::{Access, Target, report_request};
+use crate::cluster::{Access, Target, report_request};
 use crate::dispatch::tool::{Grammar, Line, Purpose};
 use crate::{CliError, CliResult, Tool, Ui};
 use options::{COMMANDS, PROGRAM, opt};

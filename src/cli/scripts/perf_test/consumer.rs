@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use super::consumer_extensions::{CLIENTS_OPT, DURATION_OPT, ExtensionOptions};
 use super::consumer_options::{self, opt as common, require_one};
 use super::{Process, conclude, find_setup, recorder, stop_at, summary, warn_of_timeout};
-use crate::connect::Access;
+use crate::cluster::Access;
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
 use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};

@@ -8,7 +8,7 @@ use kt_perf::reading::Test;
 
 use super::recorder::kafka_text;
 use crate::args::key_values;
-use crate::connect::{Access, Choice, ConnectionOptions};
+use crate::cluster::{Access, Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Opt, Parsed, Ui};
 
 crate::options! {

@@ -4,7 +4,7 @@ use super::producer_extensions::{CLIENTS_OPT, DURATION_OPT, KEYS_OPT, LATENCY_OP
 use super::recorder::REPORT_OPT;
 use super::{DEFAULT_RECORD_SIZE, DEFAULT_RECORDS, tell_defaults};
 use crate::args::argparse::{Namespace, Number, Spec};
-use crate::connect::{Access, Choice, ConnectionOptions};
+use crate::cluster::{Access, Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Opt, Ui};
 use kt_client::props::Properties;
 use kt_formats::text;

@@ -7,7 +7,7 @@ use kt_perf::share_reader::Reader;
 use super::consumer_options::{self, opt as common, require_one};
 use super::recorder::{self, float, megabytes};
 use super::{DEFAULT_RECORDS, Process, add_defaults, conclude, find_setup, stop_at, summary, warn_of_timeout};
-use crate::connect::{Access, log_invalid_topic};
+use crate::cluster::{Access, log_invalid_topic};
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
 use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};

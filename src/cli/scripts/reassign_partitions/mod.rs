@@ -9,7 +9,7 @@ pub mod plan;
 mod throttle;
 mod verify;
 
-use crate::connect::{Target, log_client_error};
+use crate::cluster::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose, Tool};
 use crate::{CliError, CliResult, Parsed, Ui, runs};
 use options::opt;

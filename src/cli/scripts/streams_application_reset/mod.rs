@@ -13,7 +13,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::streams_groups::internal_topics::is_inferred;
-use crate::connect::{Access, Choice, ConnectionOptions, DEFAULT_BOOTSTRAP_SERVER};
+use crate::cluster::{Access, Choice, ConnectionOptions, DEFAULT_BOOTSTRAP_SERVER};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};

@@ -8,7 +8,7 @@ mod describe;
 mod log_config;
 mod options;
 
-use crate::connect::{Target, log_client_error};
+use crate::cluster::{Target, log_client_error};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::topic_filter::TopicFilter;
 use crate::ui::Format;

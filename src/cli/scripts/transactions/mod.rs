@@ -6,7 +6,7 @@ mod options;
 mod show;
 
 use crate::args::argparse::Namespace;
-use crate::connect::{Target, log_client_error};
+use crate::cluster::{Target, log_client_error};
 use crate::dispatch::tool::{Grammar, Line, Purpose};
 use crate::{CliError, CliResult, Tool, Ui};
 use kt_client::ApiError;

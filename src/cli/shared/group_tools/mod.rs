@@ -22,7 +22,7 @@ use std::time::Duration;
 use indexmap::IndexSet;
 
 use crate::args::opts::{self, OptError};
-use crate::connect::{Choice, ConnectionOptions, Target, log_client_error};
+use crate::cluster::{Choice, ConnectionOptions, Target, log_client_error};
 use crate::ui::error::without_exceptions;
 use crate::{CliError, CliResult, Opt, Parsed, Ui};
 use groups::Kind;

@@ -8,7 +8,7 @@ fn filters_work_on_all_fields() {
         headers: vec![("h", Some(b"x=y"))],
         ..Received::default()
     };
-    for (text, passes) in [
+    for (text, matches) in [
         ("key=k", true),
         ("key!=k", false),
         ("value~^err", true),
@@ -18,7 +18,7 @@ fn filters_work_on_all_fields() {
         ("header.other=x", false),
         ("header.other!=x", true),
     ] {
-        assert_eq!(Filter::parse(text).unwrap().test(&r), Ok(passes), "{text}");
+        assert_eq!(Filter::parse(text).unwrap().test(&r), Ok(matches), "{text}");
     }
 }
 
@@ -52,7 +52,7 @@ fn errors_explain_invalid_filters() {
 
 #[test]
 fn fields_of_json_are_compared() {
-    let passes = |filter: &str, value: &str| {
+    let matches = |filter: &str, value: &str| {
         let record = Received {
             key: Some(br#"{"id":7}"#),
             value: Some(value.as_bytes()),
@@ -74,7 +74,7 @@ fn fields_of_json_are_compared() {
         "key.id=7",
         r#".total > 9 and .zip == "01""#,
     ] {
-        assert!(passes(filter, order), "{filter}");
+        assert!(matches(filter, order), "{filter}");
     }
     for filter in [
         "value.total>10",
@@ -84,12 +84,12 @@ fn fields_of_json_are_compared() {
         "value.total.x=1",
         ".none",
     ] {
-        assert!(!passes(filter, order), "{filter}");
+        assert!(!matches(filter, order), "{filter}");
     }
-    assert!(!passes("value.total=10", "total=10") && passes("value.total!=10", "total=10"));
+    assert!(!matches("value.total=10", "total=10") && matches("value.total!=10", "total=10"));
     // The last of two fields counts, names may be escaped, and an index may be another field.
-    assert!(passes("value.a=2", r#"{"a":1,"a":2}"#) && passes("value.a=1", r#"{"\u0061":1}"#));
-    assert!(passes("value.a[.i]=y", r#"{"a":["x","y"],"i":1}"#));
+    assert!(matches("value.a=2", r#"{"a":1,"a":2}"#) && matches("value.a=1", r#"{"\u0061":1}"#));
+    assert!(matches("value.a[.i]=y", r#"{"a":["x","y"],"i":1}"#));
     assert!(Filter::parse("value.a]=1").is_err() && Filter::parse("values=1").is_err());
 }
 

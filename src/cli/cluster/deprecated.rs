@@ -2,7 +2,7 @@
 
 use super::{Access, Choice, ConnectionOptions, ServerArgs, Target};
 use crate::args::opts::{self, Parsed};
-use crate::connect::{patience, protection};
+use crate::cluster::{patience, protection};
 use crate::{CliResult, Ui};
 
 fn unprotected(ui: &Ui, choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {

@@ -4,8 +4,8 @@ use std::fmt;
 
 use super::{Access, ConnectionOptions, Target, servers_of};
 use crate::args::opts::{self, Parsed};
-use crate::connect::contexts_file::Contexts;
-use crate::connect::{kcat, patience, properties_file, protection};
+use crate::cluster::contexts_file::Contexts;
+use crate::cluster::{kcat, patience, properties_file, protection};
 use crate::process::shutdown;
 use crate::{CliError, CliResult, Rules, Ui};
 use kt_client::probe::Servers;
