@@ -6,6 +6,7 @@ use std::time::Duration;
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
+use kt_formats::boxed;
 use kt_http::User;
 use kt_ops::storage::Topic;
 use tokio::runtime::Handle;
@@ -84,6 +85,7 @@ impl Worker {
     ///
     /// # Errors
     /// A property is wrong, the port is taken, the cluster does not answer, or the group has other members.
+    #[boxed]
     pub async fn start(props: &Properties, mode: Mode) -> Result<Self> {
         Self::start_with_users(props, mode, Vec::new()).await
     }
@@ -92,6 +94,7 @@ impl Worker {
     ///
     /// # Errors
     /// See [`Self::start`].
+    #[boxed]
     pub async fn start_with_users(props: &Properties, mode: Mode, users: Vec<User>) -> Result<Self> {
         let settings = Settings::new(props, mode)?;
         let loggers = Arc::<Loggers>::default();
@@ -120,6 +123,7 @@ impl Worker {
     ///
     /// # Errors
     /// The config is invalid, or the connector exists.
+    #[boxed]
     pub async fn create_connector(&self, text: String, props: Properties) -> Result {
         let api = self.api.clone();
         let created = self
@@ -148,6 +152,7 @@ impl Worker {
     ///
     /// # Errors
     /// The worker had lost its group.
+    #[boxed]
     pub async fn stop(self) -> Result {
         self.run_until(async {}).await
     }

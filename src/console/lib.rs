@@ -20,6 +20,7 @@ use std::io;
 use std::sync::Arc;
 
 use kt_client::config::Address;
+use kt_formats::boxed;
 use kt_http::{Limits, Server};
 use kt_ops::journal::Journal;
 use tokio::net::TcpListener;
@@ -75,6 +76,7 @@ impl Console {
     ///
     /// # Errors
     /// The address cannot be bound.
+    #[boxed]
     pub async fn start(options: Options) -> io::Result<Self> {
         let Options {
             host,
@@ -140,6 +142,7 @@ impl Console {
     }
 
     /// Ends searches, and lets running reassignments clean up. Returns lines about those that it has cut short.
+    #[boxed]
     pub async fn stop(mut self) -> Vec<String> {
         let running = |cluster: &Arc<Opened>| {
             let run = cluster.run.lock().clone().filter(|run| !run.state.lock().has_ended)?;

@@ -9,6 +9,7 @@ use kt_client::admin::Admin;
 use kt_client::consumer::{self, Assignment, Event, Follower, KnownTopic, Scope, Settings, TopicChange};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_ops::records::{self, Chunk, Gap, Partitions, Patience, Selection, Span};
 use uuid::Uuid;
 
@@ -135,6 +136,7 @@ impl Source {
     /// # Errors
     /// The cluster does not answer.
     #[doc(hidden)]
+    #[boxed]
     pub async fn list_topics(&self) -> Result<Vec<String>> {
         Ok(match &self.0 {
             Kind::Cluster(c) => c.admin.list_topics(false).await?.into_iter().map(|t| t.name).collect(),
@@ -147,6 +149,7 @@ impl Source {
     /// # Errors
     /// A topic is missing, a leader does not answer, or the source lacks what is asked for.
     #[doc(hidden)]
+    #[boxed(?Send)]
     pub async fn survey(&self, topics: &[String], with: With, tell: &dyn Fn(&str)) -> Result<Inventory> {
         match &self.0 {
             Kind::Cluster(c) => cluster::survey::inventory(&c.admin, topics, with, tell).await,

@@ -28,3 +28,8 @@ pub use kt_java::{duration::java_duration_ms, hash::java_hash};
 #[doc(hidden)]
 pub use tasks::{join_all, spawn};
 pub use topic_partition::TopicPartition;
+
+/// Boxes the future of an `async fn`. Without that, its body and all that it awaits are compiled again in each package
+/// that calls it. `#[boxed(?Send)]` is for a future that stays on its thread.
+#[doc(hidden)]
+pub use async_recursion::async_recursion as boxed;

@@ -14,6 +14,7 @@ use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use kt_formats::boxed;
 use kt_formats::wire::http_guard::HttpGuard;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
@@ -43,6 +44,7 @@ trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// Answers requests until the client leaves, or the sender of `stopping` is dropped.
+#[boxed]
 pub(crate) async fn serve(
     tcp: TcpStream,
     peer: SocketAddr,

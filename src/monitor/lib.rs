@@ -17,6 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::ConnectConfig;
+use kt_formats::boxed;
 use kt_ops::lag;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
@@ -50,6 +51,7 @@ impl Monitor {
     ///
     /// # Errors
     /// The address cannot be listened on.
+    #[boxed]
     pub async fn start(host: &str, port: u16, clusters: Vec<Cluster>, webhook: Option<Webhook>) -> io::Result<Self> {
         let listener = TcpListener::bind((host, port)).await?;
         let (address, mut tasks) = (listener.local_addr()?, JoinSet::new());

@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use kt_client::admin::{Admin, DescribeClusterOptions, NodeInfo, QuorumInfo};
 use kt_client::{ApiError, waits};
+use kt_formats::boxed;
 
 /// How long a healthy node needs at most to answer these questions.
 pub const ANSWER_LIMIT: Duration = Duration::from_secs(3);
@@ -28,6 +29,7 @@ pub enum Quorum {
 }
 
 /// Asks for the quorum, as long as the client's timeout allows.
+#[boxed]
 pub async fn quorum(admin: &Admin) -> Quorum {
     match admin.describe_metadata_quorum().await {
         Ok(info) if info.leader_id >= 0 => Quorum::Led {
@@ -51,6 +53,7 @@ fn silent_voters(info: &QuorumInfo) -> Vec<i32> {
 }
 
 /// Asks each broker once. Returns those that do not answer, and why.
+#[boxed]
 pub async fn silent_brokers(admin: &Admin, brokers: &[NodeInfo]) -> Vec<(NodeInfo, String)> {
     let admin = &admin.once();
     let ask = |node: &NodeInfo| {
@@ -67,6 +70,7 @@ pub async fn silent_brokers(admin: &Admin, brokers: &[NodeInfo]) -> Vec<(NodeInf
 ///
 /// # Errors
 /// No broker answers.
+#[boxed]
 pub async fn presence(admin: &Admin) -> Result<Option<String>, ApiError> {
     Ok(admin
         .describe_cluster(DescribeClusterOptions::default())

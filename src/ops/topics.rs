@@ -8,6 +8,7 @@ use kt_client::admin::{
     TopicPartitionInfo,
 };
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 #[derive(Clone, Debug)]
@@ -23,6 +24,7 @@ impl Topic {
     ///
     /// # Errors
     /// It does not exist, or cannot be described.
+    #[boxed]
     pub async fn describe(admin: &Admin, name: &str) -> Result<(Self, Vec<ApiError>), ApiError> {
         let names = [name.to_owned()];
         let described = [admin.describe_topics(&names, false).await.remove(0).1?];
@@ -62,6 +64,7 @@ impl Topic {
 ///
 /// # Errors
 /// It does not exist, or cannot be described.
+#[boxed]
 pub async fn partitions(admin: &Admin, topic: &str) -> Result<Vec<TopicPartition>, ApiError> {
     let described = admin.describe_topics(&[topic.to_owned()], false).await.remove(0).1?;
     let mut all = Vec::from_iter(
@@ -87,6 +90,7 @@ pub type ByTopic = HashMap<String, HashMap<i32, PartitionReassignment>>;
 ///
 /// # Errors
 /// The controller does not answer.
+#[boxed]
 pub async fn reassignments(admin: &Admin, topics: &[TopicDescription]) -> Result<ByTopic, ApiError> {
     let mut partitions = Vec::new();
     for topic in topics {

@@ -12,6 +12,7 @@ use kt_client::acked::AckedProducer;
 use kt_client::bulk::{self, BulkProducer, Completions};
 use kt_client::produce::{Destination, OutgoingRecord};
 use kt_client::{ApiError, record_size};
+use kt_formats::boxed;
 use parking_lot::Mutex;
 use rand::rngs::SmallRng;
 
@@ -95,6 +96,7 @@ impl Completions for Shared {
 
 /// # Errors
 /// A producer cannot be created, or the coordinator rejects its transactions.
+#[boxed]
 pub async fn run(
     plan: Plan,
     load: Load,

@@ -12,6 +12,7 @@ use kt_client::produce::Destination;
 use kt_client::props::Properties;
 use kt_client::samples::Samples;
 use kt_client::{ApiError, record_size};
+use kt_formats::boxed;
 use kt_java::lang::now_ms;
 use parking_lot::Mutex;
 
@@ -41,6 +42,7 @@ pub struct Plan {
 ///
 /// # Errors
 /// The producer cannot be created, or the coordinator rejects its transactions.
+#[boxed(?Send)]
 pub async fn run(plan: &Plan, out: &mut dyn Write, stop: Stop, host: &dyn Host) -> Result<u64> {
     let outcome = Arc::new(Outcome::new(plan));
     let options = BulkOptions {

@@ -10,6 +10,7 @@ use kt_client::produce::OutgoingRecord;
 use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig, record_size};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use rand::RngExt;
 
@@ -33,6 +34,7 @@ pub struct Test {
 ///
 /// # Errors
 /// The cluster does not tell them.
+#[boxed]
 pub async fn starts(admin: &Admin, topic: &str, patience: Duration) -> Result<Vec<Assignment>> {
     let (since, mut backoff) = (Instant::now(), admin.backoff().for_polling());
     loop {
@@ -114,6 +116,7 @@ impl Clients {
     ///
     /// # Errors
     /// It is not written, or something else is read.
+    #[boxed]
     pub async fn measure(&mut self, test: &Test) -> Result<Duration> {
         let sample = Sample::new(test);
         let begin = Instant::now();

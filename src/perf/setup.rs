@@ -7,6 +7,7 @@ use std::fmt::Display;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_client::{ConnectConfig, config_def};
+use kt_formats::boxed;
 use serde::{Deserialize, Serialize};
 
 /// The fields are null if the cluster did not tell, and missing in the results of earlier releases.
@@ -37,6 +38,7 @@ fn is_reported(key: &str) -> bool {
 
 impl Setup {
     /// Describes a test with these properties. Asks the cluster only if the result `is_saved`.
+    #[boxed]
     pub async fn find(is_saved: bool, props: &Properties, topics: &[String]) -> Self {
         let mut setup = Self::of(props, topics);
         if is_saved {

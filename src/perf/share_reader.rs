@@ -6,6 +6,7 @@ use chrono::Local;
 use kt_client::props::Properties;
 use kt_client::share::{AcknowledgeType, ShareConsumer, ShareSettings};
 use kt_client::{ApiError, ConnectConfig};
+use kt_formats::boxed;
 
 use super::reading::{Client, INVALID_INTERVAL, Interval, Progress, Read};
 use super::recorder::{float, megabytes};
@@ -19,6 +20,7 @@ pub struct Reader(Option<ShareConsumer>);
 impl Reader {
     /// # Errors
     /// A setting is invalid, or the group cannot be joined.
+    #[boxed]
     pub async fn join(props: Properties, topics: [String; 1], is_wanted: bool) -> Result<Self> {
         if !is_wanted {
             return Ok(Self(None));

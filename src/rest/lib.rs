@@ -33,6 +33,7 @@ use std::time::Duration;
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::config::Address;
+use kt_formats::boxed;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -80,6 +81,7 @@ impl RestProxy {
     ///
     /// # Errors
     /// The address is taken, a setting is invalid, or the cluster does not answer.
+    #[boxed]
     pub async fn start(options: ProxyOptions) -> Result<Self, ApiError> {
         let (host, port) = (options.host.clone(), options.port);
         let mut address = Address { host, port };
@@ -130,6 +132,7 @@ impl RestProxy {
     }
 
     /// Finishes the answers in progress, and closes the consumer instances, so that they commit and leave their groups.
+    #[boxed]
     pub async fn stop(self) {
         drop(self.running);
         // A panic has already been printed.

@@ -167,6 +167,7 @@ impl ClusterBuilder {
     /// # Errors
     /// Fails on an invalid configuration value, an address that cannot be bound, or a data directory that is in use,
     /// or belongs to another cluster or another number of nodes.
+    #[kt_formats::boxed]
     pub async fn start(self) -> io::Result<Cluster> {
         let (configs, temp_dir) = self.effective_configs()?;
         let mut bound = Vec::with_capacity(configs.len());

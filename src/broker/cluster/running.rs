@@ -4,6 +4,8 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use kt_formats::boxed;
+
 use super::nodes::Nodes;
 use super::{ClusterBuilder, failed, invalid};
 use crate::api::faults::ApiFaults;
@@ -120,6 +122,7 @@ impl Cluster {
     ///
     /// # Errors
     /// The address cannot be bound.
+    #[boxed]
     pub async fn serve_control(&self, address: &str) -> io::Result<std::net::SocketAddr> {
         crate::control::http::start(&self.nodes, address).await
     }
@@ -167,6 +170,7 @@ impl Cluster {
 
     /// Shuts down cleanly: answers the requests in progress, then flushes and closes the files, so that the next start
     /// need not check them.
+    #[boxed]
     pub async fn stop(mut self) {
         #[cfg(feature = "schema-registry")]
         drop(self.registry.take());

@@ -23,6 +23,7 @@ use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
 
+use kt_formats::boxed;
 use serde_json::{Value, json};
 
 pub use answer::{Answer, ClusterState, GroupState, NodeState, PartitionState};
@@ -73,6 +74,7 @@ pub struct Controls(pub(crate) std::sync::Weak<Nodes>);
 impl Controls {
     /// # Errors
     /// The command is malformed or cannot be carried out, or the cluster has stopped.
+    #[boxed]
     pub async fn run(&self, command: &str) -> Result<Answer, ControlError> {
         let stopped = || ControlError::Refused("the cluster has stopped".to_owned());
         run_text(&self.0.upgrade().ok_or_else(stopped)?, command).await

@@ -1,5 +1,6 @@
 //! ACLs (KIP-140, KIP-290).
 
+use kt_formats::boxed;
 use kt_formats::wire::messages::create_acls_request::AclCreation;
 use kt_formats::wire::messages::delete_acls_request::DeleteAclsFilter;
 use kt_formats::wire::messages::delete_acls_response::{DeleteAclsFilterResult, DeleteAclsMatchingAcl};
@@ -165,6 +166,7 @@ impl Admin {
     ///
     /// # Errors
     /// `SECURITY_DISABLED` if the cluster has no authorizer.
+    #[boxed]
     pub async fn describe_acls(&self, filter: &AclBindingFilter) -> Result<Vec<AclBinding>, AdminError> {
         let make = |_| {
             let fields = filter_fields(filter);
@@ -203,6 +205,7 @@ impl Admin {
     }
 
     /// Kafka: `createAcls`.
+    #[boxed]
     pub async fn create_acls(&self, acls: &[AclBinding]) -> Result<Items<AclBinding, ()>, AdminError> {
         let creation = |AclBinding { pattern, entry }: &AclBinding| {
             AclCreation::default()
@@ -233,6 +236,7 @@ impl Admin {
     }
 
     /// Kafka: `deleteAcls`. Returns one result per filter: the ACLs it matched, each with its own outcome.
+    #[boxed]
     pub async fn delete_acls(
         &self,
         filters: &[AclBindingFilter],

@@ -1,5 +1,6 @@
 //! The cluster: its nodes, its controller and the API versions they support (KIP-700, KIP-919, KIP-1073).
 
+use kt_formats::boxed;
 use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::messages::{DescribeClusterRequest, MetadataRequest};
 use kt_formats::wire::protocol::VersionRange;
@@ -30,6 +31,7 @@ impl Admin {
     ///
     /// # Errors
     /// `UNSUPPORTED_VERSION` if the broker is too old to list fenced brokers.
+    #[boxed]
     pub async fn describe_cluster(&self, options: DescribeClusterOptions) -> Result<ClusterDescription, AdminError> {
         let spec = self.spec("listNodes", self.any_or_controller());
         let endpoint_type: i8 = if self.uses_controllers() { 2 } else { 1 };
@@ -84,6 +86,7 @@ impl Admin {
     ///
     /// # Errors
     /// The nodes cannot be listed. An unreachable node is a failed item.
+    #[boxed]
     pub async fn api_versions(&self) -> Result<Items<NodeInfo, Vec<(i16, VersionRange)>>, AdminError> {
         let spec = self.spec("apiVersions", Target::Any);
         let nodes: Vec<NodeInfo> = self.view(&spec).await?.nodes.values().cloned().collect();
@@ -106,6 +109,7 @@ impl Admin {
     ///
     /// # Errors
     /// No broker can be reached.
+    #[boxed]
     pub async fn supports(&self, key: ApiKey) -> Result<bool, AdminError> {
         let conn = self.any_connection().await?;
         Ok(conn.versions().contains_key(&(key as i16)))

@@ -1,6 +1,7 @@
 //! Configurations of topics, brokers, groups and other resources (KIP-226, KIP-339, KIP-1142).
 
 use indexmap::{IndexMap, IndexSet};
+use kt_formats::boxed;
 use kt_formats::wire::messages::describe_configs_request::DescribeConfigsResource;
 use kt_formats::wire::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsSynonym};
 use kt_formats::wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
@@ -222,6 +223,7 @@ impl AlterConfigOp {
 
 impl Admin {
     /// Kafka: `describeConfigs`. In parallel, asks each broker for its own configuration and any broker for the rest.
+    #[boxed]
     pub async fn describe_configs(
         &self,
         resources: &[ConfigResource],
@@ -280,6 +282,7 @@ impl Admin {
     }
 
     /// Kafka: `incrementalAlterConfigs`.
+    #[boxed]
     pub async fn incremental_alter_configs(
         &self,
         changes: &[(ConfigResource, Vec<AlterConfigOp>)],
@@ -326,6 +329,7 @@ impl Admin {
 
     /// Kafka: `listConfigResources` (KIP-1142). An empty `types` lists resources of every type. Brokers before 4.1 can
     /// only be asked for client metrics.
+    #[boxed]
     pub async fn list_config_resources(&self, types: &[ResourceType]) -> Result<Vec<ConfigResource>, AdminError> {
         let make = |version: i16| {
             let resource_types = if version >= 1 {

@@ -2,6 +2,7 @@
 
 use futures_util::FutureExt;
 use indexmap::{IndexMap, IndexSet};
+use kt_formats::boxed;
 use kt_formats::wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use kt_formats::wire::messages::offset_delete_request::{OffsetDeleteRequestPartition, OffsetDeleteRequestTopic};
 use kt_formats::wire::messages::offset_fetch_request::{
@@ -48,6 +49,7 @@ fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Ind
 impl Admin {
     /// Kafka: `listConsumerGroupOffsets`, for the given partitions or all with a commit. Groups with the same
     /// coordinator share a request, except at brokers before 3.0.
+    #[boxed]
     pub async fn list_group_offsets(
         &self,
         groups: &[(String, Option<Vec<TopicPartition>>)],
@@ -129,6 +131,7 @@ impl Admin {
     ///
     /// # Errors
     /// The group's error. Partition errors are in the items.
+    #[boxed]
     pub async fn alter_group_offsets(
         &self,
         group: &str,
@@ -187,6 +190,7 @@ impl Admin {
     ///
     /// # Errors
     /// The group's error. Partition errors, such as `GROUP_SUBSCRIBED_TO_TOPIC`, are in the items.
+    #[boxed]
     pub async fn delete_group_offsets(
         &self,
         group: &str,

@@ -4,6 +4,7 @@ use std::str::FromStr;
 
 use bytes::{Buf, Bytes};
 use futures_util::FutureExt;
+use kt_formats::boxed;
 use kt_formats::wire::messages::consumer_group_describe_response as modern;
 use kt_formats::wire::messages::describe_groups_response as classic;
 use kt_formats::wire::messages::leave_group_request::MemberIdentity;
@@ -162,6 +163,7 @@ impl Admin {
     ///
     /// # Errors
     /// `KafkaException: Failed to find brokers to send ListGroups` with the reason as its cause.
+    #[boxed]
     pub async fn list_groups(&self, options: &ListGroupsOptions) -> Result<GroupListings, AdminError> {
         self.brokers_only()?;
         let spec = self.spec("findAllBrokers", Target::Any);
@@ -242,6 +244,7 @@ impl Admin {
     }
 
     /// Kafka: `describeConsumerGroups`. Tries ConsumerGroupDescribe, then DescribeGroups for groups it does not find.
+    #[boxed]
     pub async fn describe_consumer_groups(&self, groups: &[String]) -> Items<String, GroupDescription> {
         let names = CallNames {
             lookup: "describeConsumerGroups(api=FIND_COORDINATOR)",
@@ -290,6 +293,7 @@ impl Admin {
     }
 
     /// Kafka: `describeClassicGroups`, for groups of any protocol type.
+    #[boxed]
     pub async fn describe_classic_groups(&self, groups: &[String]) -> Items<String, GroupDescription> {
         let names = CallNames {
             lookup: "describeClassicGroups(api=FIND_COORDINATOR)",
@@ -362,6 +366,7 @@ impl Admin {
     }
 
     /// Kafka: `deleteConsumerGroups`, for groups of any type.
+    #[boxed]
     pub async fn delete_groups(&self, groups: &[String]) -> Items<String, ()> {
         let names = CallNames {
             lookup: "deleteConsumerGroups(api=FIND_COORDINATOR)",
@@ -395,6 +400,7 @@ impl Admin {
     ///
     /// # Errors
     /// The group's error, or the first member's.
+    #[boxed]
     pub async fn remove_all_members(&self, group: &str, reason: &str) -> Result<(), AdminError> {
         let keys = [group.to_string()];
         let described = &self.describe_consumer_groups(&keys).await.remove(0).1?;

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use indexmap::IndexMap;
+use kt_formats::boxed;
 use kt_formats::wire::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use kt_formats::wire::messages::describe_log_dirs_request::DescribableLogDirTopic;
 use kt_formats::wire::messages::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest, DescribeLogDirsResponse};
@@ -62,6 +63,7 @@ pub struct ReplicaLogDirInfo {
 
 impl Admin {
     /// Kafka: `describeLogDirs`. Asks the brokers in parallel.
+    #[boxed]
     pub async fn describe_log_dirs(&self, brokers: &[i32]) -> Items<i32, Vec<LogDirDescription>> {
         let asks = brokers.iter().map(|&broker| async move {
             let dirs = self.log_dirs_of(broker, "describeLogDirs", None).await;
@@ -71,6 +73,7 @@ impl Admin {
     }
 
     /// Kafka: `describeReplicaLogDirs`.
+    #[boxed]
     pub async fn describe_replica_log_dirs(
         &self,
         replicas: &[TopicPartitionReplica],
@@ -96,6 +99,7 @@ impl Admin {
     }
 
     /// Kafka: `alterReplicaLogDirs`. Moves each replica to the given directory.
+    #[boxed]
     pub async fn alter_replica_log_dirs(
         &self,
         moves: &[(TopicPartitionReplica, String)],

@@ -39,6 +39,7 @@ use std::time::Duration;
 use crate::net::backoff::Backoff;
 use crate::net::probe::Servers;
 use futures_util::future::join_all;
+use kt_formats::boxed;
 use kt_formats::wire::messages::{BrokerId, TopicName};
 use kt_formats::wire::protocol::{Request, StrBytes};
 use serde::{Deserialize, Serialize};
@@ -94,6 +95,7 @@ impl Admin {
     ///
     /// # Errors
     /// Kafka's `ConfigException`, or `KafkaException: Failed to create new KafkaAdminClient` with its cause.
+    #[boxed]
     pub async fn connect(connect: &ConnectConfig) -> Result<Admin, AdminError> {
         let config = ClientConfig::for_admin(connect)?;
         let router = Router::new(config).await?;
@@ -222,6 +224,7 @@ impl Admin {
     ///
     /// # Errors
     /// No node answers.
+    #[boxed]
     pub async fn cluster(&self) -> Result<Arc<View>, AdminError> {
         self.view(&self.spec("metadata", Target::Any)).await
     }
@@ -230,6 +233,7 @@ impl Admin {
     ///
     /// # Errors
     /// It does not answer.
+    #[boxed]
     pub async fn ping(&self, broker: i32) -> Result<(), AdminError> {
         let make = |_| kt_formats::wire::messages::MetadataRequest::default().with_topics(Some(Vec::new()));
         let answer = self.request("metadata", Target::Node(broker), make, |_| Verdict::Done);

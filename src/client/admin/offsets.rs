@@ -5,6 +5,7 @@ use std::collections::HashMap;
 
 use futures_util::FutureExt;
 use indexmap::IndexMap;
+use kt_formats::boxed;
 use kt_formats::wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use kt_formats::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kt_formats::wire::messages::{DeleteRecordsRequest, ListOffsetsRequest};
@@ -76,6 +77,7 @@ pub struct OffsetInfo {
 
 impl Admin {
     /// Kafka: `listOffsets`. Asks the partition leaders in parallel.
+    #[boxed]
     pub async fn list_offsets(
         &self,
         requested: &[(TopicPartition, OffsetSpec)],
@@ -176,6 +178,7 @@ impl Admin {
 
     /// Kafka: `deleteRecords`. Deletes the records before an offset (-1 means the high watermark) of each partition.
     /// Returns the new log start offsets.
+    #[boxed]
     pub async fn delete_records(&self, before: &[(TopicPartition, i64)]) -> Items<TopicPartition, i64> {
         let offsets: HashMap<TopicPartition, i64> = before.iter().cloned().collect();
         let offsets = &offsets;

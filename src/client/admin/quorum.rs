@@ -1,5 +1,6 @@
 //! The metadata quorum and the cluster's features (KIP-595, KIP-836, KIP-853, KIP-584).
 
+use kt_formats::boxed;
 use kt_formats::wire::messages::add_raft_voter_request::Listener;
 use kt_formats::wire::messages::describe_quorum_request::{PartitionData, TopicData};
 use kt_formats::wire::messages::describe_quorum_response::ReplicaState as WireReplica;
@@ -76,6 +77,7 @@ pub enum UpgradeType {
 
 impl Admin {
     /// Kafka: `describeMetadataQuorum`.
+    #[boxed]
     pub async fn describe_metadata_quorum(&self) -> Result<QuorumInfo, AdminError> {
         let make = |_| {
             let partition = PartitionData::default().with_partition_index(0);
@@ -115,6 +117,7 @@ impl Admin {
     }
 
     /// Kafka: `addRaftVoter`.
+    #[boxed]
     pub async fn add_raft_voter(
         &self,
         voter_id: i32,
@@ -143,6 +146,7 @@ impl Admin {
     }
 
     /// Kafka: `removeRaftVoter`.
+    #[boxed]
     pub async fn remove_raft_voter(&self, voter_id: i32, directory_id: Uuid) -> Result<(), AdminError> {
         let make = |_| {
             RemoveRaftVoterRequest::default()
@@ -158,6 +162,7 @@ impl Admin {
     }
 
     /// Kafka: `describeFeatures`, asked of the given node or any.
+    #[boxed]
     pub async fn describe_features(&self, node: Option<i32>) -> Result<FeatureMetadata, AdminError> {
         let make = |version: i16| {
             let request = ApiVersionsRequest::default();
@@ -184,6 +189,7 @@ impl Admin {
 
     /// Kafka: `updateFeatures`. Sets new levels by feature name; level 0 removes the feature. If the broker rejects the
     /// whole request, every feature gets its error.
+    #[boxed]
     pub async fn update_features(
         &self,
         updates: &[(String, i16, UpgradeType)],
@@ -217,6 +223,7 @@ impl Admin {
     }
 
     /// Kafka: `unregisterBroker`.
+    #[boxed]
     pub async fn unregister_broker(&self, broker_id: i32) -> Result<(), AdminError> {
         let make = |_| UnregisterBrokerRequest::default().with_broker_id(BrokerId(broker_id));
         let judge = |r: &UnregisterBrokerResponse| match ErrorCode::from(r.error_code) {

@@ -1,5 +1,6 @@
 //! Client quotas (KIP-546).
 
+use kt_formats::boxed;
 use kt_formats::wire::messages::alter_client_quotas_request as alter;
 use kt_formats::wire::messages::describe_client_quotas_request::ComponentData;
 use kt_formats::wire::messages::{
@@ -59,6 +60,7 @@ pub struct QuotaAlteration {
 
 impl Admin {
     /// Kafka: `describeClientQuotas`. `strict` excludes entities with types that no filter names.
+    #[boxed]
     pub async fn describe_client_quotas(
         &self,
         filters: &[QuotaFilter],
@@ -99,6 +101,7 @@ impl Admin {
     }
 
     /// Kafka: `alterClientQuotas`.
+    #[boxed]
     pub async fn alter_client_quotas(
         &self,
         alterations: &[QuotaAlteration],

@@ -1,6 +1,7 @@
 //! Partition reassignment and leader election (KIP-455, KIP-460).
 
 use indexmap::IndexMap;
+use kt_formats::boxed;
 use kt_formats::wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use kt_formats::wire::messages::elect_leaders_request::TopicPartitions;
 use kt_formats::wire::messages::list_partition_reassignments_request::ListPartitionReassignmentsTopics;
@@ -52,6 +53,7 @@ fn by_topic(partitions: &[TopicPartition]) -> IndexMap<&str, Vec<i32>> {
 
 impl Admin {
     /// Kafka: `alterPartitionReassignments`. Sets new replicas; `None` cancels a reassignment in progress.
+    #[boxed]
     pub async fn alter_partition_reassignments(
         &self,
         targets: &[(TopicPartition, Option<Vec<i32>>)],
@@ -61,6 +63,7 @@ impl Admin {
 
     /// Like [`Admin::alter_partition_reassignments`]. Without `allow_factor_change`, the controller refuses to change
     /// the replication factor (KIP-860).
+    #[boxed]
     pub async fn alter_partition_reassignments_with(
         &self,
         targets: &[(TopicPartition, Option<Vec<i32>>)],
@@ -105,6 +108,7 @@ impl Admin {
     }
 
     /// Kafka: `listPartitionReassignments`, for the given partitions or all. Sorted by partition.
+    #[boxed]
     pub async fn list_partition_reassignments(
         &self,
         partitions: Option<&[TopicPartition]>,
@@ -142,6 +146,7 @@ impl Admin {
     /// Kafka: `electLeaders`, for the given partitions or all. A given partition that needs no election fails with
     /// `ELECTION_NOT_NEEDED`. With `None`, the result contains only partitions that had an election. Keeps the order of
     /// the response, which affects the order of Java's maps.
+    #[boxed]
     pub async fn elect_leaders(
         &self,
         election: ElectionType,

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use futures_util::future::FutureExt;
 use futures_util::stream::{self, StreamExt};
+use kt_formats::boxed;
 use kt_formats::wire::messages::FetchRequest;
 use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use kt_formats::wire::protocol::VersionRange;
@@ -21,6 +22,7 @@ const MAX_BATCHES: usize = 32;
 impl Admin {
     /// Returns, for each partition, the timestamp of the first record at or after the offset, in milliseconds since
     /// 1970, or `None` if there is no such record. An offset before the start of the log stands for the start.
+    #[boxed]
     pub async fn record_times(&self, requested: &[(TopicPartition, i64)]) -> Items<TopicPartition, Option<i64>> {
         let offsets: HashMap<TopicPartition, i64> = requested.iter().cloned().collect();
         let offsets = &offsets;

@@ -1,6 +1,7 @@
 //! SCRAM credentials of users (KIP-554). Passwords are salted here and never sent in the clear.
 
 use bytes::Bytes;
+use kt_formats::boxed;
 use kt_formats::wire::messages::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,
 };
@@ -52,6 +53,7 @@ impl std::fmt::Debug for ScramAlteration {
 impl Admin {
     /// Kafka: `describeUserScramCredentials`, for the given users or all. Returns each user's mechanisms and iteration
     /// counts, or `RESOURCE_NOT_FOUND` for a user without credentials.
+    #[boxed]
     pub async fn describe_user_scram_credentials(
         &self,
         users: Option<&[String]>,
@@ -74,6 +76,7 @@ impl Admin {
     }
 
     /// Kafka: `alterUserScramCredentials`. Returns one result per user, in order of first appearance.
+    #[boxed]
     pub async fn alter_user_scram_credentials(
         &self,
         alterations: &[ScramAlteration],

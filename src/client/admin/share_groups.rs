@@ -2,6 +2,7 @@
 
 use futures_util::FutureExt;
 use indexmap::IndexMap;
+use kt_formats::boxed;
 use kt_formats::wire::messages::alter_share_group_offsets_request::{
     AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
 };
@@ -36,6 +37,7 @@ pub type ShareOffsets = Vec<(TopicPartition, Option<ShareOffset>)>;
 
 impl Admin {
     /// Kafka: `describeShareGroups`.
+    #[boxed]
     pub async fn describe_share_groups(&self, groups: &[String]) -> Items<String, GroupDescription> {
         let names = CallNames {
             lookup: "describeShareGroups(api=FIND_COORDINATOR)",
@@ -63,6 +65,7 @@ impl Admin {
     }
 
     /// Kafka: `deleteShareGroups`.
+    #[boxed]
     pub async fn delete_share_groups(&self, groups: &[String]) -> Items<String, ()> {
         let names = CallNames {
             lookup: "deleteShareGroups(api=FIND_COORDINATOR)",
@@ -72,6 +75,7 @@ impl Admin {
     }
 
     /// Kafka: `listShareGroupOffsets`, for all partitions. A group that does not exist has none.
+    #[boxed]
     pub async fn list_share_group_offsets(&self, groups: &[String]) -> Items<String, ShareOffsets> {
         let names = CallNames {
             lookup: "describeShareGroupOffsets(api=FIND_COORDINATOR)",
@@ -106,6 +110,7 @@ impl Admin {
     ///
     /// # Errors
     /// The coordinator cannot be reached. An error of the group is in every item, as in Kafka.
+    #[boxed]
     pub async fn alter_share_group_offsets(
         &self,
         group: &str,
@@ -135,6 +140,7 @@ impl Admin {
     ///
     /// # Errors
     /// The group's error. Topic errors are in the items.
+    #[boxed]
     pub async fn delete_share_group_offsets(
         &self,
         group: &str,

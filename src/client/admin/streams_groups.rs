@@ -1,6 +1,7 @@
 //! Describes streams groups, the applications of Kafka Streams (KIP-1071).
 
 use futures_util::FutureExt;
+use kt_formats::boxed;
 use kt_formats::wire::messages::streams_group_describe_response::{
     self, Assignment, DescribedGroup, Member, Subtopology, TopicInfo, Topology,
 };
@@ -67,6 +68,7 @@ pub struct TaskIds {
 
 impl Admin {
     /// Kafka: `describeStreamsGroups`.
+    #[boxed]
     pub async fn describe_streams_groups(&self, groups: &[String]) -> Items<String, StreamsGroupDescription> {
         let names = CallNames {
             lookup: "describeStreamsGroups(api=FIND_COORDINATOR)",

@@ -3,6 +3,7 @@
 use std::str::FromStr;
 
 use bytes::Bytes;
+use kt_formats::boxed;
 use kt_formats::wire::messages::create_delegation_token_request::CreatableRenewers;
 use kt_formats::wire::messages::describe_delegation_token_request::DescribeDelegationTokenOwner;
 use kt_formats::wire::messages::describe_delegation_token_response::DescribedDelegationToken;
@@ -90,6 +91,7 @@ pub struct CreateDelegationTokenOptions {
 
 impl Admin {
     /// Kafka: `createDelegationToken`.
+    #[boxed]
     pub async fn create_delegation_token(
         &self,
         options: &CreateDelegationTokenOptions,
@@ -131,6 +133,7 @@ impl Admin {
 
     /// Kafka: `renewDelegationToken`. Returns the new expiry timestamp. A negative period means the broker's
     /// `delegation.token.expiry.time.ms`.
+    #[boxed]
     pub async fn renew_delegation_token(&self, hmac: &[u8], renew_period_ms: i64) -> Result<i64, AdminError> {
         let make = |_| {
             RenewDelegationTokenRequest::default()
@@ -145,6 +148,7 @@ impl Admin {
     }
 
     /// Kafka: `expireDelegationToken`. Returns the new expiry timestamp. A negative period expires the token now.
+    #[boxed]
     pub async fn expire_delegation_token(&self, hmac: &[u8], expiry_period_ms: i64) -> Result<i64, AdminError> {
         let make = |_| {
             ExpireDelegationTokenRequest::default()
@@ -160,6 +164,7 @@ impl Admin {
 
     /// Kafka: `describeDelegationToken`. Returns the tokens of these owners that the client may see, or with `None` all
     /// that it may see.
+    #[boxed]
     pub async fn describe_delegation_tokens(
         &self,
         owners: Option<&[Principal]>,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
+use kt_formats::boxed;
 use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
 use kt_formats::wire::messages::create_partitions_response::CreatePartitionsTopicResult;
@@ -85,6 +86,7 @@ type Changed<V> = Result<(Items<String, V>, i32), ApiError>;
 
 impl Admin {
     /// Kafka: `createTopics`. Throttled topics are retried until the deadline, as in Kafka.
+    #[boxed]
     pub async fn create_topics(&self, topics: &[NewTopic], validate_only: bool) -> Items<String, CreatedTopic> {
         let names: Vec<String> = topics.iter().map(|t| t.name.clone()).collect();
         let created = |t: &CreatableTopicResult| CreatedTopic {
@@ -126,6 +128,7 @@ impl Admin {
     }
 
     /// Kafka: `deleteTopics`, by name.
+    #[boxed]
     pub async fn delete_topics(&self, names: &[String]) -> Items<String, ()> {
         let ask = |spec: CallSpec, pending: Vec<String>| {
             async move {
@@ -152,6 +155,7 @@ impl Admin {
     }
 
     /// Kafka: `createPartitions`.
+    #[boxed]
     pub async fn create_partitions(
         &self,
         topics: &[(String, NewPartitions)],
@@ -202,6 +206,7 @@ impl Admin {
     /// The names of the configs that topics can have here, if the cluster tells. `name` is that of a topic which the user
     /// may create. Nothing is created.
     #[doc(hidden)]
+    #[boxed]
     pub async fn topic_config_names(&self, name: &str) -> Option<BTreeSet<String>> {
         let topic = NewTopic {
             name: name.to_owned(),

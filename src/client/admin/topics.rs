@@ -1,5 +1,6 @@
 //! Lists and describes topics (KIP-4, KIP-516, KIP-966).
 
+use kt_formats::boxed;
 use kt_formats::wire::messages::describe_topic_partitions_request::{Cursor, TopicRequest};
 use kt_formats::wire::messages::describe_topic_partitions_response::DescribeTopicPartitionsResponseTopic;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
@@ -66,6 +67,7 @@ const PARTITION_LIMIT: i32 = 2000;
 
 impl Admin {
     /// Kafka: `listTopics`. Sorted by name. `list_internal` includes internal topics.
+    #[boxed]
     pub async fn list_topics(&self, list_internal: bool) -> Result<Vec<TopicListing>, AdminError> {
         self.brokers_only()?;
         let make = |_| {
@@ -88,6 +90,7 @@ impl Admin {
     }
 
     /// Kafka: `describeTopics`, by name. Uses paged DescribeTopicPartitions, or Metadata with brokers that lack it.
+    #[boxed]
     pub async fn describe_topics(
         &self,
         names: &[String],
@@ -98,6 +101,7 @@ impl Admin {
     }
 
     /// Like [`Self::describe_topics`], with a limit on partitions per response (`--partition-size-limit-per-response`).
+    #[boxed]
     pub async fn describe_topics_limited(
         &self,
         names: &[String],
@@ -122,6 +126,7 @@ impl Admin {
     }
 
     /// Kafka: `describeTopics`, by id.
+    #[boxed]
     pub async fn describe_topics_by_id(
         &self,
         topic_ids: &[Uuid],

@@ -2,6 +2,7 @@
 
 use futures_util::FutureExt;
 use indexmap::IndexMap;
+use kt_formats::boxed;
 use kt_formats::wire::messages::describe_producers_request::TopicRequest;
 use kt_formats::wire::messages::describe_producers_response::ProducerState as WireProducer;
 use kt_formats::wire::messages::describe_transactions_response::TransactionState as WireTransaction;
@@ -86,6 +87,7 @@ impl Admin {
     ///
     /// # Errors
     /// No broker can be found.
+    #[boxed]
     pub async fn list_transactions(
         &self,
         options: &ListTransactionsOptions,
@@ -161,6 +163,7 @@ impl Admin {
     }
 
     /// Kafka: `describeTransactions`, by transactional id.
+    #[boxed]
     pub async fn describe_transactions(&self, transactional_ids: &[String]) -> Items<String, TransactionDescription> {
         let names = CallNames {
             lookup: "describeTransactions(api=FIND_COORDINATOR)",
@@ -197,6 +200,7 @@ impl Admin {
     }
 
     /// Kafka: `describeProducers`. Returns the active producers known to `broker`, or to each partition's leader.
+    #[boxed]
     pub async fn describe_producers(
         &self,
         partitions: &[TopicPartition],
@@ -247,6 +251,7 @@ impl Admin {
     ///
     /// # Errors
     /// The partition's error.
+    #[boxed]
     pub async fn abort_transaction(&self, abort: &AbortTransactionSpec) -> Result<(), AdminError> {
         let names = CallNames {
             lookup: "abortTransaction(api=METADATA)",
@@ -274,6 +279,7 @@ impl Admin {
 
     /// Kafka: `fenceProducers`. Gives each transactional id a new epoch, which aborts its ongoing transaction. Returns
     /// producer ids and epochs.
+    #[boxed]
     pub async fn fence_producers(&self, transactional_ids: &[String]) -> Items<String, (i64, i16)> {
         let names = CallNames {
             lookup: "fenceProducer(api=FIND_COORDINATOR)",

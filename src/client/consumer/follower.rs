@@ -7,6 +7,7 @@ use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use tokio::time::{Instant, Sleep};
 
 use super::background::{Background, Message, Task};
@@ -258,6 +259,7 @@ impl Follower {
     ///
     /// # Errors
     /// The cluster does not answer, or the pattern cannot decide.
+    #[boxed]
     pub async fn refresh(&self) -> Result<(), ApiError> {
         let shared = self.background.shared.clone();
         let mut task = Task(self.background.shared.runtime.spawn(async move { shared.look().await }));

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
@@ -31,6 +32,7 @@ pub fn max_block(props: &Properties) -> Duration {
 /// # Errors
 /// Java's `TimeoutException: Topic T not present in metadata after N ms.`, an authorization or authentication error, or
 /// an invalid name.
+#[boxed]
 pub async fn wait_on_metadata(props: &Properties, topic: &str, max_block: Duration) -> Result<Vec<i32>, ApiError> {
     needs::add_writes(props, topic);
     let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;
@@ -52,6 +54,7 @@ impl Destination {
     ///
     /// # Errors
     /// Those of [`wait_on_metadata`].
+    #[boxed]
     pub async fn find(props: &Properties, topic: &str) -> Result<Self, ApiError> {
         needs::add_writes(props, topic);
         let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;

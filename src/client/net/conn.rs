@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
+use kt_formats::boxed;
 use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use kt_formats::wire::protocol::{Message, Request, StrBytes, VersionRange};
@@ -267,6 +268,7 @@ impl Conn {
     ///
     /// # Errors
     /// A `DisconnectException` if the node is unreachable or disconnects, or an authentication exception.
+    #[boxed]
     pub async fn open(address: &Address, settings: &ConnSettings) -> Result<Conn, ApiError> {
         let tcp = connect_tcp(address, settings.setup_timeout).await?;
         Self::from_tcp(tcp, address, settings).await

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use kt_formats::boxed;
 use kt_formats::wire::messages::SaslHandshakeRequest;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -151,6 +152,7 @@ impl Servers {
     }
 
     /// Asks all servers at once, until one answers or the time is up.
+    #[boxed]
     pub async fn survey(&self, until: Instant) -> Finding {
         let until = until.max(Instant::now() + SHORTEST_SURVEY);
         let (server, view) = match self.first_answer(&self.addresses, until).await {

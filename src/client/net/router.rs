@@ -15,6 +15,7 @@ use super::backoff::Backoff;
 use crate::changes::{Changes, is_change};
 use crate::waits::{self, Wait};
 use bytes::{Bytes, BytesMut};
+use kt_formats::boxed;
 
 use kt_formats::wire::protocol::{Request, VersionRange};
 use tokio::time::Instant;
@@ -91,6 +92,7 @@ impl Router {
     ///
     /// # Errors
     /// `ConfigException: No resolvable bootstrap urls given in bootstrap.servers`.
+    #[boxed]
     pub async fn new(mut config: ClientConfig) -> Result<Self, ApiError> {
         let (settings, observer) = (ConnSettings::new(&config), config.props.observer());
         if let Ok(settings) = &settings {
@@ -196,6 +198,7 @@ impl Router {
     ///
     /// # Errors
     /// `Timed out waiting for a node assignment. Call: NAME`, or an error that retrying cannot fix (authentication).
+    #[boxed]
     pub async fn view(&self, spec: &CallSpec) -> Result<Arc<View>, ApiError> {
         if let Some(view) = self.nodes.cached_view() {
             return Ok(view);
@@ -246,6 +249,7 @@ impl Router {
     }
 
     /// The part of [`Self::call`] that is the same for every API.
+    #[boxed]
     async fn run<'a>(
         &'a self,
         spec: CallSpec,

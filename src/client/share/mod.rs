@@ -40,6 +40,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use super::needs::Need;
+use kt_formats::boxed;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::{MetadataRequest, MetadataResponse, TopicName};
 use kt_formats::wire::protocol::StrBytes;
@@ -121,6 +122,7 @@ impl ShareConsumer {
     ///
     /// # Errors
     /// The properties are invalid, or a topic has no name.
+    #[boxed]
     pub async fn join(connect: &ConnectConfig, settings: ShareSettings, topics: &[String]) -> Result<Self, ApiError> {
         if topics.iter().any(|t| t.trim().is_empty()) {
             let text = "Topic collection to subscribe to cannot contain null or empty topic";
@@ -155,6 +157,7 @@ impl ShareConsumer {
     /// # Errors
     /// Errors that are fatal to Java's consumer, such as fencing, missing authorization, or a coordinator without
     /// support for share groups.
+    #[boxed]
     pub async fn next(&mut self) -> Result<ShareBatch, ApiError> {
         let ended = || Err(ApiError::kafka("The share consumer ended unexpectedly"));
         self.incoming.recv().await.unwrap_or_else(ended)
@@ -187,6 +190,7 @@ impl ShareConsumer {
 
     /// Sends the acknowledgements, releases all other records and leaves the group. Waits for the fetches in flight
     /// (`fetch.max.wait.ms`).
+    #[boxed]
     pub async fn close(mut self) {
         self.incoming.close();
         self.send(DriverCommand::Close);
@@ -338,6 +342,7 @@ impl Driver {
             .await
     }
 
+    #[boxed]
     async fn close(self) {
         let fetchers: Vec<LeaderFetcher> = self.fetchers.into_values().collect();
         futures_util::future::join_all(fetchers.into_iter().map(LeaderFetcher::finish)).await;

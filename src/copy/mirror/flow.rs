@@ -9,6 +9,7 @@ use std::time::Duration;
 use kt_client::consumer::WorkGroup;
 use kt_client::waits;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
@@ -41,6 +42,7 @@ pub(super) async fn unless_stopped<T>(stop: &watch::Receiver<bool>, work: impl F
     }
 }
 
+#[boxed(?Send)]
 pub(super) async fn run(flow: &Flow, stop: watch::Receiver<bool>) -> Result {
     let running = Running {
         place: Workplace {

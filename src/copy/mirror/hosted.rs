@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::record::Record;
 use kt_ops::storage::Topic;
 use tokio::sync::watch;
@@ -97,6 +98,7 @@ pub async fn run_connector(role: Role, config: &Properties, host: Host, stop: im
 }
 
 /// Writes the checkpoints of the topics that have copies.
+#[boxed(?Send)]
 async fn translate(flow: &Flow) -> crate::error::Result {
     let (source, target) = (flow.source.admin().await?, flow.target.admin().await?);
     let intervals = [flow.emit_checkpoints, flow.sync_groups].into_iter().flatten();

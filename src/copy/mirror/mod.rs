@@ -28,6 +28,7 @@ mod writer;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use kt_formats::boxed;
 use tokio::sync::watch;
 
 pub use config::{Config, Flow};
@@ -83,6 +84,7 @@ pub async fn run(config: &Config, stop: impl Future<Output = ()>) -> Result {
 ///
 /// # Errors
 /// A cluster does not answer, or refuses.
+#[boxed(?Send)]
 pub async fn rehearse(flow: &Flow) -> Result<Vec<Listed>> {
     survey::list(flow).await.map_err(|e| flow.blame(&e))
 }

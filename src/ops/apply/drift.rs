@@ -7,6 +7,7 @@ use kt_client::admin::{
     AclBinding, AclResourceType, Admin, ConfigResource, NewPartitions, PatternType, QuotaAlteration, ResourcePattern,
     ResourceType, ScramAlteration,
 };
+use kt_formats::boxed;
 
 use super::wanted::Wanted;
 use super::{Fault, Scope, or_none};
@@ -46,6 +47,7 @@ pub struct Options {
 ///
 /// # Errors
 /// The cluster does not answer, or refuses to show what the files are about.
+#[boxed]
 pub async fn find(admin: &Admin, wanted: &Wanted, options: &Options) -> Result<Drift, ApiError> {
     let mut finder = Finder {
         admin,
@@ -314,6 +316,7 @@ fn config_changes(name: &str, wanted: &Definition, now: &Definition) -> Option<A
 ///
 /// # Errors
 /// The cluster does not answer, or the planner refuses.
+#[boxed]
 pub async fn moves(admin: &Admin, factors: &Factors) -> Result<Vec<Move>, ApiError> {
     if factors.is_empty() {
         return Ok(Vec::new());

@@ -6,6 +6,7 @@ use kt_client::ApiError;
 use kt_client::admin::{
     AclBinding, AclOperation, AclPermission, AclResourceType, Admin, PatternType, QuotaEntity, ScramMechanism,
 };
+use kt_formats::boxed;
 use serde_json::{Map, Value, json};
 
 use super::wanted::QUOTAS;
@@ -46,6 +47,7 @@ pub fn yaml<'a>(documents: impl IntoIterator<Item = &'a Value>) -> Result<String
 ///
 /// # Errors
 /// The cluster does not answer, or refuses to show something.
+#[boxed]
 pub async fn export(admin: &Admin, scope: &Scope, everything: bool, cluster: &str) -> Result<Export, ApiError> {
     let mut export = Export::default();
     let strimzi = |kind: &str, name: &str, spec: Value| json!({"apiVersion": STRIMZI, "kind": kind, "metadata": {"name": name, "labels": {"strimzi.io/cluster": cluster}}, "spec": spec});

@@ -7,6 +7,7 @@ use std::collections::HashMap;
 use kt_client::AdminError;
 use kt_client::admin::{Admin, GroupListing, GroupState, GroupType, Items, ListGroupsOptions};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 /// Kafka has a tool for each.
@@ -48,6 +49,7 @@ pub type Committed = HashMap<TopicPartition, i64>;
 ///
 /// # Errors
 /// The groups cannot be listed.
+#[boxed]
 pub async fn list(
     admin: &Admin,
     kind: Kind,
@@ -69,6 +71,7 @@ pub async fn list(
 
 /// # Errors
 /// A group cannot be described.
+#[boxed]
 pub async fn states(admin: &Admin, kind: Kind, groups: &[String]) -> Result<GroupStates, AdminError> {
     match kind {
         Kind::Consumer => states_of(admin.describe_consumer_groups(groups).await, |d| d.state),
@@ -90,6 +93,7 @@ fn states_of<D>(described: Items<String, D>, state: impl Fn(D) -> GroupState) ->
 ///
 /// # Errors
 /// They cannot be fetched.
+#[boxed]
 pub async fn committed(admin: &Admin, kind: Kind, group: &str) -> Result<Committed, AdminError> {
     let mut all = Committed::new();
     if kind == Kind::Share {

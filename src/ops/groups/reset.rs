@@ -4,6 +4,7 @@
 use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 
 use super::Committed;
 
@@ -96,6 +97,7 @@ pub async fn new_offsets(
 ///
 /// # Errors
 /// A range cannot be looked up.
+#[boxed]
 pub async fn in_range(admin: &Admin, wanted: Vec<(TopicPartition, i64)>) -> Result<Vec<NewOffset>, ApiError> {
     let partitions: Vec<TopicPartition> = wanted.iter().map(|(tp, _)| tp.clone()).collect();
     let starts = look_up(admin, &partitions, OffsetSpec::Earliest).await?;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use tokio::time::Instant;
 
 use super::commits::{self, CommitLog};
@@ -104,6 +105,7 @@ impl Tracker {
 
     /// # Errors
     /// No broker answers. If only some do not, the report has gaps.
+    #[boxed]
     pub async fn round(&mut self) -> Result<Report, ApiError> {
         let mut report = survey::metadata(&self.admin).await?;
         let names = self.group_names(&mut report.gaps).await?;

@@ -7,6 +7,7 @@ use kt_client::admin::{
     AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermission, AclResourceType, Admin, Items,
     PatternType, ResourcePattern,
 };
+use kt_formats::boxed;
 
 use super::{Change, Each, Edit, MANY, MAX_RECORDS, State, Thing, by_present, from_all, in_requests, one_by_one};
 
@@ -33,6 +34,7 @@ impl AddAcls {
     ///
     /// # Errors
     /// The ACLs cannot be described.
+    #[boxed]
     pub async fn without_existing(mut self, admin: &Admin) -> Result<(Vec<AclBinding>, Self), ApiError> {
         let existing = self.existing(admin).await?;
         self.entries
@@ -89,6 +91,7 @@ impl RemoveAcls {
 ///
 /// # Errors
 /// They cannot be described.
+#[boxed]
 pub async fn all_acls(admin: &Admin) -> Result<BTreeSet<AclBinding>, ApiError> {
     Ok(BTreeSet::from_iter(
         admin.describe_acls(&AclBindingFilter::default()).await?,

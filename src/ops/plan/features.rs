@@ -2,6 +2,7 @@
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, UpgradeType};
+use kt_formats::boxed;
 
 use super::{Change, Each, Edit, State, Thing, from_all, results_of_request};
 
@@ -15,6 +16,7 @@ pub struct SetFeature {
 
 impl SetFeature {
     /// Asks the controller whether it would make the changes.
+    #[boxed]
     pub async fn validate(admin: &Admin, changes: &[Self]) -> Each<()> {
         Self::update(admin, changes, true).await
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use kt_client::admin::Admin;
 use kt_client::waits::brief;
+use kt_formats::boxed;
 use parking_lot::Mutex;
 
 use super::{Change, Each, Edit, Outcome, Plan, State, Thing};
@@ -75,6 +76,7 @@ impl Gate {
     }
 
     /// Tells the journal which cluster the entry is for. Plans do that by themselves.
+    #[boxed]
     pub async fn identify(&self, admin: &Admin) {
         if let Mode::Journal(draft, _) = &self.0
             && let Ok(cluster) = admin.cluster().await

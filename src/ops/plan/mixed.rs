@@ -4,6 +4,7 @@ use std::fmt::Debug;
 
 use futures_util::future::{BoxFuture, FutureExt, join_all};
 use kt_client::admin::Admin;
+use kt_formats::boxed;
 
 use super::{Change, Edit, Outcome, Plan};
 
@@ -61,6 +62,7 @@ impl Plans {
     }
 
     /// Reads what is there. Changes nothing.
+    #[boxed]
     pub async fn read(&mut self, admin: &Admin) {
         join_all(self.0.iter_mut().map(|plan| plan.read(admin))).await;
     }
@@ -71,12 +73,14 @@ impl Plans {
     }
 
     /// What would change, and what the cluster would refuse. Call [`Plans::read`] first.
+    #[boxed]
     pub async fn rehearse(&self, admin: &Admin) -> Vec<Outcome> {
         let all = join_all(self.0.iter().map(|plan| plan.run(admin, true))).await;
         all.into_iter().flatten().collect()
     }
 
     /// Makes the changes. After a plan with a failure, the later ones are left out: they may depend on it.
+    #[boxed]
     pub async fn apply(&self, admin: &Admin) -> Vec<Outcome> {
         let mut all = Vec::new();
         for plan in &self.0 {

@@ -3,6 +3,7 @@
 use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 use super::{Change, Each, Edit, State, Thing, by_present, results};
@@ -19,6 +20,7 @@ pub type Extent = std::ops::Range<i64>;
 
 impl DeleteRecords {
     /// Deletes the records before the first one at or after a time. Records that arrive from now on stay.
+    #[boxed]
     pub async fn before_time(admin: &Admin, partitions: &[TopicPartition], time_ms: i64) -> Each<Self> {
         // The ends come first. The request's -1 would also delete what is produced in the meantime.
         let ends = offsets(admin, partitions.iter(), OffsetSpec::Latest).await;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, PartitionReassignment, TopicPartitionReplica};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 use super::{Change, Each, Edit, State, Thing, by_present, from_all, in_requests, results, results_of_request};
@@ -25,6 +26,7 @@ pub struct Reassign {
 ///
 /// # Errors
 /// A topic cannot be described.
+#[boxed]
 pub async fn assignment(admin: &Admin, topics: &[String]) -> Result<Assignment, ApiError> {
     let mut all = Assignment::new();
     for (name, description) in admin.describe_topics(topics, false).await {
@@ -43,6 +45,7 @@ pub async fn assignment(admin: &Admin, topics: &[String]) -> Result<Assignment, 
 
 /// The log directories of the replicas on `live` brokers, by broker and partition, as far as they are known. Asking a
 /// dead broker would take until the timeout.
+#[boxed]
 pub async fn log_dirs(
     admin: &Admin,
     live: &BTreeSet<i32>,

@@ -4,6 +4,7 @@ use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::producer::{OnRefusal, Options, Outgoing, Producer, partition_of};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 
 use kt_formats::wire::ErrorCode;
 
@@ -23,6 +24,7 @@ pub struct SendRecord {
 ///
 /// # Errors
 /// The topic or the partition does not exist.
+#[boxed]
 pub async fn choose_partition(
     admin: &Admin,
     topic: &str,

@@ -8,6 +8,7 @@ use kt_client::admin::{
     ScramMechanism,
 };
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use serde::Deserialize;
 
 use super::acls::{AddAcls, RemoveAcls};
@@ -37,6 +38,7 @@ pub struct Undo {
 impl Undo {
     /// Plans the way back from `edits`, which are in the order in which they were made. Only reads. Connectors have
     /// [their own](crate::connect::undo).
+    #[boxed]
     pub async fn plan(admin: &Admin, edits: Vec<Edit>) -> Self {
         let (mut edits, lost): (Vec<_>, Vec<_>) = net(edits).into_iter().partition(|edit| edit.loss().is_none());
         let lost = lost.iter().filter_map(Edit::loss).collect();

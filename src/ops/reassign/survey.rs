@@ -6,6 +6,7 @@ use std::time::Duration;
 use kt_client::admin::{Admin, DescribeClusterOptions, LogDirDescription, NodeInfo, PartitionReassignment};
 use kt_client::{ApiError, waits};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 use super::planner::Move;
@@ -59,6 +60,7 @@ pub(super) async fn disks(admin: &Admin, brokers: BTreeSet<i32>) -> HashMap<i32,
 ///
 /// # Errors
 /// The cluster, or a broker that counts as running, does not answer or refuses.
+#[boxed]
 pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Snapshot, ApiError> {
     // The moves come first. One that ends in between would leave its old and new replicas as the assignment.
     let moving = HashMap::<_, _>::from_iter(admin.list_partition_reassignments(None).await?);
@@ -125,6 +127,7 @@ pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Sn
 ///
 /// # Errors
 /// See [`snapshot`].
+#[boxed]
 pub async fn moves_to(admin: &Admin, targets: &Assignment) -> Result<Vec<Move>, ApiError> {
     if targets.is_empty() {
         return Ok(Vec::new());
@@ -169,6 +172,7 @@ impl Copied {
 ///
 /// # Errors
 /// The controller does not tell.
+#[boxed]
 pub async fn moving(admin: &Admin) -> Result<Vec<(TopicPartition, PartitionReassignment)>, ApiError> {
     let mut all = admin.list_partition_reassignments(None).await?;
     all.sort_by(|a, b| a.0.cmp(&b.0));
@@ -176,6 +180,7 @@ pub async fn moving(admin: &Admin) -> Result<Vec<(TopicPartition, PartitionReass
 }
 
 /// The progress of those moves whose brokers answer soon.
+#[boxed]
 pub async fn progress(
     admin: &Admin,
     moving: &[(TopicPartition, PartitionReassignment)],

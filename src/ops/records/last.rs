@@ -7,6 +7,7 @@ use kt_client::ApiError;
 use kt_client::admin::OffsetSpec;
 use kt_client::consumer::Follower;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 
 use super::partitions::Partitions;
 use super::reader::{Event, Reader, Span};
@@ -73,6 +74,7 @@ struct Tail {
 ///
 /// # Errors
 /// Those of [`Reader::next`], or a filter gives up.
+#[boxed]
 pub async fn find(mut partitions: Partitions, count: usize, selection: &Selection) -> Result<Last, ApiError> {
     let ends = partitions.offsets(OffsetSpec::Latest).await?;
     let firsts = partitions.offsets(OffsetSpec::Earliest).await?;

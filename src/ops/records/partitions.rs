@@ -10,6 +10,7 @@ use kt_client::fetch::FetchSettings;
 use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig, waits};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use uuid::Uuid;
 
@@ -59,6 +60,7 @@ impl Partitions {
     ///
     /// # Errors
     /// An unknown topic, or the cluster does not answer.
+    #[boxed]
     pub async fn find(
         props: &Properties,
         topics: &Topics,
@@ -81,6 +83,7 @@ impl Partitions {
     ///
     /// # Errors
     /// See [`Partitions::find`].
+    #[boxed]
     pub async fn of_topics(props: &Properties, names: &[String], patience: Patience) -> Result<Self, ApiError> {
         let admin = Admin::connect(&ConnectConfig::of_client(props)).await?.read_only();
         Self::describe(admin, props, names, None, patience).await
@@ -90,6 +93,7 @@ impl Partitions {
     ///
     /// # Errors
     /// See [`Partitions::find`].
+    #[boxed]
     pub async fn with(admin: &Admin, props: &Properties, topic: &str, patience: Patience) -> Result<Self, ApiError> {
         Self::describe(admin.clone().read_only(), props, &[topic.to_owned()], None, patience).await
     }

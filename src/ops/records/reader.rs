@@ -7,6 +7,7 @@ use kt_client::admin::OffsetSpec;
 use kt_client::consumer::{self, Assignment, Follower, Scope, Settings, Start};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 use super::partitions::Partitions;
@@ -35,6 +36,7 @@ impl Range {
     /// # Errors
     /// A leader refuses, or the offset is beyond the end of a partition.
     #[doc(hidden)]
+    #[boxed]
     pub async fn spans(self, partitions: &mut Partitions) -> Result<(Vec<Span>, Vec<Gap>), ApiError> {
         // The ends come first, so that a record that arrives in between is not skipped.
         let ends = partitions.offsets(OffsetSpec::Latest).await?;

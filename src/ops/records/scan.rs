@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 
 use kt_client::ApiError;
 use kt_client::admin::OffsetSpec;
+use kt_formats::boxed;
 
 use super::{Chunk, Gap, Partitions, Received, Record, Selection, SelectionError, Span, Times};
 
@@ -12,6 +13,7 @@ use super::{Chunk, Gap, Partitions, Received, Record, Selection, SelectionError,
 ///
 /// # Errors
 /// A leader refuses.
+#[boxed]
 pub async fn extents(partitions: &mut Partitions, times: Times) -> Result<(Vec<Span>, Vec<Gap>), ApiError> {
     let ends = partitions.offsets(OffsetSpec::Latest).await?;
     let first = times

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
+use kt_formats::boxed;
 
 /// A log directory, and the volume that it is on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -41,6 +42,7 @@ pub struct Disks {
     pub error: Option<ApiError>,
 }
 
+#[boxed]
 pub async fn describe(admin: &Admin, brokers: &[i32]) -> Disks {
     let mut disks = Disks::default();
     let mut sizes: HashMap<String, i64> = HashMap::new();

@@ -16,6 +16,7 @@ use kt_client::admin::{
     TopicDescription, TransactionListing,
 };
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 /// The lag in time is looked up only for this many groups, those with the most unread records.
@@ -83,6 +84,7 @@ pub struct GroupLag {
 ///
 /// # Errors
 /// The cluster or its topics cannot be described. Other failures leave out a part of the status.
+#[boxed]
 pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, ApiError> {
     find(admin, wait, true).await
 }
@@ -91,6 +93,7 @@ pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, Api
 ///
 /// # Errors
 /// See [`status`].
+#[boxed]
 pub async fn without_groups(admin: &Admin, wait: Option<Duration>) -> Result<Status, ApiError> {
     find(admin, wait, false).await
 }

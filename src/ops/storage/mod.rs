@@ -10,6 +10,7 @@ use kt_client::admin::{Admin, IsolationLevel, OffsetSpec, TopicDescription};
 use kt_client::props::Properties;
 use kt_client::{ApiError, waits};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use tokio::time::Instant;
 
 #[doc(hidden)]
@@ -57,6 +58,7 @@ pub async fn offsets(
 }
 
 /// Waits until the brokers know topics that were just created.
+#[boxed]
 pub async fn describe_new(admin: &Admin, names: &[String]) -> Result<Vec<TopicDescription>> {
     let (deadline, mut backoff) = (Instant::now() + admin.timeout(), admin.backoff().for_polling());
     loop {
@@ -70,6 +72,7 @@ pub async fn describe_new(admin: &Admin, names: &[String]) -> Result<Vec<TopicDe
 
 /// The offsets that partitions have now. Waits for the transactions that are open in them.
 #[doc(hidden)]
+#[boxed]
 pub async fn settled_extents(admin: &Admin, partitions: &[TopicPartition]) -> Result<Vec<Extent>, Error> {
     let ask = async |spec, isolation| offsets(admin, partitions.iter().cloned(), spec, isolation).await;
     let ends = ask(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;

@@ -2,6 +2,7 @@
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, NewTopic};
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 use super::describe_new;
@@ -21,6 +22,7 @@ pub struct Topic {
 
 impl Topic {
     /// Creates the topic if it is missing. Returns whether it was.
+    #[boxed]
     pub async fn ensure(&self, admin: &Admin) -> Result<bool> {
         let name = &self.name;
         match admin
@@ -55,6 +57,7 @@ impl Topic {
     }
 
     /// How many partitions it really has. Waits until the brokers know a new one.
+    #[boxed]
     pub async fn count_partitions(&self, admin: &Admin) -> Result<usize> {
         let described = describe_new(admin, std::slice::from_ref(&self.name)).await;
         let described = described.map_err(|e| e.about(format_args!("topic {}", self.name)))?;

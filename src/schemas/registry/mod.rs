@@ -18,6 +18,7 @@ mod state;
 mod topic;
 
 use kt_client::config::Address;
+use kt_formats::boxed;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
@@ -43,6 +44,7 @@ impl Registry {
     ///
     /// # Errors
     /// The address is taken, the cluster does not answer, or its topic would lose schemas.
+    #[boxed]
     pub async fn start(options: RegistryOptions) -> Result<Self, StartError> {
         let tcp = TcpListener::bind((options.host.as_str(), options.port)).await?;
         let port = tcp.local_addr()?.port();

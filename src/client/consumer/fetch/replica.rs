@@ -1,6 +1,7 @@
 //! Reads partitions from any replica, not just the leader, to compare them (Kafka: `ReplicaVerificationTool`).
 
 use bytes::Bytes;
+use kt_formats::boxed;
 use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic, ReplicaState};
 use kt_formats::wire::messages::{BrokerId, FetchRequest, FetchResponse, TopicName};
 use kt_formats::wire::protocol::StrBytes;
@@ -55,6 +56,7 @@ pub struct BatchSummary {
 ///
 /// # Errors
 /// The broker cannot be reached. Errors of partitions are in the items.
+#[boxed]
 pub async fn fetch_from_replica(
     admin: &Admin,
     broker: i32,

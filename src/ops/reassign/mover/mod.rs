@@ -16,6 +16,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, ElectionType};
 use kt_client::waits::brief;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use tokio::time::Instant;
 
@@ -177,6 +178,7 @@ impl Mover<'_> {
         }
     }
 
+    #[boxed]
     async fn move_all(&mut self, moves: Vec<Move>, dir: Option<&Path>) -> Result<(), Stop> {
         let cluster_id = self.admin.cluster().await?.cluster_id.clone().unwrap_or_default();
         match dir.map(|dir| (dir, MemoFile::open(dir, &cluster_id))) {
@@ -275,6 +277,7 @@ impl Mover<'_> {
         Ok(())
     }
 
+    #[boxed]
     async fn cancel_phase(&mut self) -> Result<(), ApiError> {
         if self.memo.phase.is_empty() {
             return Ok(());
@@ -319,6 +322,7 @@ impl Mover<'_> {
         Ok(())
     }
 
+    #[boxed]
     async fn elect_leaders(&mut self) -> Result<(), String> {
         let (admin, deadline) = (Gate::bypass(self.admin), Instant::now() + ELECTION_LIMIT);
         let moved = std::mem::take(&mut self.memo.moved).into_iter();
