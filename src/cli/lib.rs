@@ -2,6 +2,9 @@
 //!
 //! A script is a static [`Tool`]: its names, its option table and its run function. [`dispatch::multicall::TOOLS`] lists
 //! them all; dispatch, help, completions, man pages and `kt install-links` derive from that table.
+//!
+//! [`scripts`] has a file or folder for each of Kafka's scripts, and [`commands`] for each of `kt`'s own. [`shared`] and
+//! [`records`] have what several of them use.
 #![warn(unused_crate_dependencies)]
 
 pub mod args;

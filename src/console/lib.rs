@@ -1,5 +1,8 @@
 //! The web console. Its pages show what [`kt_ops`] finds, and its forms lead to plans that are shown before they are
 //! applied. Pages are rendered here, with templates that escape all text.
+//!
+//! `watch` asks each cluster in rounds, `views` render pages from `parts`, and `change` leads from a form to a plan to the
+//! journal. Each request runs on a thread of its own. `assets` has the style sheet and the scripts.
 #![warn(unused_crate_dependencies)]
 
 mod assets;

@@ -1,5 +1,7 @@
 //! Kafka's formats: record batches, the files of a log, the records of internal topics, and the wire protocol. Also the
 //! features that determine which of them a cluster uses.
+//!
+//! [`log`] uses [`record`]; [`internal_topic`] and [`wire`] use neither. [`text`] reads users' files.
 #![warn(unused_crate_dependencies)]
 
 mod backoff;

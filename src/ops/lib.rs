@@ -1,4 +1,11 @@
 //! What `kt` can do with a cluster, without a terminal or a command line. Commands parse, call this, and print.
+//!
+//! - [`plan`] changes a cluster, [`journal`] notes that, [`reassign`] plans and makes moves, and [`apply`] compares a
+//!   cluster with files.
+//! - [`records`] reads ranges and the last records, searches, decodes and filters.
+//! - [`status`], [`health`], [`lag`] and [`groups`] find out how a cluster is, and [`patience`] waits for one.
+//! - [`connect`] manages the workers of Kafka Connect.
+//! - [`rows`] has the JSON that commands and the console share, and [`storage`] the compacted topics of the services.
 #![warn(unused_crate_dependencies)]
 
 pub mod apply;

@@ -2,7 +2,7 @@
 //!
 //! [`producer`] and [`consumer`] map Java's client properties to librdkafka's settings.
 //! Missing keys get Java's defaults. librdkafka has narrower ranges than Java, and rules between keys that Java lacks, so
-//! values are moved to the nearest that it accepts (docs/client-settings.md). `tunnel` encrypts and authenticates the
+//! values are moved to the nearest that it accepts (docs/clusters/client-settings.md). `tunnel` encrypts and authenticates the
 //! connections.
 
 #[doc(hidden)]

@@ -1,4 +1,4 @@
-//! Runs the commands of docs/growing-out-of-kt.md: under load, three nodes of Apache Kafka take over a cluster of `kt`.
+//! Runs the commands of docs/broker/growing-out-of-kt.md: under load, three nodes of Apache Kafka take over a cluster of `kt`.
 //! Clients stay connected throughout, one of them with an open transaction.
 //!
 //! Kafka's own scripts format and start its nodes. The other scripts are those of `kt`, or with `KT_NIGHTLY=1`,
@@ -42,7 +42,7 @@ const ACLS: [&str; 2] = [
 
 /// The commands of the page, with free ports instead of 9092 to 9097 and 9192 to 9197.
 fn sections(first_port: u16) -> Vec<String> {
-    let page = fs::read_to_string(root().join("docs/growing-out-of-kt.md")).expect("the page");
+    let page = fs::read_to_string(root().join("docs/broker/growing-out-of-kt.md")).expect("the page");
     let blocks = Regex::new(r"(?s)```sh\n(.*?)```").expect("a regex");
     let ports = Regex::new(r"\b9[01]9[1-7]\b").expect("a regex");
     let other_port = |found: &Captures<'_, str>| {

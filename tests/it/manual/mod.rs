@@ -56,7 +56,7 @@ fn the_rust_examples_are_part_of_a_test() {
 #[test]
 fn links_lead_to_files_and_headings() {
     let mut broken = Vec::new();
-    for page in page::all().into_iter().chain([Page::read(root().join("CHANGELOG.md"))]) {
+    for page in page::all().into_iter().chain(["CHANGELOG.md", "ARCHITECTURE.md"].map(|path| Page::read(root().join(path)))) {
         for link in page.links() {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = match file {
@@ -72,12 +72,11 @@ fn links_lead_to_files_and_headings() {
 }
 
 #[test]
-fn the_readme_links_to_every_page() {
+fn the_index_links_to_every_page() {
     let pages = page::all();
-    let links = pages[0].links();
-    for page in &pages[1..] {
-        let link = format!("docs/{}.md", page.name());
-        assert!(links.contains(&link.as_str()), "{link}");
+    let links = Vec::from_iter(pages[1].links().into_iter().map(|link| root().join("docs").join(link)));
+    for page in &pages[2..] {
+        assert!(links.contains(&page.path), "{}", page.name());
     }
 }
 
@@ -104,12 +103,12 @@ fn every_variable_is_explained() {
     let mut variables = BTreeSet::new();
     find_variables(&root().join("src"), &name, &mut variables);
     assert!(variables.contains("KT_PAGER") && variables.contains("NO_COLOR"));
-    let pages = ["docs/configuration.md", "docs/development.md"].map(|path| Page::read(root().join(path)));
+    let pages = ["docs/reference/configuration.md", "docs/development.md"].map(|path| Page::read(root().join(path)));
     let mentions = |page: &Page, name: &str| {
         ["`", "="]
             .iter()
             .any(|end| page.text.contains(&format!("`{name}{end}")))
     };
     variables.retain(|name| !pages.iter().any(|page| mentions(page, name)));
-    assert!(variables.is_empty(), "docs/configuration.md lacks {variables:?}");
+    assert!(variables.is_empty(), "docs/reference/configuration.md lacks {variables:?}");
 }

@@ -31,14 +31,15 @@ pub struct Block<'a> {
     pub code: String,
 }
 
-/// The README and all of `docs/`.
+/// The README, the manual's index, and all its pages.
 pub fn all() -> Vec<Page> {
-    let docs = fs::read_dir(root().join("docs")).expect("docs");
-    let mut paths: Vec<PathBuf> = docs.map(|entry| entry.expect("an entry").path()).collect();
-    paths.retain(|path| path.extension().is_some_and(|extension| extension == "md"));
+    let list = |dir: PathBuf| fs::read_dir(dir).expect("a directory").map(|entry| entry.expect("an entry").path());
+    let (folders, mut paths): (Vec<PathBuf>, Vec<PathBuf>) = list(root().join("docs")).partition(|path| path.is_dir());
+    paths.extend(folders.into_iter().flat_map(list));
+    paths.retain(|path| path.extension().is_some_and(|extension| extension == "md") && !path.ends_with("README.md"));
     paths.sort();
-    paths.insert(0, root().join("README.md"));
-    paths.into_iter().map(Page::read).collect()
+    let first = ["README.md", "docs/README.md"].map(|path| root().join(path));
+    first.into_iter().chain(paths).map(Page::read).collect()
 }
 
 impl Page {

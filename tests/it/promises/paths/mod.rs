@@ -1,7 +1,7 @@
 //! The public paths of each release. This module compiles as long as they exist.
 //!
 //! It names modules, items, variants, and methods without type parameters. It does not check signatures or fields. Of
-//! 703e3dd6 it has those that exist today; docs/upgrading.md tells about the others.
+//! 703e3dd6 it has those that exist today; docs/start/upgrading.md tells about the others.
 
 #![allow(clippy::unsafe_removed_from_name, unused_imports, deprecated)]
 
