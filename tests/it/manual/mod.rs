@@ -56,7 +56,10 @@ fn the_rust_examples_are_part_of_a_test() {
 #[test]
 fn links_lead_to_files_and_headings() {
     let mut broken = Vec::new();
-    for page in page::all().into_iter().chain(["CHANGELOG.md", "ARCHITECTURE.md"].map(|path| Page::read(root().join(path)))) {
+    for page in page::all()
+        .into_iter()
+        .chain(["CHANGELOG.md", "ARCHITECTURE.md"].map(|path| Page::read(root().join(path))))
+    {
         for link in page.links() {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = match file {
@@ -110,5 +113,8 @@ fn every_variable_is_explained() {
             .any(|end| page.text.contains(&format!("`{name}{end}")))
     };
     variables.retain(|name| !pages.iter().any(|page| mentions(page, name)));
-    assert!(variables.is_empty(), "docs/reference/configuration.md lacks {variables:?}");
+    assert!(
+        variables.is_empty(),
+        "docs/reference/configuration.md lacks {variables:?}"
+    );
 }

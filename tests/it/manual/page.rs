@@ -33,7 +33,11 @@ pub struct Block<'a> {
 
 /// The README, the manual's index, and all its pages.
 pub fn all() -> Vec<Page> {
-    let list = |dir: PathBuf| fs::read_dir(dir).expect("a directory").map(|entry| entry.expect("an entry").path());
+    let list = |dir: PathBuf| {
+        fs::read_dir(dir)
+            .expect("a directory")
+            .map(|entry| entry.expect("an entry").path())
+    };
     let (folders, mut paths): (Vec<PathBuf>, Vec<PathBuf>) = list(root().join("docs")).partition(|path| path.is_dir());
     paths.extend(folders.into_iter().flat_map(list));
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "md") && !path.ends_with("README.md"));
