@@ -123,7 +123,7 @@ mod tests {
     fn no_command_asks_how_it_was_called() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         let mut paths =
-            Vec::from(["commands", "connect", "process", "records", "scripts", "shared"].map(|d| root.join(d)));
+            Vec::from(["cluster", "commands", "process", "records", "scripts", "shared"].map(|d| root.join(d)));
         let mut asking = Vec::new();
         while let Some(path) = paths.pop() {
             if path.is_dir() {

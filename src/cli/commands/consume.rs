@@ -1,11 +1,10 @@
 //! `kt consume`: the console consumer with short options. Unless told otherwise, it prints what a topic has, and ends.
 
-use crate::args::{escapes, opts};
+use crate::args::escapes;
 use crate::dispatch::tool::{Line, Purpose};
 use crate::scripts::console_consumer::options::opt as console;
 use crate::scripts::console_consumer::{self, Manner};
-use crate::scripts::consumer_groups;
-use crate::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui};
+use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 
 pub static TOOL: Tool = Tool {
     names: &["consume"],
@@ -71,14 +70,6 @@ crate::options! {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     console_consumer::read(ui, &translate(&line.options)?, Manner::Short).await
-}
-
-/// Whether the words of `kt consume` have an action of `kt consumer-groups`, which the name is also short for.
-pub(crate) fn means_groups(tool: &Tool, words: &[String]) -> bool {
-    let parse = |tool: &Tool| opts::parse(tool.opts, Invocation::Kt, words);
-    let groups = &consumer_groups::TOOL;
-    let has_action = |parsed: Parsed| groups.verbs.iter().any(|action| parsed.has(action));
-    tool.names == TOOL.names && parse(tool).is_err() && parse(groups).is_ok_and(has_action)
 }
 
 /// Returns the options of the console consumer that mean the same.

@@ -141,7 +141,7 @@ fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResu
         );
     }
     match lookup::find(words) {
-        Ok(Command::Tool(tool, words)) if commands::consume::means_groups(tool, &words) => {
+        Ok(Command::Tool(tool, words)) if means_groups(tool, &words) => {
             let tool = &scripts::consumer_groups::TOOL;
             let noted = ui.print_err("running 'kt consumer-groups', since 'kt consume' has no such action");
             (Some(tool), noted.and_then(|()| run_tool(ui, tool, words)))
@@ -159,6 +159,14 @@ fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResu
         }
         Err(e) => (None, Err(e)),
     }
+}
+
+/// Whether the words of `kt consume` have an action of `kt consumer-groups`, which the name is also short for.
+fn means_groups(tool: &Tool, words: &[String]) -> bool {
+    let parse = |tool: &Tool| opts::parse(tool.opts, Invocation::Kt, words);
+    let groups = &scripts::consumer_groups::TOOL;
+    let has_action = |parsed: Parsed| groups.verbs.iter().any(|action| parsed.has(action));
+    tool.names == commands::consume::TOOL.names && parse(tool).is_err() && parse(groups).is_ok_and(has_action)
 }
 
 /// Prints the error of a failed command and flushes its output.
