@@ -14,9 +14,10 @@ use super::problem::{BYTES, DISK, Load, REPLICAS, SOLE, add};
 /// The most steps of a search. About a second's work.
 pub const STEPS: usize = 12_000_000;
 /// A sweep has a step for each replica, and at least this many.
-const MIN_SWEEP: usize = 200;
+const MIN_SWEEP: usize = 60;
 const PAIRS_PER_SWEEP: usize = 10_000;
-const MAX_SWEEPS: usize = 16_000;
+/// In a small cluster a warm round may end far from the best, so there must be many.
+const MAX_SWEEPS: usize = 60_000;
 const COLD_SWEEPS: usize = 150;
 const WARM_SWEEPS: usize = 1_200;
 /// A round within the limits ends after so many steps without a gain.
@@ -65,6 +66,8 @@ pub fn improve(layout: &mut Layout<'_>, limits: &Limits, steps: usize) {
     let hottest = (largest.unwrap_or(0) as f64 + search.overhead) / 4.0;
     let mut warm = 0;
     while sweeps >= warm + COLD_SWEEPS / 5 && !is_done(&search.best.0) {
+        // A round that has missed the limits ends with prices at which nothing moves, however warm the next one is.
+        search.prices.fill(search.first_prices);
         let cold = COLD_SWEEPS.min(sweeps - warm);
         // Prices rise slowly at first. In the end, a missing byte must be worth a whole partition.
         let rise = |n: usize| 1.0 + 100.0 * (n + 1 - warm) as f64 / (cold * cold) as f64;

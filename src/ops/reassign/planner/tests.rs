@@ -225,3 +225,22 @@ fn small_racks_have_larger_shares() {
     assert_eq!(shares(3), [20, 20, 20, 30, 30, 60]);
     assert_eq!(shares(2), [20; 6]);
 }
+
+#[test]
+fn a_few_large_partitions_do_not_freeze_the_search() {
+    #[rustfmt::skip]
+    let partitions: [(i64, &[i32]); 24] = [
+        (702, &[3, 1]), (599, &[7, 2]), (850, &[6, 3]), (764, &[3, 5]), (800, &[4, 8]), (820, &[2, 3]),
+        (1157, &[3, 1]), (820, &[7, 6]), (509, &[8, 3]), (564, &[3, 5]), (664, &[4, 2]), (818, &[6, 3]),
+        (80, &[6]), (313, &[5, 3, 2]), (117, &[3, 6, 4]), (324, &[8, 7, 3]), (255, &[1, 3, 2]), (96, &[3, 6, 5]),
+        (104, &[8, 4, 3]), (84, &[7, 6, 3]), (158, &[3, 5, 8]), (3918, &[4]), (4121, &[3]), (4281, &[8]),
+    ];
+    let snapshot = cluster(
+        "abcaabab",
+        &partitions.map(|(mib, replicas)| ("t", replicas, mib << 20)),
+    );
+    assert_eq!(
+        plan(&snapshot, &Goal::BalanceSize, &|_| true).unwrap().shortfalls,
+        [""; 0]
+    );
+}
