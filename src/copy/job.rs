@@ -36,6 +36,7 @@ pub enum Start {
 }
 
 #[derive(Debug)]
+#[allow(clippy::large_enum_variant, reason = "a copy has one, and its fields are released")]
 pub enum Target {
     Cluster {
         cluster: Cluster,

@@ -12,6 +12,8 @@ pub mod apply;
 pub mod connect;
 pub mod groups;
 pub mod health;
+#[doc(hidden)]
+pub mod identity;
 pub mod journal;
 pub mod jq;
 pub mod lag;

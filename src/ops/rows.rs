@@ -59,6 +59,8 @@ pub fn group_lag(group: &Group, now_ms: i64) -> Value {
         "rate": rounded(group.rate(now_ms)),
         "catch_up_ms": group.catch_up_ms(now_ms),
         "reason": group.reason(),
+    "lost": group.lost(),
+    "type": group.kind(),
     })
 }
 
@@ -69,11 +71,13 @@ pub fn partition_lags(group: &Group, now_ms: i64) -> impl Iterator<Item = Value>
             "topic": &*p.partition.topic,
             "partition": p.partition.partition,
             "verdict": p.verdict.name(),
-            "offset": p.offset,
+            "offset": p.committed(),
             "lag": p.lag,
             "lag_ms": p.lag_ms,
             "rate": rounded(p.rate(now_ms)),
             "catch_up_ms": p.catch_up_ms(now_ms),
+        "lost": group.lost_in(p),
+        "reason": group.reason_in(p),
         })
     })
 }

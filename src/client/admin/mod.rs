@@ -34,6 +34,7 @@ use std::any::Any;
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use crate::net::backoff::Backoff;
@@ -66,6 +67,8 @@ pub use offsets::*;
 pub use quorum::*;
 pub use quotas::*;
 pub use reassignments::*;
+#[doc(hidden)]
+pub use record_times::Ahead;
 pub use scram::*;
 pub use share_groups::*;
 pub use streams_groups::*;
@@ -147,6 +150,16 @@ impl Admin {
     pub fn read_only(self) -> Admin {
         Admin {
             router: self.router.read_only(),
+            ..self
+        }
+    }
+
+    /// Returns the same client, but every call fails without a connection, and sets `is_asked`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn offline(self, is_asked: Arc<AtomicBool>) -> Admin {
+        Admin {
+            router: self.router.offline(is_asked),
             ..self
         }
     }

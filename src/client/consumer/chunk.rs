@@ -108,6 +108,12 @@ impl Chunk {
         self.walk(each)
     }
 
+    /// The batches of transactions and their markers, for a reader that follows transactions by itself.
+    #[doc(hidden)]
+    pub fn transaction_parts(&self) -> Vec<fetch::TransactionPart> {
+        self.fetched.transaction_parts()
+    }
+
     fn walk(&self, mut each: impl FnMut(&record::Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
         let visited = self.fetched.read(&mut |raw| match raw.offset < self.end {
             true if self.times.contains(raw.timestamp) => each(raw),

@@ -8,6 +8,7 @@ mod tests;
 
 use std::future::Future;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use self::nodes::Nodes;
@@ -85,6 +86,8 @@ pub struct Router {
     is_read_only: bool,
     /// Whether a call ends with its first failure, because the caller has a better way to retry.
     tries_once: bool,
+    /// With this, no call is sent. It is set by the first.
+    offline: Option<Arc<AtomicBool>>,
 }
 
 impl Router {
@@ -127,6 +130,7 @@ impl Router {
             changes: Arc::default(),
             is_read_only: false,
             tries_once: false,
+            offline: None,
         }
     }
 
@@ -178,6 +182,22 @@ impl Router {
         }
     }
 
+    pub(crate) fn offline(self, is_asked: Arc<AtomicBool>) -> Self {
+        Self {
+            offline: Some(is_asked),
+            ..self
+        }
+    }
+
+    fn check_online(&self) -> Result<(), ApiError> {
+        let Some(is_asked) = &self.offline else { return Ok(()) };
+        is_asked.store(true, Ordering::Relaxed);
+        Err(ApiError::with_class(
+            "java.lang.IllegalStateException",
+            "this client does not connect",
+        ))
+    }
+
     /// Returns a router whose calls end with their first failure.
     pub(crate) fn once(&self) -> Self {
         Self {
@@ -200,6 +220,7 @@ impl Router {
     /// `Timed out waiting for a node assignment. Call: NAME`, or an error that retrying cannot fix (authentication).
     #[boxed]
     pub async fn view(&self, spec: &CallSpec) -> Result<Arc<View>, ApiError> {
+        self.check_online()?;
         if let Some(view) = self.nodes.cached_view() {
             return Ok(view);
         }
@@ -257,6 +278,7 @@ impl Router {
         encode: &'a Encode<'a>,
         accept: &'a mut (dyn FnMut(Bytes, i16) -> Result<Verdict, ApiError> + Send),
     ) -> Result<(), ApiError> {
+        self.check_online()?;
         if is_change(api.key) && self.is_read_only {
             let text = format!("{} would change the cluster, but this client may only read", spec.name);
             return Err(ApiError::with_class("java.lang.IllegalStateException", text));
@@ -349,6 +371,7 @@ impl Router {
     /// # Errors
     /// The node is unknown or unreachable. There are no retries.
     pub async fn connection_to(&self, spec: &CallSpec) -> Result<Arc<Conn>, ApiError> {
+        self.check_online()?;
         let connected = self.connection(spec, &Wait::begin(self.observer())).await;
         connected.map(|(_, conn)| conn).map_err(Failure::into_error)
     }

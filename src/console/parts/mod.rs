@@ -160,6 +160,9 @@ pub fn caveats(seen: &Seen) -> Markup {
                 (notice(Tone::Warn, format!("These figures may be out of date: {why}")))
             }
             @for gap in seen.report.iter().flat_map(|report| &report.gaps) { (notice(Tone::Warn, gap)) }
+            @if let Some(caveat) = seen.report.as_ref().and_then(|report| report.sight.caveat()) {
+                (notice(Tone::Plain, format!("Note that {caveat}.")))
+            }
         }
     }
 }

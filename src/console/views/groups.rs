@@ -106,22 +106,25 @@ pub async fn one(visit: &Visit) -> Result<Page, Failure> {
         .group(name)
         .ok_or_else(|| Failure::missing(format!("There is no group '{name}'.")))?;
     let body = html! {
-        (parts::caveats(&seen))
-        div.notices { @if let Some(reason) = group.reason() { (parts::notice(Tone::Warn, reason)) } }
-        (parts::figures(&[
-            ("Verdict", parts::verdict(group.verdict())),
-            ("State", known(group.state)),
-            ("Lag", number(group.lag())),
-            ("Lag in time", duration(group.lag_ms())),
-            ("Rate", rate(group.rate(report.time_ms))),
-            ("Catches up in", duration(group.catch_up_ms(report.time_ms))),
-        ]))
-        (section("Offsets", offsets(visit, report, group)))
-        (section("Members", members(group)))
-    };
+            (parts::caveats(&seen))
+            div.notices { @if let Some(reason) = group.reason() { (parts::notice(Tone::Warn, reason)) } }
+            (parts::figures(&[
+                ("Verdict", parts::verdict(group.verdict())),
+                ("State", known(group.state)),
+                ("Lag", number(group.lag())),
+    ("Lost", number(group.lost())),
+                ("Lag in time", duration(group.lag_ms())),
+                ("Rate", rate(group.rate(report.time_ms))),
+                ("Catches up in", duration(group.catch_up_ms(report.time_ms))),
+            ]))
+            (section("Offsets", offsets(visit, report, group)))
+            (section("Members", members(group)))
+        };
     let actions = html! {
-        (form::link(visit, visit.url("group/reset", &[("group", &name)]), "", "Reset offsets"))
-        (form::button(visit, "group/delete", &[("group", &name)], "danger", html! { "Delete" }))
+        @if group.kind() != Some("share") {
+            (form::link(visit, visit.url("group/reset", &[("group", &name)]), "", "Reset offsets"))
+            (form::button(visit, "group/delete", &[("group", &name)], "danger", html! { "Delete" }))
+        }
     };
     Ok(page(body)
         .actions(actions)
@@ -149,8 +152,13 @@ fn offsets(visit: &Visit, report: &Report, group: &Group) -> Markup {
         html! {
             th.wrap scope="row" { a href=(visit.topic_url(topic)) { (topic) } }
             td.number { (partition) }
-            td { (parts::verdict(p.verdict)) }
-            td.number { a href=(unread) title="The records from here on" { (parts::digits(p.offset)) } }
+            td title=[group.reason_in(p)] { (parts::verdict(p.verdict)) }
+            td.number {
+                @match p.committed() {
+                    Some(offset) => a href=(unread) title="The records from here on" { (parts::digits(offset)) },
+                    None => (number(None)),
+                }
+            }
             td.number { (number(report.partition(&p.partition).and_then(|partition| partition.end))) }
             td.number { (number(p.lag)) }
             td.number { (duration(p.lag_ms)) }

@@ -1,16 +1,38 @@
-//! Lag in time: the age of the oldest record that a group has not read yet.
+//! The oldest record that a group has not read yet: whether there is one, and how old it is.
 
 use std::collections::{HashMap, HashSet};
 
-use kt_client::admin::Admin;
+use kt_client::admin::{Admin, Ahead, IsolationLevel};
 use kt_formats::TopicPartition;
 
+use super::history::Unread;
+
+/// How far the clock of a producer may be ahead of this machine's before its timestamps count as wrong.
+const CLOCK_SKEW_MS: i64 = 5_000;
+
+/// Whether a record can have been written at this time.
+pub fn is_plausible(time_ms: i64, now_ms: i64) -> bool {
+    (0..=now_ms + CLOCK_SKEW_MS).contains(&time_ms)
+}
+
 /// Returns the age in milliseconds of the record at each offset, or of the next one if it is gone. Omits partitions
-/// whose lookup fails or that have no such record.
+/// whose lookup fails, that have no such record, or whose record has no time or one in the future.
 pub async fn record_ages(
     admin: &Admin,
     unread: impl IntoIterator<Item = (TopicPartition, i64)>,
 ) -> HashMap<(TopicPartition, i64), i64> {
+    let found = look_ahead(admin, unread, IsolationLevel::ReadUncommitted).await;
+    let now_ms = chrono::Utc::now().timestamp_millis();
+    let age = |(place, unread): (_, Unread)| Some((place, (now_ms - unread.time_ms?).max(0)));
+    found.into_iter().filter_map(age).collect()
+}
+
+/// What lies ahead of each offset. Omits those whose lookup fails.
+pub async fn look_ahead(
+    admin: &Admin,
+    unread: impl IntoIterator<Item = (TopicPartition, i64)>,
+    isolation: IsolationLevel,
+) -> HashMap<(TopicPartition, i64), Unread> {
     // A request can look up only one offset per partition, but groups may have committed different ones.
     let mut rounds: Vec<HashMap<TopicPartition, i64>> = Vec::new();
     let mut offsets: HashMap<TopicPartition, HashSet<i64>> = HashMap::new();
@@ -21,15 +43,25 @@ pub async fn record_ages(
             rounds[known.len() - 1].insert(tp, offset);
         }
     }
-    let now_ms = chrono::Utc::now().timestamp_millis();
-    let mut ages = HashMap::new();
+    let mut all = HashMap::new();
     for round in rounds {
         let lookups: Vec<_> = round.iter().map(|(tp, offset)| (tp.clone(), *offset)).collect();
-        for (tp, time_ms) in admin.record_times(&lookups).await {
-            if let (Ok(Some(time_ms)), Some(offset)) = (time_ms, round.get(&tp)) {
-                ages.insert((tp, *offset), (now_ms - time_ms).max(0));
-            }
+        let found = admin.look_ahead(&lookups, isolation).await;
+        let now_ms = chrono::Utc::now().timestamp_millis();
+        for (tp, ahead) in found {
+            let (next, time_ms) = match ahead {
+                Ok(Ahead::Record { offset, time_ms, .. }) => (offset, Some(time_ms)),
+                Ok(Ahead::Nothing { until: next } | Ahead::Unseen { from: next }) => (next, None),
+                Err(_) => continue,
+            };
+            let unread = Unread {
+                from: round[&tp],
+                next,
+                is_record: time_ms.is_some(),
+                time_ms: time_ms.filter(|time_ms| is_plausible(*time_ms, now_ms)),
+            };
+            all.insert((tp, unread.from), unread);
         }
     }
-    ages
+    all
 }

@@ -1,11 +1,11 @@
 //! Reads commits from `__consumer_offsets`.
 
 use std::collections::{BTreeSet, HashMap};
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
-use kt_client::consumer::{Assignment, Event, Follower, Scope, Settings, Start};
+use kt_client::consumer::{Assignment, Chunk, Event, Follower, Scope, Settings, Start};
 use kt_client::fetch::FetchSettings;
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
@@ -21,25 +21,37 @@ pub const TOPIC: &str = "__consumer_offsets";
 const TAIL_RECORDS: i64 = 2_000_000;
 const MIN_TAIL_RECORDS: i64 = 50_000;
 
-/// The partition of the topic that has a group's commits.
-pub fn partition_of(group: &str, topic: &Topic) -> i32 {
+/// The partition of the topic in which Kafka has a group's commits.
+fn partition_of(group: &str, topic: &Topic) -> i32 {
     group.java_hash().checked_abs().unwrap_or(0) % i32::try_from(topic.partitions.len()).unwrap_or(1).max(1)
 }
 
-/// A commit of a group, or without one, the deletion of its offset.
+/// What has happened to the offset of a group in a partition.
 #[derive(Debug)]
-pub struct Logged<'a> {
-    pub group: &'a str,
-    pub topic: &'a str,
+pub struct Logged {
+    pub group: String,
+    pub topic: String,
     pub partition: i32,
-    /// The offset, and the time in milliseconds.
-    pub commit: Option<(i64, i64)>,
+    pub happening: Happening,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum Happening {
+    Commit {
+        offset: i64,
+        time_ms: i64,
+    },
+    /// A commit in a transaction that was aborted.
+    Abort,
+    Deletion,
 }
 
 #[derive(Debug, Default)]
 pub struct CommitLog {
     follower: Option<Follower>,
     positions: HashMap<i32, Read>,
+    /// Whether the cluster places groups in another way than Kafka, as Redpanda does.
+    pub is_placed_otherwise: bool,
 }
 
 /// What has been read of a partition.
@@ -48,6 +60,47 @@ struct Read {
     next: i64,
     /// The time of the first record.
     first_ms: Option<i64>,
+    is_from_start: bool,
+    /// The commits of open transactions, by producer. Reading only committed records would stop at the first of them.
+    open: HashMap<i64, Vec<Logged>>,
+}
+
+impl Read {
+    fn take(&mut self, chunk: &Chunk, each: &mut impl FnMut(Logged)) -> Result<(), ApiError> {
+        let mut parts = chunk.transaction_parts().into_iter().peekable();
+        let Self { first_ms, open, .. } = self;
+        self.next = chunk.visit_raw(&mut |record| {
+            first_ms.get_or_insert(record.timestamp);
+            while let Some(part) = parts.next_if(|part| part.offsets.end <= record.offset) {
+                end_transaction(open, part.producer_id, part.commits, each);
+            }
+            let transaction = parts.peek().filter(|part| part.offsets.contains(&record.offset));
+            match (decode(record.key, record.value), transaction) {
+                (Some(logged), Some(part)) => open.entry(part.producer_id).or_default().push(logged),
+                (Some(logged), None) => each(logged),
+                (None, _) => {}
+            }
+            ControlFlow::Continue(())
+        })?;
+        parts.for_each(|part| end_transaction(&mut self.open, part.producer_id, part.commits, each));
+        Ok(())
+    }
+}
+
+/// `commits` is `None` for a batch that is no marker.
+fn end_transaction(
+    open: &mut HashMap<i64, Vec<Logged>>,
+    producer: i64,
+    commits: Option<bool>,
+    each: &mut impl FnMut(Logged),
+) {
+    let Some(commits) = commits else { return };
+    for mut logged in open.remove(&producer).unwrap_or_default() {
+        if !commits {
+            logged.happening = Happening::Abort;
+        }
+        each(logged);
+    }
 }
 
 impl CommitLog {
@@ -60,7 +113,7 @@ impl CommitLog {
         (admin, connect): (&Admin, &ConnectConfig),
         (topic, wanted): (&Topic, &BTreeSet<i32>),
         deadline: Instant,
-        mut each: impl FnMut(Logged<'_>),
+        mut each: impl FnMut(Logged),
     ) -> Result<(), ApiError> {
         let end = |number: i32| topic.partitions.get(usize::try_from(number).ok()?)?.end;
         let tp = |number: i32| TopicPartition::new(topic.name.clone(), number);
@@ -73,7 +126,14 @@ impl CommitLog {
         for (tp, start) in admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await {
             if let Some((start, end)) = start.ok().zip(end(tp.partition)) {
                 let next = start.offset.max(end - tail);
-                self.positions.insert(tp.partition, Read { next, first_ms: None });
+                self.positions.insert(
+                    tp.partition,
+                    Read {
+                        next,
+                        is_from_start: next == start.offset,
+                        ..Read::default()
+                    },
+                );
                 self.follower = None;
             }
         }
@@ -92,16 +152,13 @@ impl CommitLog {
             match event? {
                 Event::Records(chunk) => {
                     let read = self.positions.entry(chunk.partition().partition).or_default();
-                    read.next = chunk.visit_raw(&mut |record| {
-                        read.first_ms.get_or_insert(record.timestamp);
-                        decode(record.key, record.value, &mut each);
-                        ControlFlow::Continue(())
-                    })?;
+                    read.take(&chunk, &mut each)?;
                 }
                 // Commits may be missing, so only those from here on are known.
                 Event::Gap(gap) => {
                     for partition in gap.partitions() {
-                        self.positions.entry(partition.partition).or_default().first_ms = None;
+                        let read = self.positions.entry(partition.partition).or_default();
+                        (read.first_ms, read.is_from_start) = (None, false);
                     }
                 }
                 Event::Recreated(_) | Event::Deleted(_) => *self = Self::default(),
@@ -119,6 +176,7 @@ impl CommitLog {
             fetch: FetchSettings {
                 response_bytes: 2 << 20,
                 buffer_bytes: 2 << 20,
+                isolation: IsolationLevel::ReadUncommitted,
                 ..FetchSettings::default()
             },
             ..Settings::of(connect)
@@ -131,25 +189,47 @@ impl CommitLog {
         )
     }
 
-    /// From when on all commits in a partition are known. `None` if it has not been read to its end.
-    pub fn known_since_ms(&self, topic: &Topic, number: i32) -> Option<i64> {
-        let read = self.positions.get(&number)?;
-        let end = topic.partitions.get(usize::try_from(number).ok()?)?.end?;
-        read.first_ms.filter(|_| read.next >= end)
+    /// The partitions that may have the commits of a group.
+    pub fn partitions_of(&self, group: &str, topic: &Topic) -> Range<i32> {
+        match self.is_placed_otherwise {
+            true => 0..i32::try_from(topic.partitions.len()).unwrap_or(0),
+            false => partition_of(group, topic)..partition_of(group, topic) + 1,
+        }
+    }
+
+    /// What has been read of the partitions of a group. `None` unless each was read to its end.
+    fn reads(&self, group: &str, topic: &Topic) -> Option<Vec<&Read>> {
+        let read = |number: i32| {
+            let end = topic.partitions.get(usize::try_from(number).ok()?)?.end?;
+            self.positions.get(&number).filter(|read| read.next >= end)
+        };
+        self.partitions_of(group, topic).map(read).collect()
+    }
+
+    /// From when on all commits of a group are known.
+    pub fn known_since_ms(&self, group: &str, topic: &Topic) -> Option<i64> {
+        self.reads(group, topic)?.iter().filter_map(|read| read.first_ms).max()
+    }
+
+    /// Whether every commit of a group that the cluster has kept must have been seen.
+    pub fn is_whole(&self, group: &str, topic: &Topic) -> bool {
+        let reads = self.reads(group, topic);
+        reads.is_some_and(|reads| reads.iter().all(|read| read.is_from_start))
     }
 }
 
 /// The topic has other records, too, and later releases may add kinds.
-fn decode(key: Option<&[u8]>, value: Option<&[u8]>, each: &mut impl FnMut(Logged<'_>)) -> Option<()> {
+fn decode(key: Option<&[u8]>, value: Option<&[u8]>) -> Option<Logged> {
     let key = key.filter(|key| matches!(split_version(key), Ok((0 | 1, _))))?;
     let key: OffsetCommitKey = read_key(key).ok()?;
     let value: Option<OffsetCommitValue> = value.map(read_value).transpose().ok()?;
-    let commit = value.map(|value| (value.offset, value.commit_timestamp));
-    each(Logged {
-        group: &key.group,
-        topic: &key.topic,
+    Some(Logged {
+        group: key.group.to_string(),
+        topic: key.topic.to_string(),
         partition: key.partition,
-        commit,
-    });
-    Some(())
+        happening: value.map_or(Happening::Deletion, |value| Happening::Commit {
+            offset: value.offset,
+            time_ms: value.commit_timestamp,
+        }),
+    })
 }

@@ -4,13 +4,27 @@ use std::sync::Arc;
 
 use super::{Commit, Rules};
 
+/// What lies ahead of a group in a partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Unread {
+    /// Where the search began.
+    pub from: i64,
+    /// There is no record before this offset, only markers, aborted records and the gaps of compaction.
+    pub next: i64,
+    /// Whether there is a record at `next`.
+    pub is_record: bool,
+    /// The time of that record, if it can be true.
+    pub time_ms: Option<i64>,
+}
+
 /// Of one partition of one group.
 #[derive(Debug, Default)]
 pub struct Window {
     /// The oldest first. Reports share them.
     pub commits: Arc<Vec<Commit>>,
-    /// An offset, and the time of the record there.
-    pub unread: Option<(i64, i64)>,
+    /// What was found at the committed offset.
+    pub unread: Option<Unread>,
+
     /// Hidden until the next commit.
     pub is_forgotten: bool,
     /// The offset that the coordinator has told in this round.

@@ -1,18 +1,31 @@
-//! How far consumer groups are behind, and whether that is a problem.
+//! How far groups are behind, and whether that is a problem. `kt lag`, the monitor, `kt status` and the console all ask
+//! here. A value is known, or unknown with a reason.
 //!
 //! A [`Tracker`] asks a cluster in rounds, and keeps a window of commits for each partition of each group. Where it may
 //! read `__consumer_offsets`, the first round has the windows already. Elsewhere, each round adds one sample.
 
 mod ages;
 mod commits;
+mod findings;
+mod groups;
 mod history;
+mod judge;
+mod policy;
 mod report;
+mod sight;
 mod survey;
 mod tracker;
 mod verdict;
 
 pub use ages::record_ages;
+#[doc(hidden)]
+pub use findings::{Cause, Findings};
+#[doc(hidden)]
+pub use policy::{PerGroup, Policy};
 pub use report::{Group, Member, Partition, PartitionLag, Report, Topic};
+#[doc(hidden)]
+pub use sight::Sight;
 pub use survey::metadata;
+pub(crate) use survey::of_topics;
 pub use tracker::{Options, Tracker};
 pub use verdict::{Commit, Rules, Verdict};

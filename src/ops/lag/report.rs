@@ -2,10 +2,16 @@
 
 use std::sync::Arc;
 
+use kt_client::ApiError;
 use kt_client::admin::NodeInfo;
 use kt_formats::TopicPartition;
 
-use super::{Commit, Verdict};
+use super::{Cause, Commit, Findings, Sight, Verdict};
+
+/// Stands for the offset where there is none, as in Kafka's protocol.
+pub(super) const NOT_COMMITTED: i64 = -1;
+/// The protocol type of share groups.
+pub(super) const SHARE: &str = "share";
 
 #[derive(Clone, Debug, Default)]
 pub struct Report {
@@ -21,6 +27,14 @@ pub struct Report {
     pub is_sampled: bool,
     /// What the cluster did not tell, in a sentence each.
     pub gaps: Vec<String>,
+    /// The error behind the first gap that is no lack of rights.
+    #[doc(hidden)]
+    pub failure: Option<ApiError>,
+    #[doc(hidden)]
+    pub sight: Sight,
+    /// Whether a group is behind of which it takes another round to tell whether it moves.
+    #[doc(hidden)]
+    pub needs_sample: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -59,13 +73,16 @@ pub struct Group {
     pub members: Vec<Member>,
     /// How many commits the tracker has seen.
     pub commits: u64,
-    /// Those with a committed offset, sorted.
+    /// Those with a committed offset or a member, sorted.
     pub partitions: Vec<PartitionLag>,
+    #[doc(hidden)]
+    pub findings: Findings,
 }
 
 #[derive(Clone, Debug)]
 pub struct PartitionLag {
     pub partition: TopicPartition,
+    /// -1 if none is committed, or none shows.
     pub offset: i64,
     pub lag: Option<i64>,
     /// The age of the oldest unread record.
@@ -89,6 +106,18 @@ impl Report {
         self.topic(&tp.topic)?
             .partitions
             .get(usize::try_from(tp.partition).ok()?)
+    }
+
+    pub(super) fn add_gap(&mut self, gap: String, cause: &ApiError) {
+        self.gaps.push(gap);
+        if !cause.is_authorization() {
+            self.failure.get_or_insert_with(|| cause.clone());
+        }
+    }
+
+    /// Whether no group is missing, and each has told what it reads.
+    pub(crate) fn knows_all_groups(&self) -> bool {
+        !self.sight.lacks_groups && self.failure.is_none() && self.groups.iter().all(|group| group.state.is_some())
     }
 
     pub(super) fn partition_mut(&mut self, tp: &TopicPartition) -> Option<&mut Partition> {
@@ -131,6 +160,11 @@ impl Report {
 }
 
 impl Topic {
+    pub(super) fn topic_partitions(&self) -> impl Iterator<Item = TopicPartition> {
+        let numbers = (0..).take(self.partitions.len());
+        numbers.map(|number| TopicPartition::new(self.name.clone(), number))
+    }
+
     /// How many offsets its logs span. Compaction and transactions leave fewer records.
     pub fn offsets(&self) -> Option<i64> {
         self.partitions.iter().map(|p| Some(p.end? - p.start?)).sum()
@@ -150,15 +184,49 @@ impl Topic {
 
 impl Group {
     pub fn verdict(&self) -> Verdict {
-        match self.state {
-            Some(_) => Verdict::of_all(self.partitions.iter().map(|p| p.verdict)),
-            None => Verdict::Unknown,
+        let of_partitions = Verdict::of_all(self.partitions.iter().map(|p| p.verdict));
+        match self.findings.of_group {
+            Some(Cause::TooMany { .. }) => Verdict::Err,
+            _ if !self.shows_offsets() => Verdict::Unknown,
+            _ => of_partitions,
         }
+    }
+
+    fn shows_offsets(&self) -> bool {
+        self.state.is_some() && !self.findings.of_group.as_ref().is_some_and(Cause::hides_lag)
+    }
+
+    pub(super) fn is_share(&self) -> bool {
+        self.protocol_type == SHARE
+    }
+
+    /// `consumer`, `share` or `streams`. `None` if its coordinator did not tell.
+    #[doc(hidden)]
+    pub fn kind(&self) -> Option<&str> {
+        self.state?;
+        Some(match self.protocol_type.as_str() {
+            "" => "consumer",
+            kind => kind,
+        })
+    }
+
+    /// How many of its unread records have been deleted. `None` unless the lag is known.
+    #[doc(hidden)]
+    pub fn lost(&self) -> Option<i64> {
+        self.lag()?;
+        self.partitions.iter().map(|p| self.lost_in(p)).sum()
+    }
+
+    #[doc(hidden)]
+    pub fn lost_in(&self, p: &PartitionLag) -> Option<i64> {
+        p.lag?;
+        Some(self.findings.lost.get(&p.partition).copied().unwrap_or(0))
     }
 
     /// `None` unless that of every partition is known.
     pub fn lag(&self) -> Option<i64> {
-        self.state.and(self.partitions.iter().map(|p| p.lag).sum())
+        let sum = self.partitions.iter().map(|p| p.lag).sum::<Option<i64>>();
+        sum.filter(|_| self.shows_offsets())
     }
 
     /// The greatest that is known, if the lag in records is.
@@ -184,7 +252,7 @@ impl Group {
 
     /// When its last partition will have caught up. `None` if one does not.
     pub fn catch_up_ms(&self, now_ms: i64) -> Option<i64> {
-        self.state?;
+        self.lag()?;
         self.partitions
             .iter()
             .try_fold(0, |longest, p| Some(p.catch_up_ms(now_ms)?.max(longest)))
@@ -192,11 +260,23 @@ impl Group {
 
     /// What is wrong with a group's worst partition.
     pub fn reason(&self) -> Option<String> {
-        if self.state.is_none() {
-            return Some("its coordinator did not tell".to_owned());
+        let of_worst = self.worst().and_then(|worst| self.reason_in(worst));
+        let is_error = self.worst().is_some_and(|worst| worst.verdict >= Verdict::Err);
+        match &self.findings.of_group {
+            Some(cause @ Cause::Untold(_)) => Some(cause.to_string()),
+            Some(cause) if !is_error => Some(format!("{}: {cause}", self.verdict().name())),
+            _ if self.state.is_none() => Some("its coordinator did not tell".to_owned()),
+            _ => of_worst,
         }
-        let worst = self.worst()?;
-        let what = match worst.verdict {
+    }
+
+    /// What is wrong with one of its partitions.
+    #[doc(hidden)]
+    pub fn reason_in(&self, p: &PartitionLag) -> Option<String> {
+        if let Some(cause) = self.findings.causes.get(&p.partition) {
+            return Some(format!("{}: {cause} in {}", cause.label(p.verdict), p.partition));
+        }
+        let what = match p.verdict {
             Verdict::Ok | Verdict::Err => return None,
             Verdict::Warn => "the lag does not fall",
             Verdict::Unknown => "the end is not known",
@@ -204,7 +284,7 @@ impl Group {
             Verdict::Stall => "the offset stands still",
             Verdict::Rewind => "the offset has gone back",
         };
-        Some(format!("{}: {what} in {}", worst.verdict.name(), worst.partition))
+        Some(format!("{}: {what} in {}", p.verdict.name(), p.partition))
     }
 
     /// The partition with the worst verdict, and of those the greatest lag.
@@ -214,6 +294,24 @@ impl Group {
 }
 
 impl PartitionLag {
+    pub(super) fn unknown(partition: TopicPartition, offset: i64) -> Self {
+        Self {
+            partition,
+            offset,
+            lag: None,
+            lag_ms: None,
+            verdict: Verdict::Unknown,
+            commits: Arc::default(),
+            member: None,
+        }
+    }
+
+    /// The offset, if there is one.
+    #[doc(hidden)]
+    pub fn committed(&self) -> Option<i64> {
+        Some(self.offset).filter(|offset| *offset != NOT_COMMITTED)
+    }
+
     /// The commits since the group last went back.
     fn run(&self) -> &[Commit] {
         let fall = self

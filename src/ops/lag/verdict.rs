@@ -6,9 +6,9 @@ pub enum Verdict {
     Ok,
     /// It moves on, but its lag never falls.
     Warn,
-    /// A broker did not answer. Burrow lacks this one.
+    /// The lag cannot be told. Burrow lacks this one.
     Unknown,
-    /// Of a group with a partition that has one of the next three.
+    /// It has lost records, or is above a limit. Also that of a group with a partition that has one of the next three.
     Err,
     /// It has stopped committing.
     Stop,

@@ -3,24 +3,23 @@
 pub mod disks;
 pub mod report;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::health::{self, Quorum};
-use crate::lag::record_ages;
+use crate::lag::{self, Tracker};
 use disks::Disks;
 use kt_client::ApiError;
 use kt_client::admin::{
-    Admin, ConfigResource, ConfigSource, DescribeClusterOptions, DescribeConfigsOptions, GroupState, GroupType,
-    IsolationLevel, Items, ListGroupsOptions, ListTransactionsOptions, NodeInfo, OffsetSpec, ResourceType,
-    TopicDescription, TransactionListing,
+    Admin, ConfigResource, ConfigSource, DescribeClusterOptions, DescribeConfigsOptions, Items,
+    ListTransactionsOptions, NodeInfo, ResourceType, TopicDescription, TransactionListing,
 };
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
-/// The lag in time is looked up only for this many groups, those with the most unread records.
-const MAX_GROUPS_WITH_TIME_LAG: usize = 20;
+/// How long brokers may take to list their replicas. Some managed clusters never answer.
+const DISKS_LIMIT: Duration = Duration::from_secs(5);
 
 /// The descriptions of all topics of a large cluster would take much memory.
 const TOPICS_AT_ONCE: usize = 1000;
@@ -60,7 +59,13 @@ pub struct Status {
     pub moving: Vec<TopicPartition>,
     /// Replication throttles: broker and configuration.
     pub throttles: Vec<(String, String)>,
+    /// Those whose lag is known, the furthest behind first.
     pub groups: Vec<GroupLag>,
+    /// All groups, in that order after those whose lag is not known.
+    #[doc(hidden)]
+    pub lags: Vec<lag::Group>,
+    #[doc(hidden)]
+    pub sight: lag::Sight,
     pub disks: Disks,
     /// Transactional ids of transactions that run for too long.
     pub hanging: Vec<String>,
@@ -109,19 +114,18 @@ async fn find(admin: &Admin, wait: Option<Duration>, with_groups: bool) -> Resul
         controller: cluster.controller.map(|n| n.id),
         ..Status::default()
     };
-    let (live, mut leaders) = (cluster.nodes.iter().map(|n| n.id).collect(), Vec::new());
+    let live = cluster.nodes.iter().map(|n| n.id).collect();
     let names = Vec::from_iter(topics.into_iter().map(|topic| topic.name));
     for some in names.chunks(TOPICS_AT_ONCE) {
         let topics = describe_existing(admin, some).await?;
         status.add_topics(&topics, &live);
-        leaders.extend(leaders_of(&topics).filter(|_| with_groups));
     }
     let prompt = admin.with_timeout(wait.unwrap_or(health::ANSWER_LIMIT));
     status.silent_brokers = health::silent_brokers(&prompt, &cluster.nodes).await;
     let is_silent = |id: &i32| status.silent_brokers.iter().any(|(node, _)| node.id == *id);
     let answering: Vec<i32> = cluster.nodes.iter().map(|n| n.id).filter(|id| !is_silent(id)).collect();
     status.brokers = cluster.nodes;
-    status.disks = disks::describe(admin, &answering).await;
+    status.disks = disks::describe(&admin.with_timeout(wait.unwrap_or(DISKS_LIMIT)), &answering).await;
     // Managed clusters do not show their disks, which is no problem.
     let disk_error = status.disks.error.clone().filter(ApiError::is_retriable);
     status.unknown.extend(disk_error.map(|e| ("disks", e)));
@@ -146,18 +150,24 @@ async fn find(admin: &Admin, wait: Option<Duration>, with_groups: bool) -> Resul
             None => Ok(Vec::new()),
         }
     };
-    let readable = leaders.into_iter().filter(|(_, leader)| answering.contains(leader));
-    let readable = readable.map(|(partition, _)| partition).collect();
+    let lags = async {
+        let limit = wait.unwrap_or(admin.timeout().min(lag::Options::default().limit));
+        let mut tracker = Tracker::of_amounts(
+            admin,
+            lag::Options {
+                limit,
+                ..lag::Options::default()
+            },
+        );
+        match with_groups {
+            true => tracker.round().await,
+            false => Ok(lag::Report::default()),
+        }
+    };
     let (moving, throttles, groups, hanging) = tokio::join!(
         moving,
         throttles(admin, &answering),
-        async {
-            if with_groups {
-                group_lags(admin, &readable).await
-            } else {
-                Ok(Default::default())
-            }
-        },
+        lags,
         admin.list_transactions(&transactions),
     );
     status.throttles = throttles;
@@ -168,10 +178,7 @@ async fn find(admin: &Admin, wait: Option<Duration>, with_groups: bool) -> Resul
         Err(e) => status.unknown.push(("reassignments", e)),
     }
     match groups {
-        Ok((groups, failed)) => {
-            status.groups = groups;
-            status.unknown.extend(failed.map(|e| ("groups", e)));
-        }
+        Ok(report) => status.add_groups(report),
         Err(e) => status.unknown.push(("groups", e)),
     }
     match hanging {
@@ -179,12 +186,6 @@ async fn find(admin: &Admin, wait: Option<Duration>, with_groups: bool) -> Resul
         Err(e) => status.unknown.push(("transactions", e)),
     }
     Ok(status)
-}
-
-/// The partitions that have a leader, with its id.
-fn leaders_of(topics: &[TopicDescription]) -> impl Iterator<Item = (TopicPartition, i32)> {
-    let partitions = topics.iter().flat_map(|t| t.partitions.iter().map(move |p| (t, p)));
-    partitions.filter_map(|(t, p)| Some((TopicPartition::new(t.name.as_str(), p.partition), p.leader.as_ref()?.id)))
 }
 
 async fn describe_existing(admin: &Admin, names: &[String]) -> Result<Vec<TopicDescription>, ApiError> {
@@ -220,6 +221,23 @@ impl Status {
             }
         }
         self.missing_brokers = missing.into_iter().collect();
+    }
+
+    fn add_groups(&mut self, report: lag::Report) {
+        self.unknown.extend(report.failure.map(|e| ("groups", e)));
+        (self.lags, self.sight) = (report.groups, report.sight);
+        self.lags
+            .sort_by_cached_key(|group| (group.lag().is_some(), std::cmp::Reverse((group.lag_ms(), group.lag()))));
+        let known = |group: &lag::Group| {
+            let lag = group.lag()?;
+            Some(GroupLag {
+                group: group.name.clone(),
+                state: group.state?.to_owned(),
+                lag,
+                lag_ms: group.lag_ms().filter(|_| lag > 0),
+            })
+        };
+        self.groups = self.lags.iter().filter_map(known).collect();
     }
 
     /// Adds the ongoing transactions, and the error of the first broker that failed.
@@ -260,75 +278,4 @@ async fn throttles(admin: &Admin, brokers: &[i32]) -> Vec<(String, String)> {
         }
     }
     found
-}
-
-/// The lag of every consumer group, those furthest behind in time first, in the partitions that are `readable`. Also
-/// returns an error if groups or offsets are missing because a broker did not answer.
-async fn group_lags(
-    admin: &Admin,
-    readable: &HashSet<TopicPartition>,
-) -> Result<(Vec<GroupLag>, Option<ApiError>), ApiError> {
-    let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
-    let consumers = listed.groups.into_iter().filter(|g| {
-        let is_consumer = matches!(g.group_type, None | Some(GroupType::Classic | GroupType::Consumer));
-        is_consumer && g.state != Some(GroupState::Dead)
-    });
-    let states: BTreeMap<String, String> = consumers
-        .map(|g| (g.group_id, g.state.map_or("Unknown", |s| s.name()).to_owned()))
-        .collect();
-    let requests: Vec<_> = states.keys().map(|group| (group.clone(), None)).collect();
-    let committed = admin.list_group_offsets(&requests, false).await;
-    let failed = listed.errors.into_iter().next().or_else(|| timeout_in(&committed));
-    let committed: Vec<(String, Vec<(TopicPartition, i64)>)> = committed
-        .into_iter()
-        .filter_map(|(group, offsets)| {
-            let offsets = offsets.ok()?.into_iter();
-            Some((group, offsets.filter_map(|(tp, o)| Some((tp, o?.offset))).collect()))
-        })
-        .collect();
-    let partitions: BTreeSet<TopicPartition> = committed
-        .iter()
-        .flat_map(|(_, o)| o.iter().map(|(tp, _)| tp.clone()))
-        .collect();
-    let partitions = partitions.into_iter().filter(|tp| readable.contains(tp));
-    let lookups: Vec<_> = partitions.map(|tp| (tp, OffsetSpec::Latest)).collect();
-    let ends = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
-    let failed = failed.or_else(|| timeout_in(&ends));
-    let ends: HashMap<TopicPartition, i64> = ends
-        .into_iter()
-        .filter_map(|(tp, end)| Some((tp, end.ok()?.offset)))
-        .collect();
-    let lag_of = |(tp, offset): &(TopicPartition, i64)| ends.get(tp).map_or(0, |end| (end - offset).max(0));
-    let mut groups: Vec<(GroupLag, Vec<(TopicPartition, i64)>)> = committed
-        .into_iter()
-        .map(|(group, offsets)| {
-            let lag = GroupLag {
-                state: states.get(&group).cloned().unwrap_or_default(),
-                group,
-                lag: offsets.iter().map(lag_of).sum(),
-                lag_ms: None,
-            };
-            (lag, offsets.into_iter().filter(|o| lag_of(o) > 0).collect())
-        })
-        .collect();
-    groups.sort_by_key(|(g, _)| std::cmp::Reverse(g.lag));
-    let worst = groups
-        .iter()
-        .take(MAX_GROUPS_WITH_TIME_LAG)
-        .flat_map(|(_, unread)| unread.iter().cloned());
-    let ages = record_ages(admin, worst).await;
-    let mut lags: Vec<GroupLag> = groups
-        .into_iter()
-        .map(|(lag, unread)| GroupLag {
-            lag_ms: unread.iter().filter_map(|o| ages.get(o).copied()).max(),
-            ..lag
-        })
-        .collect();
-    lags.sort_by_key(|g| std::cmp::Reverse((g.lag_ms, g.lag)));
-    Ok((lags, failed))
-}
-
-fn timeout_in<K, V>(items: &Items<K, V>) -> Option<ApiError> {
-    let mut errors = items.iter().filter_map(|(_, item)| item.as_ref().err());
-    errors.find(|e| e.code == ErrorCode::REQUEST_TIMED_OUT).cloned()
 }

@@ -120,15 +120,28 @@ pub fn problems(status: &Status) -> Vec<Problem> {
             "check the workers, or wait longer with --wait",
         );
     }
-    for (part, e) in &s.unknown {
-        let (why, next) = match e.is_authorization() {
-            true => (e.text().to_owned(), "check the permissions of this user"),
-            false => (
-                format!("not fully known: {}", waits::obstacle(e)),
-                "ask again when the cluster has recovered, or wait longer with --wait",
-            ),
-        };
-        add(true, format!("{part}: {why}"), next);
+    for (part, e) in s.unknown.iter().filter(|(_, e)| !e.is_authorization()) {
+        add(
+            true,
+            format!("{part}: not fully known: {}", waits::obstacle(e)),
+            "ask again when the cluster has recovered, or wait longer with --wait",
+        );
+    }
+    all
+}
+
+/// What could not be checked, though that is no problem of the cluster, in a sentence each.
+#[doc(hidden)]
+pub fn unchecked(status: &Status) -> Vec<String> {
+    let refused = status.unknown.iter().filter(|(_, e)| e.is_authorization());
+    let mut all = Vec::from_iter(refused.map(|(part, e)| format!("{part}: {}", e.text())));
+    all.extend(status.sight.caveat().map(str::to_owned));
+    for group in status.lags.iter().filter(|group| group.lag().is_none()) {
+        let cause = group.findings.of_group.as_ref().map(ToString::to_string);
+        let mut causes = group.findings.causes.iter().filter(|(_, cause)| cause.hides_lag());
+        let cause = cause.or_else(|| causes.next().map(|(tp, cause)| format!("{cause} in {tp}")));
+        let text = format!("the lag of group {}: {}", group.name, cause.unwrap_or_default());
+        all.push(printable::line(&text).into_owned());
     }
     all
 }
@@ -153,10 +166,11 @@ pub fn as_json(s: &Status, problems: &[Problem]) -> serde_json::Value {
         .brokers
         .iter()
         .map(|n| json!({"id": n.id, "host": n.host, "port": n.port, "rack": n.rack}));
-    let groups = s
-        .groups
-        .iter()
-        .map(|g| json!({"group": g.group, "state": g.state, "lag": g.lag, "lag_ms": g.lag_ms}));
+    let group = |g: &crate::lag::Group| {
+        let lag_ms = g.lag_ms().filter(|_| g.lag() > Some(0));
+        json!({"group": g.name, "state": g.state, "lag": g.lag(), "lag_ms": lag_ms, "lost": g.lost()})
+    };
+    let groups = s.lags.iter().map(group);
     let disk = |d: &Disk| {
         json!({
             "broker": d.broker,
@@ -195,6 +209,7 @@ pub fn as_json(s: &Status, problems: &[Problem]) -> serde_json::Value {
         "disks": s.disks.all.iter().map(disk).collect::<Vec<_>>(),
         "connect_url": s.connect.as_ref().map(|connect| &connect.urls),
         "failed_tasks": is_known.then(|| failed.collect::<Vec<_>>()),
+    "unchecked": unchecked(s),
     })
 }
 

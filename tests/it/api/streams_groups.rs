@@ -204,6 +204,12 @@ fn members_get_tasks_and_internal_topics() {
     assert_eq!(commit(epoch), 0);
     assert_eq!(commit(epoch + 1), ErrorCode::STALE_MEMBER_EPOCH.code());
 
+    // Its tasks tell `kt lag` which partitions it reads.
+    let user = crate::support::user::User::of(broker.bootstrap());
+    let shown = |options: &str| user.run(&format!("kt lag {group_id} {options}")).out();
+    assert_eq!(shown("--jq '.[] | [.type, .members]'"), "[\"streams\",2]\n");
+    assert_eq!(shown("--partitions --jq 'map(.offset)'"), "[3,null,null,null]\n");
+
     let delete = DeleteGroupsRequest::default().with_groups_names(vec![group(&group_id)]);
     assert_eq!(
         one.wire.call(&delete, 2).results[0].error_code,

@@ -18,12 +18,12 @@ use crate::support::broker::{AnyBroker, Broker, unique};
 use crate::support::rdkafka::create_topic;
 
 /// The time limit for every operation. Only a failing test reaches it.
-pub(super) const LIMIT: Duration = Duration::from_secs(40);
+pub const LIMIT: Duration = Duration::from_secs(40);
 
 /// A producer that polls on its own thread.
-pub(super) type TxnProducer = ThreadedProducer<DefaultProducerContext>;
+pub type TxnProducer = ThreadedProducer<DefaultProducerContext>;
 
-pub(super) fn producer(bootstrap: &str, id: &str, more: &[(&str, &str)]) -> TxnProducer {
+pub fn producer(bootstrap: &str, id: &str, more: &[(&str, &str)]) -> TxnProducer {
     let mut config = ClientConfig::new();
     config
         .set("bootstrap.servers", bootstrap)
@@ -37,13 +37,13 @@ pub(super) fn producer(bootstrap: &str, id: &str, more: &[(&str, &str)]) -> TxnP
     producer
 }
 
-pub(super) fn send(producer: &TxnProducer, topic: &str, partition: i32, value: &str) {
+pub fn send(producer: &TxnProducer, topic: &str, partition: i32, value: &str) {
     let record = BaseRecord::<(), _>::to(topic).partition(partition).payload(value);
     let sent = producer.send(record).map_err(|(error, _)| error);
     sent.expect("room in the queue");
 }
 
-pub(super) fn consumer(bootstrap: &str, group: &str, isolation: &str, more: &[(&str, &str)]) -> BaseConsumer {
+pub fn consumer(bootstrap: &str, group: &str, isolation: &str, more: &[(&str, &str)]) -> BaseConsumer {
     let mut config = ClientConfig::new();
     config
         .set("bootstrap.servers", bootstrap)

@@ -12,5 +12,5 @@ mod java_transactions;
 mod leader_moves;
 mod librdkafka;
 mod librdkafka_groups;
-mod librdkafka_transactions;
+pub mod librdkafka_transactions;
 mod mixed_cluster;

@@ -1,6 +1,8 @@
 //! `kt lag` and `kt monitor`, with groups that are alive.
 
+mod histories;
 mod monitor;
+mod unknown;
 
 use std::process::Command;
 

@@ -3,6 +3,7 @@
 use kt_java::regex::JavaRegex;
 use kt_ops::Names;
 use kt_ops::apply::Scope;
+use kt_ops::apply::wanted::Kind;
 
 use crate::{CliError, CliResult};
 
@@ -25,6 +26,14 @@ impl ScopeArgs {
         self.topics.is_some() || self.users.is_some() || self.subjects.is_some()
     }
 
+    pub fn by_kind(&self) -> [(Kind, Option<&str>); 3] {
+        [
+            (Kind::Topics, self.topics.as_deref()),
+            (Kind::Users, self.users.as_deref()),
+            (Kind::Subjects, self.subjects.as_deref()),
+        ]
+    }
+
     /// # Errors
     /// An expression is invalid.
     pub fn scope(&self) -> CliResult<Scope> {
@@ -37,7 +46,7 @@ impl ScopeArgs {
 }
 
 /// The names that the value of an option matches.
-pub(super) fn names(option: &str, pattern: Option<&str>) -> CliResult<Option<Names>> {
+pub(crate) fn names(option: &str, pattern: Option<&str>) -> CliResult<Option<Names>> {
     let Some(pattern) = pattern else { return Ok(None) };
     let regex = JavaRegex::new(pattern).map_err(|why| CliError::usage(format!("--{option}: {why}")))?;
     let gave_up = |why| crate::ui::progress::tell(&format!("warning: a name is left out of the scope: {why}"));

@@ -1,11 +1,12 @@
 //! `kt lag`: how far groups are behind, and whether that is a problem.
 
+pub(super) mod policy;
 mod screen;
 
 use std::time::Duration;
 
 use kt_client::waits::brief;
-use kt_ops::lag::{self, Report, Rules, Tracker, Verdict};
+use kt_ops::lag::{self, Group, Report, Tracker, Verdict};
 use kt_ops::rows;
 
 use super::monitor::parse_interval;
@@ -28,9 +29,8 @@ pub struct Args {
     /// The time between two rounds of --watch (2s), and between samples where commits cannot be read (6s).
     #[arg(long, value_name = "DURATION", value_parser = parse_interval)]
     interval: Option<Duration>,
-    /// A lag of so many records counts as none.
-    #[arg(long, value_name = "N", default_value_t = 0)]
-    allowed_lag: u32,
+    #[command(flatten)]
+    policy: policy::PolicyArgs,
     #[command(flatten)]
     server: ServerArgs,
     #[command(flatten)]
@@ -38,7 +38,8 @@ pub struct Args {
 }
 
 const GROUP: table::Column = table::text("group", "id of the group");
-const LAG: table::Column = table::number("lag", "unread records, null if a broker did not tell");
+const LAG: table::Column = table::number("lag", "unread records, null if not known");
+const LOST: table::Column = table::number("lost", "how many of the unread records have been deleted");
 const LAG_MS: table::Column = table::duration("lag_ms", "age of the oldest unread record");
 const RATE: table::Column = table::number("rate", "records read in a second");
 const CATCH_UP: table::Column =
@@ -48,13 +49,15 @@ pub static GROUPS: Shape = Shape {
     action: "",
     columns: &[
         GROUP,
-        table::text("verdict", "OK, WARN, ERR, or UNKNOWN if a broker did not tell"),
+        table::text("verdict", "OK, WARN, ERR, or UNKNOWN if the lag cannot be told"),
         table::number("members", "number of members"),
         LAG,
         LAG_MS,
         RATE,
         CATCH_UP,
         table::text("reason", "what is wrong with its worst partition").below_if_narrow(),
+        LOST,
+        table::text("type", "consumer, share or streams"),
     ],
 };
 
@@ -64,12 +67,14 @@ pub static PARTITIONS: Shape = Shape {
         GROUP.above(),
         table::text("topic", "name of the topic"),
         table::number("partition", "number of the partition"),
-        table::text("verdict", "OK, WARN, STOP, STALL, REWIND or UNKNOWN"),
-        table::number("offset", "committed offset"),
+        table::text("verdict", "OK, WARN, STOP, STALL, REWIND, ERR or UNKNOWN"),
+        table::number("offset", "committed offset, null if there is none"),
         LAG,
         LAG_MS,
         RATE,
         CATCH_UP,
+        LOST,
+        table::text("reason", "what is wrong with it").below_if_narrow(),
     ],
 };
 
@@ -81,39 +86,38 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 /// A group is in error, does not exist, or cannot be judged.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     args.output.apply(ui)?;
+    let policy = args.policy.policy()?;
     let target = args.server.choose(ui)?.open(ui, Access::Read)?;
     let admin = target.admin(ui).await?;
     let defaults = lag::Options::default();
     let options = lag::Options {
-        rules: Rules {
-            allowed_lag: args.allowed_lag.into(),
-            ..Rules::default()
-        },
         groups: (!args.groups.is_empty()).then(|| args.groups.iter().cloned().collect()),
         limit: patience::given(&ui.common)?.unwrap_or(defaults.limit),
         ..defaults
     };
-    let mut tracker = Tracker::new(&admin, &target.connect, options);
+    let mut tracker = Tracker::new(&admin, &target.connect, options).with_policy(policy);
     let watch_interval = args.interval.unwrap_or(WATCH_INTERVAL);
     if args.watch && ui.out_is_terminal() && ui.format() == Format::Table {
         let screen = screen::Screen::new(ui.out_has_colour());
         return live::watch(ui, screen, watch_interval, async || tracker.round().await).await;
     }
     let mut report = ui.waiting("asking the brokers", tracker.round()).await?;
-    if report.is_sampled
-        && report
-            .groups
-            .iter()
-            .any(|group| group.lag() > Some(args.allowed_lag.into()))
-    {
+    if report.needs_sample {
         let interval = args.interval.unwrap_or(SAMPLE_INTERVAL);
+        let why = match report.is_sampled {
+            true => "__consumer_offsets cannot be read",
+            false => "__consumer_offsets does not tell how every group moves",
+        };
         ui.print_err(&format!(
-            "__consumer_offsets cannot be read, so this asks again in {}",
+            "{why}, so this asks again in {}",
             humantime::format_duration(interval)
         ))?;
         tokio::time::sleep(interval).await;
         report = tracker.round().await?;
     }
+    let mut sight = report.sight;
+    sight.lacks_groups &= args.groups.is_empty();
+    sight.caveat().map(|caveat| ui.print_err(caveat)).transpose()?;
     if args.watch {
         loop {
             sheet(&report, args.partitions).print(ui)?;
@@ -125,22 +129,48 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     }
     // The exit code counts even if nobody reads the rows.
     ui.announce(|ui| sheet(&report, args.partitions).print(ui))?;
-    let missing = Vec::from_iter(args.groups.iter().filter(|name| report.group(name).is_none()));
-    let failing = Vec::from_iter(
-        report
-            .groups
-            .iter()
-            .filter(|group| group.verdict() == Verdict::Err)
-            .map(|group| &group.name),
-    );
-    let mut problems = report.gaps.clone();
-    problems.extend((!missing.is_empty()).then(|| format!("no such group: {}", brief(&missing))));
-    problems.extend((!failing.is_empty()).then(|| format!("in error: {}", brief(&failing))));
+    let problems = problems(&report, &args);
     if problems.is_empty() {
         Ok(())
     } else {
         Err(CliError::failed(problems.join("\n")))
     }
+}
+
+/// Why the exit code is 1, in a line each.
+fn problems(report: &Report, args: &Args) -> Vec<String> {
+    let mut problems = report.gaps.clone();
+    let mut add = |what: &str, names: Vec<&String>| {
+        problems.extend((!names.is_empty()).then(|| format!("{what}: {}", brief(&names))));
+    };
+    let groups = |is_meant: fn(&Group) -> bool| {
+        Vec::from_iter(
+            report
+                .groups
+                .iter()
+                .filter(|group| is_meant(group))
+                .map(|group| &group.name),
+        )
+    };
+    let missing = args.groups.iter().filter(|name| report.group(name).is_none());
+    add("no such group", missing.collect());
+    add("in error", groups(|group| group.verdict() == Verdict::Err));
+    add("not known", groups(|group| group.verdict() == Verdict::Unknown));
+    add(
+        "records were deleted before they were read by",
+        groups(has_lost_records),
+    );
+    // A misspelled filter must not pass for a cluster in which all is well.
+    if report.groups.is_empty() && args.groups.is_empty() && args.policy.chooses() {
+        problems.push("no group matches --groups and --topics".to_owned());
+    }
+    problems
+}
+
+/// A single offset may have been the marker of a transaction. A topic that the group has left does not count.
+fn has_lost_records(group: &Group) -> bool {
+    let mut causes = group.findings.causes.values();
+    causes.any(|cause| matches!(cause, lag::Cause::Lost(2..)))
 }
 
 fn sheet(report: &Report, by_partition: bool) -> Sheet {

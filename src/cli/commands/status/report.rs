@@ -10,7 +10,7 @@ use kt_client::waits::{self, brief};
 use kt_formats::printable;
 use kt_ops::status::Status;
 pub use kt_ops::status::report::problems;
-use kt_ops::status::report::{Problem, as_json, connectors, disk_text};
+use kt_ops::status::report::{Problem, as_json, connectors, disk_text, unchecked};
 
 /// How many groups, disks and topics the text shows.
 const MAX_ITEMS: usize = 5;
@@ -35,7 +35,7 @@ pub fn write_text(out: &mut dyn Write, s: &Status, problems: &[Problem]) -> io::
         count(s.brokers.len(), "broker"),
         count(s.topics, "topic"),
         count(s.partitions, "partition"),
-        count(s.groups.len(), "consumer group"),
+        count(s.lags.len(), "consumer group"),
     )?;
     writeln!(out, "Servers {}, from {}", s.servers, s.chosen_by)?;
     if let Some(connect) = s.connect.as_ref().filter(|connect| connect.connectors.is_ok()) {
@@ -54,27 +54,42 @@ pub fn write_text(out: &mut dyn Write, s: &Status, problems: &[Problem]) -> io::
             brief(&s.moving)
         )?;
     }
-    if problems.is_empty() {
-        writeln!(out, "\nAll is well.")?;
+    let unchecked = unchecked(s);
+    match (problems.is_empty(), unchecked.is_empty()) {
+        (true, true) => writeln!(out, "\nAll is well.")?,
+        (true, false) => writeln!(out, "\nNo problem in what could be checked.")?,
+        (false, _) => {}
     }
     for problem in problems {
         writeln!(out, "\n! {}\n  {}", problem.what, problem.next)?;
     }
-    let behind: Vec<_> = s.groups.iter().filter(|g| g.lag > 0).take(MAX_ITEMS).collect();
+    if !unchecked.is_empty() {
+        writeln!(out, "\nNot known")?;
+    }
+    for line in unchecked.iter().take(MAX_ITEMS) {
+        writeln!(out, "  {line}")?;
+    }
+    if unchecked.len() > MAX_ITEMS {
+        writeln!(out, "  and {} more; see -o json", unchecked.len() - MAX_ITEMS)?;
+    }
+    let behind: Vec<_> = s.lags.iter().filter(|g| g.lag() > Some(0)).take(MAX_ITEMS).collect();
     if !behind.is_empty() {
         writeln!(out, "\nGroups furthest behind")?;
     }
     for g in behind {
-        let age = g
-            .lag_ms
-            .map_or_else(String::new, |ms| format!(", oldest from {} ago", short_duration(ms)));
-        writeln!(
+        let (name, state) = (printable::line(&g.name), g.state.unwrap_or_default());
+        write!(
             out,
-            "  {} ({}): {} unread{age}",
-            printable::line(&g.group),
-            g.state,
-            count_records(g.lag)
+            "  {name} ({state}): {} unread",
+            count_records(g.lag().unwrap_or_default())
         )?;
+        if let Some(lost) = g.lost().filter(|lost| *lost > 0) {
+            write!(out, ", {lost} of them lost")?;
+        }
+        if let Some(ms) = g.lag_ms() {
+            write!(out, ", oldest from {} ago", short_duration(ms))?;
+        }
+        writeln!(out)?;
     }
     writeln!(out, "\nFullest disks")?;
     for disk in s.disks.all.iter().take(MAX_ITEMS) {
@@ -121,7 +136,10 @@ pub static STATUS: Shape = Shape {
         ),
         table::list("moving_partitions", "partitions that are being reassigned"),
         table::list("throttles", "broker and name of each replication throttle"),
-        table::list("groups", "group, state, lag and lag_ms of each consumer group"),
+        table::list(
+            "groups",
+            "group, state, lag, lag_ms and lost of each group, null where not known",
+        ),
         table::list("topic_sizes", "topic and bytes, the largest first"),
         table::list(
             "hanging_transactions",
@@ -144,6 +162,10 @@ pub static STATUS: Shape = Shape {
         table::list(
             "failed_tasks",
             "connector, task (null for the connector itself), worker and cause of each failure; null if not known",
+        ),
+        table::list(
+            "unchecked",
+            "what is not known, though that is no problem of the cluster, and why",
         ),
     ],
 };

@@ -58,6 +58,15 @@ pub struct Damage {
 /// Called for one record after another, until it breaks.
 type RecordVisitor<'a> = dyn FnMut(&Record<'_>) -> ControlFlow<()> + 'a;
 
+/// A batch of a transaction, or the marker that ends one.
+#[derive(Clone, Debug)]
+pub struct TransactionPart {
+    pub offsets: std::ops::Range<i64>,
+    pub producer_id: i64,
+    /// Of a marker, whether it commits.
+    pub commits: Option<bool>,
+}
+
 /// Splits off the next batch, of any magic. Returns `None` if no complete one is left.
 pub(super) fn next_batch<'a>(rest: &mut &'a [u8]) -> Result<Option<&'a [u8]>, RecordError> {
     let Some(size) = batch::batch_size(rest)? else {
@@ -216,6 +225,49 @@ impl Fetched {
             offset = end_of_batch(bytes).map_or(offset, |end| end.offset.max(offset));
         }
         Ok(self.next_offset)
+    }
+
+    /// Records that were fetched without a fetcher. `aborted` is `None` for `read_uncommitted`.
+    pub(crate) fn of(partition: TopicPartition, from: i64, records: Bytes, aborted: Option<Vec<Aborted>>) -> Self {
+        let (mut rest, mut next_offset) = (&records[..], from);
+        while let Ok(Some(bytes)) = next_batch(&mut rest) {
+            next_offset = end_of_batch(bytes).map_or(next_offset, |end| end.offset.max(next_offset));
+        }
+        Self {
+            partition,
+            from,
+            next_offset,
+            high_watermark: -1,
+            topic_id: Uuid::nil(),
+            records,
+            aborted,
+            check_crcs: true,
+            inflated: Vec::new(),
+            _buffer_permit: None,
+        }
+    }
+
+    /// The batches that belong to transactions, up to the first that is damaged.
+    pub(crate) fn transaction_parts(&self) -> Vec<TransactionPart> {
+        let (mut rest, mut parts) = (&self.records[..], Vec::new());
+        while let Ok(Some(bytes)) = next_batch(&mut rest) {
+            let batch = (!is_legacy(bytes)).then(|| parse(bytes).ok()).flatten();
+            let Some(batch) = batch.filter(|batch| batch.header.is_transactional()) else {
+                continue;
+            };
+            let marker = || EndTxnMarker::parse(&batch.records().ok()?.next()?.ok()?).ok()?;
+            parts.push(TransactionPart {
+                offsets: batch.header.base_offset..batch.header.next_offset(),
+                producer_id: batch.header.producer_id,
+                commits: batch
+                    .header
+                    .is_control()
+                    .then(marker)
+                    .flatten()
+                    .map(|marker| marker.committed),
+            });
+        }
+        parts
     }
 
     /// The batches that have records to visit, as they are. The first may begin before [`Fetched::from`]. Those of the

@@ -51,6 +51,8 @@ use kt_formats::record::RecordError;
 #[cfg(feature = "librdkafka")]
 #[doc(inline)]
 pub use crate::librdkafka::membership;
+#[doc(hidden)]
+pub use data::TransactionPart;
 pub use data::{Aborted, Damage, Fetched};
 pub use position::Start;
 pub(super) use reading::Reading;

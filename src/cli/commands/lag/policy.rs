@@ -1,0 +1,96 @@
+//! The filters and thresholds that `kt lag` and `kt monitor` share.
+
+use std::sync::Arc;
+
+use kt_ops::Names;
+use kt_ops::lag::{PerGroup, Policy};
+
+use crate::args::time::parse_duration;
+use crate::commands::apply::scope::names;
+use crate::{CliError, CliResult};
+
+#[derive(Debug, clap::Args)]
+pub struct PolicyArgs {
+    /// Only the groups whose whole name matches.
+    #[arg(long = "groups", value_name = "REGEX")]
+    only_groups: Option<String>,
+    /// Leave out the groups whose whole name matches.
+    #[arg(long, value_name = "REGEX")]
+    exclude_groups: Option<String>,
+    /// Only the lag in the topics whose whole name matches.
+    #[arg(long, value_name = "REGEX")]
+    topics: Option<String>,
+    /// Leave out the lag in the topics whose whole name matches.
+    #[arg(long, value_name = "REGEX")]
+    exclude_topics: Option<String>,
+    /// A lag of so many records in a partition counts as none. Repeatable, with a regular expression for groups.
+    #[arg(long, value_name = "[GROUPS=]N")]
+    allowed_lag: Vec<String>,
+    /// Unread records that are no older count as no lag. Repeatable, likewise.
+    #[arg(long, value_name = "[GROUPS=]DURATION")]
+    allowed_lag_time: Vec<String>,
+    /// A group with more unread records is in error, however it moves. Repeatable, likewise.
+    #[arg(long, value_name = "[GROUPS=]N")]
+    max_lag: Vec<String>,
+    /// A group with an older unread record is in error. Repeatable, likewise.
+    #[arg(long, value_name = "[GROUPS=]DURATION")]
+    max_lag_time: Vec<String>,
+}
+
+impl PolicyArgs {
+    /// # Errors
+    /// An expression or a threshold is invalid.
+    pub fn policy(&self) -> CliResult<Arc<Policy>> {
+        Ok(Arc::new(Policy {
+            groups: filter("groups", self.only_groups.as_deref(), self.exclude_groups.as_deref())?,
+            topics: filter("topics", self.topics.as_deref(), self.exclude_topics.as_deref())?,
+            allowed_lag: per_group("allowed-lag", &self.allowed_lag, records)?,
+            allowed_lag_ms: per_group("allowed-lag-time", &self.allowed_lag_time, milliseconds)?,
+            max_lag: per_group("max-lag", &self.max_lag, records)?,
+            max_lag_ms: per_group("max-lag-time", &self.max_lag_time, milliseconds)?,
+        }))
+    }
+
+    /// Whether the user has said which groups or topics are meant.
+    pub fn chooses(&self) -> bool {
+        self.only_groups.is_some() || self.topics.is_some()
+    }
+}
+
+fn filter(option: &str, included: Option<&str>, excluded: Option<&str>) -> CliResult<Option<Names>> {
+    let (included, excluded) = (names(option, included)?, names(&format!("exclude-{option}"), excluded)?);
+    let Some(is_excluded) = excluded else {
+        return Ok(included);
+    };
+    let is_included = move |name: &str| included.as_ref().is_none_or(|has| has(name));
+    Ok(Some(Box::new(move |name| is_included(name) && !is_excluded(name))))
+}
+
+fn records(text: &str) -> Result<i64, String> {
+    let number = text.parse().ok().filter(|number| *number >= 0);
+    number.ok_or_else(|| format!("'{text}' is no number of records"))
+}
+
+fn milliseconds(text: &str) -> Result<i64, String> {
+    Ok(i64::try_from(parse_duration(text)?.as_millis()).unwrap_or(i64::MAX))
+}
+
+fn per_group(option: &str, values: &[String], parse: fn(&str) -> Result<i64, String>) -> CliResult<PerGroup> {
+    let mut all = PerGroup::default();
+    for text in values {
+        let (groups, value) = text
+            .rsplit_once('=')
+            .map_or((None, text.as_str()), |(a, b)| (Some(a), b));
+        let value = parse(value.trim()).map_err(|why| CliError::usage(format!("--{option}: {why}")))?;
+        match names(option, groups)? {
+            Some(groups) => all.named.push((groups, value)),
+            None if all.otherwise.replace(value).is_some() => {
+                return Err(CliError::usage(format!(
+                    "--{option} is given twice for all groups; write GROUPS={value}"
+                )));
+            }
+            None => {}
+        }
+    }
+    Ok(all)
+}

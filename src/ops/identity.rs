@@ -1,0 +1,265 @@
+//! Which cluster and which topics are meant. A name does not tell: topics are created again, and all clusters that start
+//! from the same image have the same id.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kt_client::ApiError;
+use kt_client::admin::{Admin, format_topic_id};
+use kt_client::router::{Target, Verdict};
+use kt_client::waits::brief;
+use kt_formats::boxed;
+use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
+use kt_formats::wire::messages::{MetadataRequest, MetadataResponse, TopicName};
+use kt_formats::wire::protocol::StrBytes;
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+/// Nearly every cluster has this topic, and keeps it for life.
+const LANDMARK: &str = "__consumer_offsets";
+/// How many other topics stand in for it.
+const OTHER_LANDMARKS: usize = 8;
+/// The version of Metadata in Kafka 2.8.
+const FIRST_WITH_IDS: i16 = 10;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Identity {
+    pub cluster_id: Option<String>,
+    /// The addresses that the brokers advertise.
+    pub brokers: BTreeSet<String>,
+    /// The ids of topics, by their names. Clusters before Kafka 2.8 have none.
+    pub topics: BTreeMap<String, String>,
+}
+
+/// Whether a cluster is the one that was seen earlier. The texts say why not.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Kinship {
+    Same,
+    /// It has the same id and address, but may have been set up anew.
+    InItsPlace(String),
+    /// It has the same id, and nothing else in common.
+    SameIdOnly(String),
+    Other(String),
+}
+
+impl Kinship {
+    /// Why it may be another cluster.
+    pub fn doubt(&self) -> Option<&str> {
+        match self {
+            Self::Same => None,
+            Self::InItsPlace(why) | Self::SameIdOnly(why) | Self::Other(why) => Some(why),
+        }
+    }
+
+    pub fn is_elsewhere(&self) -> bool {
+        matches!(self, Self::SameIdOnly(_) | Self::Other(_))
+    }
+}
+
+/// Metadata of these topics, or of all. It creates none.
+pub(crate) async fn metadata(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result<MetadataResponse, ApiError> {
+    let topic = |name: &String| {
+        let name = TopicName(StrBytes::from_string(name.clone()));
+        MetadataRequestTopic::default().with_name(Some(name))
+    };
+    let make = |version| {
+        // Brokers without topic ids create an internal topic that they are asked about.
+        let is_harmless = |name: &&String| version >= FIRST_WITH_IDS || *name != LANDMARK;
+        MetadataRequest::default()
+            .with_topics(names.map(|names| names.iter().filter(is_harmless).map(topic).collect()))
+            .with_allow_auto_topic_creation(names.is_none())
+    };
+    admin.request("metadata", Target::Any, make, |_| Verdict::Done).await
+}
+
+impl Identity {
+    /// With the ids of these topics.
+    ///
+    /// # Errors
+    /// No broker answers.
+    #[boxed]
+    pub async fn read(admin: &Admin, mut topics: BTreeSet<String>) -> Result<Self, ApiError> {
+        topics.insert(LANDMARK.to_owned());
+        Self::ask(admin, Some(&topics)).await
+    }
+
+    /// With the ids of all topics.
+    ///
+    /// # Errors
+    /// No broker answers.
+    #[boxed]
+    pub async fn read_all(admin: &Admin) -> Result<Self, ApiError> {
+        Self::ask(admin, None).await
+    }
+
+    /// Reads the same again.
+    ///
+    /// # Errors
+    /// No broker answers.
+    #[boxed]
+    pub async fn read_again(&self, admin: &Admin) -> Result<Self, ApiError> {
+        Self::read(admin, self.topics.keys().cloned().collect()).await
+    }
+
+    async fn ask(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result<Self, ApiError> {
+        if admin.uses_controllers() {
+            let cluster_id = admin.cluster().await?.cluster_id.clone();
+            return Ok(Self {
+                cluster_id,
+                ..Self::default()
+            });
+        }
+        Ok(Self::of(&metadata(admin, names).await?))
+    }
+
+    pub(crate) fn of(answer: &MetadataResponse) -> Self {
+        let mut identity = Self {
+            cluster_id: answer.cluster_id.as_ref().map(ToString::to_string),
+            brokers: answer
+                .brokers
+                .iter()
+                .map(|b| format!("{}:{}", b.host, b.port))
+                .collect(),
+            topics: BTreeMap::new(),
+        };
+        for topic in &answer.topics {
+            if let Some(name) = &topic.name {
+                identity.add_topic(name, topic.topic_id);
+            }
+        }
+        identity
+    }
+
+    pub(crate) fn add_topic(&mut self, name: &str, id: Uuid) {
+        if !id.is_nil() {
+            self.topics.insert(name.to_owned(), format_topic_id(&id));
+        }
+    }
+
+    /// Adds topics by which the cluster can be recognised later. For an identity that is stored.
+    #[boxed]
+    pub async fn with_landmarks(mut self, admin: &Admin) -> Self {
+        if !self.topics.contains_key(LANDMARK)
+            && let Ok(all) = Self::read_all(admin).await
+        {
+            for (name, id) in all.topics.into_iter().take(OTHER_LANDMARKS) {
+                self.topics.entry(name).or_insert(id);
+            }
+        }
+        self
+    }
+
+    /// Keeps only these topics, and the landmark.
+    pub(crate) fn narrowed(&self, topics: &BTreeSet<String>) -> Self {
+        let names = topics.iter().map(String::as_str).chain([LANDMARK]);
+        let known = names.filter_map(|name| self.topics.get_key_value(name));
+        Self {
+            cluster_id: self.cluster_id.clone(),
+            brokers: self.brokers.clone(),
+            topics: known.map(|(name, id)| (name.clone(), id.clone())).collect(),
+        }
+    }
+
+    /// Adds what was seen later.
+    pub(crate) fn update(&mut self, later: Self) {
+        self.cluster_id = later.cluster_id.or(self.cluster_id.take());
+        self.brokers.extend(later.brokers);
+        self.topics.extend(later.topics);
+    }
+
+    /// `now` must have been asked for the topics of `self`.
+    pub fn kinship(&self, now: &Self) -> Kinship {
+        if self.cluster_id != now.cluster_id {
+            let [then, now] = [self, now].map(|one| one.cluster_id.as_deref().unwrap_or("unknown"));
+            return Kinship::Other(format!("this is cluster {now}, not {then}"));
+        }
+        if self.topics.iter().any(|(name, id)| now.topics.get(name) == Some(id)) {
+            return Kinship::Same;
+        }
+        let has_addresses = !self.brokers.is_empty() && !now.brokers.is_empty();
+        if has_addresses && self.brokers.is_disjoint(&now.brokers) {
+            let [then, now] = [self, now].map(|one| brief(&Vec::from_iter(&one.brokers)));
+            return Kinship::SameIdOnly(format!(
+                "this cluster has the same id, but its brokers are at {now}, not at {then}, and no topic is the same"
+            ));
+        }
+        // Controllers do not tell of topics.
+        if self.topics.is_empty() || now.brokers.is_empty() {
+            return Kinship::Same;
+        }
+        let names = brief(&Vec::from_iter(self.topics.keys()));
+        Kinship::InItsPlace(format!(
+            "the cluster may have been set up anew: no topic that was seen in it is left ({names})"
+        ))
+    }
+
+    /// Whether the topic of this name has another id now.
+    pub fn is_replaced(&self, topic: &str, now: &Self) -> bool {
+        let ids = self.topics.get(topic).zip(now.topics.get(topic));
+        ids.is_some_and(|(then, now)| then != now)
+    }
+
+    /// What is not the same any more, in a sentence each: the cluster, or these topics.
+    pub fn differences(&self, now: &Self, topics: &BTreeSet<String>) -> Vec<String> {
+        let kinship = self.kinship(now);
+        if let Some(why) = kinship.doubt().filter(|_| kinship.is_elsewhere()) {
+            return vec![why.to_owned()];
+        }
+        if self.is_replaced(LANDMARK, now) {
+            return vec!["the cluster has the same id and address, but was set up anew".to_owned()];
+        }
+        let replaced = topics.iter().filter(|topic| self.is_replaced(topic, now));
+        replaced
+            .map(|topic| {
+                let (then, now) = (&self.topics[topic], &now.topics[topic]);
+                format!("topic {topic} was deleted and created again: its id is {now}, not {then}")
+            })
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn identity(cluster: &str, broker: &str, topics: &[(&str, &str)]) -> Identity {
+        let pair = |(name, id): &(&str, &str)| ((*name).to_owned(), (*id).to_owned());
+        Identity {
+            cluster_id: Some(cluster.to_owned()),
+            brokers: [broker.to_owned()].into(),
+            topics: topics.iter().map(pair).collect(),
+        }
+    }
+
+    #[test]
+    fn a_cluster_is_known_by_its_topics_and_else_by_its_address() {
+        let then = identity("c", "a:1", &[("t", "1"), ("u", "2")]);
+        let kinship = |now| then.kinship(&now);
+        assert_eq!(kinship(identity("c", "b:1", &[("u", "2")])), Kinship::Same);
+        assert!(matches!(
+            kinship(identity("d", "a:1", &[("u", "2")])),
+            Kinship::Other(_)
+        ));
+        assert!(matches!(
+            kinship(identity("c", "b:1", &[("t", "3")])),
+            Kinship::SameIdOnly(_)
+        ));
+        assert!(matches!(
+            kinship(identity("c", "a:1", &[("t", "3")])),
+            Kinship::InItsPlace(_)
+        ));
+        let without_ids = identity("c", "a:1", &[]);
+        assert_eq!(without_ids.kinship(&without_ids), Kinship::Same);
+    }
+
+    #[test]
+    fn only_the_topics_that_matter_make_a_difference() {
+        let then = identity("c", "a:1", &[("t", "1"), ("u", "2"), ("gone", "3")]);
+        let now = identity("c", "a:1", &[("t", "4"), ("u", "5"), ("new", "6")]);
+        let topics = ["t", "gone", "new"].map(String::from).into();
+        assert_eq!(
+            then.differences(&now, &topics),
+            ["topic t was deleted and created again: its id is 4, not 1"]
+        );
+    }
+}

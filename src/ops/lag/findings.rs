@@ -1,0 +1,94 @@
+//! Why a lag is not known, and what is wrong beside what Burrow's rules find.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use kt_formats::TopicPartition;
+
+use super::Verdict;
+use crate::time::short_duration;
+
+/// Most groups have none.
+#[derive(Clone, Debug, Default)]
+pub struct Findings {
+    pub of_group: Option<Cause>,
+    pub causes: BTreeMap<TopicPartition, Cause>,
+    /// How many offsets were deleted before the group had read them.
+    pub lost: BTreeMap<TopicPartition, i64>,
+}
+
+/// What has decided a verdict.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Cause {
+    /// The coordinator did not tell, for this reason.
+    Untold(String),
+    /// No offset shows, but the user may not describe all topics.
+    MayBeHidden,
+    HiddenTopic,
+    NoEnd,
+    NeverCommitted,
+    OnlyAborted,
+    BeyondEnd {
+        offset: i64,
+        end: i64,
+    },
+    /// There is a limit on the age, but the age is not known.
+    NoAge,
+    Lost(i64),
+    /// The group has members, but none for this topic.
+    Left,
+    /// The user may not read what the one offset is.
+    MayBeMarker,
+    TooMany {
+        limit: i64,
+    },
+    TooOld {
+        limit_ms: i64,
+    },
+}
+
+impl Cause {
+    /// The word that a reason begins with.
+    pub(super) fn label(&self, verdict: Verdict) -> &'static str {
+        match self {
+            Self::Lost(_) => "LOST",
+            _ => verdict.name(),
+        }
+    }
+
+    /// Whether it is that the lag in records is not known.
+    pub fn hides_lag(&self) -> bool {
+        matches!(
+            self,
+            Self::Untold(_)
+                | Self::MayBeHidden
+                | Self::HiddenTopic
+                | Self::NoEnd
+                | Self::NeverCommitted
+                | Self::OnlyAborted
+                | Self::BeyondEnd { .. }
+        )
+    }
+}
+
+/// For a partition, `in orders-3` follows.
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Untold(why) => write!(f, "its coordinator did not tell: {why}"),
+            Self::MayBeHidden => f.write_str("no offset shows, but this user is not allowed to describe all topics"),
+            Self::HiddenTopic => f.write_str("this user is not allowed to describe the topic"),
+            Self::NoEnd => f.write_str("the end is not known"),
+            Self::NeverCommitted => f.write_str("nothing has been committed"),
+            Self::OnlyAborted => f.write_str("every commit was aborted"),
+            Self::BeyondEnd { offset, end } => write!(f, "offset {offset} is beyond the end, which is {end},"),
+            Self::NoAge => f.write_str("the age of the oldest unread record is not known"),
+            Self::Lost(1) => f.write_str("1 record was deleted before it was read"),
+            Self::Lost(records) => write!(f, "{records} records were deleted before they were read"),
+            Self::Left => f.write_str("no member reads the topic any more, but an offset is left"),
+            Self::MayBeMarker => f.write_str("one record, or the marker of a transaction, is unread"),
+            Self::TooMany { limit } => write!(f, "the lag is above {limit}"),
+            Self::TooOld { limit_ms } => write!(f, "an unread record is older than {}", short_duration(*limit_ms)),
+        }
+    }
+}

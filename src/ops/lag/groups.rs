@@ -1,0 +1,252 @@
+//! The members and offsets of consumer groups, streams groups and share groups. A group of which a broker does not tell
+//! stays in the report.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use kt_client::ApiError;
+use kt_client::admin::{
+    Admin, GroupDescription, GroupState, Items, ListGroupsOptions, StreamsGroupDescription, StreamsMember,
+};
+use kt_client::waits::list;
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+use super::report::{NOT_COMMITTED, SHARE};
+use super::sight::hidden_topics;
+use super::survey::why;
+use super::{Cause, Group, Member, PartitionLag, Policy, Report};
+
+/// The names of the groups that may have offsets, and whether that is all of them.
+pub async fn names(admin: &Admin, report: &mut Report) -> Result<(BTreeSet<String>, bool), ApiError> {
+    let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
+    if let Some(e) = listed.errors.first() {
+        let gap = format!(
+            "groups may be missing, because a broker did not list its own: {}",
+            why(e)
+        );
+        report.add_gap(gap, e);
+    }
+    let readers = listed.groups.into_iter();
+    let readers = readers.filter(|group| ["", "consumer", "streams", SHARE].contains(&group.protocol.as_str()));
+    Ok((readers.map(|group| group.group_id).collect(), listed.errors.is_empty()))
+}
+
+/// Where a group is in a partition.
+#[derive(Clone, Copy)]
+struct Position {
+    offset: i64,
+    /// Only the brokers know that of a share group, which has gaps behind its offset.
+    lag: Option<i64>,
+}
+
+impl Position {
+    const NONE: Self = Self {
+        offset: NOT_COMMITTED,
+        lag: None,
+    };
+}
+
+type Positions = BTreeMap<TopicPartition, Position>;
+
+/// `Ok(None)` for a group that is not of the kind that was asked for.
+type Described = Result<Option<Group>, ApiError>;
+
+fn is_of_other_kind(admin: &Admin, e: &ApiError) -> bool {
+    e.code == ErrorCode::GROUP_ID_NOT_FOUND || admin.tolerates(e)
+}
+
+fn by_name<D>(admin: &Admin, items: Items<String, D>, group: fn(D) -> Option<Group>) -> HashMap<String, Described> {
+    let one = |described: Result<D, ApiError>| match described {
+        Err(e) if is_of_other_kind(admin, &e) => Ok(None),
+        described => described.map(group),
+    };
+    items
+        .into_iter()
+        .map(|(name, described)| (name, one(described)))
+        .collect()
+}
+
+fn group_of(described: GroupDescription) -> Option<Group> {
+    let member = |m: kt_client::admin::MemberDescription| Member {
+        host: m.host,
+        client_id: m.client_id,
+        assignment: m.assignment,
+    };
+    (described.state != GroupState::Dead).then(|| Group {
+        name: described.group_id,
+        state: Some(described.state.name()),
+        coordinator: Some(described.coordinator.id),
+        protocol_type: described.protocol,
+        assignor: described.partition_assignor,
+        members: described.members.into_iter().map(member).collect(),
+        ..Group::default()
+    })
+}
+
+fn streams_group_of(described: StreamsGroupDescription) -> Option<Group> {
+    let member = |m: &StreamsMember| {
+        let mut assignment = BTreeSet::new();
+        for tasks in &m.tasks.active {
+            let parts = described
+                .subtopologies
+                .iter()
+                .filter(|part| part.id == tasks.subtopology_id);
+            for topic in parts.flat_map(|part| part.source_topics.iter().chain(&part.repartition_topics)) {
+                assignment.extend(tasks.partitions.iter().map(|n| TopicPartition::new(topic.as_str(), *n)));
+            }
+        }
+        Member {
+            host: m.host.clone(),
+            client_id: m.client_id.clone(),
+            assignment: assignment.into_iter().collect(),
+        }
+    };
+    (described.state != GroupState::Dead).then(|| Group {
+        name: described.group_id.clone(),
+        state: Some(described.state.name()),
+        coordinator: Some(described.coordinator.id),
+        protocol_type: "streams".to_owned(),
+        members: described.members.iter().map(member).collect(),
+        ..Group::default()
+    })
+}
+
+/// Each kind of group has a request of its own.
+async fn describe(admin: &Admin, names: &[String]) -> HashMap<String, Described> {
+    let open = |all: &HashMap<String, Described>| {
+        let is_open = |name: &&String| matches!(all.get(*name), Some(Ok(None)));
+        Vec::from_iter(names.iter().filter(is_open).cloned())
+    };
+    let mut all = by_name(admin, admin.describe_consumer_groups(names).await, group_of);
+    let others = open(&all);
+    if !others.is_empty() {
+        all.extend(by_name(admin, admin.describe_share_groups(&others).await, group_of));
+    }
+    let others = open(&all);
+    if !others.is_empty() {
+        let described = admin.describe_streams_groups(&others).await;
+        // One whose members have not yet sent a topology cannot be described, but has its offsets.
+        let has_answer = |e: &ApiError| e.is_retriable() || e.is_authorization();
+        let described = by_name(admin, described, streams_group_of).into_iter();
+        all.extend(described.filter(|(_, group)| group.as_ref().err().is_none_or(has_answer)));
+    }
+    all
+}
+
+async fn committed(admin: &Admin, names: &[String]) -> HashMap<String, Result<Positions, ApiError>> {
+    let requests = Vec::from_iter(names.iter().map(|name| (name.clone(), None)));
+    let mut all = HashMap::new();
+    for (name, offsets) in admin.list_group_offsets(&requests, false).await {
+        let positions = match offsets {
+            Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => Ok(Positions::new()),
+            Err(e) => Err(e),
+            Ok(offsets) => {
+                let known = offsets
+                    .into_iter()
+                    .filter_map(|(tp, committed)| Some((tp, committed?.offset)));
+                let known = known.filter(|(_, offset)| *offset >= 0);
+                Ok(known.map(|(tp, offset)| (tp, Position { offset, lag: None })).collect())
+            }
+        };
+        all.insert(name, positions);
+    }
+    all
+}
+
+async fn started(admin: &Admin, share_groups: &[String]) -> HashMap<String, Result<Positions, ApiError>> {
+    if share_groups.is_empty() {
+        return HashMap::new();
+    }
+    let position = |found: kt_client::admin::ShareOffset| Position {
+        offset: found.start_offset,
+        lag: found.lag,
+    };
+    let positions = |offsets: kt_client::admin::ShareOffsets| {
+        let all = offsets.into_iter();
+        all.map(|(tp, found)| (tp, found.map_or(Position::NONE, position)))
+            .collect()
+    };
+    let all = admin.list_share_group_offsets(share_groups).await.into_iter();
+    all.map(|(name, offsets)| (name, offsets.map(positions))).collect()
+}
+
+/// Adds those of these groups that exist, with a row for each partition that they have an offset in or are assigned.
+pub async fn add(admin: &Admin, names: Vec<String>, policy: &Policy, report: &mut Report) {
+    let (mut offsets, mut described) = tokio::join!(committed(admin, &names), describe(admin, &names));
+    let is_share = |name: &&String| matches!(described.get(*name), Some(Ok(Some(group))) if group.is_share());
+    offsets.extend(started(admin, &Vec::from_iter(names.iter().filter(is_share).cloned())).await);
+    let assigned = described.values().flatten().flatten().flat_map(|group| &group.members);
+    let assigned = assigned.flat_map(|member| &member.assignment).map(|tp| &*tp.topic);
+    let unlisted = assigned
+        .filter(|topic| report.topic(topic).is_none())
+        .map(str::to_owned)
+        .collect();
+    // A topic that is not listed has been deleted, unless it is hidden. If no broker tells which, it may be hidden.
+    let hidden = hidden_topics(admin, &unlisted).await.unwrap_or(unlisted);
+    let (mut untold, mut failure) = (Vec::new(), None::<ApiError>);
+    for name in names {
+        let both = offsets.remove(&name).zip(described.remove(&name));
+        let (mut group, positions) = match both.unwrap_or((Ok(Positions::new()), Ok(None))) {
+            (Err(e), _) | (_, Err(e)) => {
+                let mut group = Group {
+                    name: name.clone(),
+                    ..Group::default()
+                };
+                group.findings.of_group = Some(Cause::Untold(why(&e)));
+                report.groups.push(group);
+                untold.push(name);
+                // A lack of rights must not hide a failure.
+                failure = failure.filter(|first| !first.is_authorization()).or(Some(e));
+                continue;
+            }
+            (Ok(positions), Ok(Some(group))) => (group, positions),
+            (Ok(positions), Ok(None)) if positions.is_empty() => continue,
+            (Ok(positions), Ok(None)) => {
+                let group = Group {
+                    name,
+                    state: Some("Unknown"),
+                    ..Group::default()
+                };
+                (group, positions)
+            }
+        };
+        add_rows(&mut group, positions, &hidden, report);
+        group.partitions.retain(|p| policy.has_topic(&p.partition.topic));
+        report.groups.push(group);
+    }
+    if let Some(e) = failure {
+        report.add_gap(
+            format!("nothing is known of {}: {}", list("group", &untold), why(&e)),
+            &e,
+        );
+    }
+}
+
+fn add_rows(group: &mut Group, mut positions: Positions, hidden: &BTreeSet<String>, report: &Report) {
+    let mut owners = HashMap::new();
+    for (n, member) in group.members.iter().enumerate() {
+        for tp in &member.assignment {
+            owners.entry(tp).or_insert(n);
+            positions.entry(tp.clone()).or_insert(Position::NONE);
+        }
+    }
+    for (tp, Position { offset, lag }) in positions {
+        let member = owners.get(&tp).copied();
+        let partition = match report.topic(&tp.topic) {
+            // The tasks of Kafka Streams span topics with different numbers of partitions.
+            Some(_) if offset == NOT_COMMITTED && report.partition(&tp).is_none() => continue,
+            Some(topic) => TopicPartition::new(topic.name.clone(), tp.partition),
+            None if hidden.contains(&*tp.topic) => {
+                group.findings.causes.insert(tp.clone(), Cause::HiddenTopic);
+                tp
+            }
+            // The offsets of a deleted topic outlast it for a while.
+            None => continue,
+        };
+        group.partitions.push(PartitionLag {
+            lag,
+            member,
+            ..PartitionLag::unknown(partition, offset)
+        });
+    }
+}

@@ -1,0 +1,251 @@
+//! A round: what the cluster has now, what happened since the last one, and the verdicts.
+
+mod commits;
+mod verdicts;
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use kt_client::admin::Admin;
+use kt_client::{ApiError, ConnectConfig};
+use kt_formats::TopicPartition;
+use kt_formats::boxed;
+use tokio::time::Instant;
+
+use super::commits::{CommitLog, TOPIC};
+use super::history::{Ends, Window};
+use super::{Cause, Group, Policy, Report, Rules, Sight, groups, survey};
+use crate::Names;
+use crate::identity::Identity;
+
+/// How long it takes until the user's rights are looked at again.
+const RETRY_AFTER: Duration = Duration::from_secs(600);
+
+pub struct Options {
+    pub rules: Rules,
+    /// `None` for all.
+    pub groups: Option<BTreeSet<String>>,
+    pub filter: Option<Names>,
+    /// Whether to report the offsets of all topics, and to estimate ages between rounds instead of reading records.
+    pub is_monitor: bool,
+    /// How long each question may take.
+    pub limit: Duration,
+}
+
+impl std::fmt::Debug for Options {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Options")
+            .field("rules", &self.rules)
+            .finish_non_exhaustive()
+    }
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            rules: Rules::default(),
+            groups: None,
+            filter: None,
+            is_monitor: false,
+            limit: Duration::from_secs(5),
+        }
+    }
+}
+
+/// What is remembered of a group.
+#[derive(Debug, Default)]
+struct Known {
+    windows: HashMap<TopicPartition, Window>,
+    commits: u64,
+    /// Whether the log has told of it.
+    is_logged: bool,
+    /// Where its last commit was aborted.
+    aborted: BTreeSet<TopicPartition>,
+    /// Where it has commits in topics that the brokers do not list.
+    unlisted: BTreeSet<TopicPartition>,
+}
+
+pub struct Tracker {
+    admin: Admin,
+    /// `None` if commits are not read, so that only the amounts count.
+    connect: Option<ConnectConfig>,
+    options: Options,
+    policy: Arc<Policy>,
+    groups: HashMap<String, Known>,
+    ends: HashMap<TopicPartition, Ends>,
+    /// Or when it was refused.
+    log: Result<CommitLog, Instant>,
+    /// As of the last round.
+    identity: Identity,
+    sight: Option<(Instant, Sight)>,
+}
+
+impl std::fmt::Debug for Tracker {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Tracker").finish_non_exhaustive()
+    }
+}
+
+impl Tracker {
+    /// `connect` is that of the client.
+    pub fn new(admin: &Admin, connect: &ConnectConfig, options: Options) -> Self {
+        Self {
+            connect: Some(connect.clone()),
+            ..Self::of_amounts(admin, options)
+        }
+    }
+
+    /// One that finds lags and losses, but not how they develop.
+    pub(crate) fn of_amounts(admin: &Admin, options: Options) -> Self {
+        Self {
+            admin: admin.with_timeout(options.limit),
+            connect: None,
+            options,
+            policy: Arc::default(),
+            groups: HashMap::new(),
+            ends: HashMap::new(),
+            log: Ok(CommitLog::default()),
+            identity: Identity::default(),
+            sight: None,
+        }
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_policy(self, policy: Arc<Policy>) -> Self {
+        Self { policy, ..self }
+    }
+
+    /// Leaves a group, or its topic, out of the reports until it commits again.
+    pub fn forget(&mut self, group: &str, topic: Option<&str>) {
+        let windows = self
+            .groups
+            .get_mut(group)
+            .into_iter()
+            .flat_map(|known| &mut known.windows);
+        windows
+            .filter(|(tp, _)| topic.is_none_or(|topic| *tp.topic == *topic))
+            .for_each(|(_, window)| window.is_forgotten = true);
+    }
+
+    /// # Errors
+    /// No broker answers. If only some do not, the report has gaps.
+    #[boxed]
+    pub async fn round(&mut self) -> Result<Report, ApiError> {
+        let (mut report, identity) = survey::with_identity(&self.admin).await?;
+        self.forget_replaced(identity);
+        report.sight = self.sight().await?;
+        let names = self.group_names(&mut report).await?;
+        groups::add(&self.admin, names, &self.policy, &mut report).await;
+        // The ends come after the commits, so that an offset is beyond its end only if something is wrong.
+        let wanted = (!self.options.is_monitor).then(|| {
+            let rows = report.groups.iter().flat_map(|group| &group.partitions);
+            let of_log = self
+                .log_partitions(&report)
+                .into_iter()
+                .map(|n| TopicPartition::new(TOPIC, n));
+            HashSet::from_iter(rows.map(|p| p.partition.clone()).chain(of_log))
+        });
+        report.time_ms = chrono::Utc::now().timestamp_millis();
+        survey::add_offsets(&self.admin, wanted.as_ref(), &mut report).await;
+        self.remember(&report);
+        self.read_commits(&mut report).await;
+        report.is_sampled = self.log.is_err();
+        let mut groups = std::mem::take(&mut report.groups);
+        self.add_rows_of_log(&mut groups, &report).await;
+        let mut sampled = Vec::new();
+        for group in &mut groups {
+            if self.sample(group, &report) {
+                sampled.push(group.name.clone());
+            }
+        }
+        groups.retain_mut(|group| self.keeps(group, report.sight));
+        self.judge(&mut groups, &report).await;
+        report.groups = groups;
+        report.needs_sample = sampled.iter().filter_map(|name| report.group(name)).any(|group| {
+            let allowed = self.policy.allowed_lag.of(&group.name);
+            let allowed = allowed.unwrap_or(self.options.rules.allowed_lag);
+            let may_move = !group.is_share() || !group.members.is_empty();
+            may_move && group.partitions.iter().any(|p| p.lag > Some(allowed))
+        });
+        Ok(report)
+    }
+
+    /// The history of a topic does not count for a new one of its name, nor that of a cluster for another.
+    fn forget_replaced(&mut self, now: Identity) {
+        let then = std::mem::replace(&mut self.identity, now);
+        if then.cluster_id != self.identity.cluster_id || then.is_replaced(TOPIC, &self.identity) {
+            (self.groups, self.ends) = Default::default();
+            (self.log, self.sight) = (Ok(CommitLog::default()), None);
+        }
+        let is_same = |tp: &TopicPartition| !then.is_replaced(&tp.topic, &self.identity);
+        self.ends.retain(|tp, _| is_same(tp));
+        for known in self.groups.values_mut() {
+            known.windows.retain(|tp, _| is_same(tp));
+            known.aborted.retain(is_same);
+        }
+    }
+
+    async fn sight(&mut self) -> Result<Sight, ApiError> {
+        if let Some((_, sight)) = self.sight.filter(|(at, _)| at.elapsed() < RETRY_AFTER) {
+            return Ok(sight);
+        }
+        let sight = Sight::of(&self.admin).await?;
+        self.sight = Some((Instant::now(), sight));
+        Ok(sight)
+    }
+
+    async fn group_names(&self, report: &mut Report) -> Result<Vec<String>, ApiError> {
+        let mut names = match &self.options.groups {
+            Some(named) => named.clone(),
+            None => match groups::names(&self.admin, report).await? {
+                (names, true) => names,
+                // A group must not vanish with its coordinator.
+                (names, false) => names.into_iter().chain(self.groups.keys().cloned()).collect(),
+            },
+        };
+        names.retain(|name| self.options.filter.as_ref().is_none_or(|is_wanted| is_wanted(name)));
+        names.retain(|name| self.policy.has_group(name));
+        Ok(names.into_iter().collect())
+    }
+
+    /// Keeps a window for each partition of a group, and its ends, and drops all others.
+    fn remember(&mut self, report: &Report) {
+        self.groups.retain(|name, _| report.group(name).is_some());
+        for group in &report.groups {
+            let windows = &mut self.groups.entry(group.name.clone()).or_default().windows;
+            if group.state.is_some() {
+                windows.retain(|tp, _| group.partitions.binary_search_by(|p| p.partition.cmp(tp)).is_ok());
+            }
+            for p in &group.partitions {
+                let window = windows.entry(p.partition.clone()).or_default();
+                window.begin_round(p.offset, &self.options.rules);
+            }
+        }
+        let read: HashSet<&TopicPartition> = self.groups.values().flat_map(|known| known.windows.keys()).collect();
+        self.ends.retain(|tp, _| read.contains(tp));
+        for (tp, end) in read.into_iter().filter_map(|tp| Some((tp, report.partition(tp)?.end?))) {
+            self.ends
+                .entry(tp.clone())
+                .or_default()
+                .add(report.time_ms, end, &self.options.rules);
+        }
+    }
+
+    /// Whether a group belongs in the report. One without any partition gets its cause here.
+    fn keeps(&self, group: &mut Group, sight: Sight) -> bool {
+        if !group.partitions.is_empty() || group.state.is_none() {
+            return true;
+        }
+        let is_forgotten = self.groups[&group.name]
+            .windows
+            .values()
+            .any(|window| window.is_forgotten);
+        let reads_others = self.policy.topics.is_some() && self.options.groups.is_none();
+        if sight.lacks_topics {
+            group.findings.of_group = Some(Cause::MayBeHidden);
+        }
+        !is_forgotten && !reads_others
+    }
+}

@@ -1,0 +1,245 @@
+//! Gathers what a verdict needs beside the commits: the ends at their times, and the oldest unread record.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use kt_client::admin::{IsolationLevel, OffsetSpec};
+use kt_formats::TopicPartition;
+use tokio::time::Instant;
+
+use super::Tracker;
+use crate::lag::ages::{is_plausible, look_ahead};
+use crate::lag::history::Unread;
+use crate::lag::judge::{Evidence, Judge};
+use crate::lag::{Cause, Group, PartitionLag, Report, Verdict};
+
+/// How far back Burrow's end offsets reach. A consumer that was at the end then is idle, not stopped.
+const RECENT_MS: i64 = 100_000;
+/// How many records are asked for at once, and how many a monitor reads in a round only for their age.
+const MAX_READS: usize = 1000;
+
+/// By partition and time. `None` if no record has come since.
+type EarlierEnds = HashMap<(TopicPartition, i64), Option<i64>>;
+
+/// A partition of a group, by their places in the report.
+struct Row {
+    group: usize,
+    partition: usize,
+    told_lag: Option<i64>,
+    least_end: Option<i64>,
+}
+
+impl Tracker {
+    pub(super) async fn judge(&mut self, groups: &mut [Group], report: &Report) {
+        let may_have_transactions = report.sight.lacks_topics || report.topic("__transaction_state").is_some();
+        let judge = |group| {
+            Judge::new(
+                group,
+                self.options.rules,
+                &self.policy,
+                report.time_ms,
+                may_have_transactions,
+            )
+        };
+        let judges = Vec::from_iter(groups.iter().map(judge));
+        let earlier_ends = match self.connect {
+            Some(_) => self.earlier_ends(groups, &judges, report).await,
+            None => EarlierEnds::new(),
+        };
+        let mut rows = Vec::new();
+        for (g, group) in groups.iter_mut().enumerate() {
+            for (n, p) in group.partitions.iter_mut().enumerate() {
+                // Its lag is not known, for a reason that is.
+                if !group.findings.causes.contains_key(&p.partition) {
+                    rows.push(Row {
+                        group: g,
+                        partition: n,
+                        told_lag: p.lag,
+                        least_end: self.add_lags_of_commits(&group.name, p, &earlier_ends, report),
+                    });
+                }
+            }
+        }
+        for row in &rows {
+            self.rule(row, &mut groups[row.group], &judges[row.group], report);
+        }
+        for row in self.read_ahead(&rows, groups, report).await {
+            self.rule(row, &mut groups[row.group], &judges[row.group], report);
+        }
+        for (group, judge) in groups.iter_mut().zip(&judges) {
+            if let Some(cause) = judge.group(group) {
+                group.findings.of_group = Some(cause);
+            }
+        }
+    }
+
+    /// What was found ahead of a row's offset, unless that has moved or been deleted since.
+    fn unread(&self, group: &str, p: &PartitionLag, report: &Report) -> Option<Unread> {
+        let start = report.partition(&p.partition)?.start?;
+        let unread = self.groups.get(group)?.windows.get(&p.partition)?.unread?;
+        let is_left = unread.next >= start || !unread.is_record;
+        ((unread.from..=unread.next).contains(&p.offset.max(0)) && is_left).then_some(unread)
+    }
+
+    fn rule(&self, row: &Row, group: &mut Group, judge: &Judge, report: &Report) {
+        let p = &mut group.partitions[row.partition];
+        let evidence = Evidence {
+            bounds: report
+                .partition(&p.partition)
+                .and_then(|now| Some(now.start?..now.end?)),
+            told_lag: row.told_lag,
+            unread: self.unread(&group.name, p, report),
+            least_end: row.least_end,
+            ends: self.ends.get(&p.partition).filter(|_| self.options.is_monitor),
+        };
+        let ruling = judge.partition(p, &evidence);
+        (p.lag, p.lag_ms, p.verdict) = (ruling.lag, ruling.lag_ms, ruling.verdict);
+        match ruling.cause {
+            Some(cause) => group.findings.causes.insert(p.partition.clone(), cause),
+            None => group.findings.causes.remove(&p.partition),
+        };
+        if ruling.lost > 0 {
+            group.findings.lost.insert(p.partition.clone(), ruling.lost);
+        }
+    }
+
+    /// The ends of lagging partitions at times before the first round, by the timestamps of their records.
+    async fn earlier_ends(&self, groups: &[Group], judges: &[Judge], report: &Report) -> EarlierEnds {
+        let (now_ms, mut times) = (report.time_ms, BTreeMap::<&TopicPartition, BTreeSet<i64>>::new());
+        for (group, judge) in groups.iter().zip(judges) {
+            for p in &group.partitions {
+                let lag = || Some(report.partition(&p.partition)?.end? - p.committed()?);
+                let Some(ends) = self
+                    .ends
+                    .get(&p.partition)
+                    .filter(|_| lag() > Some(judge.rules.allowed_lag))
+                else {
+                    continue;
+                };
+                let commits = &self.groups[&group.name].windows[&p.partition].commits;
+                let unknown = commits.iter().filter(|commit| commit.lag.is_none());
+                let wanted = unknown
+                    .map(|commit| commit.time_ms)
+                    .chain(p.member.map(|_| now_ms - RECENT_MS));
+                let is_full = ends
+                    .oldest()
+                    .is_some_and(|(time_ms, _)| time_ms <= now_ms - RECENT_MS * 4 / 5);
+                let is_needed =
+                    |time_ms: &i64| ends.at(*time_ms).is_none() && !(is_full && *time_ms == now_ms - RECENT_MS);
+                times.entry(&p.partition).or_default().extend(wanted.filter(is_needed));
+            }
+        }
+        // A request takes one time for each partition.
+        let (mut found, deadline) = (EarlierEnds::new(), Instant::now() + self.options.limit);
+        while Instant::now() < deadline {
+            let next = times
+                .iter_mut()
+                .filter_map(|(tp, times)| Some(((*tp).clone(), times.pop_last()?)));
+            let next = Vec::from_iter(next);
+            if next.is_empty() {
+                break;
+            }
+            let lookup = |(tp, time_ms): &(TopicPartition, i64)| {
+                (tp.clone(), OffsetSpec::Timestamp(time_ms.saturating_add(1).max(0)))
+            };
+            let lookups = Vec::from_iter(next.iter().map(lookup));
+            let answers = self.admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+            let answered_ms = chrono::Utc::now().timestamp_millis();
+            for (key, (_, answer)) in next.into_iter().zip(answers) {
+                found.extend(match answer {
+                    Ok(none) if none.offset < 0 => Some((key, None)),
+                    Ok(first) if is_plausible(first.timestamp, answered_ms) => Some((key, Some(first.offset))),
+                    // A record from the future is found for every time, however early it came.
+                    _ => None,
+                });
+            }
+        }
+        found
+    }
+
+    /// Gives a row its commits, each with the lag at its time if that is known. Returns the least of the recent ends.
+    fn add_lags_of_commits(
+        &mut self,
+        group: &str,
+        p: &mut PartitionLag,
+        earlier: &EarlierEnds,
+        report: &Report,
+    ) -> Option<i64> {
+        let window = self.groups.get_mut(group)?.windows.get_mut(&p.partition)?;
+        let end = report.partition(&p.partition).and_then(|partition| partition.end);
+        let Some((end, ends)) = end.zip(self.ends.get(&p.partition)) else {
+            p.commits = window.commits.clone();
+            return None;
+        };
+        let by_timestamps = |time_ms| Some(earlier.get(&(p.partition.clone(), time_ms))?.unwrap_or(end));
+        for n in 0..window.commits.len() {
+            let commit = window.commits[n];
+            if commit.lag.is_some() {
+                continue;
+            }
+            // An end before the offset that was committed then shows that timestamps are wrong.
+            let estimate = || by_timestamps(commit.time_ms).filter(|then| *then >= commit.offset);
+            // A commit at the present end had no lag, whenever it was made.
+            let at_end = (commit.offset >= end).then_some(commit.offset);
+            if let Some(then) = ends.at(commit.time_ms).or_else(estimate).or(at_end) {
+                Arc::make_mut(&mut window.commits)[n].lag = Some((then - commit.offset).max(0));
+            }
+        }
+        let recent = p.member.and_then(|_| by_timestamps(report.time_ms - RECENT_MS));
+        p.commits = window.commits.clone();
+        ends.oldest().map(|(_, end)| end).into_iter().chain(recent).min()
+    }
+
+    /// Looks for the oldest unread record where it decides a verdict, or where its age is not known. Returns those rows.
+    async fn read_ahead<'r>(&mut self, rows: &'r [Row], groups: &[Group], report: &Report) -> Vec<&'r Row> {
+        let (mut deciding, mut others) = (Vec::new(), Vec::new());
+        for of_group in rows.chunk_by(|a, b| a.group == b.group) {
+            let (group, mut own) = (&groups[of_group[0].group], Vec::new());
+            for row in of_group {
+                let p = &group.partitions[row.partition];
+                let is_new = group.findings.causes.get(&p.partition) == Some(&Cause::NeverCommitted);
+                let is_found = self
+                    .unread(&group.name, p, report)
+                    .is_some_and(|unread| unread.is_record);
+                if is_found || !(is_new || p.lag > group.lost_in(p)) {
+                    continue;
+                } else if p.verdict != Verdict::Ok {
+                    deciding.push(row);
+                } else if p.lag_ms.is_none() || p.lag == Some(1) {
+                    own.push((Reverse(p.lag), row));
+                }
+            }
+            own.sort_by_key(|(lag, _)| *lag);
+            others.extend(own.into_iter().map(|(_, row)| row).enumerate());
+        }
+        // The worst partition of each group comes first.
+        others.sort_by_key(|(rank, _)| *rank);
+        others.truncate(if self.options.is_monitor { MAX_READS } else { usize::MAX });
+        let open = Vec::from_iter(deciding.into_iter().chain(others.into_iter().map(|(_, row)| row)));
+        let deadline = Instant::now() + self.options.limit;
+        for some in open.chunks(MAX_READS) {
+            // A search goes on where the last one has found nothing.
+            let from = |row: &&Row| {
+                let (group, p) = (&groups[row.group], &groups[row.group].partitions[row.partition]);
+                let searched = self.unread(&group.name, p, report).map(|unread| unread.next);
+                let start = report.partition(&p.partition).and_then(|partition| partition.start);
+                (p.partition.clone(), searched.max(start).unwrap_or(0).max(p.offset))
+            };
+            let places = Vec::from_iter(some.iter().map(from));
+            let search = look_ahead(&self.admin, places.clone(), IsolationLevel::ReadCommitted);
+            let Ok(found) = tokio::time::timeout_at(deadline, search).await else {
+                break;
+            };
+            for (row, place) in some.iter().zip(places) {
+                let group = &groups[row.group];
+                let known = self.groups.entry(group.name.clone()).or_default();
+                let from = group.partitions[row.partition].offset.max(0);
+                if let Some(unread) = found.get(&place) {
+                    known.windows.entry(place.0).or_default().unread = Some(Unread { from, ..*unread });
+                }
+            }
+        }
+        open
+    }
+}
