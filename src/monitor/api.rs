@@ -254,6 +254,8 @@ fn partition_status(group: &Group, p: &PartitionLag, rules: &Rules) -> Value {
         "end": p.commits.last().map(commit),
         "current_lag": p.lag,
         "current_lag_ms": p.lag_ms,
+    "lost": group.lost_in(p),
+    "reason": group.reason_in(p),
         "complete": rules.completeness(&p.commits),
     })
 }

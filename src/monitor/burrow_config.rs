@@ -188,8 +188,8 @@ impl<'a> Reader<'a> {
             )
         })?;
         let mut rules = Rules::default();
-        let mut filters = self.sections("storage");
-        for storage in &filters {
+        let storages = self.sections("storage");
+        for storage in &storages {
             rules.window = self
                 .number(*storage, "intervals", 1)?
                 .map_or(rules.window, |n| n.min(1000) as usize);
@@ -208,9 +208,17 @@ impl<'a> Reader<'a> {
                 .value(evaluator, "minimum-complete", "from 0 to 1", fraction)?
                 .unwrap_or(0.0);
         }
+        let mut consumers = Vec::new();
         for consumer in self.sections("consumer") {
-            filters.extend((self.text(consumer, "cluster")? == Some(section[1])).then_some(consumer));
+            if self.text(consumer, "cluster")? == Some(section[1]) {
+                consumers.push(self.filter(&[consumer])?);
+            }
         }
+        // Each consumer brings its groups to the storage, which has the last word.
+        let is_stored = self.filter(&storages)?;
+        let is_watched = move |group: &str| {
+            is_stored(group) && (consumers.is_empty() || consumers.iter().any(|is_read| is_read(group)))
+        };
         Ok(Cluster {
             name: section[1].to_owned(),
             servers,
@@ -224,7 +232,7 @@ impl<'a> Reader<'a> {
                 .map_or(DEFAULT_INTERVAL, |seconds| Duration::from_secs(seconds.into())),
             lag: lag::Options {
                 rules,
-                filter: Some(self.filter(&filters)?),
+                filter: Some(Box::new(is_watched)),
                 ..lag::Options::default()
             },
         })
@@ -374,6 +382,21 @@ address = ":8000"
         assert_eq!(
             ["billing", "console-1"].map(lag.filter.as_ref().unwrap()),
             [true, false]
+        );
+    }
+
+    #[test]
+    fn each_consumer_adds_its_groups() {
+        let consumer = |name| format!("[consumer.{name}]\ncluster='c'\ngroup-allowlist='^{name}'\n");
+        let text = format!(
+            "[cluster.c]\nservers=['a:1']\n[storage.s]\ngroup-denylist='-test$'\n{}{}",
+            consumer("shop"),
+            consumer("bill")
+        );
+        let filter = parse(&text).unwrap().clusters.remove(0).lag.filter.unwrap();
+        assert_eq!(
+            ["shop", "bill", "other", "shop-test"].map(filter),
+            [true, true, false, false]
         );
     }
 

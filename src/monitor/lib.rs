@@ -4,6 +4,7 @@
 //! cluster.
 #![warn(unused_crate_dependencies)]
 
+mod alerts;
 mod api;
 pub mod burrow_config;
 mod exposition;
@@ -22,6 +23,8 @@ use kt_ops::lag;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
+#[doc(hidden)]
+pub use alerts::Receivers;
 use watched::Watched;
 pub use webhook::Webhook;
 
@@ -53,13 +56,33 @@ impl Monitor {
     /// The address cannot be listened on.
     #[boxed]
     pub async fn start(host: &str, port: u16, clusters: Vec<Cluster>, webhook: Option<Webhook>) -> io::Result<Self> {
+        let receivers = Receivers {
+            webhook,
+            ..Receivers::default()
+        };
+        Self::start_with(host, port, clusters, Arc::default(), receivers).await
+    }
+
+    /// Like [`Monitor::start`], with filters and thresholds for all clusters.
+    ///
+    /// # Errors
+    /// The address cannot be listened on.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn start_with(
+        host: &str,
+        port: u16,
+        clusters: Vec<Cluster>,
+        policy: Arc<lag::Policy>,
+        receivers: Receivers,
+    ) -> io::Result<Self> {
         let listener = TcpListener::bind((host, port)).await?;
         let (address, mut tasks) = (listener.local_addr()?, JoinSet::new());
         let server = kt_http::Server::new(listener, host)?;
         let mut all = Vec::new();
         for cluster in clusters {
             let watched = Arc::new(Watched::of(&cluster));
-            tasks.spawn(watched.clone().run(cluster, webhook.clone()));
+            tasks.spawn(watched.clone().run(cluster, policy.clone(), receivers.clone()));
             all.push(watched);
         }
         tasks.spawn(server.serve(api::router(all.into()), std::future::pending()));

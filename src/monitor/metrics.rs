@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kt_ops::health::Quorum;
-use kt_ops::lag::{Group, Partition, PartitionLag, Report, Rules, Topic};
+use kt_ops::lag::{Group, Partition, PartitionLag, Report, Rules, Topic, Verdict};
 
 use crate::api::burrow_status;
 use crate::exposition::Family;
@@ -42,7 +42,12 @@ fn lag_sum(_: &Group, partitions: &[PartitionLag]) -> Option<i64> {
 }
 
 fn offset_sum(_: &Group, partitions: &[PartitionLag]) -> Option<i64> {
-    Some(partitions.iter().map(|p| p.offset).fold(0, i64::saturating_add))
+    Some(
+        partitions
+            .iter()
+            .filter_map(PartitionLag::committed)
+            .fold(0, i64::saturating_add),
+    )
 }
 
 fn members(group: &Group) -> Option<i64> {
@@ -65,7 +70,9 @@ static METRICS: &[(&str, &str, Source)] = &[
     ("kt_round_duration_seconds", "How long that round took", Source::Latest(|l, f| f.add_seconds(&[], l.round.and_then(|(_, time)| time.as_millis().try_into().ok())))),
     ("kt_problems", "What kt status finds, by kind", Source::Report(problems)),
     ("kt_consumergroup_lag_seconds", "Age of the oldest unread record", Source::Report(lag_seconds)),
-    ("kt_consumergroup_unknown", "Whether a part of the lag is not known", Source::Groups(|g| Some(g.lag().is_none().into()))),
+    ("kt_consumergroup_unknown", "Whether a part of the lag is not known", Source::Groups(|g| Some((g.lag().is_none() || g.verdict() == Verdict::Unknown).into()))),
+    ("kt_consumergroup_lost_records", "Unread records that have been deleted", Source::GroupTopics(|g, ps| ps.iter().map(|p| g.lost_in(p)).sum())),
+    ("kt_consumergroup_verdict", "1 for the verdict that a group has, and 0 for the others", Source::Report(verdicts)),
 
     ("kafka_brokers", "Brokers that are running", Source::Report(|r, _, f| f.add(&[], number(r.brokers.len())))),
     ("kafka_broker_info", "Address of a broker", Source::Report(|r, _, f| r.brokers.iter().for_each(|b| f.add(&[("address", Text(&b.address().to_string())), ("id", Number(b.id.into()))], 1)))),
@@ -187,6 +194,7 @@ fn add(source: Source, [group, topic, partition]: Labels, latest: &Latest, rules
                 for n in (0..).take(report.topic(name).map_or(0, |t| t.partitions.len())) {
                     let value = committed
                         .next_if(|p| p.partition.partition == n)
+                        .filter(|p| p.committed().is_some())
                         .map_or(Some(-1), value);
                     family.add(
                         &[
@@ -220,6 +228,16 @@ fn lag_seconds(report: &Report, _: Option<&Slow>, family: &mut Family<'_>) {
             ],
             p.lag_ms,
         );
+    }
+}
+
+fn verdicts(report: &Report, _: Option<&Slow>, family: &mut Family<'_>) {
+    for group in &report.groups {
+        let own = group.verdict();
+        for verdict in [Verdict::Ok, Verdict::Warn, Verdict::Unknown, Verdict::Err] {
+            let labels = [("consumergroup", Text(&group.name)), ("verdict", Text(verdict.name()))];
+            family.add(&labels, i64::from(verdict == own));
+        }
     }
 }
 

@@ -6,14 +6,15 @@ use std::time::Duration;
 
 use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
 use kt_client::{ApiError, Bootstrap, waits};
-use kt_ops::lag::{self, Report, Rules, Tracker, Verdict};
+use kt_ops::lag::{self, Policy, Report, Rules, Sight, Tracker};
 use kt_ops::status::{self, Status};
 use parking_lot::Mutex;
-use serde_json::json;
+
 use tokio::sync::Notify;
 use tokio::time::{Instant, MissedTickBehavior};
 
-use crate::{Cluster, Webhook};
+use crate::Cluster;
+use crate::alerts::{Alerts, Receivers};
 
 /// Disks, the quorum and topics' configs change slowly, and take more work.
 pub const SLOW_INTERVAL: Duration = Duration::from_secs(60);
@@ -86,11 +87,12 @@ impl Watched {
         }
     }
 
-    pub async fn run(self: Arc<Self>, cluster: Cluster, webhook: Option<Webhook>) {
+    pub async fn run(self: Arc<Self>, cluster: Cluster, policy: Arc<Policy>, receivers: Receivers) {
+        let mut alerts = Alerts::new(&self.name, self.interval, receivers);
         let admin = loop {
             match Admin::connect(&cluster.connect).await {
                 Ok(admin) => break admin.read_only(),
-                Err(e) => self.away(&e),
+                Err(e) => self.away(&e, &mut alerts),
             }
             tokio::time::sleep(self.interval).await;
         };
@@ -102,15 +104,17 @@ impl Watched {
                 ..cluster.lag
             },
         );
-        tokio::join!(self.follow_lag(tracker, webhook), self.follow_status(&cluster.connect));
+        let tracker = tracker.with_policy(policy);
+        tokio::join!(self.follow_lag(tracker, alerts), self.follow_status(&cluster.connect));
     }
 
-    fn away(&self, e: &ApiError) {
+    fn away(&self, e: &ApiError, alerts: &mut Alerts) {
         let why = if e.is_retriable() {
             waits::obstacle(e)
         } else {
             e.chain().last().unwrap_or(e).text().to_owned()
         };
+        alerts.update(Err(&why));
         let mut latest = self.latest.lock();
         if latest.error.is_none() {
             tracing::warn!("cluster {} does not answer: {why}", self.name);
@@ -118,8 +122,8 @@ impl Watched {
         (latest.report, latest.slow, latest.error) = (None, None, Some(why));
     }
 
-    async fn follow_lag(&self, mut tracker: Tracker, webhook: Option<Webhook>) {
-        let (mut ticks, mut verdicts) = (ticks(self.interval), HashMap::new());
+    async fn follow_lag(&self, mut tracker: Tracker, mut alerts: Alerts) {
+        let (mut ticks, mut sight) = (ticks(self.interval), Sight::default());
         let mut told = (false, Vec::new());
         loop {
             ticks.tick().await;
@@ -129,16 +133,19 @@ impl Watched {
             let began = Instant::now();
             let round = tracker.round().await;
             self.round_ended.notify_waiters();
-            webhook
-                .iter()
-                .for_each(|webhook| self.alert(webhook, &mut verdicts, round.as_ref().ok()));
             let report = match round {
                 Ok(report) => report,
                 Err(e) => {
-                    self.away(&e);
+                    self.away(&e, &mut alerts);
                     continue;
                 }
             };
+            alerts.update(Ok(&report));
+            if std::mem::replace(&mut sight, report.sight) != report.sight
+                && let Some(caveat) = sight.caveat()
+            {
+                tracing::warn!("cluster {}: {caveat}", self.name);
+            }
             if report.is_sampled && !told.0 {
                 tracing::info!(
                     "cluster {}: __consumer_offsets cannot be read, so commits are sampled",
@@ -156,45 +163,6 @@ impl Watched {
                 tracing::info!("cluster {} answers again", self.name);
             }
             (latest.report, latest.round) = (Some(Arc::new(report)), Some((Instant::now(), began.elapsed())));
-        }
-    }
-
-    /// Posts each verdict that differs from the last. A new group counts as having been OK. Without a report, the cluster
-    /// is away.
-    fn alert(&self, webhook: &Webhook, verdicts: &mut HashMap<String, Verdict>, report: Option<&Report>) {
-        let post = |name: &str, previous: Verdict, verdict: &str, group: Option<&lag::Group>| {
-            webhook.post(json!({
-                "cluster": self.name,
-                "group": name,
-                "status": verdict,
-                "previous": previous.name(),
-                "lag": group.and_then(lag::Group::lag),
-                "lag_ms": group.and_then(lag::Group::lag_ms),
-                "partition": group.and_then(lag::Group::worst).map(|p| p.partition.to_string()),
-                "partition_status": group.and_then(lag::Group::worst).map(|p| p.verdict.name()),
-                "time": chrono::Utc::now().to_rfc3339_opts(chrono::SecondsFormat::Secs, true),
-            }));
-        };
-        verdicts.retain(|name, previous| match report {
-            Some(report) if report.group(name).is_some() => true,
-            Some(_) => {
-                // An alert must end when its group is deleted.
-                (*previous != Verdict::Ok).then(|| post(name, *previous, "NOTFOUND", None));
-                false
-            }
-            None => {
-                (*previous != Verdict::Unknown).then(|| post(name, *previous, Verdict::Unknown.name(), None));
-                *previous = Verdict::Unknown;
-                true
-            }
-        });
-        for group in report.iter().flat_map(|report| &report.groups) {
-            let previous = verdicts
-                .insert(group.name.clone(), group.verdict())
-                .unwrap_or(Verdict::Ok);
-            if previous != group.verdict() {
-                post(&group.name, previous, group.verdict().name(), Some(group));
-            }
         }
     }
 

@@ -63,8 +63,8 @@ fn deliver(agent: &ureq::Agent, url: &str, messages: &Receiver<Value>) {
             };
             if !may_pass || attempt == ATTEMPTS {
                 tracing::error!(
-                    "the webhook has not taken the alert about group {}: {why}",
-                    message["group"]
+                    "the webhook has not taken an alert: {why}: {}",
+                    message.get("text").unwrap_or(&message[0]["labels"])
                 );
                 break;
             } else if attempt == 1 {

@@ -1,12 +1,14 @@
 //! `kt monitor`: watches the lag of clusters, for Prometheus and for Burrow's clients.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
-use kt_monitor::{Cluster, Monitor, Webhook, burrow_config};
+use kt_monitor::{Cluster, Monitor, Receivers, Webhook, burrow_config};
 use kt_ops::lag;
 
 use super::broker::{LogArgs, StopCondition};
+use super::lag::policy::PolicyArgs;
 use crate::args::time::parse_duration;
 use crate::cluster::{Choice, ConnectionOptions, Source};
 use crate::{CliError, CliResult, Rules, Ui};
@@ -37,6 +39,14 @@ pub struct Args {
     /// Post each change of a verdict to this URL, as JSON.
     #[arg(long, value_name = "URL")]
     alert_webhook: Option<String>,
+    /// Post each change as a message to this incoming webhook of Slack.
+    #[arg(long, value_name = "URL")]
+    alert_slack: Option<String>,
+    /// Keep an alert for each group that is not OK in this Alertmanager, such as `http://localhost:9093`.
+    #[arg(long, value_name = "URL")]
+    alertmanager: Option<String>,
+    #[command(flatten)]
+    policy: PolicyArgs,
     #[command(flatten)]
     log: LogArgs,
 }
@@ -63,6 +73,23 @@ fn cluster(name: Option<&str>, choice: &Choice) -> CliResult<Cluster> {
         connect: choice.connect_config().clone(),
         interval: kt_monitor::DEFAULT_INTERVAL,
         lag: lag::Options::default(),
+    })
+}
+
+fn receivers(args: &Args) -> CliResult<Receivers> {
+    let webhook = |option: &str, url: Option<&str>| {
+        let webhook = url.map(Webhook::new).transpose();
+        webhook.map_err(|why| CliError::usage(format!("--{option}: {why}")))
+    };
+    const ALERTS: &str = "/api/v2/alerts";
+    let base = args
+        .alertmanager
+        .as_deref()
+        .map(|url| url.trim_end_matches('/').trim_end_matches(ALERTS));
+    Ok(Receivers {
+        webhook: webhook("alert-webhook", args.alert_webhook.as_deref())?,
+        slack: webhook("alert-slack", args.alert_slack.as_deref())?,
+        alertmanager: webhook("alertmanager", base.map(|base| format!("{base}{ALERTS}")).as_deref())?,
     })
 }
 
@@ -121,14 +148,14 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     clusters
         .iter_mut()
         .for_each(|cluster| cluster.interval = args.interval.unwrap_or(cluster.interval));
-    let webhook = args.alert_webhook.as_deref().map(Webhook::new).transpose();
-    let webhook = webhook.map_err(|why| CliError::usage(format!("--alert-webhook: {why}")))?;
+    let (policy, receivers) = (args.policy.policy()?, receivers(&args)?);
     let (host, port) = address.unwrap_or_else(|| ("127.0.0.1".to_owned(), kt_monitor::DEFAULT_PORT));
     let monitor = start(
         args.host.as_deref().unwrap_or(&host),
         args.port.unwrap_or(port),
         clusters,
-        webhook,
+        policy,
+        receivers,
     )
     .await?;
     writeln!(ui.out(), "metrics={}", metrics_url(&monitor))?;
@@ -141,9 +168,10 @@ pub(super) async fn start(
     host: &str,
     port: u16,
     clusters: Vec<Cluster>,
-    webhook: Option<Webhook>,
+    policy: Arc<lag::Policy>,
+    receivers: Receivers,
 ) -> CliResult<Monitor> {
-    let started = Monitor::start(host, port, clusters, webhook).await;
+    let started = Monitor::start_with(host, port, clusters, policy, receivers).await;
     started.map_err(|e| {
         CliError::failed(format!(
             "cannot serve metrics on {host}:{port}: {e}; choose another port"
