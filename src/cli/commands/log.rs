@@ -1,6 +1,6 @@
 //! `kt log`: the changes that were made from this machine.
 
-use kt_ops::journal::{Entry, Journal};
+use kt_ops::journal::{Journal, Recorded};
 use kt_ops::rows;
 
 use crate::cluster::changes::{self, JOURNAL_VARIABLE};
@@ -45,8 +45,8 @@ pub(super) fn journal() -> CliResult<Journal> {
 
 /// # Errors
 /// There is none, or it cannot be read.
-pub(super) fn entry(journal: &Journal, id: u64) -> CliResult<Entry> {
-    let entry = journal.entry(id).map_err(|e| CliError::failed(e.to_string()))?;
+pub(super) fn recorded(journal: &Journal, id: u64) -> CliResult<Recorded> {
+    let entry = journal.recorded(id).map_err(|e| CliError::failed(e.to_string()))?;
     entry.ok_or_else(|| CliError::failed(format!("the journal has no change {id}; see 'kt log'")))
 }
 
@@ -56,7 +56,7 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     args.output.apply(ui)?;
     let journal = journal()?;
     if let Some(id) = args.id {
-        return edits::print(ui, &edits::planned(entry(&journal, id)?.edits));
+        return edits::print(ui, &edits::planned(recorded(&journal, id)?.entry.edits));
     }
     let mut damaged = Vec::new();
     let ids = journal.ids()?.into_iter().rev();

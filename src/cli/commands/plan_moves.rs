@@ -134,6 +134,9 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     for shortfall in &proposal.shortfalls {
         ui.print_err(&format!("not quite balanced: {shortfall}"))?;
     }
+    if let Some(admin) = admin.as_ref().filter(|_| !(executes && moving::waits(p))) {
+        moving::warn_of_min_isr(ui, admin, &proposal.moves).await?;
+    }
     match admin.filter(|_| executes) {
         Some(admin) if moving::waits(p) => moving::run(ui, &admin, proposal.moves, pace).await,
         _ if proposal.moves.is_empty() => Ok(()),

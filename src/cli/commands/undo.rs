@@ -4,10 +4,12 @@ use kt_client::admin::Admin;
 use kt_client::rest;
 use kt_client::waits::brief;
 use kt_ops::connect;
-use kt_ops::journal::{Entry, Journal, Status};
+use kt_ops::identity::{Identity, Kinship};
+use kt_ops::journal::{Entry, Journal, Recorded, Status};
 use kt_ops::plan::stages::{self, Stage};
 use kt_ops::plan::undo::Undo;
-use kt_ops::plan::{Edit, Outcome, Thing};
+use kt_ops::plan::{Edit, Outcome, Thing, losses};
+use kt_ops::reassign::course::Course;
 use kt_ops::reassign::mover::Pace;
 use kt_ops::reassign::survey;
 
@@ -41,12 +43,14 @@ pub struct Args {
 }
 
 /// The latest entry that is neither an undo nor undone, and fits.
-fn latest(journal: &Journal, fits: impl Fn(&Entry) -> bool) -> CliResult<Entry> {
+fn latest(journal: &Journal, fits: impl Fn(&Recorded) -> bool) -> CliResult<Recorded> {
+    let is_open = |Recorded { entry, .. }: &Recorded| {
+        entry.origin.undoes.is_none() && matches!(entry.status, Status::Done | Status::Unconfirmed)
+    };
     for id in journal.ids()?.into_iter().rev() {
-        let entry = journal.entry(id).map_err(|e| CliError::failed(e.to_string()))?;
-        let is_open = |e: &Entry| e.origin.undoes.is_none() && matches!(e.status, Status::Done | Status::Unconfirmed);
-        if let Some(entry) = entry.filter(is_open).filter(&fits) {
-            return Ok(entry);
+        let recorded = journal.recorded(id).map_err(|e| CliError::failed(e.to_string()))?;
+        if let Some(recorded) = recorded.filter(is_open).filter(&fits) {
+            return Ok(recorded);
         }
     }
     Err(CliError::failed("there is nothing to undo; see 'kt log'"))
@@ -54,8 +58,8 @@ fn latest(journal: &Journal, fits: impl Fn(&Entry) -> bool) -> CliResult<Entry> 
 
 /// Finds the entry and its cluster. Where nothing names a cluster, the entry does. Connectors alone need no
 /// brokers then.
-async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<(Entry, Option<Admin>)> {
-    let mut named = args.id.map(|id| log::entry(journal, id)).transpose()?;
+async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<(Recorded, Option<Admin>)> {
+    let mut named = args.id.map(|id| log::recorded(journal, id)).transpose()?;
     let choice = args.server.choose(ui)?;
     let own_workers = choice.props().get(connect::URL);
     // Workers may run on another cluster than that of their context.
@@ -63,38 +67,40 @@ async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<(Ent
         has_only_connectors(entry) && own_workers.is_some_and(|own| rest::share_a_server(own, &entry.origin.servers))
     };
     if named.is_none() && *choice.source() == Source::Default {
-        named = Some(latest(journal, |entry| {
+        named = Some(latest(journal, |Recorded { entry, .. }| {
             own_workers.is_none() || is_of_own_workers(entry) || entry.origin.servers == choice.bootstrap_servers()
         })?);
     }
-    if let Some(entry) = &named {
+    if let Some(recorded @ Recorded { entry, .. }) = &named {
         check_open(journal, entry, args)?;
         if is_of_own_workers(entry) || (has_only_connectors(entry) && !args.server.is_given()) {
             args.server.default_to(&entry.origin);
-            return Ok((entry.clone(), None));
+            return Ok((recorded.clone(), None));
         }
         args.server.default_to(&entry.origin);
     }
     let reader = args.server.choose(ui)?.open(ui, Access::Read)?.admin(ui).await?;
-    let cluster_id = reader.cluster().await?.cluster_id.clone();
+    let now = Identity::read_all(&reader).await?;
     // A change of a schema must not be passed over in silence.
-    let fits = |entry: &Entry| {
-        entry.origin.cluster_id.is_none() || entry.origin.cluster_id == cluster_id || is_of_own_workers(entry)
+    let fits = |recorded: &Recorded| {
+        let entry = &recorded.entry;
+        entry.origin.cluster_id.is_none() || !recorded.kinship(&now).is_elsewhere() || is_of_own_workers(entry)
     };
-    let entry = named.map_or_else(|| latest(journal, fits), Ok)?;
-    check_open(journal, &entry, args)?;
-    if entry.origin.cluster_id != cluster_id && !is_of_own_workers(&entry) {
-        let [theirs, ours] = [&entry.origin.cluster_id, &cluster_id].map(|id| id.as_deref().unwrap_or("unknown"));
+    let recorded = named.map_or_else(|| latest(journal, fits), Ok)?;
+    let entry = &recorded.entry;
+    check_open(journal, entry, args)?;
+    if matches!(recorded.kinship(&now), Kinship::Other(_)) && !is_of_own_workers(entry) {
+        let [theirs, ours] = [&entry.origin.cluster_id, &now.cluster_id].map(|id| id.as_deref().unwrap_or("unknown"));
         let (id, servers) = (entry.id, &entry.origin.servers);
         return Err(CliError::failed(format!(
             "change {id} was made to cluster {theirs} at {servers}, but this is cluster {ours}"
         )));
     }
-    if has_only_connectors(&entry) {
+    if has_only_connectors(entry) {
         args.server.default_to(&entry.origin);
-        return Ok((entry, None));
+        return Ok((recorded, None));
     }
-    Ok((entry, Some(reader)))
+    Ok((recorded, Some(reader)))
 }
 
 fn has_only_connectors(entry: &Entry) -> bool {
@@ -171,18 +177,21 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     args.output.apply(ui)?;
     let journal = log::journal()?;
     let is_given = args.server.is_given();
-    let (entry, reader) = find(ui, &journal, &mut args).await?;
-    let mut connectors = plan_connectors(ui, &entry, &args, is_given)?;
+    let (recorded, reader) = find(ui, &journal, &mut args).await?;
+    let entry = &recorded.entry;
+    let (mut unchecked, mut course) = (Vec::new(), Course::default());
+    let mut connectors = plan_connectors(ui, entry, &args, is_given)?;
     let (mut undo, mut planned, mut objections) = (Undo::default(), Vec::new(), Vec::new());
     for (_, back) in &mut connectors {
         planned.extend(edits::planned(back.steps.iter().flat_map(|step| step.edits.clone())));
         objections.append(&mut back.objections);
     }
     if let Some(reader) = &reader {
-        undo = ui
-            .waiting("reading what is there now", Undo::plan(reader, entry.edits.clone()))
-            .await;
+        (undo, unchecked) = ui
+            .waiting("reading what is there now", Undo::of(reader, &journal, &recorded))
+            .await?;
         planned.extend(undo.plans.rehearse(reader).await);
+        course = Course::of(reader, survey::moves_to(reader, &undo.moves).await?).await?;
     } else {
         undo.lost = entry.edits.iter().filter_map(Edit::loss).collect();
     }
@@ -201,6 +210,10 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     if !undo.lost.is_empty() {
         ui.print_err(&format!("this cannot bring back {}", brief(&undo.lost)))?;
     }
+    if let Some(reader) = &reader {
+        edits::print_losses(ui, &losses::of(reader, &undo.plans.edits()).await)?;
+    }
+    unchecked.iter().try_for_each(|note| ui.print_err(note))?;
     if !args.force {
         edits::fail_with(undo.conflicts, "nothing was undone; --force overwrites that")?;
     }
@@ -221,6 +234,19 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     } else if !args.server.has_yes() && !ui.confirm("Undo it?")? {
         return Err(CliError::failed("nothing was undone"));
     }
+    // The question may have been open for long.
+    let mut differences = Vec::new();
+    if let Some(admin) = &admin {
+        differences.extend(undo.plans.differences(admin).await);
+        differences.extend(course.differences(admin).await?);
+    }
+    for (connect, back) in &connectors {
+        differences.extend(connect::Step::differences_of_all(&back.steps, &connect.workers)?);
+    }
+    edits::fail_with(
+        differences,
+        "that has changed since the plan was shown, so nothing was undone",
+    )?;
     let mut done = stages::in_order(async |stage| -> CliResult<Vec<Outcome>> {
         let mut done = match (stage, &admin) {
             (Stage::Cluster, Some(admin)) => undo.plans.apply(admin).await,
@@ -239,21 +265,15 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         "the rest was not undone; run the same command again to go on",
     );
     if let Some(admin) = admin.as_ref().filter(|_| end.is_ok() && !undo.moves.is_empty()) {
-        let moves = survey::moves_to(admin, &undo.moves).await?;
-        moving::run(
-            ui,
-            admin,
-            moves,
-            Pace {
-                throttle: args.throttle,
-                ..Pace::default()
-            },
-        )
-        .await?;
+        let pace = Pace {
+            throttle: args.throttle,
+            ..Pace::default()
+        };
+        moving::run(ui, admin, course.into_moves(), pace).await?;
         done.extend(edits::planned(undo.move_edits));
     }
     if end.is_ok() {
-        mark(ui, &journal, &entry)?;
+        mark(ui, &journal, entry)?;
     }
     if ui.wants_data() {
         ui.announce(|ui| edits::print(ui, &done))?;

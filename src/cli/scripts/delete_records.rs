@@ -5,6 +5,8 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use kt_ops::identity::Identity;
+use kt_ops::plan::losses;
 use serde_json::{Value, json};
 
 use crate::args::time::{describe_time, parse_time};
@@ -12,6 +14,7 @@ use crate::cluster::{Access, Target};
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::json_layouts::{Deletion, Partitions};
 use crate::shared::plan_file;
+use crate::ui::edits;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{Format, count};
 use crate::{CliError, CliResult, Opt, Parsed, Rules, Tool, Ui};
@@ -84,12 +87,18 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let dry_run = p.has(opt::DRY_RUN);
     let target = Target::open(ui, p, Access::change_if(!dry_run))?;
     let admin = target.admin(ui).await.map_err(CliError::without_causes)?;
+    // An offset that is looked up belongs to the topic that is there now.
+    let identity = match p.value(opt::TOPIC)? {
+        Some(topic) => Some(Identity::read(&admin, [topic.to_owned()].into()).await?),
+        None => None,
+    };
     let offsets = match by_option {
         true => offsets_from_options(ui, &admin, p).await?,
         false => offsets_from_file(ui.rules(), p.value(opt::OFFSET_JSON_FILE)?.unwrap_or_default())?,
     };
     let offsets = hash_map_order(offsets, |(tp, _)| tp).into_iter();
-    let mut plan = Plan::of(offsets.map(|(partition, before)| DeleteRecords { partition, before }));
+    let changes = offsets.map(|(partition, before)| DeleteRecords { partition, before });
+    let mut plan = Plan::of(changes).as_seen(identity.as_ref());
     if dry_run {
         plan = plan.with_present(&admin).await;
     } else if ui.takes_notes() {
@@ -112,6 +121,9 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let end = outcome.print(ui);
     if let Some(summary) = outcome.summary() {
         ui.note(&summary)?;
+    }
+    if dry_run && end.is_ok() && ui.takes_notes() {
+        edits::print_losses(ui, &losses::of(&admin, &plan.edits()).await)?;
     }
     end
 }

@@ -85,11 +85,21 @@ fn bytes_text(p: &Progress) -> String {
     )
 }
 
+/// # Errors
+/// Stderr cannot be written.
+pub(crate) async fn warn_of_min_isr(ui: &mut Ui, admin: &Admin, moves: &[Move]) -> CliResult {
+    let warnings = survey::below_min_isr(admin, moves).await;
+    warnings
+        .iter()
+        .try_for_each(|warning| ui.print_err(&format!("warning: {warning}")))
+}
+
 /// Makes the moves, with progress on stderr. Without any, it still cleans up after a run that has crashed.
 ///
 /// # Errors
 /// Not all were made, or not everything was cleaned up. The message says how to go on.
 pub async fn run(ui: &mut Ui, admin: &Admin, moves: Vec<Move>, pace: Pace) -> CliResult {
+    warn_of_min_isr(ui, admin, &moves).await?;
     if ui.is_rehearsing() {
         return Ok(Plan::of(moves.iter().map(Move::change))
             .apply_all(admin)

@@ -1,5 +1,6 @@
 //! Changes as lines like those of a diff, or as rows. Dry runs, `kt apply`, `kt undo` and `kt log` print them.
 
+use kt_ops::plan::losses::Loss;
 use kt_ops::plan::wording::action;
 pub use kt_ops::plan::wording::line;
 use kt_ops::plan::{Edit, Outcome};
@@ -55,6 +56,14 @@ pub fn print(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
         }
         Ok(())
     })
+}
+
+/// Says on stderr how many records go, and who reads them.
+///
+/// # Errors
+/// Stderr cannot be written.
+pub(crate) fn print_losses(ui: &mut Ui, losses: &[Loss]) -> CliResult {
+    losses.iter().try_for_each(|loss| ui.print_err(&loss.to_string()))
 }
 
 /// A line for each edit that failed.

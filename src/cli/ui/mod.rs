@@ -291,9 +291,14 @@ impl Ui {
         Ok(read > 0 && !answer.trim().eq_ignore_ascii_case("q"))
     }
 
+    /// Whether somebody is there to answer [`Ui::confirm`].
+    pub(crate) fn can_ask(&self) -> bool {
+        !self.is_rehearsing() && self.err_is_terminal && io::stdin().is_terminal()
+    }
+
     /// Asks a yes-or-no question. Returns true without asking if nobody is there to answer.
     pub fn confirm(&mut self, question: &str) -> CliResult<bool> {
-        if self.is_rehearsing() || !(self.err_is_terminal && io::stdin().is_terminal()) {
+        if !self.can_ask() {
             return Ok(true);
         }
         self.out.flush()?;

@@ -30,6 +30,8 @@ use work::Work;
 /// How many plans wait for a decision, and for how long.
 const MAX_PLANS: usize = 16;
 const PLAN_LIFE: Duration = Duration::from_secs(15 * 60);
+/// Of how many applied plans the ids are remembered.
+const MAX_TAKEN: usize = 1000;
 
 #[derive(Debug, Default)]
 struct Proposal {
@@ -55,11 +57,16 @@ struct Kept {
 }
 
 #[derive(Debug, Default)]
-pub struct Proposals(Mutex<VecDeque<Kept>>);
+pub struct Proposals {
+    /// The newest first.
+    waiting: Mutex<VecDeque<Kept>>,
+    /// The ids of the plans that were last taken to be applied.
+    taken: Mutex<VecDeque<String>>,
+}
 
 impl Proposals {
     fn keep(&self, visit: &Visit, proposal: Proposal) -> String {
-        let (mut all, id) = (self.0.lock(), random_text());
+        let (mut all, id) = (self.waiting.lock(), random_text());
         all.truncate(MAX_PLANS - 1);
         all.push_front(Kept {
             id: id.clone(),
@@ -71,13 +78,24 @@ impl Proposals {
     }
 
     /// A plan is applied once at most.
-    fn take(&self, visit: &Visit, id: &str) -> Option<Proposal> {
-        let mut all = self.0.lock();
+    fn take(&self, visit: &Visit, id: &str) -> Result<Proposal, Failure> {
+        let (mut all, mut taken) = (self.waiting.lock(), self.taken.lock());
         all.retain(|kept| kept.since.elapsed() < PLAN_LIFE);
         let place = all
             .iter()
-            .position(|kept| kept.id == id && kept.cluster == root_of(&visit.cluster))?;
-        all.remove(place).map(|kept| kept.proposal)
+            .position(|kept| kept.id == id && kept.cluster == root_of(&visit.cluster));
+        if let Some(kept) = place.and_then(|place| all.remove(place)) {
+            taken.truncate(MAX_TAKEN - 1);
+            taken.push_front(kept.id);
+            return Ok(kept.proposal);
+        }
+        Err(Failure::invalid(match taken.iter().any(|other| other == id) {
+            true => "This plan has been applied already, or was refused. Nothing more was changed.".to_owned(),
+            false => format!(
+                "This plan is no longer kept, so nothing was changed. The console keeps the latest {MAX_PLANS} plans \
+                 for 15 minutes. Make a new plan."
+            ),
+        }))
     }
 }
 
@@ -171,6 +189,7 @@ pub async fn propose(visit: &Visit, page: &str) -> Result<Page, Failure> {
         proposal.details.clone(),
     );
     let destroyed = Vec::from_iter(outcomes.iter().map(|outcome| &outcome.edit).filter_map(Edit::destroys));
+    let losses = proposal.work.losses.clone();
     let is_idle = outcomes.is_empty() && proposal.work.undoes.is_none();
     let refusal = proposal.work.check_protection(visit).err();
     let id = (!is_idle && refusal.is_none()).then(|| visit.shared.proposals.keep(visit, proposal));
@@ -178,6 +197,7 @@ pub async fn propose(visit: &Visit, page: &str) -> Result<Page, Failure> {
         p.lead { "This is the plan. Nothing has changed yet." }
         (details)
         @if outcomes.is_empty() { (parts::empty("Nothing would change", "The cluster is like that already.")) } @else { (edits("Plan", &outcomes)) }
+        @for loss in losses.iter().take(20) { (parts::notice(Tone::Warn, format!("The {loss}."))) }
         @if !destroyed.is_empty() { (parts::notice(Tone::Warn, format!("An undo cannot bring back {}.", brief(&destroyed)))) }
         @if let Some(refusal) = &refusal { (parts::notice(Tone::Bad, &refusal.text)) }
         div.actions {
@@ -191,14 +211,7 @@ pub async fn propose(visit: &Visit, page: &str) -> Result<Page, Failure> {
 }
 
 pub async fn apply(visit: &Visit) -> Result<Answer, Failure> {
-    let gone = || {
-        Failure::invalid("This plan has been applied already, or is older than 15 minutes. Nothing more was changed.")
-    };
-    let mut proposal = visit
-        .shared
-        .proposals
-        .take(visit, visit.params.required("plan")?)
-        .ok_or_else(gone)?;
+    let mut proposal = visit.shared.proposals.take(visit, visit.params.required("plan")?)?;
     proposal.work.check_protection(visit)?;
     let done = proposal.work.apply(visit, proposal.name).await?;
     if let Some(page) = done.watch_at {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse, Redirect, Response};
 use kt_client::admin::Admin;
+use kt_ops::reassign::course::Course;
 use kt_ops::reassign::mover::{self, Event, Pace, Progress};
 use kt_ops::reassign::planner::{self, Goal, Move};
 use kt_ops::reassign::snapshot::Snapshot;
@@ -88,7 +89,10 @@ pub async fn plan(visit: &Visit) -> Result<Planned, Failure> {
         return Err(Failure::missing(format!("There is no topic '{topic}'.")));
     }
     let proposal = planner::plan(&snapshot, &goal, &|name| topic.is_none_or(|topic| topic == name));
-    let proposal = proposal.map_err(|refusal| Failure::invalid(refusal.0))?;
+    let mut proposal = proposal.map_err(|refusal| Failure::invalid(refusal.0))?;
+    proposal
+        .shortfalls
+        .extend(survey::below_min_isr(&visit.cluster.admin().await?, &proposal.moves).await);
     let command = command
         .options("topics", topic.map(|topic| topic.replace('.', "[.]")))
         .options("throttle", visit.params.get("throttle"));
@@ -112,7 +116,7 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
         details: before_and_after(&planned),
         command: planned.command.flag("execute").flag("wait"),
         work: Work {
-            moves: planned.moves,
+            course: Course::of(&visit.cluster.admin().await?, planned.moves).await?,
             pace: planned.pace,
             ..Work::default()
         },

@@ -4,7 +4,9 @@ use kt_client::rest::share_a_server;
 use kt_client::waits::brief;
 use kt_ops::connect;
 use kt_ops::journal::Status;
+use kt_ops::plan::Thing;
 use kt_ops::plan::undo::Undo;
+use kt_ops::reassign::course::Course;
 use kt_ops::reassign::survey;
 use maud::html;
 
@@ -16,12 +18,20 @@ use crate::views::{connectors, journal};
 use crate::visit::Visit;
 
 pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
-    let (entry, admin) = (journal::entry(visit).await?, visit.cluster.admin().await?);
+    let (recorded, admin) = (journal::recorded(visit).await?, visit.cluster.admin().await?);
+    let entry = recorded.entry.clone();
     let id = entry.id;
     if entry.status == Status::Undone {
         return Err(Failure::invalid(format!("Change {id} is undone already.")));
     }
-    let mut undo = Undo::plan(&admin, entry.edits.clone()).await;
+    let (mut undo, mut unchecked) = Undo::of(&admin, journal::journal(visit)?, &recorded).await?;
+    if entry
+        .edits
+        .iter()
+        .all(|edit| matches!(edit.thing, Thing::Connector { .. }))
+    {
+        unchecked.clear();
+    }
     if entry.edits.iter().all(|edit| edit.loss().is_some()) {
         return Err(Failure::invalid(format!("Nothing brings back {}.", brief(&undo.lost))));
     }
@@ -49,7 +59,7 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
         )));
     }
     if !undo.moves.is_empty() {
-        work.moves = survey::moves_to(&admin, &undo.moves).await?;
+        work.course = Course::of(&admin, survey::moves_to(&admin, &undo.moves).await?).await?;
     }
     work.plans = Some(undo.plans).filter(|plans| !plans.edits().is_empty());
     work.undoes = Some(entry);
@@ -57,7 +67,10 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
         title: format!("Undo change {id}"),
         command: visit.here(Command::new("undo").word(id)),
         name: "undo",
-        details: html! { @if !undo.lost.is_empty() { (parts::notice(Tone::Warn, format!("This cannot bring back {}.", brief(&undo.lost)))) } },
+        details: html! {
+            @if !undo.lost.is_empty() { (parts::notice(Tone::Warn, format!("This cannot bring back {}.", brief(&undo.lost)))) }
+            @for note in &unchecked { (parts::notice(Tone::Warn, format!("Note that {note}."))) }
+        },
         work,
         back: visit.url("entry", &[("id", &id)]),
         onward: Some(visit.url("journal", &[])),

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_client::waits::brief;
 use kt_ops::connect::{Step, Workers};
 use kt_ops::journal::{Draft, Entry, Origin};
+use kt_ops::plan::losses::{self, Loss};
 use kt_ops::plan::stages::{self, Stage};
 use kt_ops::plan::{Change, Edit, Gate, Outcome, Plans};
+use kt_ops::reassign::course::Course;
 use kt_ops::reassign::mover::Pace;
-use kt_ops::reassign::planner::Move;
-use kt_ops::reassign::survey;
 use parking_lot::Mutex;
 
 use super::moves;
@@ -25,10 +26,12 @@ pub struct Work {
     pub plans: Option<Plans>,
     pub connectors: Option<(Workers, Vec<Step>)>,
     /// They go on after the page has answered.
-    pub moves: Vec<Move>,
+    pub course: Course,
     pub pace: Pace,
     pub undoes: Option<Entry>,
     pub fault: Option<Fault>,
+    /// The records that it deletes, as the plan has shown them.
+    pub losses: Vec<Loss>,
 }
 
 #[derive(Debug, Default)]
@@ -52,13 +55,13 @@ impl Work {
     }
 
     fn changes_brokers(&self) -> bool {
-        self.plans.is_some() || !self.moves.is_empty()
+        self.plans.is_some() || !self.course.is_empty()
     }
 
     pub fn check_protection(&self, visit: &Visit) -> Result<(), Failure> {
         let cluster = &visit.cluster.given;
         let (brokers, workers) = (
-            self.changes_brokers().then_some(&cluster.connect),
+            (self.changes_brokers() || self.fault.is_some()).then_some(&cluster.connect),
             self.connectors.as_ref().map(|c| &c.0),
         );
         cluster
@@ -84,37 +87,42 @@ impl Work {
             let admin = visit.cluster.admin().await?;
             plans.read(&admin).await;
             all.extend(plans.rehearse(&admin).await);
+            self.losses = losses::of(&admin, &plans.edits()).await;
         }
-        all.extend(self.moves.iter().map(Move::edit).map(planned));
+        all.extend(self.course.edits().into_iter().map(planned));
         all.extend(self.fault.iter().map(|fault| planned(fault.edit.clone())));
         Ok(all)
     }
 
-    /// Refuses a plan whose "before" is no longer true.
-    async fn check_present(&mut self, visit: &Visit) -> Result<(), Failure> {
-        let mut is_same = true;
-        if let Some(plans) = &mut self.plans {
-            let shown = plans.edits();
-            plans.read(&visit.cluster.admin().await?).await;
-            is_same = plans.edits() == shown;
+    /// Refuses all of the work if any part is out of date. Each part checks itself again when its turn comes.
+    async fn check_present(&self, visit: &Visit) -> Result<(), Failure> {
+        let mut differences = Vec::new();
+        if self.changes_brokers() {
+            let admin = visit.cluster.admin().await?;
+            differences.extend(self.course.differences(&admin).await?);
+            if let Some(plans) = &self.plans {
+                differences.extend(plans.differences(&admin).await);
+                let now = losses::of(&admin, &plans.edits()).await;
+                differences.extend(losses::differences(&self.losses, &now));
+            }
         }
-        if !self.moves.is_empty() {
-            let targets = self.moves.iter().map(|m| (m.topic_partition(), m.to.clone())).collect();
-            let now = survey::moves_to(&visit.cluster.admin().await?, &targets).await?;
-            let places = |moves: &[Move]| {
-                std::collections::BTreeSet::from_iter(moves.iter().map(|m| (m.topic_partition(), m.from.clone())))
-            };
-            is_same &= places(&now) == places(&self.moves);
+        if let Some((workers, steps)) = &self.connectors {
+            differences.extend(Step::differences_of_all(steps, workers)?);
         }
-        let text = "The cluster has changed since this plan was made, so nothing was done. Make a new plan.";
-        is_same.then_some(()).ok_or_else(|| Failure::invalid(text))
+        if differences.is_empty() {
+            return Ok(());
+        }
+        Err(Failure::invalid(format!(
+            "The cluster has changed since this plan was made, so nothing was done: {}. Make a new plan.",
+            brief(&differences)
+        )))
     }
 
     /// `command` is its name in the journal.
     pub async fn apply(&mut self, visit: &Visit, command: &str) -> Result<Done, Failure> {
         self.check_present(visit).await?;
-        let turn = (!self.moves.is_empty())
-            .then(|| moves::Turn::take(visit, self.moves.len()))
+        let turn = (!self.course.is_empty())
+            .then(|| moves::Turn::take(visit, self.course.edits().len()))
             .transpose()?;
         let warnings = Arc::new(Mutex::new(Vec::new()));
         let gate = self.gate(visit, command, warnings.clone())?;
@@ -145,7 +153,12 @@ impl Work {
             warnings,
         };
         if let Some(turn) = turn.filter(|_| is_well(&outcomes)) {
-            turn.start(visit, admin, (std::mem::take(&mut self.moves), self.pace), ending);
+            turn.start(
+                visit,
+                admin,
+                (std::mem::take(&mut self.course).into_moves(), self.pace),
+                ending,
+            );
             return Ok(Done {
                 watch_at: Some("reassignments"),
                 ..Done::default()

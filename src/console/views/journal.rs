@@ -1,6 +1,7 @@
 //! The changes that were made to this cluster from this machine, in the console or by commands.
 
-use kt_ops::journal::{Entry, Journal, Status};
+use kt_ops::identity::Identity;
+use kt_ops::journal::{Entry, Journal, Recorded, Status};
 use kt_ops::plan::{Outcome, wording};
 use kt_ops::rows;
 use maud::{Markup, html};
@@ -11,7 +12,7 @@ use crate::parts::list::{self, Column};
 use crate::parts::{self, Tone, form};
 use crate::visit::Visit;
 
-fn journal(visit: &Visit) -> Result<&Journal, Failure> {
+pub fn journal(visit: &Visit) -> Result<&Journal, Failure> {
     visit
         .shared
         .journal
@@ -20,9 +21,10 @@ fn journal(visit: &Visit) -> Result<&Journal, Failure> {
 }
 
 /// Tells the entries of this cluster, its workers and its registry from others. An address may have had another cluster
-/// before, so the id decides where there is one.
-async fn belonging(visit: &Visit) -> Result<impl Fn(&Entry) -> bool + use<>, Failure> {
-    let id = visit.cluster.check_presence().await?;
+/// before, so what the entry has seen decides.
+async fn belonging(visit: &Visit) -> Result<impl Fn(&Recorded) -> bool + use<>, Failure> {
+    visit.cluster.check_presence().await?;
+    let now = Identity::read_all(&visit.cluster.admin().await?).await?;
     let workers = visit.cluster.workers().ok().flatten().map(|workers| workers.urls());
     #[cfg(feature = "schemas")]
     let registry = visit
@@ -33,17 +35,21 @@ async fn belonging(visit: &Visit) -> Result<impl Fn(&Entry) -> bool + use<>, Fai
         .map(|registry| registry.url().to_owned());
     #[cfg(not(feature = "schemas"))]
     let registry = None;
-    Ok(move |entry: &Entry| {
-        let (theirs, servers) = (&entry.origin.cluster_id, Some(&entry.origin.servers));
-        (theirs.is_some() && *theirs == id)
-            || (theirs.is_none() && [&workers, &registry].iter().any(|own| own.as_ref() == servers))
+    Ok(move |recorded: &Recorded| {
+        let origin = &recorded.entry.origin;
+        match origin.cluster_id {
+            Some(_) => !recorded.kinship(&now).is_elsewhere(),
+            None => [&workers, &registry]
+                .iter()
+                .any(|own| own.as_ref() == Some(&origin.servers)),
+        }
     })
 }
 
 /// The entry that the visit names.
-pub async fn entry(visit: &Visit) -> Result<Entry, Failure> {
+pub async fn recorded(visit: &Visit) -> Result<Recorded, Failure> {
     let id = visit.params.number("id")?.unwrap_or(0);
-    let found = journal(visit)?.entry(id)?.filter(belonging(visit).await?);
+    let found = journal(visit)?.recorded(id)?.filter(belonging(visit).await?);
     found.ok_or_else(|| Failure::missing(format!("The journal has no change {id} of this cluster.")))
 }
 
@@ -62,9 +68,9 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
         .ids()?
         .into_iter()
         .rev()
-        .filter_map(|id| journal.entry(id).map_err(|e| damaged.push(e)).ok()?);
+        .filter_map(|id| journal.recorded(id).map_err(|e| damaged.push(e)).ok()?);
     let (mut all, mut json) = (Vec::new(), Vec::new());
-    for mut entry in entries.filter(&belongs) {
+    for Recorded { mut entry, .. } in entries.filter(&belongs) {
         json.push(rows::entry(&entry));
         let count = entry.edits.len();
         // All of them together may be large.
@@ -101,7 +107,7 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
 }
 
 pub async fn one(visit: &Visit) -> Result<Page, Failure> {
-    let entry = entry(visit).await?;
+    let entry = recorded(visit).await?.entry;
     let outcomes = Vec::from_iter(entry.edits.iter().map(|edit| Outcome {
         edit: edit.clone(),
         error: None,

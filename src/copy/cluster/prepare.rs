@@ -320,9 +320,17 @@ impl Prepared {
             }));
             let earlier = known
                 .get(&(&topic.name, &found.name))
-                .filter(|(_, pair)| pair.target_id == found.topic_id && !restarts(topic, pair));
+                .filter(|(_, pair)| !restarts(topic, pair));
+            let is_same = |(_, pair): &&(u32, &Pair)| pair.target_id == found.topic_id;
             let is_empty = ends.iter().all(|(end, _)| *end == 0);
-            let Some((number, _)) = earlier else {
+            if !is_empty && earlier.is_some_and(|earlier| !is_same(&earlier)) {
+                return Err(refused(format!(
+                    "topic {} of the target has records, but is not the one that the last run wrote to: it was created \
+                     again, or this is another cluster with the same id; --restart copies everything after its records",
+                    found.name
+                )));
+            }
+            let Some((number, _)) = earlier.filter(is_same) else {
                 if !is_empty {
                     tell(&format!(
                         "topic {} of the target has had records before; the copies come after them",

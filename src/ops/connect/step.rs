@@ -10,7 +10,7 @@ use super::plugins::with_name;
 use super::secrets::Secrets;
 use super::status::{Instance, Status};
 use super::{Definition, Error, ErrorKind, Target, Workers, if_found, path};
-use crate::plan::{ConnectorPart, Edit, Gate, Outcome, State, Thing};
+use crate::plan::{ConnectorPart, Edit, Gate, Outcome, State, Thing, stale};
 
 /// What is restarted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -220,11 +220,52 @@ impl Step {
         }
     }
 
+    /// What has changed since the step was planned, in a sentence each. A config is sent whole, so all of it counts.
+    fn differences(&self, workers: &Workers) -> Result<Vec<String>, Error> {
+        let name = &self.name;
+        let aims =
+            matches!(&self.action, Action::Define { before: Some(old), after: Some(new) } if old.target != new.target);
+        Ok(match &self.action {
+            Action::Define { before, .. } => match (before, workers.definition(name)?) {
+                (None, None) => Vec::new(),
+                // A state that it leaves alone may be any.
+                (Some(old), Some(now)) if old.config == now.config && (old.target == now.target || !aims) => Vec::new(),
+                (None, _) => vec![format!("connector {name} has been created")],
+                (_, None) => vec![format!("connector {name} has been deleted")],
+                (Some(_), now) => {
+                    let since = Self::define(workers, name, before.clone(), now)?.edits;
+                    since.iter().map(|edit| format!("{} has changed", edit.thing)).collect()
+                }
+            },
+            Action::Offsets(wanted) => {
+                stale::differences(&self.edits, &Self::offsets(workers, name, wanted.clone())?.edits)
+            }
+            Action::Aim(_) | Action::Restart(_) => Vec::new(),
+        })
+    }
+
+    /// What has changed since these steps were planned. A later step of a connector builds on its first.
+    ///
+    /// # Errors
+    /// The workers do not answer.
+    #[doc(hidden)]
+    pub fn differences_of_all(steps: &[Self], workers: &Workers) -> Result<Vec<String>, Error> {
+        let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
+        for step in steps.iter().filter(|step| seen.insert(&step.name)) {
+            all.extend(step.differences(workers)?);
+        }
+        Ok(all)
+    }
+
     /// Makes the change, through the gate if there is one.
     ///
     /// # Errors
-    /// The workers refuse, or do not answer.
+    /// The connector has changed since the step was planned, or the workers refuse or do not answer.
     pub fn apply(&self, workers: &Workers, gate: Option<&Gate>) -> Result<(), Error> {
+        let differences = self.differences(workers)?;
+        if !differences.is_empty() {
+            return Err(Error::refused(stale::error(&differences).text()));
+        }
         let pass = |edits: Vec<Edit>, send: &dyn Fn() -> Result<(), Error>| match gate {
             Some(gate) => gate
                 .around_unsure(edits, send, |e| e.kind == ErrorKind::Unconfirmed)
@@ -273,6 +314,12 @@ impl Step {
 
     pub fn is_deletion(&self) -> bool {
         matches!(self.action, Action::Define { after: None, .. })
+    }
+
+    /// Whether it defines a connector that is meant to run.
+    #[doc(hidden)]
+    pub fn leaves_running(&self) -> bool {
+        matches!(&self.action, Action::Define { after: Some(new), .. } if new.target == Target::Running)
     }
 
     /// Makes changes until one fails.

@@ -110,6 +110,7 @@ fn a_rebalance_is_waited_for_and_a_refusal_is_not() {
 
 #[test]
 fn another_worker_takes_over_and_a_lost_answer_is_no_failure() {
+    // Until its answer is lost, the first worker has no such connector.
     let (first, _) = worker(vec![("POST", Err(NoAnswer::Lost("closed".to_owned())))]);
     let (second, _) = worker(vec![("POST", error(409, "Connector c already exists")), present(&[])]);
     let both = Workers::over(vec![("http://a".to_owned(), first), ("http://b".to_owned(), second)]);
@@ -119,7 +120,8 @@ fn another_worker_takes_over_and_a_lost_answer_is_no_failure() {
             .apply(&both, None)
     };
     assert_eq!(create(&[]), Ok(()));
-    assert_eq!(create(&[("a", "b")]), Err(Error::refused("Connector c already exists")));
+    let refusal = create(&[("a", "b")]).unwrap_err().to_string();
+    assert!(refusal.ends_with("connector c has been created"), "{refusal}");
 }
 
 #[test]
@@ -195,6 +197,7 @@ fn an_undo_restores_what_is_no_secret() {
         [("pin", "new-pin"), ("a", "1"), ("b", "2")],
     );
     let (workers, sent) = workers(vec![
+        present(&old),
         present(&new),
         declares_pin(),
         ("PUT /connectors/", ok(&json!({}))),
@@ -211,6 +214,21 @@ fn an_undo_restores_what_is_no_secret() {
     Step::apply_all(&undo.steps, &workers, None);
     let expected = r#"PUT /connectors/c/config {"a":"1.0","connector.class":"Db","pin":"new-pin","name":"c"}"#;
     assert_eq!(sent.lock()[1..], [expected]);
+}
+
+#[test]
+fn a_step_does_not_bring_back_what_was_changed_after_it_was_planned() {
+    let (workers, sent) = workers(vec![present(&[("pin", "new-pin")]), declares_pin()]);
+    let (old, new) = ([("pin", "old-pin")], [("pin", "old-pin"), ("a", "1")]);
+    for after in [definition(&new), None] {
+        let step = Step::define(&workers, "c", definition(&old), after).unwrap();
+        let text = step.apply(&workers, None).unwrap_err().to_string();
+        assert!(
+            text.ends_with("out of date: config pin of connector c has changed"),
+            "{text}"
+        );
+    }
+    assert!(sent.lock().is_empty());
 }
 
 #[test]

@@ -3,7 +3,10 @@
 use std::fs::File;
 use std::io;
 
+use uuid::Uuid;
+
 use super::{Journal, Line, Origin, VERSION, about, append};
+use crate::identity::Identity;
 use crate::plan::Edit;
 
 /// It gets its file with the first step.
@@ -12,6 +15,9 @@ pub struct Draft {
     /// Or why there is none. `None` once that has been told.
     journal: Option<Result<Journal, String>>,
     origin: Origin,
+    /// What has been seen since the last line.
+    identity: Option<Identity>,
+    is_identified: bool,
     file: Option<(u64, File)>,
     /// Whether any edit may have been made, apart from those of an open step.
     has_changed: bool,
@@ -23,6 +29,8 @@ impl Draft {
         Self {
             journal: Some(Ok(journal)),
             origin,
+            identity: None,
+            is_identified: false,
             file: None,
             has_changed: false,
             is_in_step: false,
@@ -58,13 +66,33 @@ impl Draft {
         self.origin.cluster_id = id.map(str::to_owned);
     }
 
+    pub(crate) fn is_identified(&self) -> bool {
+        self.is_identified
+    }
+
+    /// For the next step.
+    pub(crate) fn set_identity(&mut self, identity: Identity) {
+        self.origin.cluster_id.clone_from(&identity.cluster_id);
+        self.identity.get_or_insert_default().update(identity);
+        self.is_identified = true;
+    }
+
+    /// For the answer to the step.
+    pub(crate) fn add_created_topic(&mut self, name: &str, id: Uuid) {
+        self.identity.get_or_insert_default().add_topic(name, id);
+    }
+
     /// Notes edits that are about to be sent. Only the first failure is returned.
     pub(crate) fn begin_step(&mut self, edits: &[Edit]) -> Result<(), String> {
         if edits.is_empty() {
             return Ok(());
         }
         self.is_in_step = true;
-        self.write(&Line::Step { edits: edits.to_vec() })
+        let seen = self.identity.take();
+        self.write(&Line::Step {
+            edits: edits.to_vec(),
+            seen,
+        })
     }
 
     /// Notes for each edit of the step whether it was refused.
@@ -74,7 +102,8 @@ impl Draft {
         }
         self.has_changed |= is_refused.contains(&false);
         let refused = (0..is_refused.len()).filter(|n| is_refused[*n]).collect();
-        self.write(&Line::Answer { refused })
+        let seen = self.identity.take();
+        self.write(&Line::Answer { refused, seen })
     }
 
     fn write(&mut self, line: &Line) -> Result<(), String> {

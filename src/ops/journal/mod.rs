@@ -4,6 +4,7 @@
 //! lock. Each step is on disk before it is sent, so a command that is killed leaves what it may have changed.
 
 mod draft;
+mod recorded;
 #[cfg(test)]
 mod tests;
 
@@ -13,8 +14,11 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use crate::identity::Identity;
 use crate::plan::{Edit, undo};
 pub use draft::Draft;
+#[doc(hidden)]
+pub use recorded::{Comparison, Recorded};
 
 /// The version of the format.
 const VERSION: u32 = 1;
@@ -55,10 +59,16 @@ enum Line {
     /// What is about to be sent.
     Step {
         edits: Vec<Edit>,
+        /// The cluster, and the topics of the edits.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        seen: Option<Identity>,
     },
     /// The answer to the last step, with the places of the edits that were refused.
     Answer {
         refused: Vec<usize>,
+        /// The topics that it has created.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        seen: Option<Identity>,
     },
     /// Added by `kt undo`.
     Mark {
@@ -147,6 +157,15 @@ impl Journal {
     /// # Errors
     /// The file cannot be read, is damaged, or was written by a later release.
     pub fn entry(&self, id: u64) -> io::Result<Option<Entry>> {
+        Ok(self.recorded(id)?.map(|recorded| recorded.entry))
+    }
+
+    /// Like [`Journal::entry`], with what its command has seen.
+    ///
+    /// # Errors
+    /// See [`Journal::entry`].
+    #[doc(hidden)]
+    pub fn recorded(&self, id: u64) -> io::Result<Option<Recorded>> {
         let path = self.path(id);
         let entry = match fs::read(&path) {
             Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -225,7 +244,13 @@ fn append(file: &mut File, line: &Line) -> io::Result<()> {
     file.write_all(&bytes)
 }
 
-fn parse(id: u64, bytes: &[u8]) -> Result<Option<Entry>, String> {
+fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
+    let mut identity: Option<Identity> = None;
+    let mut see = |seen: Option<Identity>| {
+        if let Some(seen) = seen {
+            identity.get_or_insert_default().update(seen);
+        }
+    };
     let (mut start, mut edits, mut unanswered, mut mark) = (None, Vec::new(), Vec::new(), None);
     for (n, line) in bytes.split(|byte| *byte == b'\n').enumerate() {
         match serde_json::from_slice(line) {
@@ -235,8 +260,12 @@ fn parse(id: u64, bytes: &[u8]) -> Result<Option<Entry>, String> {
                 origin,
             }) => start = Some((time_ms, origin)),
             Ok(Line::Start { version, .. }) => return Err(format!("it has format {version}; use a later kt")),
-            Ok(Line::Step { edits: step }) => edits.extend(std::mem::replace(&mut unanswered, step)),
-            Ok(Line::Answer { refused }) => {
+            Ok(Line::Step { edits: step, seen }) => {
+                see(seen);
+                edits.extend(std::mem::replace(&mut unanswered, step));
+            }
+            Ok(Line::Answer { refused, seen }) => {
+                see(seen);
                 let step = unanswered.drain(..).enumerate();
                 edits.extend(
                     step.filter(|(n, _)| refused.binary_search(n).is_err())
@@ -257,11 +286,12 @@ fn parse(id: u64, bytes: &[u8]) -> Result<Option<Entry>, String> {
     edits.extend(unanswered);
     let edits = undo::net(edits);
     let start = start.filter(|_| !edits.is_empty());
-    Ok(start.map(|(time_ms, origin)| Entry {
+    let entry = start.map(|(time_ms, origin)| Entry {
         id,
         time_ms,
         origin,
         edits,
         status,
-    }))
+    });
+    Ok(entry.map(|entry| Recorded { entry, identity }))
 }

@@ -95,7 +95,7 @@ fn damage_and_later_formats_are_errors() {
 /// These lines must stay readable.
 #[test]
 fn format_1_is_read() {
-    let entry = parse(7, include_bytes!("format-1.jsonl")).unwrap().unwrap();
+    let entry = parse(7, include_bytes!("format-1.jsonl")).unwrap().unwrap().entry;
     let edits = entry
         .edits
         .iter()

@@ -1,7 +1,7 @@
 //! What every plan of a client passes: the journal, or a dry run.
 
 use std::borrow::Cow;
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +10,9 @@ use kt_client::waits::brief;
 use kt_formats::boxed;
 use parking_lot::Mutex;
 
+use super::losses::{self, Loss};
 use super::{Change, Each, Edit, Outcome, Plan, State, Thing};
+use crate::identity::Identity;
 use crate::journal::Draft;
 
 /// How long the journal waits for the state before. The change is made without it, too.
@@ -24,8 +26,14 @@ type Tell = Box<dyn Fn(&str) + Send + Sync>;
 pub struct Gate(Mode);
 
 enum Mode {
-    DryRun(Mutex<Vec<Outcome>>),
+    DryRun(Mutex<Rehearsed>),
     Journal(Box<Mutex<Draft>>, Tell),
+}
+
+#[derive(Default)]
+struct Rehearsed {
+    outcomes: Vec<Outcome>,
+    losses: Vec<Loss>,
 }
 
 impl std::fmt::Debug for Gate {
@@ -62,7 +70,16 @@ impl Gate {
     /// What the plans of a dry run would have done.
     pub fn take_rehearsed(&self) -> Vec<Outcome> {
         match &self.0 {
-            Mode::DryRun(seen) => std::mem::take(&mut seen.lock()),
+            Mode::DryRun(seen) => std::mem::take(&mut seen.lock().outcomes),
+            Mode::Journal(..) => Vec::new(),
+        }
+    }
+
+    /// The records that the plans of a dry run would have deleted.
+    #[doc(hidden)]
+    pub fn take_losses(&self) -> Vec<Loss> {
+        match &self.0 {
+            Mode::DryRun(seen) => std::mem::take(&mut seen.lock().losses),
             Mode::Journal(..) => Vec::new(),
         }
     }
@@ -78,11 +95,25 @@ impl Gate {
     /// Tells the journal which cluster the entry is for. Plans do that by themselves.
     #[boxed]
     pub async fn identify(&self, admin: &Admin) {
-        if let Mode::Journal(draft, _) = &self.0
-            && let Ok(cluster) = admin.cluster().await
-        {
-            draft.lock().set_cluster_id(cluster.cluster_id.as_deref());
+        self.note_identity(admin, None).await;
+    }
+
+    async fn note_identity(&self, admin: &Admin, seen: Option<Identity>) {
+        let Mode::Journal(draft, _) = &self.0 else { return };
+        let seen = match seen {
+            Some(seen) => Ok(seen),
+            None => Identity::read(admin, BTreeSet::new()).await,
+        };
+        let Ok(mut seen) = seen else {
+            if let Ok(cluster) = admin.cluster().await {
+                draft.lock().set_cluster_id(cluster.cluster_id.as_deref());
+            }
+            return;
+        };
+        if !draft.lock().is_identified() {
+            seen = seen.with_landmarks(admin).await;
         }
+        draft.lock().set_identity(seen);
     }
 
     /// Lets a change pass that is no plan, such as one of a schema registry. `None` in a dry run.
@@ -106,6 +137,7 @@ impl Gate {
         let edits: Vec<Edit> = edits.into_iter().filter(Edit::is_change).collect();
         if let Mode::DryRun(seen) = &self.0 {
             seen.lock()
+                .outcomes
                 .extend(edits.into_iter().map(|edit| Outcome { edit, error: None }));
             return Ok(None);
         }
@@ -127,7 +159,7 @@ impl Gate {
         make: impl Future<Output = Result<T, E>>,
     ) -> Result<Option<T>, E> {
         if let Mode::DryRun(seen) = &self.0 {
-            seen.lock().push(Outcome { edit, error: None });
+            seen.lock().outcomes.push(Outcome { edit, error: None });
             return Ok(None);
         }
         self.announce(&[edit]);
@@ -148,14 +180,24 @@ impl Gate {
         };
         if let Mode::DryRun(seen) = &self.0 {
             let done = C::rehearse(admin, &plan.changes, &plan.present).await;
-            let outcomes = plan.outcomes(&done).into_iter();
-            seen.lock()
-                .extend(outcomes.filter(|o| o.error.is_some() || o.edit.is_change()));
+            let mut outcomes = plan.outcomes(&done);
+            outcomes.retain(|o| o.error.is_some() || o.edit.is_change());
+            let possible = Vec::from_iter(outcomes.iter().filter(|o| o.error.is_none()).map(|o| o.edit.clone()));
+            let losses = losses::of(&reader, &possible).await;
+            let mut seen = seen.lock();
+            seen.outcomes.extend(outcomes);
+            seen.losses.extend(losses);
             return done;
         }
-        self.identify(&reader).await;
+        self.note_identity(&reader, plan.identity.clone()).await;
         self.announce(&Vec::from_iter(plan.edits().into_iter().filter(Edit::is_change)));
         let done = plan.send(admin).await;
+        if let Mode::Journal(draft, _) = &self.0 {
+            let answered = plan.changes.iter().zip(&done);
+            for (name, id) in answered.filter_map(|(change, done)| change.created_topic(done.as_ref().ok()?)) {
+                draft.lock().add_created_topic(name, id);
+            }
+        }
         let mut outcomes = plan.outcomes(&done);
         outcomes.retain(|outcome| outcome.edit.is_change());
         self.conclude(&Vec::from_iter(outcomes.iter().map(Outcome::is_refused)));
@@ -185,9 +227,12 @@ impl Gate {
 }
 
 impl<C: Change> Plan<C> {
-    /// Makes the changes past any gate, and waits until they show. Needs the present.
+    /// Makes the changes past any gate, and waits until they show. The present must just have been read.
     pub(crate) async fn apply_and_settle(&self, admin: &Admin) -> Vec<Outcome> {
-        let outcomes = self.outcomes(&self.answers(&Gate::bypass(admin)).await);
+        let outcomes = match self.changes.is_empty() {
+            true => Vec::new(),
+            false => self.outcomes(&self.send(admin).await),
+        };
         settle(admin, &self.changes, &outcomes).await;
         outcomes
     }
@@ -209,7 +254,8 @@ async fn settle<C: Change>(admin: &Admin, changes: &[C], outcomes: &[Outcome]) {
         !shows && awaited.contains(&edit.thing)
     };
     let is_shown = || async {
-        let now = Plan::of(changes.iter().cloned()).with_present(admin).await;
+        let mut now = Plan::of(changes.iter().cloned());
+        now.present = C::read(admin, changes).await;
         !now.edits().iter().any(is_missing)
     };
     if !awaited.is_empty() {

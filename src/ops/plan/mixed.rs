@@ -3,10 +3,12 @@
 use std::fmt::Debug;
 
 use futures_util::future::{BoxFuture, FutureExt, join_all};
+use indexmap::IndexSet;
 use kt_client::admin::Admin;
 use kt_formats::boxed;
 
-use super::{Change, Edit, Outcome, Plan};
+use super::{Change, Edit, Outcome, Plan, stale};
+use crate::identity::Identity;
 
 #[derive(Debug, Default)]
 pub struct Plans(Vec<Box<dyn AnyPlan>>);
@@ -14,16 +16,34 @@ pub struct Plans(Vec<Box<dyn AnyPlan>>);
 trait AnyPlan: Debug + Send + Sync {
     fn read<'a>(&'a mut self, admin: &'a Admin) -> BoxFuture<'a, ()>;
     fn all_edits(&self) -> Vec<Edit>;
+    fn identity(&self) -> Option<&Identity>;
+    fn differences<'a>(&'a self, admin: &'a Admin) -> BoxFuture<'a, Vec<String>>;
     fn run<'a>(&'a self, admin: &'a Admin, is_rehearsal: bool) -> BoxFuture<'a, Vec<Outcome>>;
 }
 
 impl<C: Change> AnyPlan for Plan<C> {
     fn read<'a>(&'a mut self, admin: &'a Admin) -> BoxFuture<'a, ()> {
-        async move { self.present = C::read(admin, &self.changes).await }.boxed()
+        self.identity = None;
+        self.look(admin).boxed()
     }
 
     fn all_edits(&self) -> Vec<Edit> {
         self.edits()
+    }
+
+    fn identity(&self) -> Option<&Identity> {
+        self.identity.as_ref()
+    }
+
+    fn differences<'a>(&'a self, admin: &'a Admin) -> BoxFuture<'a, Vec<String>> {
+        async move {
+            let plan = self.without_idle_changes();
+            match plan.changes.is_empty() {
+                true => Vec::new(),
+                false => plan.differences(admin).await,
+            }
+        }
+        .boxed()
     }
 
     fn run<'a>(&'a self, admin: &'a Admin, is_rehearsal: bool) -> BoxFuture<'a, Vec<Outcome>> {
@@ -48,6 +68,7 @@ impl<C: Change> Plan<C> {
         Self {
             changes: busy.iter().map(|n| self.changes[*n].clone()).collect(),
             present: busy.iter().filter_map(|n| self.present.get(*n).cloned()).collect(),
+            identity: self.identity.clone(),
             is_declared: true,
         }
     }
@@ -59,6 +80,10 @@ impl Plans {
         if !plan.changes.is_empty() {
             self.0.push(Box::new(plan));
         }
+    }
+
+    pub(crate) fn append(&mut self, later: Self) {
+        self.0.extend(later.0);
     }
 
     /// Reads what is there. Changes nothing.
@@ -79,9 +104,34 @@ impl Plans {
         all.into_iter().flatten().collect()
     }
 
-    /// Makes the changes. After a plan with a failure, the later ones are left out: they may depend on it.
+    /// The cluster and the topics as [`Plans::read`] has seen them.
+    pub(crate) fn identity(&self) -> Option<Identity> {
+        let mut all = self.0.iter().filter_map(|plan| plan.identity().cloned());
+        let mut whole = all.next()?;
+        all.for_each(|part| whole.update(part));
+        Some(whole)
+    }
+
+    /// What has changed since [`Plans::read`], in a sentence each.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn differences(&self, admin: &Admin) -> Vec<String> {
+        let all = join_all(self.0.iter().map(|plan| plan.differences(admin))).await;
+        all.into_iter().flatten().collect::<IndexSet<_>>().into_iter().collect()
+    }
+
+    /// Makes the changes, or none if any is out of date. After a plan with a failure, the later ones are left out: they may
+    /// depend on it.
     #[boxed]
     pub async fn apply(&self, admin: &Admin) -> Vec<Outcome> {
+        // Each plan checks itself when its turn comes, but by then the first would be made.
+        let differences = match self.0.len() {
+            0 | 1 => Vec::new(),
+            _ => self.differences(admin).await,
+        };
+        if !differences.is_empty() {
+            return stale::refused(self.edits(), &differences);
+        }
         let mut all = Vec::new();
         for plan in &self.0 {
             all.extend(plan.run(admin, false).await);

@@ -13,7 +13,8 @@
 //! ```
 //!
 //! Looking at the present is a step of its own. It takes permissions that the change may not need, and Kafka's scripts
-//! do without it. A client that has a [`Gate`] looks anyway, for the journal or for a dry run.
+//! do without it. A client that has a [`Gate`] looks anyway, for the journal or for a dry run. A plan that has looked is
+//! sent only if the cluster, its topics and the values that it replaces are still the same.
 
 pub mod acls;
 pub mod actions;
@@ -23,6 +24,8 @@ pub mod features;
 mod gate;
 pub mod groups;
 pub mod leaders;
+#[doc(hidden)]
+pub mod losses;
 mod mixed;
 pub mod quotas;
 pub mod records;
@@ -30,15 +33,22 @@ pub mod replicas;
 pub mod scram;
 pub mod send;
 pub mod stages;
+#[doc(hidden)]
+pub mod stale;
 pub mod throttles;
 pub mod topics;
 pub mod undo;
+pub(crate) mod ways;
 pub mod wording;
 
 use std::fmt::Debug;
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, Items};
+use kt_formats::wire::ErrorCode;
+use uuid::Uuid;
+
+use crate::identity::Identity;
 
 pub use edit::{ConnectorPart, Edit, Outcome, State, Thing};
 pub use gate::Gate;
@@ -84,6 +94,12 @@ pub trait Change: Clone + Debug + Send + Sync {
     fn made_already(&self, _admin: &Admin, _error: &ApiError) -> impl Future<Output = Option<Self::Done>> + Send {
         async { None }
     }
+
+    /// The name and id of the topic that it has created.
+    #[doc(hidden)]
+    fn created_topic(&self, _done: &Self::Done) -> Option<(&str, Uuid)> {
+        None
+    }
 }
 
 /// Changes of one kind.
@@ -92,6 +108,8 @@ pub struct Plan<C: Change> {
     changes: Vec<C>,
     /// Empty until the present has been read.
     present: Each<C::Present>,
+    /// The cluster and the topics that the present is of.
+    identity: Option<Identity>,
     /// Whether only the resulting state counts, and not who has brought it about.
     is_declared: bool,
 }
@@ -101,16 +119,27 @@ impl<C: Change> Plan<C> {
         Self {
             changes: changes.into_iter().collect(),
             present: Vec::new(),
+            identity: None,
             is_declared: false,
         }
     }
 
     /// Reads what is there. Changes nothing.
     pub async fn with_present(mut self, admin: &Admin) -> Self {
-        if !self.changes.is_empty() {
-            self.present = C::read(admin, &self.changes).await;
-        }
+        self.look(admin).await;
         self
+    }
+
+    async fn look(&mut self, admin: &Admin) {
+        if self.changes.is_empty() {
+            return;
+        }
+        self.present = C::read(admin, &self.changes).await;
+        // A cluster that has not answered would take as long again.
+        let has_answered = |present: &Result<_, ApiError>| !present.as_ref().is_err_and(is_silence);
+        if self.identity.is_none() && self.present.iter().any(has_answered) {
+            self.identity = Identity::read(admin, stale::topics_of(&self.edits())).await.ok();
+        }
     }
 
     pub fn changes(&self) -> &[C] {
@@ -146,8 +175,15 @@ impl<C: Change> Plan<C> {
     }
 
     async fn answers(&self, admin: &Admin) -> Each<C::Done> {
+        if self.changes.is_empty() {
+            return Vec::new();
+        }
+        let differences = self.differences(admin).await;
+        if !differences.is_empty() {
+            let error = stale::error(&differences);
+            return self.changes.iter().map(|_| Err(error.clone())).collect();
+        }
         match admin.attachment::<Gate>() {
-            _ if self.changes.is_empty() => Vec::new(),
             Some(gate) => gate.pass(admin, self).await,
             None => self.send(admin).await,
         }
@@ -189,6 +225,11 @@ impl<C: Change> Plan<C> {
 pub async fn apply<C: Change>(admin: &Admin, change: C) -> Result<C::Done, ApiError> {
     let done = Plan::of([change]).answers(admin).await.pop();
     done.unwrap_or_else(|| Err(ApiError::kafka("The response had no result")))
+}
+
+/// Whether an error is no answer at all.
+fn is_silence(error: &ApiError) -> bool {
+    error.code == ErrorCode::REQUEST_TIMED_OUT || error.is_disconnect()
 }
 
 fn results<K, V>(items: Items<K, V>) -> Each<V> {

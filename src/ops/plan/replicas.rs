@@ -8,7 +8,7 @@ use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, State, Thing, by_present, from_all, in_requests, results, results_of_request};
+use super::{Change, Each, Edit, State, Thing, by_present, in_requests, results, results_of_request};
 
 /// The brokers of each partition, the preferred leader first.
 pub type Assignment = BTreeMap<TopicPartition, Vec<i32>>;
@@ -30,10 +30,7 @@ pub struct Reassign {
 pub async fn assignment(admin: &Admin, topics: &[String]) -> Result<Assignment, ApiError> {
     let mut all = Assignment::new();
     for (name, description) in admin.describe_topics(topics, false).await {
-        let description = description.map_err(|e| match e.code {
-            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => ApiError::with_text(e.code, format!("Topic {name} not found.")),
-            _ => e,
-        })?;
+        let description = description.map_err(|e| not_found(&name, e))?;
         let first = TopicPartition::new(name, 0);
         for p in description.partitions {
             let partition = TopicPartition::new(first.topic.clone(), p.partition);
@@ -41,6 +38,13 @@ pub async fn assignment(admin: &Admin, topics: &[String]) -> Result<Assignment, 
         }
     }
     Ok(all)
+}
+
+fn not_found(topic: &str, e: ApiError) -> ApiError {
+    match e.code {
+        ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => ApiError::with_text(e.code, format!("Topic {topic} not found.")),
+        _ => e,
+    }
 }
 
 /// The log directories of the replicas on `live` brokers, by broker and partition, as far as they are known. Asking a
@@ -111,16 +115,22 @@ impl Change for Reassign {
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Placement> {
         let topics: BTreeSet<String> = changes.iter().map(|c| c.partition.topic.to_string()).collect();
         // The moves come first. One that ends in between would leave its old and new replicas as the assignment.
-        let both = async {
-            let moving = HashMap::<_, _>::from_iter(admin.list_partition_reassignments(None).await?);
-            Ok((moving, assignment(admin, &Vec::from_iter(topics)).await?))
+        let moving = match admin.list_partition_reassignments(None).await {
+            Ok(moving) => HashMap::<_, _>::from_iter(moving),
+            Err(e) => return vec![Err(e); changes.len()],
         };
-        let found = from_all(changes, &both.await, |change, (moving, assigned)| {
-            let moving = moving.get(&change.partition).map(Placement::during);
-            moving.or_else(|| assigned.get(&change.partition).cloned().map(Placement::at))
-        });
-        let known = |found: Option<Placement>| found.ok_or_else(|| ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into());
-        found.into_iter().map(|found| found.and_then(known)).collect()
+        let described = HashMap::<_, _>::from_iter(admin.describe_topics(&Vec::from_iter(topics), false).await);
+        let placement = |Self { partition, .. }: &Self| {
+            if let Some(reassignment) = moving.get(partition) {
+                return Ok(Placement::during(reassignment));
+            }
+            let topic = described[&*partition.topic].as_ref();
+            let all = &topic.map_err(|e| not_found(&partition.topic, e.clone()))?.partitions;
+            let at = all.binary_search_by_key(&partition.partition, |p| p.partition);
+            let at = at.map_err(|_| ApiError::from(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION))?;
+            Ok(Placement::at(all[at].replicas.iter().map(|node| node.id).collect()))
+        };
+        changes.iter().map(placement).collect()
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {

@@ -1,17 +1,22 @@
 //! Creates, grows and deletes topics.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 use kt_client::ApiError;
 use kt_client::admin::{
-    Admin, ConfigResource, ConfigSource, CreatedTopic, DescribeConfigsOptions, NewPartitions, NewTopic, ResourceType,
-    TopicDescription,
+    Admin, ConfigResource, ConfigSource, CreatedTopic, DescribeConfigsOptions, NewPartitions, NewTopic,
+    PartitionReassignment, ResourceType, TopicDescription,
 };
+use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use serde::{Deserialize, Serialize};
+use uuid::Uuid;
 
 use super::gate::shows_soon;
+use super::replicas::Placement;
 use super::{Change, Each, Edit, State, Thing, by_present, in_requests, results};
+use crate::health::ANSWER_LIMIT;
 
 #[derive(Clone, Debug)]
 pub struct AddPartitions {
@@ -49,11 +54,17 @@ impl Definition {
         }
     }
 
+    /// Of a topic that exists.
+    pub(crate) fn partition_count(&self) -> usize {
+        let told = self.partitions.and_then(|count| usize::try_from(count).ok());
+        told.unwrap_or(self.replicas.len())
+    }
+
     /// Whether a topic that exists has all that a new one is asked to have.
     fn fulfils(&self, wanted: &NewTopic) -> bool {
         let has_partitions = wanted
             .partitions
-            .is_none_or(|count| count < 0 || usize::try_from(count) == Ok(self.replicas.len()));
+            .is_none_or(|count| count < 0 || usize::try_from(count) == Ok(self.partition_count()));
         let has_factor =
             |factor: i16| factor < 0 || self.replicas.iter().all(|all| usize::try_from(factor) == Ok(all.len()));
         let has_replicas = wanted.assignments.is_empty() || wanted.assignments.values().eq(&self.replicas);
@@ -89,28 +100,58 @@ async fn describe(admin: &Admin, names: &[String]) -> Each<Option<TopicDescripti
         .collect()
 }
 
-/// The replicas and own configs of topics. `None` for one that does not exist.
+/// The topics, and those of their partitions that are moving.
+async fn describe_with_moves(
+    admin: &Admin,
+    names: &[String],
+) -> (
+    Each<Option<TopicDescription>>,
+    HashMap<TopicPartition, PartitionReassignment>,
+) {
+    let topics = describe(admin, names).await;
+    // A move ends as soon as its new replicas are in sync. Other clusters need not ask the controller.
+    let mut partitions = topics.iter().flatten().flatten().flat_map(|topic| &topic.partitions);
+    if partitions.all(|p| p.isr.len() >= p.replicas.len()) {
+        return (topics, HashMap::new());
+    }
+    let prompt = admin.with_timeout(admin.timeout().min(ANSWER_LIMIT));
+    let moving = prompt.list_partition_reassignments(None).await.unwrap_or_default();
+    // Again, because a move that has ended meanwhile would leave its old and new replicas.
+    (describe(admin, names).await, moving.into_iter().collect())
+}
+
+/// The replicas and own configs of topics. `None` for one that does not exist. A partition that is moving counts as being
+/// where it is going. Of a cluster that names no replicas, as Azure Event Hubs does, there is the number of partitions.
 pub async fn definitions(admin: &Admin, names: &[String]) -> Each<Option<Definition>> {
     let resources = Vec::from_iter(names.iter().map(|name| ConfigResource::new(ResourceType::Topic, name)));
-    let (topics, configs) = tokio::join!(
-        describe(admin, names),
+    let ((topics, moving), configs) = tokio::join!(
+        describe_with_moves(admin, names),
         admin.describe_configs(&resources, DescribeConfigsOptions::default())
     );
     let both = topics.into_iter().zip(results(configs));
     both.map(|(topic, configs)| {
         let Some(topic) = topic? else { return Ok(None) };
-        let replicas = topic
-            .partitions
-            .iter()
-            .map(|p| p.replicas.iter().map(|node| node.id).collect());
         let own = configs?
             .into_iter()
             .filter(|c| c.source == ConfigSource::DynamicTopicConfig);
-        Ok(Some(Definition {
-            replicas: replicas.collect(),
+        let mut definition = Definition {
             configs: own.filter_map(|c| Some((c.name, c.value?))).collect(),
             ..Definition::default()
-        }))
+        };
+        let name: Arc<str> = topic.name.into();
+        for p in &topic.partitions {
+            definition
+                .replicas
+                .push(match moving.get(&TopicPartition::new(name.clone(), p.partition)) {
+                    Some(reassignment) => Placement::during(reassignment).target,
+                    None => p.replicas.iter().map(|node| node.id).collect(),
+                });
+        }
+        if definition.replicas.iter().any(Vec::is_empty) {
+            definition.partitions = i32::try_from(definition.replicas.len()).ok();
+            definition.replicas.clear();
+        }
+        Ok(Some(definition))
     })
     .collect()
 }
@@ -158,6 +199,10 @@ impl Change for NewTopic {
         };
         (error.code == ErrorCode::TOPIC_ALREADY_EXISTS && shows_soon(admin, is_as_wanted).await)
             .then(CreatedTopic::default)
+    }
+
+    fn created_topic(&self, done: &CreatedTopic) -> Option<(&str, Uuid)> {
+        Some((&self.name, done.topic_id?))
     }
 
     fn edits(&self, exists: Option<&bool>) -> Vec<Edit> {

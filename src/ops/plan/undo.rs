@@ -3,23 +3,18 @@
 use std::collections::{HashMap, HashSet};
 
 use indexmap::IndexMap;
-use kt_client::admin::{
-    AclBinding, Admin, AlterConfigOp, ConfigResource, NewTopic, QuotaAlteration, QuotaEntity, ScramAlteration,
-    ScramMechanism,
-};
+use kt_client::ApiError;
+use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
-use serde::Deserialize;
 
-use super::acls::{AddAcls, RemoveAcls};
-use super::configs::AlterConfigs;
-use super::groups::{DeleteOffsets, SetOffsets};
 use super::records::DeleteRecords;
 use super::replicas::{Assignment, Reassign};
-use super::scram::AlterCredentials;
 use super::topics::{Definition, DeleteTopic};
+use super::ways::{Ways, value};
 use super::{Edit, Plan, Plans, State, Thing};
-use crate::groups::Kind;
+use crate::identity::Identity;
+use crate::journal::{Journal, Recorded};
 
 #[derive(Debug, Default)]
 pub struct Undo {
@@ -36,6 +31,21 @@ pub struct Undo {
 }
 
 impl Undo {
+    /// Like [`Undo::plan`], for an entry of the journal. Another cluster or topic of the same name is a conflict. Also
+    /// returns what cannot be checked, in a sentence each.
+    ///
+    /// # Errors
+    /// No broker answers.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn of(admin: &Admin, journal: &Journal, recorded: &Recorded) -> Result<(Self, Vec<String>), ApiError> {
+        let mut undo = Self::plan(admin, recorded.entry.edits.clone()).await;
+        // After the plans have looked, which notice by themselves what changes from then on.
+        let comparison = journal.compare(recorded, &Identity::read_all(admin).await?);
+        undo.conflicts.splice(0..0, comparison.conflicts);
+        Ok((undo, comparison.unchecked))
+    }
+
     /// Plans the way back from `edits`, which are in the order in which they were made. Only reads. Connectors have
     /// [their own](crate::connect::undo).
     #[boxed]
@@ -44,7 +54,7 @@ impl Undo {
         let lost = lost.iter().filter_map(Edit::loss).collect();
         edits.sort_by_key(|edit| edit.thing.owner());
         let mut ways = Ways::default();
-        edits.iter().for_each(|edit| ways.add(edit));
+        edits.iter().for_each(|edit| ways.add(&edit.thing, &edit.before));
         let mut conflicts = topics_with_records(admin, &ways.deleted_topics).await;
         let moves = std::mem::take(&mut ways.moves);
         let reassign =
@@ -105,7 +115,10 @@ fn rewind(topic: &mut State, edit: &Edit) {
         (Thing::Config { key, .. }, old @ State::Is(_)) => {
             drop(definition.configs.insert(key.clone(), old.to_string()))
         }
-        (Thing::Partitions { .. }, old) => definition.replicas.truncate(value(old).unwrap_or(usize::MAX)),
+        (Thing::Partitions { .. }, old) => {
+            definition.replicas.truncate(value(old).unwrap_or(usize::MAX));
+            definition.partitions = definition.partitions.map(|count| value(old).unwrap_or(count));
+        }
         (Thing::Replicas { partition, .. }, old) => {
             let replicas = usize::try_from(*partition)
                 .ok()
@@ -117,13 +130,6 @@ fn rewind(topic: &mut State, edit: &Edit) {
         _ => {}
     }
     *topic = definition.state();
-}
-
-fn value<T: for<'a> Deserialize<'a>>(state: &State) -> Option<T> {
-    match state {
-        State::Is(value) => T::deserialize(value).ok(),
-        _ => None,
-    }
 }
 
 /// Says what has happened to a thing, unless it is as the edit left it or as it was before.
@@ -164,99 +170,4 @@ async fn topics_with_records(admin: &Admin, topics: &[DeleteTopic]) -> Vec<Strin
             ),
         })
         .collect()
-}
-
-/// The changes that restore things, by their kind.
-#[derive(Default)]
-struct Ways {
-    new_topics: Vec<NewTopic>,
-    configs: IndexMap<ConfigResource, AlterConfigs>,
-    quotas: IndexMap<QuotaEntity, Vec<(String, Option<f64>)>>,
-    added_acls: Vec<AclBinding>,
-    removed_acls: Vec<AclBinding>,
-    credentials: Vec<AlterCredentials>,
-    offsets: IndexMap<(Kind, String), Vec<(TopicPartition, i64)>>,
-    deleted_offsets: IndexMap<String, Vec<TopicPartition>>,
-    moves: Assignment,
-    deleted_topics: Vec<DeleteTopic>,
-}
-
-impl Ways {
-    fn add(&mut self, Edit { thing, before, .. }: &Edit) {
-        let was_absent = *before == State::Absent;
-        match thing.clone() {
-            Thing::Topic { topic } if was_absent => self.deleted_topics.push(DeleteTopic(topic)),
-            Thing::Topic { topic } => self
-                .new_topics
-                .extend(Definition::in_state(before).map(|d| d.new_topic(&topic))),
-            Thing::Config { resource, key } => {
-                let change = self
-                    .configs
-                    .entry(resource.clone())
-                    .or_insert_with(|| AlterConfigs::new(resource));
-                change.ops.push(match value::<String>(before) {
-                    Some(old) => AlterConfigOp::set(key, old),
-                    None => AlterConfigOp::delete(key),
-                });
-            }
-            Thing::Quota { entity, key } => self.quotas.entry(entity).or_default().push((key, value(before))),
-            Thing::Acl { acl } if was_absent => self.removed_acls.push(acl),
-            Thing::Acl { acl } => self.added_acls.push(acl),
-            Thing::Credential { user, mechanism } => {
-                self.credentials
-                    .extend(ScramMechanism::by_name(&mechanism).map(|mechanism| AlterCredentials {
-                        user: user.clone(),
-                        alterations: vec![ScramAlteration::Delete { user, mechanism }],
-                    }));
-            }
-            Thing::Offset {
-                group_kind,
-                group,
-                topic,
-                partition,
-            } => {
-                let partition = TopicPartition::new(topic, partition);
-                match value(before) {
-                    Some(offset) => self
-                        .offsets
-                        .entry((group_kind, group))
-                        .or_default()
-                        .push((partition, offset)),
-                    None => self.deleted_offsets.entry(group).or_default().push(partition),
-                }
-            }
-            Thing::Replicas { topic, partition } => {
-                self.moves
-                    .extend(value(before).map(|replicas| (TopicPartition::new(topic, partition), replicas)));
-            }
-            Thing::Partitions { .. } | Thing::Records { .. } | Thing::Connector { .. } | Thing::Other { .. } => {}
-        }
-    }
-
-    fn into_plans(self) -> Plans {
-        let mut plans = Plans::default();
-        plans.push(self.new_topics);
-        plans.push(self.configs.into_values());
-        plans.push(
-            self.quotas
-                .into_iter()
-                .map(|(entity, ops)| QuotaAlteration { entity, ops }),
-        );
-        plans.push(AddAcls::all(self.added_acls));
-        plans.push(
-            self.offsets
-                .into_iter()
-                .map(|((kind, group), offsets)| SetOffsets { kind, group, offsets }),
-        );
-        plans.push(
-            self.deleted_offsets
-                .into_iter()
-                .map(|(group, partitions)| DeleteOffsets { group, partitions }),
-        );
-        plans.push(self.deleted_topics);
-        // These come last, because they may take away the right to make the others.
-        plans.push(self.credentials);
-        plans.push(RemoveAcls::exactly(self.removed_acls));
-        plans
-    }
 }

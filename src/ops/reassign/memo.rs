@@ -9,13 +9,19 @@ use kt_client::admin::ConfigResource;
 use serde::{Deserialize, Serialize};
 
 use super::planner::Move;
+use crate::identity::Identity;
 use crate::journal::create_private_dir;
 
 const VERSION: u32 = 1;
+/// How many clusters with the same id can have a file at a time.
+const MAX_ALIKE: usize = 16;
 
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Memo {
     version: u32,
+    /// Tells clusters with the same id apart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) identity: Option<Identity>,
     /// The throttles as they were before.
     pub throttles: Vec<Saved>,
     /// The moves that may have been started.
@@ -45,20 +51,56 @@ pub enum Unopened {
     Refused(String),
 }
 
-impl MemoFile {
-    pub fn open(dir: &Path, cluster_id: &str) -> Result<(Self, Memo), Unopened> {
-        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
-        let escape = |byte| {
-            if is_plain(byte) {
-                char::from(byte).to_string()
-            } else {
-                format!("%{byte:02x}")
-            }
+fn path_of(dir: &Path, name: &str) -> PathBuf {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
+    let escape = |byte| {
+        if is_plain(byte) {
+            char::from(byte).to_string()
+        } else {
+            format!("%{byte:02x}")
+        }
+    };
+    dir.join(format!("moves-{}.json", String::from_iter(name.bytes().map(escape))))
+}
+
+/// Whether any cluster has a file.
+pub(super) fn has_any(dir: &Path) -> bool {
+    let is_memo = |name: &str| name.starts_with("moves-") && name.ends_with(".json");
+    let mut files = fs::read_dir(dir).into_iter().flatten().flatten();
+    files.any(|file| file.file_name().to_str().is_some_and(is_memo))
+}
+
+/// The name of a cluster's file: its id, and a number if another cluster with that id has a file, too. `now` has all
+/// its topics.
+pub(super) fn name_for(dir: &Path, now: &Identity) -> String {
+    let id = now.cluster_id.clone().unwrap_or_default();
+    let numbered = (2..=MAX_ALIKE).map(|n| format!("{id} {n}"));
+    let mut free = None;
+    for name in std::iter::once(id.clone()).chain(numbered) {
+        let Ok(bytes) = fs::read(path_of(dir, &name)) else {
+            free.get_or_insert(name);
+            continue;
         };
-        let path = dir.join(format!(
-            "moves-{}.json",
-            String::from_iter(cluster_id.bytes().map(escape))
-        ));
+        let seen = serde_json::from_slice::<Memo>(&bytes)
+            .ok()
+            .and_then(|memo| memo.identity);
+        if seen.is_none_or(|seen| !seen.kinship(now).is_elsewhere()) {
+            return name;
+        }
+    }
+    free.unwrap_or(id)
+}
+
+impl MemoFile {
+    /// Whether a command has left this file behind, and none is at work on it.
+    pub(super) fn is_abandoned(dir: &Path, name: &str) -> bool {
+        let path = path_of(dir, name);
+        let is_locked = |lock: File| matches!(lock.try_lock(), Err(TryLockError::WouldBlock));
+        path.exists() && !File::open(path.with_extension("lock")).is_ok_and(is_locked)
+    }
+
+    pub fn open(dir: &Path, cluster_id: &str) -> Result<(Self, Memo), Unopened> {
+        let path = path_of(dir, cluster_id);
         let lock = create_private_dir(dir).and_then(|()| File::create(path.with_extension("lock")));
         let lock = lock.map_err(Unopened::Unwritable)?;
         // Some file systems have no locks.

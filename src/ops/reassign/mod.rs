@@ -1,5 +1,7 @@
 //! Moves partitions between brokers: `survey` takes a snapshot, the `planner` proposes moves, and the `mover` makes them.
 
+#[doc(hidden)]
+pub mod course;
 mod memo;
 pub mod mover;
 mod phases;

@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
-use kt_client::admin::{Admin, DescribeClusterOptions, LogDirDescription, NodeInfo, PartitionReassignment};
+use kt_client::admin::{
+    Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, LogDirDescription, NodeInfo,
+    PartitionReassignment, ResourceType,
+};
 use kt_client::{ApiError, waits};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
@@ -13,9 +16,11 @@ use super::planner::Move;
 use super::snapshot::{Broker, Partition, Snapshot};
 use crate::health::ANSWER_LIMIT;
 use crate::plan::replicas::{Assignment, Placement};
+use crate::words::count;
 
 /// How long a broker may take to list its replicas for a snapshot.
 const SIZES_LIMIT: Duration = Duration::from_secs(15);
+pub(crate) const MIN_ISR: &str = "min.insync.replicas";
 
 /// What a broker has on its disks.
 #[derive(Debug, Default)]
@@ -152,6 +157,42 @@ pub async fn moves_to(admin: &Admin, targets: &Assignment) -> Result<Vec<Move>, 
         .into_iter()
         .filter_map(one)
         .collect())
+}
+
+/// Warns of each topic that moves leave with fewer replicas than must be in sync, as far as the cluster tells.
+#[doc(hidden)]
+#[boxed]
+pub async fn below_min_isr(admin: &Admin, moves: &[Move]) -> Vec<String> {
+    let mut factors: BTreeMap<&str, usize> = BTreeMap::new();
+    for m in moves.iter().filter(|m| m.to.len() < m.from.len()) {
+        let least = factors.entry(&m.topic).or_insert(m.to.len());
+        *least = m.to.len().min(*least);
+    }
+    if factors.is_empty() {
+        return Vec::new();
+    }
+    let resources = Vec::from_iter(
+        factors
+            .keys()
+            .map(|topic| ConfigResource::new(ResourceType::Topic, *topic)),
+    );
+    let described = admin
+        .describe_configs(&resources, DescribeConfigsOptions::default())
+        .await;
+    let warning = |(resource, entries): (ConfigResource, Result<Vec<ConfigEntry>, ApiError>)| {
+        let entry = entries.ok()?.into_iter().find(|entry| entry.name == MIN_ISR)?;
+        let (min_isr, factor) = (entry.value?.parse().ok()?, factors[resource.name.as_str()]);
+        (factor < min_isr).then(|| too_few_replicas(&resource.name, factor, min_isr))
+    };
+    described.into_iter().filter_map(warning).collect()
+}
+
+pub(crate) fn too_few_replicas(topic: &str, factor: usize, min_isr: usize) -> String {
+    format!(
+        "topic {topic} would have {}, but {MIN_ISR} is {min_isr}, so producers with acks=all may fail; set it to {factor} \
+         or less, or keep more replicas",
+        count(factor, "replica")
+    )
 }
 
 /// How far the new replicas of a partition are.

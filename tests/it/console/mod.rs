@@ -6,6 +6,7 @@ mod moves;
 mod query;
 mod records;
 mod same;
+mod stale;
 
 use fancy_regex::Regex;
 use serde_json::Value;

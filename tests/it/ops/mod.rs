@@ -1,6 +1,7 @@
 //! `kt-ops` as another program calls it: without a terminal, and with several clusters in one process.
 
 mod plans;
+mod stale;
 mod two_clusters;
 
 use kt::client::props::Properties;

@@ -10,6 +10,7 @@ use crate::ui::Format;
 use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::admin::{Admin, AlterConfigOp, ConfigResource, QuotaAlteration, ScramAlteration, ScramMechanism};
 use kt_java::lang::parse_double;
+use kt_ops::plan::Change;
 use kt_ops::plan::configs::{AlterConfigs, Setting};
 use kt_ops::plan::scram::AlterCredentials;
 use kt_ops::plan::{self, Plan};
@@ -94,10 +95,11 @@ impl Alter<'_> {
             .iter()
             .map(|(name, value)| AlterConfigOp::set(name, value));
         let ops = deletions.chain(additions).collect();
-        let mut plan = Plan::of([AlterConfigs { resource, ops }]);
+        let plan = Plan::of([AlterConfigs { resource, ops }]);
         if let Some(old) = &mut self.old {
-            plan = plan.with_present(&self.admin.with_timeout(OLD_VALUES_LIMIT)).await;
-            let found = plan.present().iter().flatten().flatten();
+            // Only to report them. The change does not depend on them, so it cannot be out of date.
+            let present = AlterConfigs::read(&self.admin.with_timeout(OLD_VALUES_LIMIT), plan.changes()).await;
+            let found = present.iter().flatten().flatten();
             old.extend(found.map(|found| (found.name.clone(), found.setting.clone())));
         }
         let admin = self.admin.with_timeout(Duration::from_secs(30));

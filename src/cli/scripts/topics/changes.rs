@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kt_ops::identity::Identity;
+use kt_ops::plan::losses;
 use serde_json::{Value, json};
 
 use super::options::{TopicArgs, opt};
@@ -195,7 +197,13 @@ pub async fn delete(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
     let names = topics_to_change(ui, admin, p).await?;
     // A regular expression may match more topics than the user expects.
     let is_exact = p.value(opt::TOPIC)?.is_some_and(|topic| names == [topic]);
+    let mut plan = Plan::of(names.iter().cloned().map(DeleteTopic));
     if ui.takes_notes() && !names.is_empty() && !is_exact {
+        // Before the question, so that its answer counts only for these very topics.
+        plan = plan.as_seen(Some(&Identity::read(admin, names.iter().cloned().collect()).await?));
+        if !p.has(opts::YES) && ui.can_ask() {
+            edits::print_losses(ui, &losses::of(admin, &plan.edits()).await)?;
+        }
         let question = format!("{}\nDelete these {} topics?", names.join("\n"), names.len());
         if !p.has(opts::YES) && !ui.confirm(&question)? {
             return Err(CliError::failed("nothing was deleted"));
@@ -205,7 +213,7 @@ pub async fn delete(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
             ui.print_err(&format!("deleting {}", names.join(", ")))?;
         }
     }
-    let deleted = Plan::of(names.into_iter().map(DeleteTopic)).apply(admin).await;
+    let deleted = plan.apply(admin).await;
     if ui.format() == Format::Kafka {
         return all_ok(deleted);
     }

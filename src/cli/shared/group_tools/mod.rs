@@ -20,6 +20,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use indexmap::IndexSet;
+use kt_ops::identity::Identity;
 
 use crate::args::opts::{self, OptError};
 use crate::cluster::{Choice, ConnectionOptions, Target, log_client_error};
@@ -41,6 +42,8 @@ pub struct Service<'a> {
     plan: OnceLock<scenario::FilePlan>,
     /// The time of `--to-datetime` or `--by-duration`, which is the same for all groups.
     time_ms: OnceLock<i64>,
+    /// The topics before any of their offsets was looked up for a reset. Scripts do without.
+    identity: Option<Identity>,
 }
 
 impl<'a> Service<'a> {
@@ -67,7 +70,13 @@ impl<'a> Service<'a> {
         p.parsed::<i64>(opt::SHIFT_BY)?;
         let timeout_ms = p.parsed::<i64>(opt::TIMEOUT)?.unwrap_or(30_000);
         let timeout = Duration::from_millis(u64::try_from(timeout_ms).unwrap_or(0));
+        let resets = p.has(opt::RESET_OFFSETS) && p.has(opt::EXECUTE) && ui.rules().guards_changes;
+        let identity = match resets {
+            true => Some(Identity::read_all(&admin.with_timeout(timeout)).await?),
+            false => None,
+        };
         Ok(Self {
+            identity,
             admin: admin.with_timeout(timeout),
             options: p,
             kind,

@@ -14,8 +14,9 @@ use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::ApiError;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_ops::groups;
+use kt_ops::plan::Plan;
 use kt_ops::plan::groups::SetOffsets;
-use kt_ops::{groups, plan};
 
 /// A group's new offsets, in the order Kafka prints them.
 #[derive(Debug, Default)]
@@ -96,7 +97,7 @@ pub async fn finish(
     if !service.options.has(opt::EXECUTE) {
         return Ok(());
     }
-    if let Some(undo) = undo {
+    if let Some(undo) = undo.filter(|_| !ui.is_rehearsing()) {
         undo.save(ui, new)?;
     }
     if new.offsets.is_empty() {
@@ -119,7 +120,8 @@ pub(crate) async fn commit(service: &Service<'_>, new: &NewOffsets) -> CliResult
         group: new.group.clone(),
         offsets: new.offsets.clone(),
     };
-    let items = plan::apply(&service.admin, change).await?;
+    let plan = Plan::of([change]).as_seen(service.identity.as_ref());
+    let items = plan.apply_all(&service.admin).await?.concat();
     match items.iter().any(|(_, r)| r.is_err()) {
         false => Ok(()),
         true => Err(failed_commit(&items).into()),

@@ -4,6 +4,7 @@
 //! before it stay. So planning again for the same goal finds what is left, and only the cleaning up needs a file.
 
 mod throttle;
+mod topics;
 mod waiting;
 
 use std::collections::{BTreeSet, HashSet};
@@ -20,10 +21,11 @@ use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use tokio::time::Instant;
 
-use super::memo::{Memo, MemoFile, Unopened};
+use super::memo::{self, Memo, MemoFile, Unopened};
 use super::phases::{self, Side};
 use super::planner::Move;
 use super::survey;
+use crate::identity::Identity;
 use crate::plan::leaders::ElectLeaders;
 use crate::plan::replicas::Reassign;
 use crate::plan::{self, Gate, Plan};
@@ -112,6 +114,24 @@ struct Mover<'a> {
     tell: &'a (dyn Fn(Event) + Sync),
     progress: Progress,
     began: Instant,
+    /// The cluster and its topics when the moves began.
+    identity: Identity,
+    /// The topics that have been created again since. They are not moved.
+    replaced: BTreeSet<String>,
+}
+
+/// Whether a move of this cluster was killed, and has left something to clean up. [`run`] does that.
+///
+/// # Errors
+/// No broker answers.
+#[doc(hidden)]
+#[boxed]
+pub async fn is_abandoned(admin: &Admin, dir: &Path) -> Result<bool, ApiError> {
+    if !memo::has_any(dir) {
+        return Ok(false);
+    }
+    let name = memo::name_for(dir, &Identity::read_all(admin).await?);
+    Ok(MemoFile::is_abandoned(dir, &name))
 }
 
 /// Makes the moves, until `stop` resolves. First it waits for those that are running. `dir` keeps what has to be cleaned
@@ -133,6 +153,8 @@ pub async fn run(
         tell,
         progress,
         began,
+        identity: Identity::default(),
+        replaced: BTreeSet::new(),
     };
     mover.progress.partitions = moves.len();
     let end = tokio::select! {
@@ -180,13 +202,14 @@ impl Mover<'_> {
 
     #[boxed]
     async fn move_all(&mut self, moves: Vec<Move>, dir: Option<&Path>) -> Result<(), Stop> {
-        let cluster_id = self.admin.cluster().await?.cluster_id.clone().unwrap_or_default();
-        match dir.map(|dir| (dir, MemoFile::open(dir, &cluster_id))) {
+        self.identity = Identity::read_all(self.admin).await?;
+        match dir.map(|dir| (dir, MemoFile::open(dir, &memo::name_for(dir, &self.identity)))) {
             Some((_, Ok((file, memo)))) => (self.file, self.memo) = (Some(file), memo),
             Some((_, Err(Unopened::Refused(why)))) => return Err(Stop::Failed(why)),
             Some((dir, Err(Unopened::Unwritable(e)))) => self.without_file(&format!("{}: {e}", dir.display())),
             None => {}
         }
+        self.adopt_memo(&moves);
         let mut resumed = std::mem::take(&mut self.memo.phase);
         let moving = self.admin.list_partition_reassignments(None).await;
         if let Ok(moving) = &moving {
@@ -212,11 +235,17 @@ impl Mover<'_> {
             ));
             self.wait_for_others().await?;
         }
-        for phase in phases {
-            self.start_phase(phase).await?;
+        for mut phase in phases {
+            self.leave_out_gone(&mut phase).await?;
+            while let Err(stop) = self.start_phase(phase.clone()).await {
+                // A topic may have gone just now. Nothing else is a reason to try again.
+                if !self.leave_out_gone(&mut phase).await.unwrap_or(false) {
+                    return Err(stop);
+                }
+            }
             self.finish_phase().await?;
         }
-        Ok(())
+        self.check_replaced()
     }
 
     async fn start_phase(&mut self, phase: Vec<Move>) -> Result<(), Stop> {
@@ -224,7 +253,8 @@ impl Mover<'_> {
         self.check_room(&phase).await?;
         let plan = Plan::of(phase.iter().map(Move::change)).with_present(self.admin).await;
         for (m, now) in phase.iter().zip(plan.present()) {
-            if now.as_ref().map_err(Clone::clone)?.target != m.from {
+            let target = &now.as_ref().map_err(Clone::clone)?.target;
+            if *target != m.from && *target != m.to {
                 return Err(Stop::Failed(format!(
                     "{} was moved since the plan was made",
                     m.topic_partition()

@@ -6,6 +6,7 @@ use std::time::Duration;
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::waits::{brief, obstacle};
+use kt_formats::wire::ErrorCode;
 use tokio::time::{Instant, sleep};
 
 use super::{Event, Mover, Stop};
@@ -101,9 +102,10 @@ impl Mover<'_> {
             moving.retain(|(tp, _)| ours.contains(tp));
             self.progress.partitions_done = done_before + phase.len() - moving.len();
             if moving.is_empty() {
+                self.confirm(&admin, phase.clone(), done_before).await?;
                 self.progress.bytes_left = later;
                 self.report();
-                return confirm(&admin, &phase).await;
+                return Ok(());
             }
             let is_moving: HashSet<_> = moving.iter().map(|(tp, _)| tp).collect();
             let running = || phase.iter().filter(|m| is_moving.contains(&m.topic_partition()));
@@ -134,27 +136,33 @@ impl Mover<'_> {
         progress.time_left = Duration::try_from_secs_f64(progress.bytes_left as f64 / speed).ok();
         (self.tell)(Event::Progress(*progress));
     }
-}
 
-/// A move also ends when somebody cancels it.
-async fn confirm(admin: &Admin, phase: &[Move]) -> Result<(), Stop> {
-    let since = Instant::now();
-    loop {
-        let now = Plan::of(phase.iter().map(Move::change)).with_present(admin).await;
-        let mut elsewhere = Vec::new();
-        for (m, now) in phase.iter().zip(now.present()) {
-            elsewhere.extend((now.as_ref().map_err(Clone::clone)?.target != m.to).then(|| m.topic_partition()));
+    /// A move also ends when somebody cancels it, or deletes its topic.
+    async fn confirm(&mut self, admin: &Admin, mut phase: Vec<Move>, done_before: usize) -> Result<(), Stop> {
+        let since = Instant::now();
+        loop {
+            self.leave_out_gone(&mut phase).await?;
+            self.progress.partitions_done = done_before + phase.len();
+            let now = Plan::of(phase.iter().map(Move::change)).with_present(admin).await;
+            let mut elsewhere = Vec::new();
+            for (m, now) in phase.iter().zip(now.present()) {
+                match now {
+                    Ok(now) if now.target == m.to => {}
+                    Err(e) if e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Err(e.clone().into()),
+                    _ => elsewhere.push(m.topic_partition()),
+                }
+            }
+            if elsewhere.is_empty() {
+                return Ok(());
+            }
+            // Brokers hear of the end later than the controller.
+            if since.elapsed() > CALL_LIMIT {
+                return Err(Stop::Failed(format!(
+                    "somebody has cancelled or changed the move of {}",
+                    brief(&elsewhere)
+                )));
+            }
+            pause(since).await;
         }
-        if elsewhere.is_empty() {
-            return Ok(());
-        }
-        // Brokers hear of the end later than the controller.
-        if since.elapsed() > CALL_LIMIT {
-            return Err(Stop::Failed(format!(
-                "somebody has cancelled or changed the move of {}",
-                brief(&elsewhere)
-            )));
-        }
-        pause(since).await;
     }
 }

@@ -1,0 +1,73 @@
+//! Moves that wait for somebody's consent, with the topics that they were planned for.
+
+use std::collections::BTreeSet;
+
+use kt_client::ApiError;
+use kt_client::admin::Admin;
+use kt_formats::boxed;
+
+use super::planner::Move;
+use crate::identity::Identity;
+use crate::plan::{Edit, Plan, stale};
+
+#[derive(Debug, Default)]
+pub struct Course {
+    moves: Vec<Move>,
+    identity: Identity,
+}
+
+impl Course {
+    /// The moves must just have been planned.
+    ///
+    /// # Errors
+    /// No broker answers.
+    #[boxed]
+    pub async fn of(admin: &Admin, moves: Vec<Move>) -> Result<Self, ApiError> {
+        let mut course = Self {
+            moves,
+            identity: Identity::default(),
+        };
+        if !course.is_empty() {
+            course.identity = Identity::read(admin, course.topics()).await?;
+        }
+        Ok(course)
+    }
+
+    fn topics(&self) -> BTreeSet<String> {
+        self.moves.iter().map(|m| m.topic.clone()).collect()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.moves.is_empty()
+    }
+
+    pub fn edits(&self) -> Vec<Edit> {
+        self.moves.iter().map(Move::edit).collect()
+    }
+
+    pub fn into_moves(self) -> Vec<Move> {
+        self.moves
+    }
+
+    pub(crate) fn identity(&self) -> &Identity {
+        &self.identity
+    }
+
+    /// What has changed since the moves were planned, in a sentence each.
+    ///
+    /// # Errors
+    /// No broker answers.
+    #[boxed]
+    pub async fn differences(&self, admin: &Admin) -> Result<Vec<String>, ApiError> {
+        if self.is_empty() {
+            return Ok(Vec::new());
+        }
+        let now = self.identity.read_again(admin).await?;
+        let replaced = self.identity.differences(&now, &self.topics());
+        if !replaced.is_empty() {
+            return Ok(replaced);
+        }
+        let now = Plan::of(self.moves.iter().map(Move::change)).with_present(admin).await;
+        Ok(stale::differences(&self.edits(), &now.edits()))
+    }
+}

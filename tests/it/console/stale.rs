@@ -1,0 +1,53 @@
+//! Plans that wait while the cluster changes.
+
+use super::{Console, plan};
+use crate::support::user::User;
+
+#[test]
+fn a_deletion_says_what_it_costs_and_hits_only_that() {
+    let (user, _broker) = User::with_broker("--topic t");
+    let console = Console::of(&user, "");
+    for (change, why) in [
+        (
+            "kt topics delete t && kt topics create t",
+            "topic t was deleted and created again",
+        ),
+        ("echo late | kt produce t", "topic t was empty, but has records now"),
+    ] {
+        let (_, page) = console.post("topic/delete", "topic=t");
+        assert!(
+            page.contains("topic t loses 0 records, and no group reads it"),
+            "{page}"
+        );
+        user.succeed(change);
+        let (status, answer) = console.post("topic/delete", &plan(&page));
+        assert!(status >= 400 && answer.contains(why), "{answer}");
+    }
+    assert_eq!(user.succeed("kt consume t"), "late\n");
+}
+
+#[test]
+fn a_plan_that_was_dropped_does_not_pass_for_applied() {
+    let (user, _broker) = User::with_broker("");
+    let console = Console::of(&user, "");
+    let plans = Vec::from_iter((0..17).map(|n| plan(&console.post("topics/create", &format!("topic=t{n}")).1)));
+    assert!(console.post("topics/create", &plans[0]).1.contains("no longer kept"));
+    assert_eq!(console.post("topics/create", &plans[16]).0, 200);
+    assert!(console.post("topics/create", &plans[16]).1.contains("applied already"));
+}
+
+#[test]
+fn the_nodes_of_a_protected_cluster_are_left_running() {
+    let user = User::of("");
+    let (console, lines) = Console::start(&user, "kt broker --port 0 --ui=0", "embedded");
+    let servers = lines
+        .iter()
+        .find_map(|line| line.strip_prefix("bootstrap.servers="))
+        .unwrap();
+    user.succeed(&format!("kt context add prod --bootstrap-server {servers} --protected"));
+    let (_, page) = console.post("nodes", "verb=kill&node=1");
+    assert!(
+        page.contains("is protected") && !page.contains(r#"name="plan""#),
+        "{page}"
+    );
+}
