@@ -243,6 +243,17 @@ impl Client {
             .collect()
     }
 
+    /// The highest number that a version of a subject has, also one that was deleted softly. 0 if there is none.
+    ///
+    /// # Errors
+    /// The registry does not answer.
+    #[doc(hidden)]
+    pub fn highest_version(&self, subject: &str) -> Result<i64> {
+        let all = self.list(&format!("/subjects/{}/versions?deleted=true&", http::segment(subject)));
+        let all = ClientError::if_found(all)?.unwrap_or_default();
+        Ok(all.iter().filter_map(Value::as_i64).max().unwrap_or(0))
+    }
+
     /// A version of a subject: its number, or `latest`.
     ///
     /// # Errors

@@ -144,8 +144,11 @@ fn jikkou(kind: &str, name: &str, spec: Value) -> Value {
 
 fn topic_spec(topic_name: Option<&String>, mut definition: Definition, name: &str, notes: &mut Vec<String>) -> Value {
     let mut spec = Map::from_iter(topic_name.map(|name| ("topicName".to_owned(), json!(name))));
-    spec.insert("partitions".into(), definition.replicas.len().into());
+    spec.insert("partitions".into(), definition.partition_count().into());
     match Vec::from_iter(BTreeSet::from_iter(definition.replicas.iter().map(Vec::len))).as_slice() {
+        [] => notes.push(format!(
+            "the cluster does not tell the replicas of {name}, so their number is left out"
+        )),
         [factor] => drop(spec.insert("replicas".into(), (*factor).into())),
         _ => notes.push(format!(
             "the partitions of {name} differ in their number of replicas, so it is left out"

@@ -1,12 +1,19 @@
 //! Topics, users, schemas and connectors as files: `files` reads what is wanted, `drift` finds how a cluster differs from that, and
-//! `export` writes the files for a cluster.
+//! `export` writes the files for a cluster. `guards` says what must not be deleted, and `saved` is a plan as a file.
 
 pub mod drift;
 pub mod export;
 pub mod files;
+#[doc(hidden)]
+pub mod guards;
+#[doc(hidden)]
+pub mod saved;
 #[cfg(feature = "schemas")]
 pub mod schemas;
+mod state_topics;
 pub mod wanted;
+#[doc(hidden)]
+pub mod work;
 
 use std::fmt;
 use std::path::Path;

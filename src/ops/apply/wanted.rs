@@ -32,6 +32,80 @@ pub struct Wanted {
     pub cluster_id: Option<(Place, String)>,
     /// What was left out, in a sentence each.
     pub notes: Vec<String>,
+    #[doc(hidden)]
+    pub reach: Reach,
+}
+
+/// What `--prune` has a scope for.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Kind {
+    Topics,
+    /// With their ACLs, quotas and passwords.
+    Users,
+    Subjects,
+    Connectors,
+}
+
+impl Kind {
+    pub const ALL: [Self; 4] = [Self::Topics, Self::Users, Self::Subjects, Self::Connectors];
+
+    /// Also the name of its option.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Topics => "topics",
+            Self::Users => "users",
+            Self::Subjects => "subjects",
+            Self::Connectors => "connectors",
+        }
+    }
+
+    pub(super) fn of(thing: &Thing) -> Self {
+        match thing {
+            Thing::Acl { .. } | Thing::Quota { .. } | Thing::Credential { .. } => Self::Users,
+            Thing::Connector { .. } => Self::Connectors,
+            Thing::Other { .. } => Self::Subjects,
+            _ => Self::Topics,
+        }
+    }
+}
+
+/// A file that `kt` did not understand, and that may define something.
+#[derive(Clone, Debug)]
+pub(super) struct Doubt {
+    pub place: Place,
+    pub kinds: BTreeSet<Kind>,
+    /// Whether it certainly does.
+    pub is_sure: bool,
+    /// What it is, and what to do.
+    pub advice: String,
+}
+
+impl fmt::Display for Doubt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kinds = Vec::from_iter(self.kinds.iter().map(|kind| kind.name())).join(", ");
+        let defines = if self.is_sure { "defines" } else { "may define" };
+        write!(f, "{}: it {defines} {kinds}, but {}", self.place, self.advice)
+    }
+}
+
+/// How far the files speak for a cluster: what their silence means, and where it means nothing.
+#[doc(hidden)]
+#[derive(Debug, Default)]
+pub struct Reach {
+    pub(super) doubts: Vec<Doubt>,
+    /// The kinds that any document is about, if only to leave something alone.
+    pub(super) kinds: BTreeSet<Kind>,
+    /// The users of whom the files have all ACLs.
+    pub(super) whole_users: BTreeSet<String>,
+    /// Strimzi's users, of whom they also have all quotas and passwords.
+    pub(super) strimzi_users: BTreeSet<String>,
+    /// The topics whose other configs stay as they are.
+    pub(super) partial_topics: BTreeSet<String>,
+    pub(super) unmanaged_quotas: BTreeSet<QuotaEntity>,
+    pub(super) unmanaged_subjects: BTreeSet<String>,
+    /// By subject and the number that references in the files use for it. The last is also in [`Wanted::subjects`].
+    pub(super) versions: BTreeMap<(String, i64), (Place, Subject)>,
 }
 
 /// The fields of quotas, and Kafka's keys for them. Jikkou lacks the last.
@@ -41,6 +115,9 @@ pub(super) const QUOTAS: [(&str, &str); 4] = [
     ("requestPercentage", "request_percentage"),
     ("controllerMutationRate", "controller_mutation_rate"),
 ];
+
+/// The number by which references in the files mean a schema. In a registry it may have another.
+pub(super) const VERSION_ANNOTATION: &str = "kt/version";
 
 pub type Quotas = BTreeMap<String, Option<f64>>;
 
@@ -100,7 +177,26 @@ impl Wanted {
             self.matching_acls.len(),
             self.quotas.len(),
         ];
-        counts == [0; 4] && self.credentials.is_empty() && self.subjects.is_empty()
+        counts == [0; 4] && self.reach.whole_users.is_empty() && self.credentials.is_empty() && self.subjects.is_empty()
+    }
+
+    /// Whether any file is about this kind.
+    pub(super) fn speaks_of(&self, kind: Kind) -> bool {
+        let defined = match kind {
+            Kind::Topics => self.topics.len(),
+            Kind::Users => self.acls.len() + self.matching_acls.len() + self.quotas.len() + self.credentials.len(),
+            Kind::Subjects => self.subjects.len(),
+            Kind::Connectors => self.connectors.len(),
+        };
+        defined > 0 || self.reach.kinds.contains(&kind)
+    }
+
+    /// The files that define something which `kt` cannot compare with a cluster, in a sentence each.
+    #[doc(hidden)]
+    pub fn unread(&self) -> Vec<String> {
+        let sure = self.reach.doubts.iter().filter(|doubt| doubt.is_sure);
+        sure.map(|doubt| format!("kt has not understood {}", doubt.place))
+            .collect()
     }
 
     /// Where a thing is defined.

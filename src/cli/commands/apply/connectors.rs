@@ -1,5 +1,7 @@
 //! The part of `kt apply` that needs Connect workers.
 
+use std::collections::BTreeSet;
+
 use kt_client::admin::Admin;
 use kt_ops::apply::Fault;
 use kt_ops::apply::wanted::Wanted;
@@ -33,22 +35,11 @@ pub struct Connectors {
 }
 
 impl Connectors {
-    /// `None` if the files are not about connectors.
-    pub fn choose(
-        ui: &Ui,
-        args: &ConnectorArgs,
-        choice: &Choice,
-        is_given: bool,
-        wanted: &Wanted,
-    ) -> CliResult<Option<Self>> {
-        if wanted.connectors.is_empty() && args.connectors.is_none() {
-            return Ok(None);
-        }
-        let connect = Connect::choose(ui, choice, args.connect_url.as_deref(), is_given)?;
-        Ok(Some(Self {
-            connect,
+    pub fn choose(ui: &Ui, args: &ConnectorArgs, choice: &Choice, is_given: bool) -> CliResult<Self> {
+        Ok(Self {
+            connect: Connect::choose(ui, choice, args.connect_url.as_deref(), is_given)?,
             steps: Vec::new(),
-        }))
+        })
     }
 
     /// Finds the changes, and returns the configs that the workers would refuse.
@@ -87,16 +78,18 @@ impl Connectors {
         }
     }
 
-    /// With `--wait-running`, waits for all connectors of the files that are meant to run, changed or not.
+    /// With `--wait-running`, waits for all connectors of the files or the plan that are meant to run, changed or not.
     pub fn wait(&self, ui: &mut Ui, args: &ConnectorArgs, wanted: &Wanted) -> CliResult {
         let running = wanted
             .connectors
             .iter()
             .filter(|(_, (_, spec))| spec.definition.target == Target::Running);
-        args.running.wait(
-            ui,
-            &self.connect.workers,
-            &Vec::from_iter(running.map(|(name, _)| name.clone())),
-        )
+        let mut names = BTreeSet::from_iter(running.map(|(name, _)| name.clone()));
+        let changed = self
+            .steps
+            .iter()
+            .filter(|step| step.leaves_running() && !wanted.connectors.contains_key(&step.name));
+        names.extend(changed.map(|step| step.name.clone()));
+        args.running.wait(ui, &self.connect.workers, &Vec::from_iter(names))
     }
 }

@@ -1,35 +1,34 @@
-//! `kt apply`: makes a cluster match files.
+//! `kt apply`: makes a cluster match files, or does what a saved plan says.
 
 mod connectors;
+mod from_files;
+mod from_plan;
+mod proposal;
 #[cfg_attr(not(feature = "schemas"), path = "no_registry.rs")]
 pub(super) mod registry;
 pub(super) mod scope;
 
 use std::path::PathBuf;
 
-use kt_client::admin::Admin;
-use kt_ops::apply::drift::{self, Drift, Factors};
+use kt_ops::apply::Fault;
 use kt_ops::apply::files::{self, Reading};
+use kt_ops::apply::saved::Sources;
 use kt_ops::apply::wanted::Wanted;
-use kt_ops::plan::stages::{self, Stage, has_failed};
-use kt_ops::plan::{Gate, Outcome};
+use kt_ops::plan::Edit;
 use kt_ops::reassign::mover::Pace;
-use kt_ops::reassign::planner::Move;
 
-use crate::args::opts;
-use crate::cluster::{Access, ServerArgs, Source};
-use crate::process::shutdown;
+use crate::cluster::ServerArgs;
 use crate::shared::moving;
 use crate::ui::{OutputArgs, count, edits};
 use crate::{CliError, CliResult, Ui};
-use connectors::{ConnectorArgs, Connectors};
-use registry::Schemas;
+use connectors::ConnectorArgs;
+use proposal::Proposal;
 use scope::ScopeArgs;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Files, or directories with .yaml, .yml and .json files in and below them.
-    #[arg(required = true, value_name = "PATH", value_hint = clap::ValueHint::AnyPath)]
+    /// Files, or directories with .yaml, .yml and .json files in and below them. '-' is standard input.
+    #[arg(required_unless_present = "from_plan", value_name = "PATH", value_hint = clap::ValueHint::AnyPath)]
     paths: Vec<PathBuf>,
     /// Show what would change, and change nothing.
     #[arg(long)]
@@ -37,11 +36,21 @@ pub struct Args {
     /// Like --dry-run, but exit with 1 if anything would change.
     #[arg(long)]
     check: bool,
+    /// Like --dry-run, and save the plan for a reviewer: as Markdown if FILE ends in .md, and else as JSON. Repeatable.
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    plan: Vec<PathBuf>,
+    /// Do exactly what this saved plan says, or nothing if the cluster has changed. Files are read only for secrets.
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    #[arg(conflicts_with_all = ["plan", "check", "prune", "scope", "connectors", "keep_config", "reset_passwords"])]
+    from_plan: Option<PathBuf>,
     /// Delete what the files lack, within --topics, --users, --subjects and --connectors.
     #[arg(long)]
     prune: bool,
     #[command(flatten)]
     scope: ScopeArgs,
+    /// Never set or reset the configs of existing topics whose whole name matches. Repeatable.
+    #[arg(long, value_name = "REGEX")]
+    keep_config: Vec<String>,
     /// If the files name several clusters, apply those of this one.
     #[arg(long, value_name = "NAME")]
     cluster: Option<String>,
@@ -67,178 +76,92 @@ pub struct Args {
 
 const NOTHING_APPLIED: &str = "nothing was applied";
 
-fn read(ui: &mut Ui, args: &Args) -> CliResult<Wanted> {
-    if args.prune != (args.scope.is_given() || args.connect.connectors.is_some()) {
-        return Err(CliError::usage(
-            "--prune and a scope go together, as in --prune --topics 'shop-.*' --users 'shop-.*'",
-        ));
+impl Args {
+    fn only_looks(&self) -> bool {
+        self.dry_run || self.check || !self.plan.is_empty()
     }
+
+    fn pace(&self) -> Pace {
+        Pace {
+            throttle: self.throttle,
+            ..Pace::default()
+        }
+    }
+
+    fn sources(&self) -> Sources {
+        Sources {
+            paths: self.paths.clone(),
+            cluster: self.cluster.clone(),
+            connect_cluster: self.connect.connect_cluster.clone(),
+            secrets: self.secrets.clone(),
+        }
+    }
+}
+
+fn refuse(faults: Vec<Fault>) -> CliResult {
+    edits::fail_with(faults.into_iter().map(|fault| fault.0).collect(), NOTHING_APPLIED)
+}
+
+fn read(sources: Sources) -> CliResult<Wanted> {
     let reading = Reading {
-        cluster: args.cluster.clone(),
-        connect_cluster: args.connect.connect_cluster.clone(),
-        secrets: args.secrets.clone(),
+        cluster: sources.cluster,
+        connect_cluster: sources.connect_cluster,
+        secrets: sources.secrets,
     };
-    let wanted = files::read(&args.paths, &reading).or_else(|faults| {
-        edits::fail_with(faults.into_iter().map(|fault| fault.0).collect(), NOTHING_APPLIED).map(|()| Wanted::default())
-    })?;
-    wanted.notes.iter().try_for_each(|note| ui.print_err(note))?;
-    match wanted.is_empty() && args.prune {
-        true => Err(CliError::failed(format!(
-            "the files define nothing, so --prune would delete everything; {NOTHING_APPLIED}"
-        ))),
-        false => Ok(wanted),
-    }
+    files::read(&sources.paths, &reading).or_else(|faults| refuse(faults).map(|()| Wanted::default()))
 }
 
 /// # Errors
-/// A file is bad, the cluster refuses a change, or `--check` finds one.
+/// A file is bad, a plan is out of date, the cluster refuses a change, or `--check` finds a difference.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     args.output.apply(ui)?;
-    let options = drift::Options {
-        prune: args.scope.scope()?,
-        resets_passwords: args.reset_passwords,
+    let proposal = match &args.from_plan {
+        Some(path) => from_plan::propose(ui, &args, path).await?,
+        None => from_files::propose(ui, &args).await?,
     };
-    let wanted = read(ui, &args)?;
-    let only_looks = args.dry_run || args.check;
-    let choice = args.server.choose(ui)?;
-    let mut connectors = Connectors::choose(ui, &args.connect, &choice, args.server.is_given(), &wanted)?;
-    // Those who look after connectors often cannot reach the brokers.
-    let is_clear = |found: &Connectors| found.connect.is_named || *choice.source() == Source::Default;
-    let needs_brokers = !wanted.has_only_connectors()
-        || args.scope.is_given()
-        || wanted.cluster_id.is_some()
-        || !connectors.as_ref().is_some_and(is_clear);
-    let (mut admin, mut drift) = (None, Drift::default());
-    if needs_brokers {
-        let target = choice.clone().open(ui, Access::change_if(!only_looks))?;
-        let admin = admin.insert(target.admin(ui).await?);
-        let found = drift::find(admin, &wanted, &options);
-        drift = ui.waiting("comparing the cluster with the files", found).await?;
-    } else {
-        shutdown::report_progress(|| "nothing was changed".to_owned());
-        shutdown::catch_if_interruptible()?;
+    proposal.notes.iter().try_for_each(|note| ui.print_err(note))?;
+    if !ui.wants_data() || args.only_looks() || proposal.planned.is_empty() {
+        ui.announce(|ui| edits::print(ui, &proposal.planned))?;
     }
-    let admin = admin.as_ref();
-    let schemas = Schemas::find(
-        choice.props(),
-        args.schema_registry.as_deref(),
-        &wanted,
-        options.prune.subjects.as_ref(),
-    )?;
-    let (schemas, schema_faults) = schemas.unzip();
-    drift.faults.extend(schema_faults.into_iter().flatten());
-    if let Some(connectors) = &mut connectors {
-        drift
-            .faults
-            .extend(connectors.find(&args.connect, admin, &wanted).await?);
+    edits::print_losses(ui, &proposal.losses)?;
+    for path in &args.plan {
+        proposal.save(path, args.sources()).await?;
     }
-    edits::fail_with(drift.faults.drain(..).map(|fault| fault.0).collect(), NOTHING_APPLIED)?;
-    let mut planned = match admin {
-        Some(admin) => rehearse(admin, &drift, schemas.as_ref()).await?,
-        None => Vec::new(),
-    };
-    planned.extend(edits::planned(connectors.iter().flat_map(Connectors::edits)));
-    let refused = planned.iter().filter_map(|Outcome { edit, error }| {
-        let place = wanted
-            .place_of(&edit.thing)
-            .map(|place| format!("{place}: "))
-            .unwrap_or_default();
-        Some(format!("{place}{}: {}", edit.thing, error.as_ref()?.text()))
-    });
-    edits::fail_with(refused.collect(), NOTHING_APPLIED)?;
-    drift.notes.iter().try_for_each(|note| ui.print_err(note))?;
-    if !ui.wants_data() || only_looks || planned.is_empty() {
-        ui.announce(|ui| edits::print(ui, &planned))?;
+    if args.only_looks() || proposal.planned.is_empty() {
+        return conclude(ui, &args, &proposal);
     }
+    proposal.carry_out(ui, &args).await
+}
+
+/// Ends a run that changes nothing.
+fn conclude(ui: &mut Ui, args: &Args, proposal: &Proposal) -> CliResult {
+    let Proposal { planned, remains, .. } = proposal;
     let changes = count(planned.len(), "change");
-    let wait = |ui: &mut Ui| {
-        connectors
-            .iter()
-            .try_for_each(|connectors| connectors.wait(ui, &args.connect, &wanted))
-    };
-    if planned.is_empty() {
-        ui.print_err("the cluster matches the files")?;
-        return wait(ui);
-    } else if args.check {
-        return Err(CliError::failed(format!(
+    let destroyed = Vec::from_iter(planned.iter().map(|outcome| &outcome.edit).filter_map(Edit::destroys));
+    if !destroyed.is_empty() {
+        ui.print_err(&format!(
+            "kt undo could not bring back {}",
+            kt_client::waits::brief(&destroyed)
+        ))?;
+    }
+    ui.changes.note_rehearsed(planned);
+    remains.iter().try_for_each(|sentence| ui.print_err(sentence))?;
+    for path in &args.plan {
+        ui.print_err(&format!("saved a plan of {changes} in {}", path.display()))?;
+    }
+    match (planned.is_empty(), remains.is_empty()) {
+        (false, _) if args.check => Err(CliError::failed(format!(
             "the cluster differs from the files by {changes}"
-        )));
-    } else if only_looks {
-        return ui.print_err(&format!("dry run: {changes} not made"));
-    }
-    if !ui.common.has(opts::YES) {
-        schemas.iter().try_for_each(Schemas::check_protection)?;
-        connectors
-            .iter()
-            .try_for_each(|connectors| connectors.check_protection(ui))?;
-        let deletes_topics = planned
-            .iter()
-            .any(|outcome| matches!(outcome.edit.thing, kt_ops::plan::Thing::Records { .. }));
-        if deletes_topics && !ui.confirm("This deletes topics with their records. Go on?")? {
-            return Err(CliError::failed(NOTHING_APPLIED));
+        ))),
+        (true, false) if args.check => Err(CliError::failed("the cluster does not match the files, or may not")),
+        (false, _) => ui.print_err(&format!("dry run: {changes} not made")),
+        (true, _) => {
+            ui.print_err(match &args.from_plan {
+                Some(_) => "the plan has no changes",
+                None if remains.is_empty() => "the cluster matches the files",
+                None => "there is nothing else to change",
+            })?;
+            proposal.wait(ui, args)
         }
     }
-    let pace = Pace {
-        throttle: args.throttle,
-        ..Pace::default()
-    };
-    let done = stages::in_order(async |stage| match (stage, admin, &connectors) {
-        (Stage::Cluster, Some(admin), _) => change(ui, admin, &drift, schemas.as_ref(), pace).await,
-        (_, _, Some(Connectors { connect, steps })) => connect.apply(ui, admin, steps, stage).await,
-        _ => Ok(Vec::new()),
-    })
-    .await?;
-    if ui.wants_data() {
-        ui.announce(|ui| edits::print(ui, &done))?;
-    }
-    let made = done.iter().filter(|outcome| outcome.error.is_none()).count();
-    edits::fail_with(
-        edits::failures(&done),
-        &format!("made {made} of {changes}; run the same command again to go on"),
-    )?;
-    ui.print_err(&format!("made {}", count(made, "change")))?;
-    wait(ui)
-}
-
-/// Everything that would change, with what the cluster would refuse.
-async fn rehearse(admin: &Admin, drift: &Drift, schemas: Option<&Schemas>) -> CliResult<Vec<Outcome>> {
-    let factors: Factors = drift.rising.clone().into_iter().chain(drift.falling.clone()).collect();
-    let mut planned = drift.plans.rehearse(admin).await;
-    planned.extend(edits::planned(
-        drift::moves(admin, &factors).await?.iter().map(Move::edit),
-    ));
-    planned.extend(edits::planned(schemas.into_iter().flat_map(Schemas::edits)));
-    Ok(planned)
-}
-
-/// Stops after the first kind of change that fails.
-async fn change(
-    ui: &mut Ui,
-    admin: &Admin,
-    drift: &Drift,
-    schemas: Option<&Schemas>,
-    pace: Pace,
-) -> CliResult<Vec<Outcome>> {
-    let mut done = set_factors(ui, admin, &drift.rising, pace).await?;
-    done.extend(ui.waiting("changing the cluster", drift.plans.apply(admin)).await);
-    if !has_failed(&done) {
-        done.extend(set_factors(ui, admin, &drift.falling, pace).await?);
-    }
-    if let Some(schemas) = schemas.filter(|_| !has_failed(&done)) {
-        let gate = admin.attachment::<Gate>();
-        if let Some(gate) = gate {
-            gate.identify(admin).await;
-        }
-        done.extend(schemas.apply(gate));
-    }
-    Ok(done)
-}
-
-async fn set_factors(ui: &mut Ui, admin: &Admin, factors: &Factors, pace: Pace) -> CliResult<Vec<Outcome>> {
-    let moves = drift::moves(admin, factors).await?;
-    let done = edits::planned(moves.iter().map(Move::edit));
-    if !moves.is_empty() {
-        moving::run(ui, admin, moves, pace).await?;
-    }
-    Ok(done)
 }

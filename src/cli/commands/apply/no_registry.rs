@@ -30,6 +30,26 @@ impl Schemas {
         }
     }
 
+    pub fn of_saved(_: &Properties, _: Option<&str>, _: &[Value]) -> CliResult<Self> {
+        lacking()
+    }
+
+    pub fn remains(&self, _: &Wanted) -> CliResult<Vec<String>> {
+        match *self {}
+    }
+
+    pub fn to_save(&self) -> CliResult<Vec<Value>> {
+        match *self {}
+    }
+
+    pub fn url(&self) -> &str {
+        match *self {}
+    }
+
+    pub fn differences(&self) -> CliResult<Vec<String>> {
+        match *self {}
+    }
+
     pub fn edits(&self) -> Vec<Edit> {
         match *self {}
     }

@@ -10,8 +10,8 @@ use kt_ops::plan::{Edit, Gate, Outcome};
 use kt_schemas::client::Client;
 use serde_json::Value;
 
-use crate::CliResult;
 use crate::commands::schema::registry::{self, URL};
+use crate::{CliError, CliResult};
 
 #[derive(Debug)]
 pub struct Schemas {
@@ -41,6 +41,34 @@ impl Schemas {
         let client = connect(props, url)?;
         let (steps, faults) = schemas::find(&client, wanted, prune)?;
         Ok(Some((Self { client, steps }, faults)))
+    }
+
+    /// The steps of a saved plan.
+    pub fn of_saved(props: &Properties, url: Option<&str>, saved: &[Value]) -> CliResult<Self> {
+        let steps = serde_json::from_value(saved.into());
+        Ok(Self {
+            client: connect(props, url)?,
+            steps: steps.map_err(|e| CliError::failed(format!("the schemas of the plan are damaged: {e}")))?,
+        })
+    }
+
+    /// Where the registry differs from the files even after the steps, in a sentence each.
+    pub fn remains(&self, wanted: &Wanted) -> CliResult<Vec<String>> {
+        Ok(schemas::overtaken(&self.client, wanted, &self.steps)?)
+    }
+
+    pub fn to_save(&self) -> CliResult<Vec<Value>> {
+        let steps: Result<_, _> = self.steps.iter().map(serde_json::to_value).collect();
+        Ok(steps.map_err(std::io::Error::from)?)
+    }
+
+    pub fn url(&self) -> &str {
+        self.client.url()
+    }
+
+    /// What has changed since the steps were planned, in a sentence each.
+    pub fn differences(&self) -> CliResult<Vec<String>> {
+        Ok(Step::differences_of_all(&self.steps, &self.client)?)
     }
 
     pub fn edits(&self) -> Vec<Edit> {

@@ -8,7 +8,8 @@ use kt_client::admin::{
 };
 
 use super::super::Fault;
-use super::super::wanted::{Quotas, Wanted, define};
+use super::super::wanted::{Kind, Quotas, Wanted, define};
+use super::placeholders::{self, Text};
 use super::yaml::Node;
 use crate::plan::topics::Definition;
 use crate::plan::{Thing, quotas};
@@ -17,7 +18,8 @@ use crate::plan::{Thing, quotas};
 pub const RESOURCE: &[&str] = &["apiVersion", "kind", "metadata", "spec", "status"];
 
 pub fn add_topic(name: Node<'_>, definition: Definition, wanted: &mut Wanted) -> Result<(), Fault> {
-    let topic = name.text()?;
+    let topic = filled_in(name)?;
+    wanted.reach.kinds.insert(Kind::Topics);
     kt_formats::topic_name::validate(topic).map_err(|why| name.fault(why))?;
     define(
         &mut wanted.topics,
@@ -31,7 +33,10 @@ pub fn add_topic(name: Node<'_>, definition: Definition, wanted: &mut Wanted) ->
 pub fn configs(node: Node<'_>) -> Result<BTreeMap<String, String>, Fault> {
     node.entries()?
         .into_iter()
-        .map(|entry| Ok((entry.name().to_owned(), entry.setting()?)))
+        .map(|entry| {
+            entry.text().is_ok().then(|| filled_in(entry)).transpose()?;
+            Ok((entry.name().to_owned(), entry.setting()?))
+        })
         .collect()
 }
 
@@ -65,9 +70,26 @@ pub fn add_quotas(
     )
 }
 
+/// Text that is no placeholder.
+pub fn filled_in(node: Node<'_>) -> Result<&str, Fault> {
+    let text = node.text()?;
+    match placeholders::find(text, Text::Name) {
+        Some(what) => Err(node.fault(format!("{} is {what}", node.name()))),
+        None => Ok(text),
+    }
+}
+
+/// The password, or what is there instead and how to give one.
+pub fn password(text: &str, place: impl std::fmt::Display, kind: Text) -> Result<String, String> {
+    match placeholders::find(text, kind) {
+        Some(what) => Err(format!("the one in {place} is {what}")),
+        None => Ok(text.to_owned()),
+    }
+}
+
 /// A name that is certainly meant as it is written.
 pub fn name(node: Node<'_>) -> Result<&str, Fault> {
-    match node.text()? {
+    match filled_in(node)? {
         "" => Err(node.fault(format!("{} is empty", node.name()))),
         text if text.contains(kt_formats::text::CURLY_QUOTES) || text.contains(kt_formats::text::is_invisible) => {
             Err(node.fault(format!("{} has curly quotes or an invisible character", node.name())))
@@ -135,6 +157,7 @@ impl Rule<'_> {
     }
 
     pub fn add(&self, principal: &str, wanted: &mut Wanted) -> Result<(), Fault> {
+        wanted.reach.kinds.insert(Kind::Users);
         let resource_type = self.resource_type()?;
         let pattern = ResourcePattern {
             resource_type,

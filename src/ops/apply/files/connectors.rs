@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::super::wanted::{Wanted, define};
+use super::super::wanted::{Kind, Wanted, define};
 use super::super::{Fault, Place};
 use super::common::{self, RESOURCE};
+use super::load::parse;
+use super::placeholders::{self, Text};
 use super::yaml::Node;
-use super::{Document, Reading, flatten, parse};
+use super::{Document, Reading, flatten};
 use crate::connect::{Config, Definition, Spec, Target};
 
 pub const STRIMZI: &str = "KafkaConnector";
@@ -21,16 +23,20 @@ pub fn is_rest(node: Node<'_>) -> bool {
     !has("apiVersion") && (has(CLASS) || node.get("config").is_map())
 }
 
-/// Whether a `.json` file in a directory is meant. Others may be schemas.
-pub fn is_in_file(path: &Path) -> bool {
-    // One that cannot be read must not be passed over in silence.
-    kt_formats::text::read_file(path).map_or(true, |text| {
-        text.contains(&format!("\"{CLASS}\"")) || text.contains(&format!("\"{STRIMZI}\""))
-    })
+/// The same among other files, many of which have a key `config`.
+pub fn is_connector(node: Node<'_>) -> bool {
+    let has = |key| node.get(key).given().is_some() || node.get("config").get(key).given().is_some();
+    is_rest(node) && [CLASS, "tasks.max"].into_iter().any(has)
 }
 
 fn config(node: Node<'_>) -> Result<Config, Fault> {
-    let entry = |entry: Node<'_>| Ok((entry.name().to_owned(), entry.java_setting()?));
+    let entry = |entry: Node<'_>| {
+        let (key, value) = (entry.name(), entry.java_setting()?);
+        match placeholders::find(&value, Text::ConnectorSetting) {
+            Some(what) => Err(entry.fault(format!("{key} is {what}"))),
+            None => Ok((key.to_owned(), value)),
+        }
+    };
     node.entries()?.into_iter().map(entry).collect()
 }
 
@@ -90,6 +96,7 @@ fn spec(document: Document<'_>) -> Result<(Option<String>, Spec), Fault> {
 }
 
 pub fn read(document: Document<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
+    wanted.reach.kinds.insert(Kind::Connectors);
     let (name, spec) = spec(document)?;
     let name = name.ok_or_else(|| document.node.fault("the connector has no name"))?;
     if document.annotation("strimzi.io/pause-reconciliation").is_true() {
@@ -149,6 +156,11 @@ pub fn one_connector(path: &Path, text: &str) -> Result<(Option<String>, Spec), 
     };
     if has_extension("properties") || text.lines().any(sets_class) {
         let mut config = Config::from_iter(kt_java::properties::parse(text).map_err(|e| whole.fault(e))?);
+        for (key, value) in &config {
+            if let Some(what) = placeholders::find(value, Text::ConnectorSetting) {
+                return Err(whole.fault(format!("{key} is {what}")));
+            }
+        }
         let name = config.remove("name").map(|name| name.trim().to_owned());
         let definition = Definition {
             config,
@@ -165,13 +177,20 @@ pub fn one_connector(path: &Path, text: &str) -> Result<(Option<String>, Spec), 
     let (file, roots) = parse(path, text)?;
     let mut documents = Vec::new();
     for root in roots.iter().filter_map(|root| Node::root(&file, root).given()) {
-        if root.is_map() && (is_rest(root) || root.get("apiVersion").given().is_some()) {
+        if is_rest(root) {
+            documents.push(Document {
+                group: "",
+                kind: REST,
+                node: root,
+                inherited: None,
+            });
+        } else if root.get("apiVersion").given().is_some() {
             flatten(root, None, &mut documents)?;
         }
     }
     documents.retain(|document| [STRIMZI, REST].contains(&document.kind));
     match documents[..] {
-        [one] => spec(one),
+        [one] => one.check_rendered().and_then(|()| spec(one)),
         [] => Err(whole.fault(format!("it has no connector: a config with {CLASS}, or a {STRIMZI}"))),
         _ => Err(whole.fault("it has several connectors; use 'kt apply'")),
     }

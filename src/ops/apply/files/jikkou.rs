@@ -5,10 +5,12 @@ use std::path::Path;
 use kt_client::admin::{AclResourceType, QuotaEntity, ScramMechanism};
 
 use super::super::Fault;
-use super::super::wanted::{Credential, QUOTAS, Subject, Wanted, define};
+use super::super::wanted::{Credential, QUOTAS, Subject, VERSION_ANNOTATION, Wanted, define};
 use super::common::{self, RESOURCE, Rule};
+use super::placeholders::Text;
 use super::yaml::{Node, hint};
 use super::{Document, Named};
+use crate::plan::quotas;
 use crate::plan::topics::Definition;
 
 const KINDS: [&str; 5] = [
@@ -19,9 +21,10 @@ const KINDS: [&str; 5] = [
     "SchemaRegistrySubject",
 ];
 
-pub fn read(document: Document<'_>, named: &Named<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
+pub fn read<'a>(document: Document<'a>, named: &Named<'a>, wanted: &mut Wanted) -> Result<(), Fault> {
     let (spec, kind) = (document.node.only(RESOURCE)?.get("spec"), document.kind);
-    if document.annotation("jikkou.io/delete").is_true() {
+    let is_ignored = document.annotation("jikkou.io/ignore").is_true();
+    if document.annotation("jikkou.io/delete").is_true() && !is_ignored {
         let note = format!(
             "{}: this {kind} is marked for deletion; kt deletes only with --prune",
             document.node.place()
@@ -29,7 +32,6 @@ pub fn read(document: Document<'_>, named: &Named<'_>, wanted: &mut Wanted) -> R
         wanted.notes.push(note);
         return Ok(());
     }
-    let is_ignored = document.annotation("jikkou.io/ignore").is_true();
     match kind {
         "KafkaTopic" if is_ignored => drop(wanted.unmanaged_topics.insert(document.name().text()?.to_owned())),
         "KafkaUser" | "KafkaPrincipalAuthorization" if is_ignored => {
@@ -37,10 +39,17 @@ pub fn read(document: Document<'_>, named: &Named<'_>, wanted: &mut Wanted) -> R
                 .unmanaged_users
                 .insert(document.name().text()?.trim_start_matches("User:").to_owned());
         }
+        "KafkaClientQuota" if is_ignored => drop(wanted.reach.unmanaged_quotas.insert(quotas::sorted(entity(spec)?))),
+        "SchemaRegistrySubject" if is_ignored => {
+            wanted
+                .reach
+                .unmanaged_subjects
+                .insert(document.name().text()?.to_owned());
+        }
         _ if is_ignored => {}
         "KafkaTopic" => topic(document.name(), spec, named, wanted)?,
         "KafkaPrincipalAuthorization" => authorization(common::principal(document.name())?, spec, named, wanted)?,
-        "KafkaClientQuota" => quota(spec, wanted)?,
+        "KafkaClientQuota" => common::add_quotas(spec.get("configs"), &QUOTAS[..3], entity(spec)?, wanted)?,
         "KafkaUser" => user(common::name(document.name())?, spec, wanted)?,
         "SchemaRegistrySubject" => subject(document, spec, wanted)?,
         _ => {
@@ -56,8 +65,7 @@ pub fn read(document: Document<'_>, named: &Named<'_>, wanted: &mut Wanted) -> R
 fn referred<'a>(kind: &'a str, name: Node<'a>, named: &Named<'a>) -> Result<Node<'a>, Fault> {
     let text = name.text()?;
     named
-        .get(&(kind, text))
-        .copied()
+        .get(kind, text)?
         .ok_or_else(|| name.fault(format!("no file has a {kind} '{text}'")))
 }
 
@@ -78,6 +86,8 @@ fn topic<'a>(name: Node<'a>, spec: Node<'a>, named: &Named<'a>, wanted: &mut Wan
 }
 
 fn authorization<'a>(principal: &str, spec: Node<'a>, named: &Named<'a>, wanted: &mut Wanted) -> Result<(), Fault> {
+    let user = principal.strip_prefix("User:").unwrap_or(principal);
+    wanted.reach.whole_users.insert(user.to_owned());
     let mut acls = spec.only(&["acls", "roles"])?.get("acls").items()?;
     for role in spec.get("roles").items()? {
         acls.extend(
@@ -106,7 +116,7 @@ fn authorization<'a>(principal: &str, spec: Node<'a>, named: &Named<'a>, wanted:
         {
             rule.add(principal, wanted)?;
         } else if rule.resource_type()? == AclResourceType::Topic {
-            let regex = fancy_regex::Regex::new(&format!("^(?:{})$", rule.name.text()?));
+            let regex = fancy_regex::Regex::new(&format!("^(?:{})$", common::filled_in(rule.name)?));
             let regex = regex.map_err(|e| rule.name.fault(format!("it is no regular expression: {e}")))?;
             let entries = rule.entries(principal)?.into_iter();
             wanted
@@ -121,7 +131,8 @@ fn authorization<'a>(principal: &str, spec: Node<'a>, named: &Named<'a>, wanted:
     Ok(())
 }
 
-fn quota(spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
+/// Whom a quota is for.
+fn entity(spec: Node<'_>) -> Result<QuotaEntity, Fault> {
     let names = spec
         .only(&["type", "entity", "configs"])?
         .get("entity")
@@ -141,7 +152,7 @@ fn quota(spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
         let name = field.map(|field| common::name(names.get(field))).transpose()?;
         entity.0.push(((*kind).to_owned(), name.map(str::to_owned)));
     }
-    common::add_quotas(spec.get("configs"), &QUOTAS[..3], entity, wanted)
+    Ok(entity)
 }
 
 fn user(name: &str, spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
@@ -150,11 +161,14 @@ fn user(name: &str, spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
         let mechanism = login
             .get("type")
             .choice(&[ScramMechanism::Sha256, ScramMechanism::Sha512].map(|m| (m.name(), m)))?;
-        let password = login.get("password").optional_text()?.map(str::to_owned);
+        let password = match login.get("password").optional_text()? {
+            Some(text) => common::password(text, login.get("password").place(), Text::Password),
+            None => Err("kt makes none up, so give it as 'password'".to_owned()),
+        };
         let credential = Credential {
             mechanism,
             iterations: login.get("iterations").number(4096)?.unwrap_or(8192),
-            password: password.ok_or_else(|| "kt makes none up, so give it as 'password'".to_owned()),
+            password,
         };
         define(
             &mut wanted.credentials,
@@ -208,13 +222,25 @@ fn subject(document: Document<'_>, spec: Node<'_>, wanted: &mut Wanted) -> Resul
             .is_true(),
     };
     let name = common::name(document.name())?;
-    define(
-        &mut wanted.subjects,
-        &format!("subject {name}"),
-        name.to_owned(),
-        document.name().place(),
-        subject,
-    )
+    let (what, place) = (format!("subject {name}"), document.name().place());
+    if let Some(version) = document.annotation(VERSION_ANNOTATION).number(1)? {
+        let (versions, key) = (&mut wanted.reach.versions, (name.to_owned(), version));
+        let of_subject = (name.to_owned(), 0)..=(name.to_owned(), i64::MAX);
+        let newest = versions.range(of_subject).next_back().map(|((_, newest), _)| *newest);
+        define(
+            versions,
+            &format!("version {version} of {what}"),
+            key,
+            place.clone(),
+            subject.clone(),
+        )?;
+        match newest {
+            Some(newest) if newest > version => return Ok(()),
+            Some(_) => drop(wanted.subjects.remove(name)),
+            None => {}
+        }
+    }
+    define(&mut wanted.subjects, &what, name.to_owned(), place, subject)
 }
 
 /// The text, or that of the file in `$ref`, which may be beside this one or below the working directory.

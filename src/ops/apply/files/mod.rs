@@ -1,8 +1,12 @@
-//! Finds the files, and gives each document to the reader of its format.
+//! Gives each document to the reader of its format, and notes what no reader has understood.
 
 mod common;
 mod connectors;
+mod foreign;
 mod jikkou;
+mod kustomize;
+mod load;
+mod placeholders;
 mod strimzi;
 #[cfg(test)]
 mod tests;
@@ -11,14 +15,18 @@ mod yaml;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use serde_saphyr::Spanned;
-
+use super::Fault;
 use super::wanted::Wanted;
-use super::{Fault, Place};
 pub use connectors::one_connector;
-use yaml::{Node, Yaml};
+use load::Loaded;
+use yaml::Node;
+
+/// Stands in for the kind of a document that has none, and is about something else.
+const UNKNOWN: &str = "unknown";
+const KUSTOMIZATION: &str = "Kustomization";
+/// The kinds that others refer to.
+const REFERRED: [&str; 3] = ["Secret", "ConfigMap", "KafkaPrincipalRole"];
 
 /// How the files are read.
 #[derive(Clone, Debug, Default)]
@@ -31,8 +39,6 @@ pub struct Reading {
     pub secrets: Option<PathBuf>,
 }
 
-type File = (Arc<Path>, Vec<Spanned<Yaml>>);
-
 /// A resource, which may be an item of a list.
 #[derive(Clone, Copy, Debug)]
 struct Document<'a> {
@@ -41,6 +47,8 @@ struct Document<'a> {
     /// Empty for topicctl.
     kind: &'a str,
     node: Node<'a>,
+    /// The annotations of Jikkou's list that it is in.
+    inherited: Option<Node<'a>>,
 }
 
 impl<'a> Document<'a> {
@@ -49,7 +57,42 @@ impl<'a> Document<'a> {
     }
 
     fn annotation(self, key: &'a str) -> Node<'a> {
-        self.node.get("metadata").get("annotations").get(key)
+        let own = self.node.get("metadata").get("annotations").get(key);
+        own.given().or(self.inherited.map(|list| list.get(key))).unwrap_or(own)
+    }
+
+    /// Refuses a document that is still a template. Braces may be meant in JSON, in a schema, and in remarks.
+    fn check_rendered(self) -> Result<(), Fault> {
+        if load::is_json(&self.node.place().file) {
+            return Ok(());
+        }
+        let metadata = self.node.get("metadata");
+        let parts = match self.kind {
+            "" | connectors::REST => vec![
+                self.node.get("meta").get("name"),
+                self.node.get("config"),
+                self.node.get("spec"),
+            ],
+            _ => vec![
+                metadata.get("name"),
+                metadata.get("labels").get("strimzi.io/cluster"),
+                self.node.get("spec"),
+            ],
+        };
+        let is_jikkou = self.group.ends_with("jikkou.io");
+        let is_template = |node: &Node<'_>| {
+            let is_schema = self.kind == "SchemaRegistrySubject" && node.name() == "schema";
+            let text = node.text().unwrap_or_default();
+            if is_schema {
+                text.trim_start().starts_with("{{")
+            } else {
+                load::has_template(text, is_jikkou)
+            }
+        };
+        match parts.into_iter().flat_map(Node::descendants).find(is_template) {
+            Some(node) => Err(node.fault(load::TEMPLATE)),
+            None => Ok(()),
+        }
     }
 
     fn strimzi_cluster(self) -> Option<&'a str> {
@@ -76,200 +119,157 @@ impl<'a> Document<'a> {
 }
 
 /// The documents that others refer to, by kind and name.
-type Named<'a> = BTreeMap<(&'a str, &'a str), Node<'a>>;
+#[derive(Default)]
+struct Named<'a>(BTreeMap<(&'a str, &'a str), Vec<Node<'a>>>);
 
-/// Reads files, and in and below directories the `.yaml` and `.yml` files, and the `.json` files with connectors.
+impl<'a> Named<'a> {
+    fn among(documents: &[Document<'a>]) -> Self {
+        let mut named = Self::default();
+        for document in documents.iter().filter(|document| REFERRED.contains(&document.kind)) {
+            if let Ok(name) = document.name().text() {
+                named.0.entry((document.kind, name)).or_default().push(document.node);
+            }
+        }
+        named
+    }
+
+    /// Two of a name do no harm until somebody refers to them.
+    fn get(&self, kind: &'a str, name: &'a str) -> Result<Option<Node<'a>>, Fault> {
+        match self.0.get(&(kind, name)).map(Vec::as_slice) {
+            Some([first, second, ..]) => Err(second.fault(format!("this {kind} is also in {}", first.place()))),
+            found => Ok(found.and_then(|found| found.first().copied())),
+        }
+    }
+}
+
+/// Reads files, standard input for `-`, and the `.yaml`, `.yml` and `.json` files in and below directories.
 ///
 /// # Errors
 /// The first fault of each document.
 pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<Wanted, Vec<Fault>> {
-    let mut faults = Vec::new();
-    let found = find(paths).map_err(|fault| vec![fault])?;
-    // As a failed export leaves it. Every cluster would match.
-    let is_empty = |path: &PathBuf| path.metadata().is_ok_and(|file| file.is_file() && file.len() == 0);
-    if let Some(first) = found.first().filter(|_| found.iter().all(is_empty)) {
-        return Err(vec![Fault(format!("{}: it is empty", first.display()))]);
-    }
-    let files = Vec::from_iter(
-        found
-            .iter()
-            .filter_map(|path| load(path).map_err(|fault| faults.push(fault)).ok()),
-    );
+    let Loaded {
+        files,
+        mut faults,
+        doubts,
+        mut unparsed,
+    } = Loaded::of(paths).map_err(|fault| vec![fault])?;
     let mut documents = Vec::new();
     for (file, all) in &files {
         let roots = all.iter().filter_map(|document| Node::root(file, document).given());
         faults.extend(roots.filter_map(|root| flatten(root, None, &mut documents).err()));
     }
+    let mut wanted = Wanted::default();
+    wanted.reach.doubts = doubts;
+    let names: Vec<&Path> = files.iter().map(|(file, _)| &**file).collect();
+    faults.extend(kustomize::check(&documents, &names, &mut wanted));
+    if !faults.is_empty() && documents.iter().any(|document| document.kind == KUSTOMIZATION) {
+        // Its patches would be taken for second definitions.
+        return Err(faults);
+    }
     faults.extend(connectors::choose_cluster(&mut documents, reading).err());
     faults.extend(choose_cluster(&mut documents, reading.cluster.as_deref()).err());
-    let mut named = Named::new();
-    for document in documents
-        .iter()
-        .filter(|d| ["Secret", "ConfigMap", "KafkaPrincipalRole"].contains(&d.kind))
-    {
-        let other = document
-            .name()
-            .text()
-            .ok()
-            .and_then(|name| named.insert((document.kind, name), document.node));
-        faults.extend(other.map(|other| {
-            document
-                .node
-                .fault(format!("this {} is also in {}", document.kind, other.place()))
-        }));
-    }
-    let (mut wanted, mut skipped) = (Wanted::default(), BTreeSet::new());
-    let mut clusters = topicctl::Clusters::among(&documents);
+    let (named, mut clusters) = (Named::among(&documents), topicctl::Clusters::among(&documents));
+    let (mut skipped, mut has_any) = (BTreeSet::new(), false);
     for document in documents {
-        let read = match (document.group, document.kind) {
-            (_, "") => topicctl::read(document.node, &mut clusters, &mut wanted),
-            (_, "Secret" | "ConfigMap" | "KafkaPrincipalRole") => Ok(()),
-            ("kafka.strimzi.io", connectors::STRIMZI) | ("", connectors::REST) => {
-                connectors::read(document, &mut wanted)
+        let Some(format) = Format::of(document) else {
+            wanted.reach.doubts.extend(foreign::doubt(document));
+            match document.kind {
+                UNKNOWN => unparsed.push(document.node.fault(NEEDS_KIND)),
+                kind if REFERRED.contains(&kind) => {}
+                kind => drop(skipped.insert(kind)),
             }
-            ("kafka.strimzi.io", kind) if !strimzi::OTHER_KINDS.contains(&kind) => {
-                strimzi::read(document, &named, reading, &mut wanted)
-            }
-            (group, _) if group.ends_with("jikkou.io") => jikkou::read(document, &named, &mut wanted),
-            (group, "KafkaTopic" | "KafkaUser") => Err(document.node.get("apiVersion").fault(format!(
-                "kt reads the {} of kafka.strimzi.io and kafka.jikkou.io, not that of '{group}'",
-                document.kind
-            ))),
-            (_, kind) => {
-                skipped.insert(kind);
-                Ok(())
-            }
+            continue;
         };
+        has_any = true;
+        wanted.reach.kinds.extend(foreign::kind_of(document.kind));
+        let read = document.check_rendered().and_then(|()| match format {
+            Format::Topicctl => topicctl::read(document.node, &mut clusters, &mut wanted),
+            Format::Connector => connectors::read(document, &mut wanted),
+            Format::Strimzi => strimzi::read(document, &named, reading, &mut wanted),
+            Format::Jikkou => jikkou::read(document, &named, &mut wanted),
+            Format::Alien => Err(document.node.get("apiVersion").fault(format!(
+                "kt reads the {} of kafka.strimzi.io and kafka.jikkou.io, not that of '{}'",
+                document.kind, document.group
+            ))),
+        });
         faults.extend(read.err());
     }
-    if !skipped.is_empty() {
-        wanted.notes.push(format!(
-            "left out, because kt does not apply them: {}",
-            Vec::from_iter(skipped).join(", ")
-        ));
+    if !has_any && faults.is_empty() {
+        // Then these must be what the user means.
+        faults.extend(wanted.reach.doubts.iter().map(|doubt| Fault(doubt.to_string())));
+        faults.extend(unparsed);
     }
+    if !skipped.is_empty() {
+        let kinds = Vec::from_iter(skipped).join(", ");
+        wanted
+            .notes
+            .push(format!("left out, because kt does not apply them: {kinds}"));
+    }
+    wanted.notes.extend(wanted.reach.doubts.iter().map(ToString::to_string));
     if faults.is_empty() { Ok(wanted) } else { Err(faults) }
 }
 
-fn find(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Fault> {
-    let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
-    for path in paths {
-        let is_hidden =
-            |entry: &walkdir::DirEntry| entry.depth() > 0 && entry.file_name().to_string_lossy().starts_with('.');
-        let walk = walkdir::WalkDir::new(path).follow_links(true).sort_by_file_name();
-        let mut count = 0;
-        for entry in walk.into_iter().filter_entry(|entry| !is_hidden(entry)) {
-            let entry = entry.map_err(|e| {
-                let why = e.io_error().map_or_else(|| e.to_string(), ToString::to_string);
-                Fault(format!("{}: {why}", e.path().unwrap_or(path).display()))
-            })?;
-            let extension = entry.path().extension().map(std::ffi::OsStr::to_ascii_lowercase);
-            let is_meant = |extension: std::ffi::OsString| {
-                extension == "yaml"
-                    || extension == "yml"
-                    || (extension == "json" && connectors::is_in_file(entry.path()))
-            };
-            if !entry.file_type().is_dir() && (entry.depth() == 0 || extension.is_some_and(is_meant)) {
-                count += 1;
-                let real = entry.path().canonicalize().unwrap_or_else(|_| entry.path().to_owned());
-                found.extend(seen.insert(real).then(|| entry.into_path()));
-            }
-        }
-        if count == 0 {
-            return Err(Fault(format!(
-                "{}: there is no .yaml or .yml file in it, and no .json file with a connector",
-                path.display()
-            )));
-        }
-    }
-    Ok(found)
+#[derive(Clone, Copy)]
+enum Format {
+    Topicctl,
+    Connector,
+    Strimzi,
+    Jikkou,
+    /// Another tool's, with the name of one of Strimzi's kinds.
+    Alien,
 }
 
-fn load(path: &Path) -> Result<File, Fault> {
-    parse(
-        path,
-        &kt_formats::text::read_file(path).map_err(|e| Fault(e.to_string()))?,
-    )
+impl Format {
+    fn of(document: Document<'_>) -> Option<Self> {
+        match (document.group, document.kind) {
+            (_, "") => Some(Self::Topicctl),
+            (_, kind) if REFERRED.contains(&kind) => None,
+            ("kafka.strimzi.io", connectors::STRIMZI) | ("", connectors::REST) => Some(Self::Connector),
+            ("kafka.strimzi.io", kind) if !strimzi::OTHER_KINDS.contains(&kind) => Some(Self::Strimzi),
+            (group, _) if group.ends_with("jikkou.io") => Some(Self::Jikkou),
+            (_, "KafkaTopic" | "KafkaUser" | connectors::STRIMZI) => Some(Self::Alien),
+            _ => None,
+        }
+    }
 }
 
-fn parse(path: &Path, text: &str) -> Result<File, Fault> {
-    let file: Arc<Path> = path.into();
-    // YAML would accept more, and explain less. Braces in its strings are no template.
-    if path
-        .extension()
-        .is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
-    {
-        kt_formats::text::json::check(text).map_err(|e| Fault(format!("{}: {e}", path.display())))?;
-        return Ok((file.clone(), yaml::parse(&file, text)?));
-    }
-    // Jikkou's files name their own directory like this, which is where kt looks first.
-    let text = text.replace("{{ resource.directoryPath }}", ".");
-    let marks: &[&str] = if text.contains("jikkou.io") {
-        &["{{", "{%"]
-    } else {
-        &["{{ ", "{{-", "{% ", "{%-"]
-    };
-    for (line, content) in (1..)
-        .zip(text.lines())
-        .filter(|(_, content)| !content.trim_start().starts_with('#'))
-    {
-        let place = || Place {
-            file: file.clone(),
-            line,
-        };
-        if marks.iter().any(|mark| content.contains(mark)) {
-            return Err(place().fault(
-                "it is a Jinja or Helm template; render it first, as with 'jikkou prepare' or 'helm template'",
-            ));
-        }
-        // YAML takes these for a part of a key or value.
-        let mut indentation = content
-            .chars()
-            .take_while(|c| c.is_whitespace() || *c == '-' || kt_formats::text::is_invisible(*c));
-        if indentation.any(|c| !c.is_ascii()) {
-            return Err(
-                place().fault("it is indented with a no-break space or an invisible character; use plain spaces")
-            );
-        }
-    }
-    let documents = yaml::parse(&file, &text)?;
-    Ok((file, documents))
-}
+const NEEDS_KIND: &str = "it needs apiVersion and kind, as for Strimzi and Jikkou, or meta, as for topicctl";
 
 /// Adds a document, or the items of a list.
 fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, all: &mut Vec<Document<'a>>) -> Result<(), Fault> {
-    node.entries()?;
-    if list.is_none() && node.get("meta").given().is_some() {
-        all.push(Document {
-            group: "",
-            kind: "",
-            node,
-        });
-        return Ok(());
-    }
-    if list.is_none() && connectors::is_rest(node) {
-        all.push(Document {
-            group: "",
-            kind: connectors::REST,
-            node,
-        });
-        return Ok(());
-    }
-    let group = node
-        .get("apiVersion")
-        .optional_text()?
-        .map(|version| version.split_once('/').map_or("", |(group, _)| group));
+    let version = node.get("apiVersion").text().ok();
+    let group = version.map(|version| version.split_once('/').map_or("", |(group, _)| group));
+    let group = group.or(list.map(|list| list.group));
     let of_items = list.and_then(|list| list.kind.strip_suffix("List"));
     let kind = node
         .get("kind")
-        .optional_text()?
+        .text()
+        .ok()
         .or(of_items)
         .filter(|kind| !kind.is_empty());
-    let (Some(group), Some(kind)) = (group.or(list.map(|list| list.group)), kind) else {
-        return Err(node.fault("it needs apiVersion and kind, as for Strimzi and Jikkou, or meta, as for topicctl"));
+    let is_our_group = group.is_some_and(|group| group == "kafka.strimzi.io" || group.ends_with("jikkou.io"));
+    let is_ours = is_our_group || kind.and_then(foreign::kind_of).is_some();
+    let is_topicctl =
+        node.get("meta").is_map() && (node.get("spec").is_map() || node.get("meta").get("cluster").given().is_some());
+    let (group, kind) = match (group, kind) {
+        _ if kustomize::is_file(&node.place().file) => ("", KUSTOMIZATION),
+        _ if list.is_none() && is_topicctl => ("", ""),
+        _ if list.is_none() && connectors::is_connector(node) => ("", connectors::REST),
+        (Some(group), Some(kind)) => (group, kind),
+        _ if is_ours || node.get("spec").get("partitions").given().is_some() => return Err(node.fault(NEEDS_KIND)),
+        _ => ("", UNKNOWN),
     };
-    let document = Document { group, kind, node };
-    if !kind.ends_with("List") {
+    let of_list = list.filter(|list| list.group.ends_with("jikkou.io"));
+    let document = Document {
+        group,
+        kind,
+        node,
+        inherited: of_list.map(|list| list.node.get("metadata").get("annotations")),
+    };
+    if !(kind.ends_with("List") && (is_ours || kind == "List" || node.get("items").is_list())) {
+        if is_ours {
+            node.entries()?;
+        }
         all.push(document);
         return Ok(());
     }

@@ -6,6 +6,7 @@ use kt_client::admin::{QuotaEntity, ScramMechanism};
 use super::super::Fault;
 use super::super::wanted::{Credential, QUOTAS, Wanted, define};
 use super::common::{self, RESOURCE, Rule};
+use super::placeholders::Text;
 use super::yaml::Node;
 use super::{Document, Named, Reading};
 use crate::plan::topics::Definition;
@@ -21,7 +22,12 @@ pub const OTHER_KINDS: [&str; 7] = [
     "KafkaRebalance",
 ];
 
-pub fn read(document: Document<'_>, named: &Named<'_>, reading: &Reading, wanted: &mut Wanted) -> Result<(), Fault> {
+pub fn read<'a>(
+    document: Document<'a>,
+    named: &Named<'a>,
+    reading: &Reading,
+    wanted: &mut Wanted,
+) -> Result<(), Fault> {
     let node = document.node.only(RESOURCE)?;
     let is_unmanaged = document
         .annotation("strimzi.io/managed")
@@ -42,7 +48,7 @@ pub fn read(document: Document<'_>, named: &Named<'_>, reading: &Reading, wanted
         .only(&["topicName", "partitions", "replicas", "config"])?;
     let name = spec.get("topicName").given().unwrap_or(document.name());
     if is_unmanaged {
-        wanted.unmanaged_topics.insert(name.text()?.to_owned());
+        wanted.unmanaged_topics.insert(common::filled_in(name)?.to_owned());
         return Ok(());
     }
     let definition = Definition {
@@ -60,10 +66,10 @@ enum Login {
     Scram,
 }
 
-fn user(
-    document: Document<'_>,
+fn user<'a>(
+    document: Document<'a>,
     is_unmanaged: bool,
-    named: &Named<'_>,
+    named: &Named<'a>,
     reading: &Reading,
     wanted: &mut Wanted,
 ) -> Result<(), Fault> {
@@ -93,6 +99,8 @@ fn user(
         wanted.unmanaged_users.insert(user);
         return Ok(());
     }
+    wanted.reach.whole_users.insert(user.clone());
+    wanted.reach.strimzi_users.insert(user.clone());
     if login == Some(Login::Scram) {
         let mechanism = ScramMechanism::Sha512;
         let password = password(name, authentication.get("password"), named, reading)?;
@@ -148,7 +156,12 @@ fn user(
 }
 
 /// The password, or how to give it. Without a reference, it is where Strimzi puts those that it makes up.
-fn password(user: &str, node: Node<'_>, named: &Named<'_>, reading: &Reading) -> Result<Result<String, String>, Fault> {
+fn password<'a>(
+    user: &'a str,
+    node: Node<'a>,
+    named: &Named<'a>,
+    reading: &Reading,
+) -> Result<Result<String, String>, Fault> {
     let reference = node
         .only(&["valueFrom"])?
         .get("valueFrom")
@@ -158,19 +171,12 @@ fn password(user: &str, node: Node<'_>, named: &Named<'_>, reading: &Reading) ->
         Some(_) => (reference.get("name").text()?, reference.get("key").text()?),
         None => (user, "password"),
     };
-    if let Some(found) = named.get(&("Secret", secret)) {
-        if let Some(text) = found.get("stringData").get(key).optional_text()? {
-            return Ok(Ok(text.to_owned()));
-        }
-        if let Some(encoded) = found.get("data").get(key).given() {
-            let bytes = base64::engine::general_purpose::STANDARD
-                .decode(encoded.text()?.trim())
-                .ok();
-            let text = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-            return text.map(Ok).ok_or_else(|| {
-                encoded.fault(format!("{key} is not text in base64; plain text belongs in stringData"))
-            });
-        }
+    let in_files = match named.get("Secret", secret)? {
+        Some(found) => in_secret(found, key)?,
+        None => None,
+    };
+    if let Some(Ok(password)) = in_files {
+        return Ok(Ok(password));
     }
     let is_plain = |name: &str| !name.contains(['/', '\\']) && name != "..";
     let file = reading
@@ -180,11 +186,35 @@ fn password(user: &str, node: Node<'_>, named: &Named<'_>, reading: &Reading) ->
         .map(|dir| dir.join(secret).join(key));
     Ok(match file {
         Some(file) => match kt_formats::text::read_settings(&file) {
-            Ok(text) => Ok(text.strip_suffix('\n').unwrap_or(&text).to_owned()),
+            Ok(text) => common::password(
+                text.strip_suffix('\n').unwrap_or(&text),
+                file.display(),
+                Text::MountedSecret,
+            ),
             Err(e) => Err(format!("{}: {e}", file.display())),
         },
-        None => Err(format!(
-            "add a Secret '{secret}' with the key '{key}', or use --secrets DIR with a file DIR/{secret}/{key}"
-        )),
+        None => {
+            let how = in_files.and_then(Result::err);
+            let how = how.unwrap_or_else(|| format!("add a Secret '{secret}' with the key '{key}'"));
+            Err(format!("{how}, or use --secrets DIR with a file DIR/{secret}/{key}"))
+        }
     })
+}
+
+/// The password in a `Secret`, or what is there instead. `None` if it lacks the key.
+fn in_secret<'a>(secret: Node<'a>, key: &'a str) -> Result<Option<Result<String, String>>, Fault> {
+    if let Some(plain) = secret.get("stringData").get(key).given() {
+        return Ok(Some(common::password(plain.text()?, plain.place(), Text::Password)));
+    }
+    let Some(encoded) = secret.get("data").get(key).given() else {
+        return Ok(None);
+    };
+    if let Err(what) = common::password(encoded.text()?, encoded.place(), Text::Password) {
+        return Ok(Some(Err(what)));
+    }
+    let bytes = base64::engine::general_purpose::STANDARD.decode(encoded.text()?.trim());
+    match bytes.ok().and_then(|bytes| String::from_utf8(bytes).ok()) {
+        Some(text) => Ok(Some(common::password(&text, encoded.place(), Text::Password))),
+        None => Err(encoded.fault(format!("{key} is not text in base64; plain text belongs in stringData"))),
+    }
 }

@@ -224,3 +224,134 @@ fn faults_name_their_line() {
         );
     }
 }
+
+const TOPIC: &str = "{apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic, metadata: {name: t}}";
+
+/// The lines for a directory with a topic and these files, without that of the topic.
+fn beside_a_topic(files: &[(&str, &str)]) -> String {
+    let mut all = Vec::from_iter(files.iter().map(|(name, text)| (*name, text.as_bytes())));
+    all.push(("t.yaml", TOPIC.as_bytes()));
+    let mut lines = lines_of(&all, &Reading::default());
+    lines.retain(|line| line != "t {}" && !line.starts_with("left out"));
+    lines.join("\n")
+}
+
+#[test]
+fn files_about_something_else_do_not_get_in_the_way() {
+    let secret = "{apiVersion: v1, kind: Secret, metadata: {name: tls}}";
+    for files in [
+        &[(
+            "alerts.yaml",
+            "{apiVersion: monitoring.coreos.com/v1, kind: PrometheusRule, spec: {a: '{{ $labels.topic }}'}}",
+        )][..],
+        &[(
+            "app.yaml",
+            "apiVersion: apps/v1\nkind: Deployment\nspec: {{ .Values.kafka }}",
+        )],
+        &[("compose.yaml", "services: {kafka: {image: apache/kafka}}")],
+        &[("play.yml", "- hosts: all\n  tasks: []")],
+        &[("app.yml", "config: {kafka: {topics: [orders, payments]}}")],
+        &[("model.yml", "meta: {owner: data}")],
+        &[("allow.yaml", "{apiVersion: traefik.io/v1, kind: IPAllowList, spec: {}}")],
+        &[(
+            "role.yaml",
+            "{apiVersion: kyverno.io/v1, kind: Policy, spec: {match: {kind: KafkaTopic}}}",
+        )],
+        &[(
+            "order.json",
+            r#"{"type": "object", "properties": {"topics": {"items": {"type": "string"}}}}"#,
+        )],
+        &[("tsconfig.json", "{ // a comment\n}")],
+        &[("README.md", TOPIC), ("t.yaml.bak", TOPIC)],
+        &[("a.yaml", secret), ("b.yaml", secret)],
+        &[(
+            "kustomization.yaml",
+            "resources: [t.yaml]\nnamespace: kafka\npatches: [{target: {kind: Deployment}, patch: x}]",
+        )],
+        &[
+            ("app/kustomization.yaml", "resources: [s.yaml]\nnamePrefix: a-"),
+            ("app/s.yaml", secret),
+        ],
+    ] {
+        assert_eq!(beside_a_topic(files), "", "{files:?}");
+    }
+}
+
+#[test]
+fn what_may_define_something_is_named() {
+    let embedded = format!("apiVersion: v1\nkind: ConfigMap\ndata:\n  t.yaml: |\n    {TOPIC}");
+    for (name, text, expected) in [
+        ("map.yaml", embedded.as_str(), "it defines topics"),
+        (
+            "r.yaml",
+            "{apiVersion: cluster.redpanda.com/v1alpha2, kind: User}",
+            "it defines users",
+        ),
+        (
+            "h.yaml",
+            "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, spec: {values: {topics: {a: {}}}}}",
+            "it may define topics",
+        ),
+        ("sink.properties", "connector.class=Db", "it may define connectors"),
+        ("Chart.yaml", "{apiVersion: v2, name: kafka}", "helm template"),
+        ("all.yaml", "{{ include \"resources\" . }}", "kt cannot parse it"),
+        ("rendered.yaml", "", "it is empty"),
+        ("users.yaml.gpg", "?", "it is encrypted"),
+        (
+            "kustomization.yaml",
+            "resources: [t.yaml, https://example.org/base]",
+            "has not read this resource",
+        ),
+        (
+            "kustomization.yaml",
+            "resources: [t.yaml]\nnameSuffix: -prod",
+            "line 2: nameSuffix changes what the files mean",
+        ),
+        (
+            "kustomization.yaml",
+            "resources: [t.yaml]\npatches: [{target: {kind: KafkaTopic}, patch: x}]",
+            "| kt apply -",
+        ),
+    ] {
+        let found = beside_a_topic(&[(name, text)]);
+        assert!(found.starts_with(name) && found.contains(expected), "{name}: {found}");
+    }
+    let nested = [
+        ("base/kustomization.yaml", "resources: [../t.yaml]"),
+        ("prod/kustomization.yaml", "resources: [../base]\nnamePrefix: p-"),
+    ];
+    assert!(beside_a_topic(&nested).starts_with("prod/kustomization.yaml, line 2: namePrefix"));
+}
+
+#[test]
+fn a_placeholder_is_no_name_and_no_password() {
+    let faults = lines(&STRIMZI.replace("name: 007", "name: '${TEAM}-'"));
+    assert!(
+        faults[0].starts_with("f.yaml, line 24: name is ${TEAM}, a placeholder"),
+        "{faults:?}"
+    );
+    // The second is ${PASSWORD} in base64.
+    for data in [
+        "'ENC[AES256_GCM,data:c2VjcmV0]'",
+        "JHtQQVNTV09SRH0=",
+        "'<path:kafka#bob>'",
+    ] {
+        assert!(
+            lines(&STRIMZI.replace("c2VjcmV0", data)).contains(&"bob SCRAM-SHA-512 None".to_owned()),
+            "{data}"
+        );
+    }
+}
+
+#[test]
+fn the_items_of_jikkous_lists_inherit_its_annotations() {
+    let text = "\
+apiVersion: kafka.jikkou.io/v1
+kind: KafkaTopicList
+metadata: {annotations: {jikkou.io/ignore: true}}
+items:
+  - metadata: {name: ignored}
+  - metadata: {name: own, annotations: {jikkou.io/ignore: false}}
+";
+    assert_eq!(lines(text), ["own {}"]);
+}

@@ -5,9 +5,10 @@ use std::path::PathBuf;
 
 use super::super::wanted::Wanted;
 use super::super::{Fault, Place};
+use super::Document;
 use super::common::{self, Rule};
+use super::load::load;
 use super::yaml::Node;
-use super::{Document, load};
 use crate::plan::topics::Definition;
 
 #[derive(Clone, Debug)]
@@ -165,6 +166,8 @@ fn topic(name: Node<'_>, spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Faul
             placement.place()
         )),
     }
+    // topicctl warns of the configs that a file lacks, and leaves them.
+    wanted.reach.partial_topics.insert(name.text()?.to_owned());
     common::add_topic(name, definition, wanted)
 }
 

@@ -94,6 +94,25 @@ impl<'a> Node<'a> {
         matches!(self.value, Yaml::Map(_))
     }
 
+    pub fn is_list(self) -> bool {
+        matches!(self.value, Yaml::List(_))
+    }
+
+    /// Itself and every value in it.
+    pub fn descendants(self) -> Vec<Self> {
+        let (mut all, mut open) = (Vec::new(), vec![self]);
+        while let Some(node) = open.pop() {
+            let inner = match node.value {
+                Yaml::Map(_) => node.entries(),
+                Yaml::List(_) => node.items(),
+                _ => Ok(Vec::new()),
+            };
+            open.extend(inner.unwrap_or_default().into_iter().rev());
+            all.push(node);
+        }
+        all
+    }
+
     fn is_not(self, expected: &str) -> Fault {
         match self.value {
             Yaml::Null => self.fault(format!("{} is missing", self.name)),

@@ -1,0 +1,108 @@
+//! Makes the changes of a saved plan anew, and refuses unless they come out exactly the same.
+
+use std::collections::HashMap;
+use std::path::Path;
+
+use kt_ops::apply::saved::{SavedPlan, Sources, needs_secret};
+use kt_ops::apply::wanted::Wanted;
+use kt_ops::apply::work::Work;
+use kt_ops::connect;
+use kt_ops::plan::{Edit, Thing, losses};
+
+use super::connectors::Connectors;
+use super::proposal::Proposal;
+use super::registry::Schemas;
+use super::{Args, NOTHING_APPLIED};
+use crate::cluster::Access;
+use crate::ui::edits;
+use crate::{CliError, CliResult, Ui};
+
+/// The files, if the plan needs a secret from them: those of the command line, or else those that it was made from.
+fn secrets(args: &Args, plan: &SavedPlan) -> CliResult<Wanted> {
+    let Some(edit) = plan.changes.iter().find(|edit| needs_secret(edit)) else {
+        return Ok(Wanted::default());
+    };
+    let (given, saved) = (args.sources(), plan.sources.clone());
+    if given.paths.is_empty() && !saved.paths.iter().all(|path| path.exists()) {
+        return Err(CliError::failed(format!(
+            "no plan holds secrets, and that of {} is in the files that it was made from; name them, too, as in \
+             'kt apply PATH --from-plan FILE'\n{NOTHING_APPLIED}",
+            edit.thing
+        )));
+    }
+    super::read(Sources {
+        paths: if given.paths.is_empty() {
+            saved.paths
+        } else {
+            given.paths
+        },
+        cluster: given.cluster.or(saved.cluster),
+        connect_cluster: given.connect_cluster.or(saved.connect_cluster),
+        secrets: given.secrets.or(saved.secrets),
+    })
+}
+
+pub async fn propose(ui: &mut Ui, args: &Args, path: &Path) -> CliResult<Proposal> {
+    let plan = SavedPlan::read(path).map_err(|fault| CliError::failed(fault.0))?;
+    let out_of_date = format!(
+        "{} does not hold for this cluster as it is now, so {NOTHING_APPLIED}; make a new plan",
+        path.display()
+    );
+    let refuse = |differences: Vec<String>| edits::fail_with(differences, &out_of_date);
+    let choice = args.server.choose(ui)?;
+    let access = plan.cluster.as_ref().map(|_| Access::change_if(!args.only_looks()));
+    let mut proposal = Proposal::open(ui, &choice, access).await?;
+    proposal.wanted = secrets(args, &plan)?;
+    if let Some((admin, seen)) = proposal.admin.as_ref().zip(plan.cluster.as_ref()) {
+        proposal.work = Work::of_edits(admin, &plan.changes, &proposal.wanted).await?;
+        // After the work has looked, which notices by itself what changes from then on.
+        refuse(plan.other_identities(&seen.read_again(admin).await?))?;
+        let is_of_old_topic = |edit: &Edit| {
+            edit.thing
+                .within_topic()
+                .is_some_and(|name| !seen.topics.contains_key(name))
+        };
+        if plan.changes.iter().any(is_of_old_topic) {
+            proposal
+                .notes
+                .push("the cluster told no ids of topics, so kt cannot check whether one was created again".to_owned());
+        }
+    }
+    let mut now = proposal.work.edits();
+    if let Some(url) = &plan.registry {
+        let schemas = Schemas::of_saved(choice.props(), args.schema_registry.as_deref(), &plan.schemas)?;
+        let elsewhere = format!("the plan is for the schema registry at {url}, not at {}", schemas.url());
+        refuse(Vec::from_iter((schemas.url() != url).then_some(elsewhere)))?;
+        refuse(schemas.differences()?)?;
+        now.extend(schemas.edits());
+        proposal.schemas = Some(schemas);
+    }
+    let place = plan.changes.iter().find_map(|edit| match &edit.thing {
+        Thing::Connector { workers, .. } => Some(workers),
+        _ => None,
+    });
+    if let Some(place) = place {
+        let mut connectors = Connectors::choose(ui, &args.connect, &choice, args.server.is_given())?;
+        let workers = &connectors.connect.workers;
+        let elsewhere = format!(
+            "the plan is for the Connect workers at {place}, not at {}",
+            workers.urls()
+        );
+        refuse(Vec::from_iter((workers.urls() != *place).then_some(elsewhere)))?;
+        connectors.steps = connect::drift::of_edits(workers, &plan.changes, &proposal.wanted)?;
+        now.extend(connectors.edits());
+        proposal.connectors = Some(connectors);
+    }
+    refuse(plan.differences(&now))?;
+    proposal.rehearse().await?;
+    let places: HashMap<&Thing, usize> = plan.changes.iter().map(|edit| &edit.thing).zip(0..).collect();
+    let of_cluster = proposal
+        .planned
+        .iter()
+        .take_while(|outcome| !matches!(outcome.edit.thing, Thing::Other { .. } | Thing::Connector { .. }))
+        .count();
+    // As the reviewer has read them.
+    proposal.planned[..of_cluster].sort_by_key(|outcome| places.get(&outcome.edit.thing));
+    refuse(losses::differences(&plan.losses, &proposal.losses))?;
+    Ok(proposal)
+}

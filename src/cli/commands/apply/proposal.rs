@@ -1,0 +1,209 @@
+//! All that a run of `kt apply` would do, and the doing.
+
+use std::path::Path;
+
+use anyhow::Context as _;
+use kt_client::admin::Admin;
+use kt_ops::apply::saved::{SavedPlan, Sources};
+use kt_ops::apply::wanted::Wanted;
+use kt_ops::apply::work::Work;
+use kt_ops::connect::Step;
+use kt_ops::plan::losses::{self, Loss};
+use kt_ops::plan::stages::{self, Stage, has_failed};
+use kt_ops::plan::{Edit, Gate, Outcome, stale};
+use kt_ops::reassign::course::Course;
+use kt_ops::reassign::mover::Pace;
+
+use super::connectors::Connectors;
+use super::registry::Schemas;
+use super::{Args, NOTHING_APPLIED};
+use crate::args::opts;
+use crate::cluster::{Access, Choice};
+use crate::process::files::write_atomically;
+use crate::process::shutdown;
+use crate::shared::moving;
+use crate::ui::{count, edits};
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug, Default)]
+pub struct Proposal {
+    /// `None` if only connectors change.
+    pub admin: Option<Admin>,
+    servers: String,
+    pub wanted: Wanted,
+    pub work: Work,
+    pub schemas: Option<Schemas>,
+    pub connectors: Option<Connectors>,
+    pub notes: Vec<String>,
+    /// Why the cluster does not match the files even afterwards, or may not.
+    pub remains: Vec<String>,
+    /// What [`Proposal::rehearse`] has found.
+    pub planned: Vec<Outcome>,
+    pub losses: Vec<Loss>,
+}
+
+impl Proposal {
+    /// One that is empty. Without an access, it does not connect to the brokers.
+    pub async fn open(ui: &mut Ui, choice: &Choice, access: Option<Access>) -> CliResult<Self> {
+        let Some(access) = access else {
+            shutdown::report_progress(|| "nothing was changed".to_owned());
+            shutdown::catch_if_interruptible()?;
+            return Ok(Self::default());
+        };
+        Ok(Self {
+            admin: Some(choice.clone().open(ui, access)?.admin(ui).await?),
+            servers: choice.bootstrap_servers().to_owned(),
+            ..Self::default()
+        })
+    }
+
+    fn edits(&self) -> Vec<Edit> {
+        self.planned.iter().map(|outcome| outcome.edit.clone()).collect()
+    }
+
+    /// Finds everything that would change, and fails if the cluster would refuse any of it.
+    pub async fn rehearse(&mut self) -> CliResult {
+        if let Some(admin) = &self.admin {
+            self.planned = self.work.rehearse(admin).await;
+            self.losses = losses::of(admin, &self.edits()).await;
+        }
+        self.planned
+            .extend(edits::planned(self.schemas.iter().flat_map(Schemas::edits)));
+        self.planned
+            .extend(edits::planned(self.connectors.iter().flat_map(Connectors::edits)));
+        let refused = self.planned.iter().filter_map(|Outcome { edit, error }| {
+            let place = self.wanted.place_of(&edit.thing).map(|place| format!("{place}: "));
+            Some(format!(
+                "{}{}: {}",
+                place.unwrap_or_default(),
+                edit.thing,
+                error.as_ref()?.text()
+            ))
+        });
+        edits::fail_with(refused.collect(), NOTHING_APPLIED)
+    }
+
+    pub async fn save(&self, path: &Path, sources: Sources) -> CliResult {
+        let mut plan = SavedPlan::of(self.edits());
+        (plan.sources, plan.servers, plan.losses) = (sources, self.servers.clone(), self.losses.clone());
+        plan.notes = [&self.wanted.notes[..], &self.notes, &self.remains].concat();
+        if let Some(admin) = &self.admin {
+            plan.cluster = Some(self.work.identity(admin).await?);
+        }
+        if let Some(schemas) = self.schemas.as_ref().filter(|schemas| !schemas.edits().is_empty()) {
+            (plan.registry, plan.schemas) = (Some(schemas.url().to_owned()), schemas.to_save()?);
+        }
+        let text = plan.text_for(path).map_err(std::io::Error::from)?;
+        Ok(write_atomically(path, &text).with_context(|| path.display().to_string())?)
+    }
+
+    /// With `--wait-running`, waits for the connectors.
+    pub fn wait(&self, ui: &mut Ui, args: &Args) -> CliResult {
+        let mut all = self.connectors.iter();
+        all.try_for_each(|connectors| connectors.wait(ui, &args.connect, &self.wanted))
+    }
+
+    /// What has changed since it was planned, in a sentence each.
+    async fn differences(&self) -> CliResult<Vec<String>> {
+        let mut all = Vec::new();
+        if let Some(admin) = &self.admin {
+            all = self.work.differences(admin).await?;
+            all.extend(losses::differences(
+                &self.losses,
+                &losses::of(admin, &self.edits()).await,
+            ));
+        }
+        if let Some(schemas) = &self.schemas {
+            all.extend(schemas.differences()?);
+        }
+        if let Some(Connectors { connect, steps }) = &self.connectors {
+            all.extend(Step::differences_of_all(steps, &connect.workers)?);
+        }
+        Ok(all)
+    }
+
+    pub async fn carry_out(mut self, ui: &mut Ui, args: &Args) -> CliResult {
+        if !ui.common.has(opts::YES) {
+            self.schemas.iter().try_for_each(Schemas::check_protection)?;
+            self.connectors
+                .iter()
+                .try_for_each(|connectors| connectors.check_protection(ui))?;
+            if !self.losses.is_empty() && !ui.confirm("This deletes topics with their records. Go on?")? {
+                return Err(CliError::failed(NOTHING_APPLIED));
+            }
+        }
+        let consequence = format!("that has changed since the plan was made, so {NOTHING_APPLIED}");
+        edits::fail_with(self.differences().await?, &consequence)?;
+        let (admin, mut work) = (self.admin.as_ref(), Some(std::mem::take(&mut self.work)));
+        let done = stages::in_order(async |stage| match (stage, admin, &self.connectors) {
+            (Stage::Cluster, Some(admin), _) => {
+                change(
+                    ui,
+                    admin,
+                    work.take().unwrap_or_default(),
+                    self.schemas.as_ref(),
+                    args.pace(),
+                )
+                .await
+            }
+            (_, _, Some(Connectors { connect, steps })) => connect.apply(ui, admin, steps, stage).await,
+            _ => Ok(Vec::new()),
+        })
+        .await?;
+        if ui.wants_data() {
+            ui.announce(|ui| edits::print(ui, &done))?;
+        }
+        let made = done.iter().filter(|outcome| outcome.error.is_none()).count();
+        let way_on = if args.from_plan.is_some() {
+            "make a new plan"
+        } else {
+            "run the same command again"
+        };
+        let all = count(self.planned.len(), "change");
+        edits::fail_with(
+            edits::failures(&done),
+            &format!("made {made} of {all}; {way_on} to go on"),
+        )?;
+        self.remains.iter().try_for_each(|sentence| ui.print_err(sentence))?;
+        ui.print_err(&format!("made {}", count(made, "change")))?;
+        self.wait(ui, args)
+    }
+}
+
+/// Stops after the first kind of change that fails.
+async fn change(
+    ui: &mut Ui,
+    admin: &Admin,
+    work: Work,
+    schemas: Option<&Schemas>,
+    pace: Pace,
+) -> CliResult<Vec<Outcome>> {
+    let mut done = Vec::new();
+    for (course, plans) in [(work.rising, work.plans), (work.falling, work.growth)] {
+        if !has_failed(&done) {
+            done.extend(follow(ui, admin, course, pace).await?);
+        }
+        if !has_failed(&done) {
+            done.extend(ui.waiting("changing the cluster", plans.apply(admin)).await);
+        }
+    }
+    if let Some(schemas) = schemas.filter(|_| !has_failed(&done)) {
+        let gate = admin.attachment::<Gate>();
+        if let Some(gate) = gate {
+            gate.identify(admin).await;
+        }
+        done.extend(schemas.apply(gate));
+    }
+    Ok(done)
+}
+
+async fn follow(ui: &mut Ui, admin: &Admin, course: Course, pace: Pace) -> CliResult<Vec<Outcome>> {
+    let (planned, differences) = (course.edits(), course.differences(admin).await?);
+    if !differences.is_empty() {
+        return Ok(stale::refused(planned, &differences));
+    }
+    if !course.is_empty() {
+        moving::run(ui, admin, course.into_moves(), pace).await?;
+    }
+    Ok(edits::planned(planned))
+}

@@ -1,0 +1,228 @@
+//! Finds the files, and parses those that may be meant.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use kt_formats::text;
+use serde_saphyr::Spanned;
+
+use super::super::wanted::Doubt;
+use super::super::{Fault, Place, saved};
+use super::foreign::{self, NAME_THE_FILES};
+use super::kustomize;
+use super::yaml::{self, Yaml};
+
+pub type File = (Arc<Path>, Vec<Spanned<Yaml>>);
+
+/// Stands for standard input among the paths.
+pub const STDIN: &str = "-";
+pub const TEMPLATE: &str =
+    "it is a Jinja or Helm template; render it first, as with 'helm template DIR | kt apply -' or 'jikkou prepare'";
+/// Files that may quote a definition without being one.
+const PROSE: [&str; 13] = [
+    "md", "markdown", "txt", "adoc", "rst", "html", "log", "bak", "orig", "rej", "swp", "patch", "diff",
+];
+/// Larger files of other formats are not looked into.
+const MAX_OTHER_BYTES: usize = 4 << 20;
+
+#[derive(Debug, Default)]
+pub struct Loaded {
+    pub files: Vec<File>,
+    pub faults: Vec<Fault>,
+    pub doubts: Vec<Doubt>,
+    /// Why files that seem to be about something else could not be parsed.
+    pub unparsed: Vec<Fault>,
+}
+
+fn extension(path: &Path) -> String {
+    path.extension()
+        .unwrap_or_default()
+        .to_string_lossy()
+        .to_ascii_lowercase()
+}
+
+fn whole(path: &Path) -> Place {
+    Place {
+        file: path.into(),
+        line: 0,
+    }
+}
+
+/// The files in and below a directory, except hidden ones, or the file itself.
+fn walk(path: &Path) -> Result<Vec<walkdir::DirEntry>, Fault> {
+    let is_hidden =
+        |entry: &walkdir::DirEntry| entry.depth() > 0 && entry.file_name().to_string_lossy().starts_with('.');
+    let (walk, mut files) = (
+        walkdir::WalkDir::new(path).follow_links(true).sort_by_file_name(),
+        Vec::new(),
+    );
+    for entry in walk.into_iter().filter_entry(|entry| !is_hidden(entry)) {
+        let entry = entry.map_err(|e| {
+            let why = e.io_error().map_or_else(|| e.to_string(), ToString::to_string);
+            Fault(format!("{}: {why}", e.path().unwrap_or(path).display()))
+        })?;
+        if entry.file_type().is_file() || (entry.depth() == 0 && !entry.file_type().is_dir()) {
+            files.push(entry);
+        }
+    }
+    Ok(files)
+}
+
+impl Loaded {
+    /// # Errors
+    /// A path does not exist or has no file that may be meant, or all files are empty.
+    pub fn of(paths: &[PathBuf]) -> Result<Self, Fault> {
+        let (mut loaded, mut seen, mut texts) = (Self::default(), BTreeSet::new(), Vec::new());
+        for path in paths {
+            if path.as_os_str() == STDIN {
+                let name = PathBuf::from("standard input");
+                let bytes = text::read_to_limit(std::io::stdin(), text::MAX_FILE_BYTES);
+                let bytes = bytes.map_err(|e| whole(&name).fault(e))?;
+                let text = text::decode(&bytes).map_err(|e| Fault(e.in_file(&name).to_string()))?;
+                texts.push((name, text));
+                continue;
+            }
+            let is_meant = |entry: &walkdir::DirEntry| {
+                let is_yaml = ["yaml", "yml", "json"].contains(&extension(entry.path()).as_str());
+                entry.depth() == 0 || is_yaml || kustomize::is_file(entry.path())
+            };
+            let (meant, others): (Vec<_>, Vec<_>) = walk(path)?.into_iter().partition(is_meant);
+            if meant.is_empty() {
+                return Err(whole(path).fault("there is no .yaml, .yml or .json file in it"));
+            }
+            let mut is_new = |path: &PathBuf| seen.insert(path.canonicalize().unwrap_or_else(|_| path.clone()));
+            for path in meant.into_iter().map(walkdir::DirEntry::into_path).filter(&mut is_new) {
+                match text::read_file(&path) {
+                    Ok(text) => texts.push((path, text)),
+                    Err(e) => loaded.faults.push(Fault(e.to_string())),
+                }
+            }
+            for path in others.into_iter().map(walkdir::DirEntry::into_path).filter(&mut is_new) {
+                loaded.doubts.extend(doubt_other(&path));
+            }
+        }
+        // As a failed export or rendering leaves it. Every cluster would match.
+        if let Some((first, _)) = texts.first().filter(|_| texts.iter().all(|(_, text)| text.is_empty())) {
+            return Err(whole(first).fault("it is empty"));
+        }
+        for (path, text) in texts {
+            loaded.add(&path, &text);
+        }
+        Ok(loaded)
+    }
+
+    fn add(&mut self, path: &Path, text: &str) {
+        if saved::is_plan(text) {
+            self.unparsed
+                .push(whole(path).fault("it is a saved plan; use --from-plan"));
+            return;
+        }
+        if text.is_empty() {
+            let advice = "it is empty, as a tool that has failed leaves it; write a comment in it, or remove it";
+            self.doubts.push(foreign::total_doubt(whole(path), advice.to_owned()));
+        }
+        if path.file_name().is_some_and(|name| name == "Chart.yaml") {
+            let dir = path.parent().unwrap_or(path).display();
+            let advice = format!("kt does not render Helm charts; use 'helm template {dir} | kt apply -'");
+            self.doubts.push(foreign::total_doubt(whole(path), advice));
+        }
+        let fault = match parse(path, text) {
+            Ok(file) => return self.files.push(file),
+            Err(fault) => fault,
+        };
+        if !foreign::kinds_in_text(text).is_empty() || kustomize::is_file(path) {
+            return self.faults.push(fault);
+        }
+        let lower = text.to_lowercase();
+        let may_be_meant = ["kafka", "topic", "jikkou", "include"]
+            .iter()
+            .any(|word| lower.contains(word));
+        if may_be_meant && foreign::declared_kinds(text).is_empty() {
+            let advice = format!("kt cannot parse it; mend or render it, {NAME_THE_FILES}");
+            self.doubts.push(foreign::total_doubt(whole(path), advice));
+        }
+        self.unparsed.push(fault);
+    }
+}
+
+/// The doubt about a file of another format, such as a template, Jsonnet, Terraform, or a connector's properties.
+fn doubt_other(path: &Path) -> Option<Doubt> {
+    let extension = extension(path);
+    if PROSE.contains(&extension.as_str()) || extension.ends_with('~') {
+        return None;
+    }
+    let inner = self::extension(Path::new(path.file_stem()?));
+    if ["enc", "gpg", "age", "asc"].contains(&extension.as_str()) && ["yaml", "yml", "json"].contains(&inner.as_str()) {
+        let advice = format!("it is encrypted; decrypt it and remove it, {NAME_THE_FILES}");
+        return Some(foreign::total_doubt(whole(path), advice));
+    }
+    let bytes = match text::read_bytes(path, MAX_OTHER_BYTES) {
+        Err(e) if e.kind() == std::io::ErrorKind::PermissionDenied => {
+            return Some(foreign::total_doubt(whole(path), format!("it cannot be read: {e}")));
+        }
+        bytes => bytes.ok()?,
+    };
+    let text = text::decode(&bytes).ok().filter(|text| !saved::is_plan(text))?;
+    let kinds = foreign::kinds_in_text(&text);
+    (!kinds.is_empty()).then(|| Doubt {
+        place: whole(path),
+        kinds,
+        is_sure: false,
+        advice: format!("kt reads only .yaml, .yml and .json files; render it and use 'kt apply -', {NAME_THE_FILES}"),
+    })
+}
+
+pub fn load(path: &Path) -> Result<File, Fault> {
+    parse(path, &text::read_file(path).map_err(|e| Fault(e.to_string()))?)
+}
+
+/// Whether a text has a mark of a template. Plugins of Kafka Connect have `{{topic}}` of their own.
+pub fn has_template(text: &str, is_jikkou: bool) -> bool {
+    let marks: &[&str] = if is_jikkou {
+        &["{{", "{%"]
+    } else {
+        &["{{ ", "{{-", "{{.", "{% ", "{%-"]
+    };
+    marks.iter().any(|mark| text.contains(mark))
+}
+
+pub fn is_json(path: &Path) -> bool {
+    extension(path) == "json"
+}
+
+pub fn parse(path: &Path, text: &str) -> Result<File, Fault> {
+    let file: Arc<Path> = path.into();
+    // YAML would accept more, and explain less.
+    if is_json(path) {
+        text::json::check(text).map_err(|e| whole(path).fault(e))?;
+        return Ok((file.clone(), yaml::parse(&file, text)?));
+    }
+    // Jikkou's files name their own directory like this, which is where kt looks first.
+    let text = text.replace("{{ resource.directoryPath }}", ".");
+    let fault_at = |has: &dyn Fn(&str) -> bool, what: &str| {
+        let mut lines = (1..).zip(text.lines());
+        let (line, _) = lines.find(|(_, content)| !content.trim_start().starts_with('#') && has(content))?;
+        Some(
+            Place {
+                file: file.clone(),
+                line,
+            }
+            .fault(what),
+        )
+    };
+    // YAML takes these for a part of a key or value.
+    let is_oddly_indented = |content: &str| {
+        let is_indentation = |c: &char| c.is_whitespace() || *c == '-' || text::is_invisible(*c);
+        content.chars().take_while(is_indentation).any(|c| !c.is_ascii())
+    };
+    let odd = "it is indented with a no-break space or an invisible character; use plain spaces";
+    if let Some(fault) = fault_at(&is_oddly_indented, odd) {
+        return Err(fault);
+    }
+    let is_jikkou = text.contains("jikkou.io");
+    match yaml::parse(&file, &text) {
+        Ok(documents) => Ok((file, documents)),
+        Err(fault) => Err(fault_at(&|content| has_template(content, is_jikkou), TEMPLATE).unwrap_or(fault)),
+    }
+}

@@ -1,0 +1,107 @@
+//! Text that stands for something else: a variable, a reference to a vault, or a secret that is still encrypted.
+
+use std::sync::LazyLock;
+
+use fancy_regex::Regex;
+
+/// Which text is looked at. The freer it is, the more in it may be meant as it is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Text {
+    /// From a file of its own, as Kubernetes mounts it.
+    MountedSecret,
+    /// Kafka Connect and its plugins have `${file:...}` and `${topic}` of their own.
+    ConnectorSetting,
+    Name,
+    Password,
+}
+
+struct Form {
+    pattern: Regex,
+    /// It counts for this text and for those after it.
+    from: Text,
+    what: &'static str,
+    /// Whether a message may repeat it.
+    is_shown: bool,
+}
+
+const ENCRYPTED: &str = "still encrypted; decrypt the file first, as with 'sops --decrypt FILE | kt apply -'";
+const VAULT: &str =
+    "a placeholder for a value in a vault; fill it in first, as with 'argocd-vault-plugin generate DIR | kt apply -'";
+const VARIABLE: &str = "a placeholder for a variable; fill it in first, as with 'envsubst < FILE | kt apply -'";
+
+static FORMS: LazyLock<Vec<Form>> = LazyLock::new(|| {
+    #[rustfmt::skip] // one per line
+    let forms = [
+        (r"ENC\[[A-Z][A-Za-z0-9_]*,|^ENC\(.*\)$|^\$ANSIBLE_VAULT;|^\{cipher\}|^-----BEGIN (PGP MESSAGE|AGE ENC)", Text::MountedSecret, ENCRYPTED, false),
+        (r"<path:[^>]*>|^ref\+[a-z0-9]+://|^>*(vault|bao):[^#\s]+#|^op://", Text::MountedSecret, VAULT, false),
+        (r"\$\{[A-Z_][A-Z0-9_]*(:?[-=?][^}]*)?\}", Text::ConnectorSetting, VARIABLE, true),
+        (r"\$\{[^}]+\}|\$\([A-Za-z_][\w.]*\)|^\$[A-Z_][A-Z0-9_]+$|\{\{.*\}\}|#\{\w+\}#", Text::Name, VARIABLE, true),
+        (r"^<[\w .|-]+>$|^__[A-Z][A-Z0-9_]*__$|^%[A-Z_]+%$", Text::Password, VARIABLE, false),
+    ];
+    let form = |(pattern, from, what, is_shown)| {
+        let pattern = Regex::new(pattern).ok()?;
+        Some(Form {
+            pattern,
+            from,
+            what,
+            is_shown,
+        })
+    };
+    forms.into_iter().filter_map(form).collect()
+});
+
+/// What a text is instead of a value, and what to do: `still encrypted; decrypt ...`. `None` if it is a value.
+pub fn find(text: &str, kind: Text) -> Option<String> {
+    let found = |form: &Form| {
+        let found = form.pattern.find(text.trim()).ok()??;
+        Some(match form.is_shown && kind == Text::Name {
+            true => format!("{}, {}", found.as_str().escape_debug(), form.what),
+            false => form.what.to_owned(),
+        })
+    };
+    FORMS.iter().filter(|form| kind >= form.from).find_map(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_tools_leave_for_later_is_no_password() {
+        for text in [
+            "ENC[AES256_GCM,data:c2VjcmV0,type:str]",
+            "ENC(abc=)",
+            "$ANSIBLE_VAULT;1.1;AES256\n6231",
+            "<path:secret/data/kafka#password>",
+            "<password>",
+            "vault:secret/data/kafka#password",
+            "ref+awssecrets://kafka",
+            "${PASSWORD}",
+            "${password:-x}",
+            "$(PASSWORD)",
+            "$PASSWORD",
+            "{{.Values.password}}",
+            "#{Password}#",
+            "__PASSWORD__",
+        ] {
+            assert!(find(text, Text::Password).is_some(), "{text}");
+        }
+        for text in ["hunter2", "pa$$word", "$2a$10$N9qo", "a<b>c", "{x}", "ENCODE[1]"] {
+            assert_eq!(find(text, Text::Password), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn what_connect_resolves_itself_stays() {
+        for text in [
+            "${file:/etc/secrets:password}",
+            "${env:PASSWORD}",
+            "copy_${topic}",
+            "{{topic}}-{{partition}}",
+        ] {
+            assert_eq!(find(text, Text::ConnectorSetting), None, "{text}");
+        }
+        assert!(find("jdbc:db://${DB_HOST}/shop", Text::ConnectorSetting).is_some());
+        assert_eq!(find("${PASSWORD}", Text::MountedSecret), None);
+    }
+}

@@ -1,0 +1,87 @@
+//! A plan for a pull request. Names stand only in blocks of code, where they cannot be links, mentions or HTML.
+
+use kt_formats::printable;
+
+use super::SavedPlan;
+use crate::plan::{Edit, wording};
+use crate::words::count;
+
+pub const TITLE: &str = "## Plan of `kt apply`";
+const BEFORE_JSON: &str = "<details><summary>For <code>kt apply --from-plan</code></summary>";
+
+/// A block of code whose fence nothing in it can close.
+fn block(language: &str, lines: &[String]) -> String {
+    let text = lines.join("\n");
+    let longest = text.split(|c| c != '`').map(str::len).max().unwrap_or(0);
+    let fence = "`".repeat(longest.max(2) + 1);
+    format!("{fence}{language}\n{text}\n{fence}\n\n")
+}
+
+fn section(heading: &str, lines: impl IntoIterator<Item = String>) -> String {
+    let lines = Vec::from_iter(lines.into_iter().map(|line| printable::text(&line).replace('\r', "")));
+    match lines.is_empty() {
+        true => String::new(),
+        false => format!("### {heading}\n\n{}", block("text", &lines)),
+    }
+}
+
+pub fn write(plan: &SavedPlan) -> Result<String, serde_json::Error> {
+    let with = |action| {
+        plan.changes
+            .iter()
+            .filter(|edit| wording::action(edit).0 == action)
+            .count()
+    };
+    let mut text = format!("{TITLE}\n\n");
+    if plan.changes.is_empty() {
+        text += "**No changes.**\n\n";
+    } else {
+        let (all, [new, changed, deleted]) = (
+            count(plan.changes.len(), "change"),
+            ["create", "change", "delete"].map(with),
+        );
+        text += &format!("**{all}:** {new} to create, {changed} to change, {deleted} to delete.\n\n");
+        text += &block("diff", &plan.summary);
+    }
+    text += &section("Records that are deleted", plan.losses.iter().map(ToString::to_string));
+    text += &section(
+        "What `kt undo` cannot bring back",
+        plan.changes.iter().filter_map(Edit::destroys),
+    );
+    let schema = |step: &serde_json::Value| {
+        let text = step["action"]["register"]["text"].as_str()?;
+        Some(format!("{}:\n{text}", step["subject"].as_str()?))
+    };
+    text += &section("Schemas", plan.schemas.iter().filter_map(schema));
+    text += &section("Notes", plan.notes.iter().cloned());
+    let id = plan
+        .cluster
+        .as_ref()
+        .map(|cluster| cluster.cluster_id.as_deref().unwrap_or("without an id"));
+    let cluster = id.map(|id| format!("cluster {id} at {}", plan.servers));
+    let registry = plan.registry.as_ref().map(|url| format!("schema registry at {url}"));
+    text += &section(
+        "Made for",
+        cluster
+            .into_iter()
+            .chain(registry)
+            .chain([format!("as of {}", plan.time)]),
+    );
+    let json = block("json", &[serde_json::to_string(plan)?]);
+    Ok(format!("{text}{BEFORE_JSON}\n\n{json}</details>\n"))
+}
+
+/// The plan at the end of its Markdown.
+pub fn json_in(text: &str) -> Option<&str> {
+    let mut last_first = text.lines().rev().filter(|line| !line.trim().is_empty());
+    let is_closed = last_first.next()?.trim() == "</details>";
+    last_first.nth(1).filter(|_| is_closed)
+}
+
+/// Editors and git change the ends of lines.
+pub fn says_the_same(a: &str, b: &str) -> bool {
+    a.trim()
+        .lines()
+        .map(str::trim_end)
+        .eq(b.trim().lines().map(str::trim_end))
+}

@@ -1,0 +1,202 @@
+//! A plan as a file: what a reviewer reads, and exactly what is applied later. It has no secrets.
+
+mod markdown;
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::Fault;
+use crate::connect::secrets::HIDDEN;
+use crate::identity::Identity;
+use crate::plan::losses::Loss;
+use crate::plan::{Edit, State, Thing, stale, wording};
+
+/// The version of the format. Its field also tells a plan from other files.
+const VERSION: u32 = 1;
+const VERSION_FIELD: &str = "\"kt_plan\":";
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct SavedPlan {
+    kt_plan: u32,
+    time: String,
+    /// The changes in words.
+    summary: Vec<String>,
+    pub losses: Vec<Loss>,
+    pub notes: Vec<String>,
+    pub servers: String,
+    /// `None` if only connectors change.
+    pub cluster: Option<Identity>,
+    pub registry: Option<String>,
+    pub sources: Sources,
+    pub changes: Vec<Edit>,
+    /// The steps in the registry, with the texts of their schemas.
+    pub schemas: Vec<Value>,
+}
+
+/// Where the secrets are found again.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Sources {
+    pub paths: Vec<PathBuf>,
+    pub cluster: Option<String>,
+    pub connect_cluster: Option<String>,
+    pub secrets: Option<PathBuf>,
+}
+
+/// Whether a text is a saved plan, in either form.
+pub(super) fn is_plan(text: &str) -> bool {
+    let start = text.trim_start();
+    let first_field = start.strip_prefix('{').map(str::trim_start);
+    first_field.is_some_and(|field| field.starts_with(VERSION_FIELD)) || start.starts_with(markdown::TITLE)
+}
+
+/// Whether a path asks for Markdown.
+fn is_markdown(path: &Path) -> bool {
+    let extension = path.extension().unwrap_or_default();
+    extension.eq_ignore_ascii_case("md") || extension.eq_ignore_ascii_case("markdown")
+}
+
+/// Whether an edit takes a value that no plan holds.
+pub fn needs_secret(edit: &Edit) -> bool {
+    let is_connector = matches!(edit.thing, Thing::Connector { .. });
+    edit.after == State::Secret || (is_connector && edit.after.to_string().contains(HIDDEN))
+}
+
+impl SavedPlan {
+    pub fn of(changes: Vec<Edit>) -> Self {
+        Self {
+            kt_plan: VERSION,
+            time: chrono::Utc::now().to_rfc3339_opts(chrono::SecondsFormat::Secs, true),
+            summary: changes.iter().map(wording::line).collect(),
+            changes,
+            ..Self::default()
+        }
+    }
+
+    /// The text for a file: Markdown if its name asks for that, and else JSON.
+    ///
+    /// # Errors
+    /// A path in it is no Unicode.
+    pub fn text_for(&self, path: &Path) -> Result<String, serde_json::Error> {
+        match is_markdown(path) {
+            true => markdown::write(self),
+            false => Ok(serde_json::to_string_pretty(self)? + "\n"),
+        }
+    }
+
+    /// # Errors
+    /// The file cannot be read, is no plan or one of a later release, or says in words something else than it would do.
+    pub fn read(path: &Path) -> Result<Self, Fault> {
+        let text = kt_formats::text::read_file(path).map_err(|e| Fault(e.to_string()))?;
+        Self::parse(&text).map_err(|why| Fault(format!("{}: {why}", path.display())))
+    }
+
+    fn parse(text: &str) -> Result<Self, String> {
+        const EDITED: &str = "it was edited, and no longer says what it would do; make a new plan";
+        let embedded = markdown::json_in(text);
+        let json = embedded.unwrap_or(text);
+        if !json.contains(VERSION_FIELD) {
+            return Err("it is no plan, or not all of one; 'kt apply PATH --plan FILE' writes one".to_owned());
+        }
+        let damaged = |e: serde_json::Error| format!("it is damaged ({e}); make a new plan");
+        let json: Value = serde_json::from_str(json).map_err(damaged)?;
+        if json["kt_plan"] != VERSION {
+            return Err(format!("it has format {}; use the kt that wrote it", json["kt_plan"]));
+        }
+        let plan = Self::deserialize(&json).map_err(damaged)?;
+        let is_as_worded = plan.summary.iter().cloned().eq(plan.changes.iter().map(wording::line));
+        let is_as_shown = || markdown::write(&plan).is_ok_and(|own| markdown::says_the_same(&own, text));
+        match is_as_worded && (embedded.is_none() || is_as_shown()) {
+            true => Ok(plan),
+            false => Err(EDITED.to_owned()),
+        }
+    }
+
+    /// Says where a cluster is another one, or a topic of the changes is. `now` has the topics of [`SavedPlan::cluster`].
+    pub fn other_identities(&self, now: &Identity) -> Vec<String> {
+        let Some(seen) = &self.cluster else { return Vec::new() };
+        let mut all = seen.differences(now, &stale::topics_of(&self.changes));
+        if all.is_empty() {
+            all.extend(seen.kinship(now).doubt().map(str::to_owned));
+        }
+        all
+    }
+
+    /// Says where these edits, planned just now, are not exactly those of the plan.
+    pub fn differences(&self, now: &[Edit]) -> Vec<String> {
+        let mut open: HashMap<&Thing, Vec<&Edit>> = HashMap::new();
+        for edit in now.iter().rev() {
+            open.entry(&edit.thing).or_default().push(edit);
+        }
+        let mut all = Vec::new();
+        for Edit { thing, before, after } in &self.changes {
+            match open.get_mut(thing).and_then(Vec::pop) {
+                _ if matches!(thing, Thing::Records { .. }) => {}
+                None => all.push(format!("{thing} is gone, or no longer {before}")),
+                Some(now) if now.before != *before && !now.before.equals(before) => {
+                    all.push(format!("{thing} was {before}, but is {} now", now.before));
+                }
+                Some(now) if now.after != *after => {
+                    all.push(format!("{thing} would become {}, not {after}", now.after))
+                }
+                Some(_) => {}
+            }
+        }
+        let more = now
+            .iter()
+            .filter(|edit| edit.is_change() && open[&edit.thing].contains(edit));
+        all.extend(more.map(|edit| format!("{} would change, too", edit.thing)));
+        all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn edit(name: &str, before: i64, after: i64) -> Edit {
+        Edit::new(
+            Thing::other("feature", name),
+            Some(State::Is(before.into())),
+            State::Is(after.into()),
+        )
+    }
+
+    #[test]
+    fn a_plan_is_read_in_both_forms_however_it_was_saved() {
+        let mut plan = SavedPlan::of(vec![edit("```\n</details> @all", 1, 2)]);
+        plan.notes.push("<img src=x> ```".to_owned());
+        for name in ["plan.json", "plan.MD"] {
+            let text = plan.text_for(Path::new(name)).unwrap();
+            assert!(is_plan(&text), "{text}");
+            for text in [text.clone(), text.replace('\n', "\r\n")] {
+                assert_eq!(SavedPlan::parse(&text).unwrap().changes, plan.changes);
+            }
+            let fault = |text: &str| SavedPlan::parse(text).unwrap_err();
+            assert!(fault(&text.replacen("1 -> 2", "1 -> 3", 1)).contains("edited"));
+            let later = text
+                .replace("\"kt_plan\": 1", "\"kt_plan\": 2")
+                .replace("\"kt_plan\":1", "\"kt_plan\":2");
+            assert!(fault(&later).contains("format 2"));
+            assert!(fault(&text[..text.len() * 3 / 4]).contains("plan"));
+        }
+    }
+
+    #[test]
+    fn nothing_but_the_same_edits_will_do() {
+        let plan = SavedPlan::of(vec![edit("a", 1, 2)]);
+        let found = |now: &[Edit]| plan.differences(now).concat();
+        assert_eq!(found(&[edit("a", 1, 2), edit("b", 5, 5)]), "");
+        assert_eq!(found(&[edit("a", 2, 2)]), "feature a was 1, but is 2 now");
+        assert_eq!(found(&[edit("a", 1, 3)]), "feature a would become 3, not 2");
+        assert_eq!(
+            found(&[edit("a", 1, 2), edit("b", 5, 6)]),
+            "feature b would change, too"
+        );
+        assert_eq!(found(&[]), "feature a is gone, or no longer 1");
+    }
+}
