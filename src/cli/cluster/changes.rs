@@ -1,10 +1,12 @@
 //! What a command's changes pass: the journal, or a dry run. Scripts have neither.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use kt_ops::journal::{Draft, Journal, Origin};
-use kt_ops::plan::Gate;
+use kt_ops::plan::{ConnectorPart, Gate, Outcome, Thing};
 use parking_lot::Mutex;
 
 use super::Access;
@@ -42,6 +44,10 @@ pub(crate) struct Changes {
     command: Option<String>,
     pub undoes: Option<u64>,
     rehearsal: Option<Arc<Gate>>,
+    /// The names of what dry runs would have created, grown or deleted. Later lines of a batch may need them.
+    pub rehearsed: BTreeSet<String>,
+    /// With this, a command only reads its command line: its first request fails, and sets it.
+    pub trial: Option<Arc<AtomicBool>>,
     /// By their servers.
     gates: Mutex<Vec<(String, Arc<Gate>)>>,
 }
@@ -76,6 +82,23 @@ impl Changes {
         Some(gate)
     }
 
+    pub fn note_rehearsed(&mut self, outcomes: &[Outcome]) {
+        self.rehearsed
+            .extend(outcomes.iter().filter_map(|outcome| match &outcome.edit.thing {
+                Thing::Topic { topic: name }
+                | Thing::Partitions { topic: name }
+                | Thing::Credential { user: name, .. }
+                | Thing::Offset { group: name, .. }
+                | Thing::Connector {
+                    connector: name,
+                    part: ConnectorPart::Whole | ConnectorPart::Target,
+                    ..
+                } => Some(name.clone()),
+                Thing::Other { what, name } if what == "schema" => Some(name.clone()),
+                _ => None,
+            }));
+    }
+
     /// The gate of a dry run.
     pub fn rehearsal(&self) -> Option<Arc<Gate>> {
         self.rehearsal.clone()
@@ -96,10 +119,15 @@ impl Ui {
     /// discarded, and the changes are printed after it.
     pub fn access(&mut self, is_change: bool, is_dry_run: bool) -> Access {
         if is_change && is_dry_run && self.rules().guards_changes {
-            self.changes.rehearsal = Some(Gate::dry_run());
-            self.mute();
+            self.begin_rehearsal();
         }
         Access::change_if(is_change && !self.is_rehearsing())
+    }
+
+    /// From here to the end of the command, no client can change anything.
+    pub(crate) fn begin_rehearsal(&mut self) {
+        self.changes.rehearsal = Some(Gate::dry_run());
+        self.mute();
     }
 
     pub fn is_rehearsing(&self) -> bool {
@@ -120,6 +148,9 @@ impl Ui {
         }
         edits::fail_with(edits::failures(&outcomes), "dry run: the cluster would refuse this")?;
         end?;
+        self.changes.note_rehearsed(&outcomes);
+
+        edits::print_losses(self, &gate.take_losses())?;
         let destroyed = Vec::from_iter(outcomes.iter().filter_map(|outcome| outcome.edit.destroys()));
         if !destroyed.is_empty() {
             self.print_err(&format!(

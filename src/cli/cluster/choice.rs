@@ -176,6 +176,14 @@ impl Choice {
     /// # Errors
     /// The command would change a protected cluster, and `--yes` is missing.
     pub fn open(mut self, ui: &Ui, access: Access) -> CliResult<Target> {
+        if let Some(trial) = &ui.changes.trial {
+            return Ok(Target {
+                trial: Some(trial.clone()),
+                pool: ui.clusters.pool.clone(),
+                ..self.into_target(ui.rules(), Access::Read)
+            });
+        }
+        let access = if ui.is_rehearsing() { Access::Read } else { access };
         for line in self.warnings.iter().chain(&java_class::left_out(self.props())) {
             ui.warn(line)?;
         }
@@ -224,6 +232,7 @@ impl Choice {
             access,
             gate: None,
             pool: None,
+            trial: None,
         }
     }
 

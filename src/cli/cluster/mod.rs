@@ -17,6 +17,7 @@ pub mod protection;
 pub mod workers;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use super::ui::count;
@@ -72,6 +73,8 @@ pub struct Target {
     gate: Option<Arc<Gate>>,
     /// The clients that the commands of a batch share.
     pool: Option<Arc<Pool>>,
+    /// See [`Admin::offline`].
+    trial: Option<Arc<AtomicBool>>,
 }
 
 /// A tool's connection options. Each tool sets those it has.
@@ -238,6 +241,9 @@ impl Target {
             Some(pool) => pool.admin(&self.connect).await?,
             None => Admin::connect(&self.connect).await?,
         };
+        if let Some(is_asked) = &self.trial {
+            return Ok(admin.offline(is_asked.clone()));
+        }
         if let Some(gate) = &self.gate {
             admin = gate.guard(&admin);
         }

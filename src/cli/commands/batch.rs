@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::cluster::ServerArgs;
 use crate::cluster::opened::Pool;
 use crate::dispatch::lookup::{self, Command};
-use crate::dispatch::multicall;
+use crate::dispatch::{multicall, trial};
 use crate::process::runtime;
 use crate::{CliError, CliResult, Ui};
 use kt_formats::text;
@@ -15,6 +15,9 @@ pub struct Args {
     /// The commands, one in each line. '-' is standard input.
     #[arg(value_hint = clap::ValueHint::FilePath)]
     file: String,
+    /// Show what each line would change, and change nothing.
+    #[arg(long)]
+    dry_run: bool,
     #[command(flatten)]
     server: ServerArgs,
 }
@@ -39,7 +42,7 @@ const REFUSED: &[&str] = &[
 ];
 
 /// # Errors
-/// A line is no command, in which case none runs, or a command fails.
+/// A line is no valid command, in which case none runs, or a command fails.
 pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     let (name, text) = match args.file.as_str() {
         "-" => {
@@ -51,19 +54,32 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
         }
         file => (file, text::read_file(file)?),
     };
-    let commands =
-        parse(&text).map_err(|(line, why)| CliError::failed(format!("{name}, line {line}: {why}\nnothing was run")))?;
+    let refusal =
+        |(line, why): Numbered<String>| CliError::failed(format!("{name}, line {line}: {why}\nnothing was run"));
+    let commands = parse(&text).map_err(refusal)?;
     ui.clusters.pool = Some(Arc::new(Pool::new(args.server.clone())));
+    let trials = Arc::new(Pool::new(args.server.clone()));
     runtime::sharing(|| {
+        check(&trials, &commands).map_err(refusal)?;
         for (n, (line, words)) in commands.iter().enumerate() {
             ui.reset();
             args.server.hand_down(words, &mut ui.common);
-            let Err(e) = multicall::run_line(ui, words) else {
+            let end = match args.dry_run {
+                true => rehearse(ui, &trials, &format!("{name}, line {line}"), words),
+                false => multicall::run_line(ui, words),
+            };
+            let Err(e) = end else {
                 continue;
             };
             // Stdout may be what has failed.
             ui.mute();
             let code = ui.exit_code(&e);
+            if args.dry_run {
+                ui.print_err(&format!(
+                    "{name}, line {line}: the command would fail; nothing was changed"
+                ))?;
+                return Err(CliError::Exit(code.max(1)));
+            }
             let what = if code == 0 {
                 "stdout was closed"
             } else {
@@ -77,6 +93,53 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
         }
         Ok(())
     })?
+}
+
+fn manages_cluster(words: &[String]) -> bool {
+    matches!(lookup::find(words), Ok(Command::Tool(tool, _)) if trial::manages_cluster(tool))
+}
+
+/// Finds the first line whose command would refuse it before it asks the cluster.
+fn check(trials: &Arc<Pool>, commands: &[Numbered<Vec<String>>]) -> Result<(), Numbered<String>> {
+    // Other commands may write the files and contexts that later lines read.
+    let mut may_have_written = false;
+    for (line, words) in commands {
+        // It can be read only once.
+        let reads_stdin = words.iter().any(|word| word.ends_with("/dev/stdin"));
+        match (!reads_stdin).then(|| trial::read(trials, words)) {
+            Some(Err(e)) if !may_have_written || matches!(e, CliError::Usage { .. }) => {
+                let why = match &e {
+                    CliError::Usage { plain: Some(plain), .. } => plain.clone(),
+                    other => other.plain_text(),
+                };
+                return Err((*line, why));
+            }
+            _ => {
+                may_have_written |= !manages_cluster(words) || words.iter().any(|word| word.starts_with("--undo-file"))
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The dry run of a line, as far as it has one.
+fn rehearse(ui: &mut Ui, trials: &Arc<Pool>, place: &str, words: &[String]) -> CliResult {
+    let mut dry = words.to_vec();
+    dry.extend((!words.iter().any(|word| word == "--dry-run")).then(|| "--dry-run".to_owned()));
+    let is_managing = manages_cluster(words);
+    if !is_managing && trial::read(trials, &dry).is_err() {
+        return ui.print_err(&format!("{place}: not tried, because the command has no dry run"));
+    }
+    let mut names = words.iter().flat_map(|word| word.split([':', ',', '=', '|']));
+    let is_acls = matches!(lookup::find(words), Ok(Command::Tool(tool, _)) if tool.names[0] == "acls");
+    if let Some(name) = names.find(|name| !is_acls && ui.changes.rehearsed.contains(*name)) {
+        return ui.print_err(&format!("{place}: not tried, because an earlier line changes {name}"));
+    }
+    ui.print_err(&format!("{place}:"))?;
+    if is_managing {
+        ui.begin_rehearsal();
+    }
+    multicall::run_line(ui, if is_managing { words } else { &dry })
 }
 
 /// With the number of its line.

@@ -10,3 +10,4 @@ pub mod old_options;
 pub mod overview;
 pub mod reference;
 pub mod tool;
+pub(crate) mod trial;

@@ -130,7 +130,7 @@ pub(crate) fn run_line(ui: &mut Ui, words: &[String]) -> CliResult {
 }
 
 /// Runs the command that the words after `kt` name. Also returns the tool, for the end of an error message.
-fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResult) {
+pub(super) fn run_command(ui: &mut Ui, words: &[String]) -> (Option<&'static Tool>, CliResult) {
     if let [help, json, jq, expression] = words
         && [help, json, jq] == ["help", "--json", "--jq"]
     {
@@ -292,6 +292,9 @@ fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
             .map(|c| c.name)
             .find(|name| words.iter().any(|word| word == name))
     });
+    if ui.changes.trial.is_some() && !super::trial::manages_cluster(tool) {
+        return Ok(());
+    }
     ui.changes
         .name_command(Vec::from_iter([tool.names[0]].into_iter().chain(verb)).join(" "));
     if cfg!(debug_assertions) && tool.names[0].starts_with("perf-test ") {

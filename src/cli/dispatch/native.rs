@@ -273,6 +273,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     debug_assert_eq!(ui.invocation, Invocation::Kt);
     // Tests wait for brokers to start, so do not build the parsers of other commands first.
     if words.first().is_some_and(|name| name == "broker")
+        && ui.changes.trial.is_none()
         && let Ok(command) = BrokerCommand::try_parse_from(words)
     {
         return command.run(ui);
@@ -296,6 +297,9 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
         }
     };
     let kt = <Kt as clap::FromArgMatches>::from_arg_matches(&matches).map_err(|e| CliError::usage(e.to_string()))?;
+    if ui.changes.trial.is_some() {
+        return Ok(());
+    }
     let below = matches.subcommand().and_then(|(_, below)| below.subcommand_name());
     ui.changes
         .name_command(Vec::from_iter(matches.subcommand_name().into_iter().chain(below)).join(" "));

@@ -3,16 +3,17 @@
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 
-use super::User;
 use super::undo::any_change;
+use super::{LIMIT, User};
+use crate::support::wait_until;
 
-fn topic(name: &str, spec: &str) -> String {
+pub fn topic(name: &str, spec: &str) -> String {
     format!(
         "---\napiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaTopic\nmetadata:\n  name: {name}\nspec: {{{spec}}}\n"
     )
 }
 
-const ALICE: &str = "
+pub const ALICE: &str = "
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaUser
 metadata: {name: alice}
@@ -121,9 +122,11 @@ fn an_export_applies_without_a_change_and_rebuilds_a_cluster() {
         user.fail("kt export k", "exists already");
 
         // Passwords cannot be exported.
-        user.succeed(
-            "kt export --topics '.*' > only.yaml && kt apply only.yaml --prune --users 'new-.*' && kt export k --force",
+        user.write(
+            "other.yaml",
+            "{apiVersion: kafka.strimzi.io/v1, kind: KafkaUser, metadata: {name: other}}",
         );
+        user.succeed("kt apply other.yaml --prune --users 'new-.*' && kt export k --force");
         let (copy, _broker) = User::with_broker("--nodes 2");
         copy.succeed(&format!("kt apply {}", user.path("k").display()));
         assert_eq!(copy.succeed("kt export"), user.succeed("kt export"), "seed {seed}");
@@ -200,9 +203,150 @@ fn schemas_are_registered_after_those_that_they_refer_to() {
         ]
         .join(" && "),
     );
+    user.write("later.avsc", r#"{"type":"fixed","name":"Id","size":4,"doc":"later"}"#);
+    user.succeed(&kt("schema register z-id later.avsc"));
+    user.fail(
+        &kt("apply k --check"),
+        "this is version 1 of subject z-id, but the latest is 2",
+    );
     user.write("k/id.avsc", "\"string\"");
     user.fail(&kt("apply k"), "k/s.yaml, line 11: the schema is not compatible");
     user.write("t.yaml", topic("t", ""));
-    user.succeed(&kt("apply t.yaml --prune --subjects '.*'"));
+    user.fail(
+        &kt("apply t.yaml --prune --subjects '.*'"),
+        "the files define no subjects",
+    );
+    user.succeed(&kt("apply t.yaml --prune --subjects 'a-order|z-id'"));
     assert_eq!(user.succeed(&kt("schema list --jq length")), "0\n");
+}
+
+#[test]
+fn a_check_passes_only_if_the_cluster_matches() {
+    let (user, _broker) = User::with_broker("");
+    let alice = ALICE.replace("  authentication: {type: scram-sha-512}\n", "");
+    user.write("k/alice.yaml", &alice);
+    user.succeed("kt apply k && kt apply k --check");
+    user.succeed("kt acls add --topic '*' --allow-principal User:alice --operation All");
+    user.fail("kt apply k --check", "the files lack some ACLs of alice");
+    assert!(!user.run("kt apply k").err().contains("matches"));
+    user.succeed("kt apply k --prune --users alice && kt apply k --check");
+
+    user.write(
+        "k/alice.yaml",
+        alice.replace("  quotas: {producerByteRate: 1024}\n", ""),
+    );
+    user.fail("kt apply k --check", "differs from the files by 1 change");
+    assert_eq!(
+        user.succeed("kt apply k"),
+        "- quota producer_byte_rate of user alice: 1024\n"
+    );
+    user.succeed("kt configs alter --user alice --add-config 'SCRAM-SHA-512=[password=p]'");
+    user.fail("kt apply k --check", "user alice has a password that its file lacks");
+}
+
+#[test]
+fn what_can_be_known_beforehand_stops_all_of_it() {
+    let (user, _broker) = User::with_broker("--nodes 2");
+    user.write("new.yaml", topic("a.b", "") + &topic("one", "topicName: a_b"));
+    user.write("t.yaml", topic("t", "replicas: 2, config: {min.insync.replicas: 2}"));
+    user.succeed("kt apply t.yaml && kt topics create u -r 2");
+    user.write("t.yaml", topic("t", "replicas: 1, config: {min.insync.replicas: 2}"));
+    user.write("u.yaml", topic("u", "replicas: 1"));
+    user.succeed("kt configs alter --broker-defaults --add-config min.insync.replicas=2");
+    let before = user.state();
+    for option in ["--dry-run", ""] {
+        user.fail(
+            &format!("kt apply new.yaml {option}"),
+            "topic a_b collides with a.b in new.yaml, line 5",
+        );
+        for file in ["t.yaml", "u.yaml"] {
+            user.fail(
+                &format!("kt apply {file} {option}"),
+                "would have 1 replica, but min.insync.replicas is 2",
+            );
+        }
+    }
+    for line in [
+        "kt topics alter t -r 1 --dry-run",
+        "kt reassign-partitions plan --replication-factor 1",
+    ] {
+        assert!(
+            user.run(line).err().contains("warning: topic t would have 1 replica"),
+            "{line}"
+        );
+    }
+    assert_eq!(user.state(), before);
+    user.write(
+        "t.yaml",
+        topic("t", "partitions: 3, replicas: 1, config: {min.insync.replicas: 1}"),
+    );
+    user.succeed("kt apply t.yaml && kt apply t.yaml --check");
+}
+
+#[test]
+fn an_export_during_a_move_has_its_goal_and_the_next_apply_cleans_up_after_a_kill() {
+    let (user, _broker) = User::with_broker("--nodes 2 --topic big:1:1");
+    user.succeed("kt perf-test producer --topic big --num-records 5000 --record-size 1000 --throughput -1");
+    user.write("big.yaml", topic("big", "replicas: 2"));
+    let mut first = user.start("kt apply big.yaml --throttle 10KB");
+    wait_until(LIMIT, "it moves", || {
+        !user.rows("kt reassign-partitions list").is_empty()
+    });
+    first.signal(libc::SIGKILL);
+    first.finish();
+    user.fail("kt apply big.yaml --check", "an earlier run was stopped");
+    user.succeed("kt apply big.yaml --throttle 100MB && kt apply big.yaml --check");
+    let configs = user.succeed("kt configs describe --entity-type brokers && kt configs describe --topic big");
+    assert!(!configs.contains("throttled"), "{configs}");
+
+    user.succeed("kt topics create one --replica-assignment 1");
+    user.succeed("kt perf-test producer --topic one --num-records 5000 --record-size 1000 --throughput -1");
+    user.write(
+        "move.json",
+        r#"{"version":1,"partitions":[{"topic":"one","partition":0,"replicas":[2]}]}"#,
+    );
+    user.succeed("kt reassign-partitions execute --reassignment-json-file move.json --throttle 10000");
+    assert!(
+        user.succeed("kt export --topics one | tee one.yaml")
+            .contains("replicas: 1")
+    );
+    user.succeed("kt apply one.yaml --check");
+    assert_eq!(user.rows("kt reassign-partitions list").len(), 1);
+}
+
+#[cfg(feature = "schemas")]
+#[test]
+fn exported_references_mean_the_same_schemas_in_another_registry() {
+    let start = || {
+        let user = User::of("");
+        let mut broker = user.start("kt broker --port 0 --schema-registry=0 --client-config client.properties");
+        broker.wait_for("schema.registry.url");
+        (user, broker)
+    };
+    let with = |user: &User, line: &str| user.succeed(&format!("export KT_CLIENT_CONFIG=client.properties; {line}"));
+    let ((old, _first), (new, _second)) = (start(), start());
+    let record = |name: &str, field: &str, kind: &str| {
+        format!(r#"{{"type":"record","name":"{name}","fields":[{{"name":"{field}","type":"{kind}"}}]}}"#)
+    };
+    with(&old, "kt schema config --set NONE");
+    for field in ["street", "city", "zip"] {
+        old.write("s.avsc", record("Address", field, "string"));
+        with(&old, "kt schema register address s.avsc");
+    }
+    old.write("s.avsc", record("Order", "to", "Address"));
+    with(
+        &old,
+        "kt schema register orders s.avsc --reference Address=address:2 && kt schema config --set FULL",
+    );
+    let files = with(&old, "kt export | tee all.yaml && kt apply all.yaml --check");
+    new.write("all.yaml", files);
+    with(
+        &new,
+        "kt apply all.yaml --plan plan.md && rm all.yaml && kt apply --from-plan plan.md",
+    );
+    let referred = with(&new, "kt schema get orders --jq '.references[0].version' -o jsonl");
+    assert!(with(&new, &format!("kt schema get address --version {}", referred.trim())).contains("city"));
+    assert!(with(&new, "kt schema get address").contains("zip"));
+    assert!(with(&new, "kt schema config address").contains("FULL"));
+    with(&new, &format!("kt apply {} --check", old.path("all.yaml").display()));
 }

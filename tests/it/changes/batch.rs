@@ -50,3 +50,74 @@ fn a_closed_pipe_never_passes_for_success() {
     user.succeed(&format!("{closed} kt apply t.yaml >&4"));
     assert_eq!(user.succeed("kt topics list"), "a\nc\n");
 }
+
+#[test]
+fn a_mistake_in_a_late_line_is_found_before_the_first_runs() {
+    let (user, _broker) = User::with_broker("--topic orders");
+    for (line, why) in [
+        ("topics create orders --partitons 3", "partitons"),
+        ("topics create", "topic"),
+        ("topics create orders --partitions three", "three"),
+        ("configs alter --topic orders", "--add-config"),
+        (
+            "acls add --topic orders --allow-principal User:a --operation Raed",
+            "only supports",
+        ),
+        ("configs alter --topic orders --add-config retention.ms", "key=val"),
+        (
+            "consumer-groups reset-offsets g --topic orders --shift-by x --execute",
+            "shift-by",
+        ),
+        ("features upgrade --faeture x=1", "feature"),
+        ("produce orders --kye-separator :", "kye"),
+        ("lag --partitons", "partitons"),
+        ("topics list --context nowhere", "nowhere"),
+    ] {
+        user.write("commands", format!("topics delete orders\n{line}\n"));
+        let text = user.fail("kt batch commands", "commands, line 2: ");
+        assert!(text.contains(why) && text.contains("nothing was run"), "{line}: {text}");
+        assert_eq!(user.succeed("kt topics list"), "orders\n", "{line}");
+    }
+    user.write(
+        "commands",
+        format!(
+            "context add new --bootstrap-server {}\ntopics list --context new",
+            user.servers
+        ),
+    );
+    assert!(user.succeed("kt batch commands").ends_with("orders\n"));
+}
+
+#[test]
+fn a_dry_run_shows_each_line_and_changes_nothing() {
+    let (user, _broker) = User::with_broker("--topic orders");
+    user.succeed(
+        "seq 3 | kt produce orders && kt consumer-groups reset-offsets h --topic orders --to-latest --execute",
+    );
+    let lines = "topics create new\nconfigs alter --topic new --add-config retention.ms=1\nproduce orders --file commands\n\
+                 consumer-groups reset-offsets g --topic orders --to-latest --execute --undo-file undo.csv\n\
+                 delete-records --topic orders --before-offset 2\nfeatures downgrade --feature transaction.version=1\n\
+                 context add c --bootstrap-server localhost:1\ntopics delete orders\n";
+    user.write("commands", lines);
+    let state = || {
+        user.state()
+            + &user.succeed("kt get-offsets --time earliest; kt get-offsets; kt features describe; kt log; ls -A")
+    };
+    let before = state();
+    let done = user.run("kt batch commands --dry-run");
+    let expected = "+ topic new\n+ offset orders-0 of group g: 3\n~ records of orders-0: 0 -> 2\n\
+                    ~ feature transaction.version: 2 -> 1\n- topic orders: 1 partition, 1 replica\n- records of topic orders\n";
+    assert_eq!((done.exit, done.out().as_str()), (0, expected), "{}", done.err());
+    for note in [
+        "line 2: not tried, because an earlier line changes new",
+        "line 3: not tried",
+        "loses 3 records",
+    ] {
+        assert!(done.err().contains(note), "{}", done.err());
+    }
+    assert_eq!(state(), before);
+    user.fail(
+        "echo topics create orders | kt batch - --dry-run",
+        "line 1: the command would fail",
+    );
+}

@@ -3,7 +3,10 @@
 mod apply;
 mod batch;
 mod dry_run;
+mod identity;
 mod moves;
+mod prune;
+mod saved;
 mod undo;
 
 use crate::support::user::{LIMIT, User};

@@ -1,0 +1,66 @@
+//! Finds what is wrong with a command line without doing what it says.
+
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use parking_lot::Mutex;
+
+use super::multicall::{self, SHORT_FORMS};
+use super::tool::{Purpose, Tool};
+use crate::cluster::opened::Pool;
+use crate::{CliError, CliResult, Invocation, Ui};
+
+/// Whether a tool does nothing before its first request, and changes a cluster only by plans.
+pub fn manages_cluster(tool: &Tool) -> bool {
+    let is_script = !SHORT_FORMS.iter().any(|short| short.names == tool.names);
+    match tool.names[0] {
+        "transactions" => true,
+        "broker-api-versions" | "replica-verification" => false,
+        _ => {
+            is_script
+                && matches!(
+                    tool.purpose,
+                    Purpose::Topics | Purpose::Groups | Purpose::Cluster | Purpose::Security
+                )
+        }
+    }
+}
+
+/// What a command has written to stderr.
+#[derive(Clone, Default)]
+struct Said(Arc<Mutex<Vec<u8>>>);
+
+impl Write for Said {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.lock().write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Reads the words after `kt`, in silence. A tool that [`manages_cluster`] runs up to its first request, which is not sent.
+/// The clients in `pool` are of no use to other commands.
+///
+/// # Errors
+/// What the command would fail with by then.
+pub fn read(pool: &Arc<Pool>, words: &[String]) -> CliResult {
+    let said = Said::default();
+    let mut silent = Ui::with_streams(Invocation::Kt, Box::new(io::sink()), Box::new(said.clone()));
+    let is_asked = Arc::new(AtomicBool::new(false));
+    (silent.changes.trial, silent.clusters.pool) = (Some(is_asked.clone()), Some(pool.clone()));
+    // So that it asks no question, and saves no file.
+    silent.begin_rehearsal();
+    match multicall::run_command(&mut silent, words).1 {
+        Err(usage @ CliError::Usage { .. }) => Err(usage),
+        Err(CliError::Exit(0)) => Ok(()),
+        Err(_) if is_asked.load(Ordering::Relaxed) => Ok(()),
+        Err(CliError::Reported { .. } | CliError::Exit(_)) => {
+            silent.flush()?;
+            Err(CliError::failed(String::from_utf8_lossy(&said.0.lock()).trim()))
+        }
+        end => end,
+    }
+}
