@@ -13,6 +13,7 @@ import threading
 import time
 import urllib.parse
 import urllib.request
+from typing import ClassVar
 
 KT = os.environ["KT"]
 SHIPPED = pathlib.Path(__file__).resolve().parents[2] / "src/monitor/prometheus"
@@ -61,7 +62,7 @@ def running(*words):
 
 
 class Slack(http.server.BaseHTTPRequestHandler):
-    texts = []
+    texts: ClassVar[list[str]] = []
 
     def do_POST(self):
         self.texts.append(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["text"])
