@@ -25,7 +25,7 @@ svg { width: 100%; height: auto; } text { fill: var(--soft); font: 12px system-u
 .area { fill: var(--a); opacity: .12; stroke: none; }
 ";
 
-/// Like [`page`], with what was measured.
+/// The whole page: the figures of a run, and the setup that they were measured with.
 pub fn page_of(summary: &Summary, setup: &Setup) -> String {
     let mut html = String::new();
     let title = format!("kt perf-test {}", escape(&summary.tool));
