@@ -149,15 +149,8 @@ impl Ui {
         edits::fail_with(edits::failures(&outcomes), "dry run: the cluster would refuse this")?;
         end?;
         self.changes.note_rehearsed(&outcomes);
-
         edits::print_losses(self, &gate.take_losses())?;
-        let destroyed = Vec::from_iter(outcomes.iter().filter_map(|outcome| outcome.edit.destroys()));
-        if !destroyed.is_empty() {
-            self.print_err(&format!(
-                "kt undo could not bring back {}",
-                kt_client::waits::brief(&destroyed)
-            ))?;
-        }
+        edits::print_destroyed(self, &outcomes)?;
         self.print_err(if outcomes.is_empty() {
             "dry run: nothing would change"
         } else {

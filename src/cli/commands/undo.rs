@@ -210,9 +210,12 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     if !undo.lost.is_empty() {
         ui.print_err(&format!("this cannot bring back {}", brief(&undo.lost)))?;
     }
-    if let Some(reader) = &reader {
-        edits::print_losses(ui, &losses::of(reader, &undo.plans.edits()).await)?;
-    }
+    let shown_losses = match &reader {
+        Some(reader) => losses::of(reader, &undo.plans.edits()).await,
+        None => Vec::new(),
+    };
+    edits::print_losses(ui, &shown_losses)?;
+
     unchecked.iter().try_for_each(|note| ui.print_err(note))?;
     if !args.force {
         edits::fail_with(undo.conflicts, "nothing was undone; --force overwrites that")?;
@@ -239,6 +242,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     if let Some(admin) = &admin {
         differences.extend(undo.plans.differences(admin).await);
         differences.extend(course.differences(admin).await?);
+        differences.extend(losses::grown_since(admin, &undo.plans.edits(), &shown_losses).await);
     }
     for (connect, back) in &connectors {
         differences.extend(connect::Step::differences_of_all(&back.steps, &connect.workers)?);

@@ -1,5 +1,6 @@
 //! Changes as lines like those of a diff, or as rows. Dry runs, `kt apply`, `kt undo` and `kt log` print them.
 
+use kt_client::waits::brief;
 use kt_ops::plan::losses::Loss;
 use kt_ops::plan::wording::action;
 pub use kt_ops::plan::wording::line;
@@ -64,6 +65,18 @@ pub fn print(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
 /// Stderr cannot be written.
 pub(crate) fn print_losses(ui: &mut Ui, losses: &[Loss]) -> CliResult {
     losses.iter().try_for_each(|loss| ui.print_err(&loss.to_string()))
+}
+
+/// Says on stderr what a dry run would have destroyed for good.
+///
+/// # Errors
+/// Stderr cannot be written.
+pub(crate) fn print_destroyed(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
+    let destroyed = Vec::from_iter(outcomes.iter().filter_map(|outcome| outcome.edit.destroys()));
+    if destroyed.is_empty() {
+        return Ok(());
+    }
+    ui.print_err(&format!("kt undo could not bring back {}", brief(&destroyed)))
 }
 
 /// A line for each edit that failed.

@@ -102,8 +102,7 @@ impl Work {
             differences.extend(self.course.differences(&admin).await?);
             if let Some(plans) = &self.plans {
                 differences.extend(plans.differences(&admin).await);
-                let now = losses::of(&admin, &plans.edits()).await;
-                differences.extend(losses::differences(&self.losses, &now));
+                differences.extend(losses::grown_since(&admin, &plans.edits(), &self.losses).await);
             }
         }
         if let Some((workers, steps)) = &self.connectors {

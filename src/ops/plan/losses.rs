@@ -21,7 +21,7 @@ pub struct Loss {
     pub records: Option<i64>,
     /// The groups that have offsets in the topic, or are assigned a part of it.
     pub readers: Vec<String>,
-    /// Whether there may be others.
+    /// Whether there are certainly no others.
     pub are_readers_known: bool,
 }
 
@@ -83,6 +83,15 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
         are_readers_known: knows_groups,
     };
     by_topic.into_iter().map(loss).collect()
+}
+
+/// Looks again at the losses that somebody has agreed to, and returns their [`differences`].
+#[boxed]
+pub async fn grown_since(admin: &Admin, edits: &[Edit], agreed: &[Loss]) -> Vec<String> {
+    match agreed.is_empty() {
+        true => Vec::new(),
+        false => differences(agreed, &of(admin, edits).await),
+    }
 }
 
 /// Says where more is at stake than somebody has agreed to: a topic that was empty has records, or it has a new reader.

@@ -118,6 +118,26 @@ fn an_answer_counts_only_for_the_topics_that_the_question_was_about() {
 }
 
 #[test]
+fn consent_to_delete_an_empty_topic_is_none_to_delete_records() {
+    for line in [
+        "kt undo",
+        "kt topics delete 'shop-.*'",
+        "kt apply t.yaml --prune --topics 'shop-.*'",
+    ] {
+        let (user, _broker) = User::with_broker("--topic other");
+        user.write("t.yaml", super::apply::topic("other", ""));
+        user.succeed("kt topics create shop-a");
+        let mut session = Session::start(user.command(line));
+        assert!(session.wait_for("[y/N]").contains("topic shop-a loses 0 records"));
+        user.succeed("echo late | kt produce shop-a");
+        session.press("y\n");
+        session.wait_for("topic shop-a was empty, but has records now");
+        assert_eq!(session.finish(), Some(1));
+        assert_eq!(user.succeed("kt consume shop-a"), "late\n");
+    }
+}
+
+#[test]
 fn a_drain_passes_over_deleted_topics_and_names_new_ones() {
     let (user, _broker) = User::with_broker("--nodes 2");
     for (accident, exit) in [

@@ -14,7 +14,6 @@ use kt_ops::apply::Fault;
 use kt_ops::apply::files::{self, Reading};
 use kt_ops::apply::saved::Sources;
 use kt_ops::apply::wanted::Wanted;
-use kt_ops::plan::Edit;
 use kt_ops::reassign::mover::Pace;
 
 use crate::cluster::ServerArgs;
@@ -124,8 +123,8 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         ui.announce(|ui| edits::print(ui, &proposal.planned))?;
     }
     edits::print_losses(ui, &proposal.losses)?;
-    for path in &args.plan {
-        proposal.save(path, args.sources()).await?;
+    if !args.plan.is_empty() {
+        proposal.save(&args.plan, args.sources()).await?;
     }
     if args.only_looks() || proposal.planned.is_empty() {
         return conclude(ui, &args, &proposal);
@@ -137,13 +136,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
 fn conclude(ui: &mut Ui, args: &Args, proposal: &Proposal) -> CliResult {
     let Proposal { planned, remains, .. } = proposal;
     let changes = count(planned.len(), "change");
-    let destroyed = Vec::from_iter(planned.iter().map(|outcome| &outcome.edit).filter_map(Edit::destroys));
-    if !destroyed.is_empty() {
-        ui.print_err(&format!(
-            "kt undo could not bring back {}",
-            kt_client::waits::brief(&destroyed)
-        ))?;
-    }
+    edits::print_destroyed(ui, planned)?;
     ui.changes.note_rehearsed(planned);
     remains.iter().try_for_each(|sentence| ui.print_err(sentence))?;
     for path in &args.plan {

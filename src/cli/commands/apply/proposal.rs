@@ -1,6 +1,6 @@
 //! All that a run of `kt apply` would do, and the doing.
 
-use std::path::Path;
+use std::path::PathBuf;
 
 use anyhow::Context as _;
 use kt_client::admin::Admin;
@@ -83,7 +83,8 @@ impl Proposal {
         edits::fail_with(refused.collect(), NOTHING_APPLIED)
     }
 
-    pub async fn save(&self, path: &Path, sources: Sources) -> CliResult {
+    /// Writes the same plan to each path.
+    pub async fn save(&self, paths: &[PathBuf], sources: Sources) -> CliResult {
         let mut plan = SavedPlan::of(self.edits());
         (plan.sources, plan.servers, plan.losses) = (sources, self.servers.clone(), self.losses.clone());
         plan.notes = [&self.wanted.notes[..], &self.notes, &self.remains].concat();
@@ -93,8 +94,11 @@ impl Proposal {
         if let Some(schemas) = self.schemas.as_ref().filter(|schemas| !schemas.edits().is_empty()) {
             (plan.registry, plan.schemas) = (Some(schemas.url().to_owned()), schemas.to_save()?);
         }
-        let text = plan.text_for(path).map_err(std::io::Error::from)?;
-        Ok(write_atomically(path, &text).with_context(|| path.display().to_string())?)
+        for path in paths {
+            let text = plan.text_for(path).map_err(std::io::Error::from)?;
+            write_atomically(path, &text).with_context(|| path.display().to_string())?;
+        }
+        Ok(())
     }
 
     /// With `--wait-running`, waits for the connectors.
@@ -108,10 +112,7 @@ impl Proposal {
         let mut all = Vec::new();
         if let Some(admin) = &self.admin {
             all = self.work.differences(admin).await?;
-            all.extend(losses::differences(
-                &self.losses,
-                &losses::of(admin, &self.edits()).await,
-            ));
+            all.extend(losses::grown_since(admin, &self.edits(), &self.losses).await);
         }
         if let Some(schemas) = &self.schemas {
             all.extend(schemas.differences()?);

@@ -202,12 +202,16 @@ pub async fn delete(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
         // Before the question, so that its answer counts only for these very topics.
         plan = plan.as_seen(Some(&Identity::read(admin, names.iter().cloned().collect()).await?));
         if !p.has(opts::YES) && ui.can_ask() {
-            edits::print_losses(ui, &losses::of(admin, &plan.edits()).await)?;
+            let shown_losses = losses::of(admin, &plan.edits()).await;
+            edits::print_losses(ui, &shown_losses)?;
+            let question = format!("{}\nDelete these {} topics?", names.join("\n"), names.len());
+            if !ui.confirm(&question)? {
+                return Err(CliError::failed("nothing was deleted"));
+            }
+            let grown = losses::grown_since(admin, &plan.edits(), &shown_losses).await;
+            edits::fail_with(grown, "that has changed since the question, so nothing was deleted")?;
         }
-        let question = format!("{}\nDelete these {} topics?", names.join("\n"), names.len());
-        if !p.has(opts::YES) && !ui.confirm(&question)? {
-            return Err(CliError::failed("nothing was deleted"));
-        }
+
         // Kafka's text does not name them.
         if ui.format() == Format::Kafka {
             ui.print_err(&format!("deleting {}", names.join(", ")))?;
