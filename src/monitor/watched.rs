@@ -9,7 +9,6 @@ use kt_client::{ApiError, Bootstrap, waits};
 use kt_ops::lag::{self, Policy, Report, Rules, Sight, Tracker};
 use kt_ops::status::{self, Status};
 use parking_lot::Mutex;
-
 use tokio::sync::Notify;
 use tokio::time::{Instant, MissedTickBehavior};
 

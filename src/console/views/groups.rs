@@ -106,20 +106,20 @@ pub async fn one(visit: &Visit) -> Result<Page, Failure> {
         .group(name)
         .ok_or_else(|| Failure::missing(format!("There is no group '{name}'.")))?;
     let body = html! {
-            (parts::caveats(&seen))
-            div.notices { @if let Some(reason) = group.reason() { (parts::notice(Tone::Warn, reason)) } }
-            (parts::figures(&[
-                ("Verdict", parts::verdict(group.verdict())),
-                ("State", known(group.state)),
-                ("Lag", number(group.lag())),
-    ("Lost", number(group.lost())),
-                ("Lag in time", duration(group.lag_ms())),
-                ("Rate", rate(group.rate(report.time_ms))),
-                ("Catches up in", duration(group.catch_up_ms(report.time_ms))),
-            ]))
-            (section("Offsets", offsets(visit, report, group)))
-            (section("Members", members(group)))
-        };
+        (parts::caveats(&seen))
+        div.notices { @if let Some(reason) = group.reason() { (parts::notice(Tone::Warn, reason)) } }
+        (parts::figures(&[
+            ("Verdict", parts::verdict(group.verdict())),
+            ("State", known(group.state)),
+            ("Lag", number(group.lag())),
+            ("Lost", number(group.lost())),
+            ("Lag in time", duration(group.lag_ms())),
+            ("Rate", rate(group.rate(report.time_ms))),
+            ("Catches up in", duration(group.catch_up_ms(report.time_ms))),
+        ]))
+        (section("Offsets", offsets(visit, report, group)))
+        (section("Members", members(group)))
+    };
     let actions = html! {
         @if group.kind() != Some("share") {
             (form::link(visit, visit.url("group/reset", &[("group", &name)]), "", "Reset offsets"))

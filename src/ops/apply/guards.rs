@@ -7,8 +7,8 @@ use kt_client::props::Properties;
 use kt_client::security::{Credentials, Security};
 use kt_client::waits::brief;
 
-use super::Fault;
 use super::wanted::{Kind, Wanted};
+use super::{Fault, user_name};
 use crate::Names;
 use crate::plan::{ConnectorPart, Edit, State, Thing};
 
@@ -63,10 +63,7 @@ fn pruned_name(thing: &Thing) -> Option<&str> {
 }
 
 pub(super) fn user_of(acl: &AclBinding) -> &str {
-    acl.entry
-        .principal
-        .strip_prefix("User:")
-        .unwrap_or(&acl.entry.principal)
+    user_name(&acl.entry.principal)
 }
 
 impl Guards {

@@ -85,8 +85,13 @@ impl Scope {
     }
 
     fn has_principal(&self, principal: &str) -> bool {
-        self.has_user(principal.strip_prefix("User:").unwrap_or(principal))
+        self.has_user(user_name(principal))
     }
+}
+
+/// What files and scopes call a principal.
+fn user_name(principal: &str) -> &str {
+    principal.strip_prefix("User:").unwrap_or(principal)
 }
 
 /// A cluster without an authorizer has no ACLs, and one that is too old has no quotas or passwords to show.

@@ -223,29 +223,36 @@ pub fn find(registry: &Client, wanted: &Wanted, prune: Option<&Names>) -> Result
     Ok((steps, faults))
 }
 
-/// A subject can be deleted only after those that refer to it. Where no latest version tells, the youngest goes first.
-fn referring_first(mut open: Vec<Version>) -> Vec<Version> {
-    open.sort_by_key(|latest| std::cmp::Reverse(latest.id));
+/// Takes those that need not wait for another, again and again. `waits` tells that for each of those that are left. Those
+/// that wait for each other in a circle come last, for the registry to refuse.
+fn in_turns<T>(mut open: Vec<T>, waits: impl Fn(&[T]) -> Vec<bool>) -> Vec<T> {
     let mut ordered = Vec::new();
-    while !open.is_empty() {
-        let references = open.iter().flat_map(|latest| {
-            let others = latest
-                .schema
-                .references
-                .iter()
-                .filter(|reference| reference.subject != latest.subject);
-            others.map(|reference| reference.subject.clone())
-        });
-        let referred: HashSet<String> = references.collect();
-        let (waiting, free): (Vec<_>, Vec<_>) = open.into_iter().partition(|latest| referred.contains(&latest.subject));
-        if free.is_empty() {
-            ordered.extend(waiting);
-            break;
+    loop {
+        let waiting = waits(&open);
+        if !waiting.contains(&false) {
+            ordered.extend(open);
+            return ordered;
         }
-        ordered.extend(free);
-        open = waiting;
+        for (one, has_to_wait) in std::mem::take(&mut open).into_iter().zip(waiting) {
+            match has_to_wait {
+                true => open.push(one),
+                false => ordered.push(one),
+            }
+        }
     }
-    ordered
+}
+
+/// A subject can be deleted only after those that refer to it. Where no latest version tells, the youngest goes first.
+fn referring_first(mut all: Vec<Version>) -> Vec<Version> {
+    all.sort_by_key(|latest| std::cmp::Reverse(latest.id));
+    in_turns(all, |open| {
+        let mut referred = HashSet::new();
+        for latest in open {
+            let subjects = latest.schema.references.iter().map(|reference| &reference.subject);
+            referred.extend(subjects.filter(|subject| **subject != latest.subject));
+        }
+        open.iter().map(|latest| referred.contains(&latest.subject)).collect()
+    })
 }
 
 /// Says of each subject whose schema in the files is not its latest that there is a later one. No step changes that.
@@ -311,30 +318,19 @@ impl Schema<'_> {
     }
 }
 
-/// Schemas that refer to each other in a circle come last, for the registry to refuse.
-fn referred_first(mut open: Vec<Schema<'_>>) -> Vec<Schema<'_>> {
-    let mut ordered = Vec::new();
-    while !open.is_empty() {
-        let mut by_name: BTreeMap<&str, Vec<Schema<'_>>> = BTreeMap::new();
-        open.iter()
-            .for_each(|schema| by_name.entry(schema.name).or_default().push(*schema));
-        let is_ready = |schema: &Schema<'_>| {
-            let names = schema.subject.references.iter().map(|(_, subject, _)| subject.as_str());
-            let mut others = names
-                .chain([schema.name])
-                .filter_map(|name| by_name.get(name))
-                .flatten();
-            !others.any(|other| schema.comes_after(other))
-        };
-        let (ready, waiting): (Vec<_>, Vec<_>) = open.into_iter().partition(is_ready);
-        if ready.is_empty() {
-            ordered.extend(waiting);
-            break;
+fn referred_first(all: Vec<Schema<'_>>) -> Vec<Schema<'_>> {
+    in_turns(all, |open| {
+        let mut by_name: BTreeMap<&str, Vec<&Schema<'_>>> = BTreeMap::new();
+        for schema in open {
+            by_name.entry(schema.name).or_default().push(schema);
         }
-        ordered.extend(ready);
-        open = waiting;
-    }
-    ordered
+        let waits = |schema: &Schema<'_>| {
+            let referred = schema.subject.references.iter().map(|(_, subject, _)| subject.as_str());
+            let related = referred.chain([schema.name]).filter_map(|name| by_name.get(name));
+            related.flatten().any(|other| schema.comes_after(other))
+        };
+        open.iter().map(waits).collect()
+    })
 }
 
 struct Finder<'a> {

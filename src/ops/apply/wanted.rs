@@ -94,7 +94,7 @@ impl fmt::Display for Doubt {
 #[derive(Debug, Default)]
 pub struct Reach {
     pub(super) doubts: Vec<Doubt>,
-    /// The kinds that any document is about, if only to leave something alone.
+    /// The kinds that any resource of Strimzi or Jikkou is about, if only to leave something alone.
     pub(super) kinds: BTreeSet<Kind>,
     /// The users of whom the files have all ACLs.
     pub(super) whole_users: BTreeSet<String>,

@@ -11,6 +11,7 @@ use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
 use kt_formats::internal_topic::keyed::{read_key, read_value, split_version};
 use kt_formats::internal_topic::record::group::{OffsetCommitKey, OffsetCommitValue};
+use kt_formats::wire::protocol::StrBytes;
 use kt_java::hash::JavaHash;
 use tokio::time::Instant;
 
@@ -29,8 +30,8 @@ fn partition_of(group: &str, topic: &Topic) -> i32 {
 /// What has happened to the offset of a group in a partition.
 #[derive(Debug)]
 pub struct Logged {
-    pub group: String,
-    pub topic: String,
+    pub group: StrBytes,
+    pub topic: StrBytes,
     pub partition: i32,
     pub happening: Happening,
 }
@@ -224,8 +225,8 @@ fn decode(key: Option<&[u8]>, value: Option<&[u8]>) -> Option<Logged> {
     let key: OffsetCommitKey = read_key(key).ok()?;
     let value: Option<OffsetCommitValue> = value.map(read_value).transpose().ok()?;
     Some(Logged {
-        group: key.group.to_string(),
-        topic: key.topic.to_string(),
+        group: key.group,
+        topic: key.topic,
         partition: key.partition,
         happening: value.map_or(Happening::Deletion, |value| Happening::Commit {
             offset: value.offset,

@@ -46,7 +46,6 @@ pub fn differences(then: &[Edit], now: &[Edit]) -> Vec<String> {
         match seen.get(thing) {
             // Retention moves the start of a log all the time.
             _ if matches!(thing, Thing::Records { .. }) => {}
-
             Some(State::Unknown) => {}
             Some(seen) if *seen == before || seen.equals(before) => {}
             Some(_) if *before == State::Unknown => all.push(format!("{thing} cannot be read, or is gone")),

@@ -8,7 +8,7 @@ use kt_client::admin::{
 };
 
 use super::super::Fault;
-use super::super::wanted::{Kind, Quotas, Wanted, define};
+use super::super::wanted::{Quotas, Wanted, define};
 use super::placeholders::{self, Text};
 use super::yaml::Node;
 use crate::plan::topics::Definition;
@@ -19,7 +19,7 @@ pub const RESOURCE: &[&str] = &["apiVersion", "kind", "metadata", "spec", "statu
 
 pub fn add_topic(name: Node<'_>, definition: Definition, wanted: &mut Wanted) -> Result<(), Fault> {
     let topic = filled_in(name)?;
-    wanted.reach.kinds.insert(Kind::Topics);
+
     kt_formats::topic_name::validate(topic).map_err(|why| name.fault(why))?;
     define(
         &mut wanted.topics,
@@ -157,7 +157,6 @@ impl Rule<'_> {
     }
 
     pub fn add(&self, principal: &str, wanted: &mut Wanted) -> Result<(), Fault> {
-        wanted.reach.kinds.insert(Kind::Users);
         let resource_type = self.resource_type()?;
         let pattern = ResourcePattern {
             resource_type,

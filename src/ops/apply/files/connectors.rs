@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::super::wanted::{Kind, Wanted, define};
+use super::super::wanted::{Wanted, define};
 use super::super::{Fault, Place};
 use super::common::{self, RESOURCE};
 use super::load::parse;
@@ -96,7 +96,6 @@ fn spec(document: Document<'_>) -> Result<(Option<String>, Spec), Fault> {
 }
 
 pub fn read(document: Document<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
-    wanted.reach.kinds.insert(Kind::Connectors);
     let (name, spec) = spec(document)?;
     let name = name.ok_or_else(|| document.node.fault("the connector has no name"))?;
     if document.annotation("strimzi.io/pause-reconciliation").is_true() {

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use kt_client::admin::{AclResourceType, QuotaEntity, ScramMechanism};
 
-use super::super::Fault;
 use super::super::wanted::{Credential, QUOTAS, Subject, VERSION_ANNOTATION, Wanted, define};
+use super::super::{Fault, user_name};
 use super::common::{self, RESOURCE, Rule};
 use super::placeholders::Text;
 use super::yaml::{Node, hint};
@@ -86,8 +86,7 @@ fn topic<'a>(name: Node<'a>, spec: Node<'a>, named: &Named<'a>, wanted: &mut Wan
 }
 
 fn authorization<'a>(principal: &str, spec: Node<'a>, named: &Named<'a>, wanted: &mut Wanted) -> Result<(), Fault> {
-    let user = principal.strip_prefix("User:").unwrap_or(principal);
-    wanted.reach.whole_users.insert(user.to_owned());
+    wanted.reach.whole_users.insert(user_name(principal).to_owned());
     let mut acls = spec.only(&["acls", "roles"])?.get("acls").items()?;
     for role in spec.get("roles").items()? {
         acls.extend(

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use super::super::Fault;
 use super::super::wanted::Wanted;
 use super::foreign::{self, declared_kinds, kind_of};
+use super::load::real;
 use super::yaml::Node;
 use super::{Document, KUSTOMIZATION};
 
@@ -21,10 +22,6 @@ pub fn is_file(path: &Path) -> bool {
     ["kustomization.yaml", "kustomization.yml", "kustomization"]
         .iter()
         .any(|known| name == *known)
-}
-
-fn real(path: &Path) -> PathBuf {
-    path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 
 fn has_content(node: Node<'_>) -> bool {

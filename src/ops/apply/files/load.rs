@@ -42,6 +42,11 @@ fn extension(path: &Path) -> String {
         .to_ascii_lowercase()
 }
 
+/// The same for all paths that lead to one file.
+pub fn real(path: &Path) -> PathBuf {
+    path.canonicalize().unwrap_or_else(|_| path.to_owned())
+}
+
 fn whole(path: &Path) -> Place {
     Place {
         file: path.into(),
@@ -91,7 +96,7 @@ impl Loaded {
             if meant.is_empty() {
                 return Err(whole(path).fault("there is no .yaml, .yml or .json file in it"));
             }
-            let mut is_new = |path: &PathBuf| seen.insert(path.canonicalize().unwrap_or_else(|_| path.clone()));
+            let mut is_new = |path: &PathBuf| seen.insert(real(path));
             for path in meant.into_iter().map(walkdir::DirEntry::into_path).filter(&mut is_new) {
                 match text::read_file(&path) {
                     Ok(text) => texts.push((path, text)),

@@ -95,7 +95,7 @@ impl Tracker {
         };
         let (groups, rules) = (&mut self.groups, &self.options.rules);
         let note = |logged: Logged| {
-            if let Some(known) = groups.get_mut(&logged.group) {
+            if let Some(known) = groups.get_mut(logged.group.as_str()) {
                 known.is_logged = true;
                 known.note(&logged, report, rules);
             }

@@ -10,7 +10,8 @@ use kt_formats::wire::ErrorCode;
 use tokio::time::{Instant, sleep};
 
 use super::{Event, Mover, Stop};
-use crate::plan::Plan;
+use crate::plan::Change;
+use crate::plan::replicas::Reassign;
 use crate::reassign::planner::Move;
 use crate::reassign::survey::{self, live_brokers};
 
@@ -143,9 +144,13 @@ impl Mover<'_> {
         loop {
             self.leave_out_gone(&mut phase).await?;
             self.progress.partitions_done = done_before + phase.len();
-            let now = Plan::of(phase.iter().map(Move::change)).with_present(admin).await;
+            if phase.is_empty() {
+                return Ok(());
+            }
+
+            let now = Reassign::read(admin, &Vec::from_iter(phase.iter().map(Move::change))).await;
             let mut elsewhere = Vec::new();
-            for (m, now) in phase.iter().zip(now.present()) {
+            for (m, now) in phase.iter().zip(&now) {
                 match now {
                     Ok(now) if now.target == m.to => {}
                     Err(e) if e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Err(e.clone().into()),
