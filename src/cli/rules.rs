@@ -44,6 +44,7 @@ pub struct Rules {
     ///
     /// - `acls` crashes without a terminal or an answer, `metadata-shell` at a default quota, and
     ///   `replica-verification` at a partition without a record after `--time`.
+    /// - `connect-internal-topics` says that a topic exists if it may not create it.
     /// - `console-consumer` leaves deserializers to Kafka's formatter, with its ways with nulls and errors.
     /// - `console-producer` overrides the property `compression.type`.
     /// - `delegation-tokens --describe` shows nothing unless an owner is named.
@@ -51,6 +52,7 @@ pub struct Rules {
     /// - `streams-application-reset` misses a running application with the streams protocol, and removes members in
     ///   a dry run.
     /// - `topics` takes a name for a regular expression, so that a change to `a.b` also hits `a-b`.
+    /// - `topics` and `configs` refuse configs and quotas that only a newer cluster knows, and `metadata-shell` hides them.
     pub keeps_faults: bool,
 }
 

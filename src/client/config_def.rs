@@ -1,4 +1,4 @@
-//! The keys of AdminClientConfig, ProducerConfig and ConsumerConfig in Kafka 4.3.1, with their types and validators.
+//! The keys of AdminClientConfig, ProducerConfig and ConsumerConfig in Kafka, with their types and validators.
 
 use kt_java::config_def::ConfigType::{
     Boolean as Bool, Class, Double, Int, List, Long, Password, Short, String as Str,
@@ -74,12 +74,14 @@ static KEYS: &[Key] = &[
     key("auto.offset.reset", Str, CONSUMER, Any),
     key("batch.size", Int, PRODUCER, AtLeast(0)),
     key("bootstrap.controllers", List, ADMIN, NO_EMPTY_ITEM),
+    key("bootstrap.resolve.timeout.ms", Long, ALL, AtLeast(0)),
     key("bootstrap.servers", List, ALL, NO_EMPTY_ITEM),
     key("buffer.memory", Long, PRODUCER, AtLeast(0)),
+    key("buffer.memory.allocation.strategy", Str, PRODUCER, OneOfAnyCase(&["FULL", "INCREMENTAL"])),
     key("check.crcs", Bool, CONSUMER, Any),
     key("client.dns.lookup", Str, ALL, OneOf(&["use_all_dns_ips", "resolve_canonical_bootstrap_servers_only"])),
     key("client.id", Str, ALL, Any),
-    key("client.rack", Str, CONSUMER, Any),
+    key("client.rack", Str, PRODUCER | CONSUMER, Any),
     key("compression.gzip.level", Int, PRODUCER, BetweenOr(1, 9, -1)),
     key("compression.lz4.level", Int, PRODUCER, Between(1, 17)),
     key("compression.type", Str, PRODUCER, OneOf(&["none", "gzip", "snappy", "lz4", "zstd"])),
@@ -112,6 +114,7 @@ static KEYS: &[Key] = &[
     key("max.poll.interval.ms", Int, CONSUMER, AtLeast(1)),
     key("max.poll.records", Int, CONSUMER, AtLeast(1)),
     key("max.request.size", Int, PRODUCER, AtLeast(0)),
+    key("metadata.cluster.check.enable", Bool, ALL, Any),
     key("metadata.max.age.ms", Long, ALL, AtLeast(0)),
     key("metadata.max.idle.ms", Long, PRODUCER, AtLeast(5000)),
     key("metadata.recovery.rebootstrap.trigger.ms", Long, ALL, AtLeast(0)),
@@ -125,6 +128,7 @@ static KEYS: &[Key] = &[
     key("partitioner.availability.timeout.ms", Long, PRODUCER, AtLeast(0)),
     key("partitioner.class", Class, PRODUCER, Any),
     key("partitioner.ignore.keys", Bool, PRODUCER, Any),
+    key("partitioner.rack.aware", Bool, PRODUCER, Any),
     key("receive.buffer.bytes", Int, ALL, AtLeast(-1)),
     key("reconnect.backoff.max.ms", Long, ALL, AtLeast(0)),
     key("reconnect.backoff.ms", Long, ALL, AtLeast(0)),
@@ -150,6 +154,8 @@ static KEYS: &[Key] = &[
     key("sasl.login.retry.backoff.max.ms", Long, ALL, Any),
     key("sasl.login.retry.backoff.ms", Long, ALL, Any),
     key("sasl.mechanism", Str, ALL, Any),
+    key("sasl.oauthbearer.allow.unverified.audience", Bool, ALL, Any),
+    key("sasl.oauthbearer.allow.unverified.issuer", Bool, ALL, Any),
     key("sasl.oauthbearer.assertion.algorithm", Str, ALL, OneOfAnyCase(&["ES256", "RS256"])),
     key("sasl.oauthbearer.assertion.claim.aud", Str, ALL, Any),
     key("sasl.oauthbearer.assertion.claim.exp.seconds", Int, ALL, Between(0, 86400)),

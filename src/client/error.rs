@@ -23,7 +23,7 @@ pub struct ApiError {
     /// The message sent with the code; `None` stands for the code's default text.
     pub message: Option<String>,
     /// The full Java class name, if it differs from that of `code`.
-    class: Option<&'static str>,
+    pub(crate) class: Option<&'static str>,
     /// What Java prints as `Caused by:`.
     cause: Option<Box<ApiError>>,
     /// The error whose text is this one's message.
@@ -50,8 +50,16 @@ const CONFIG_EXCEPTION: &str = "org.apache.kafka.common.config.ConfigException";
 impl ApiError {
     /// Creates an error from a code and the broker's message, if any.
     pub fn new(code: impl Into<ErrorCode>, message: Option<String>) -> Self {
+        let code = code.into();
+        let message = match message {
+            message if code.is_known() => message,
+            Some(text) => Some(format!("{text} ({code})")),
+            None => Some(format!(
+                "The cluster answered with {code}, which is newer than this kt."
+            )),
+        };
         Self {
-            code: code.into(),
+            code,
             message,
             class: None,
             cause: None,
@@ -361,5 +369,19 @@ mod tests {
         assert!(!ApiError::ssl("x").is_retriable());
         assert!(ApiError::timeout("x").is_retriable());
         assert!(!ApiError::config("x").is_retriable());
+    }
+
+    #[test]
+    fn an_unknown_code_is_shown_by_its_number() {
+        let bare = ApiError::check(999, None).unwrap_err();
+        assert_eq!(
+            bare.text(),
+            "The cluster answered with error code 999, which is newer than this kt."
+        );
+        assert!(!bare.is_retriable());
+        assert_eq!(
+            ApiError::check(999, Some("No.")).unwrap_err().text(),
+            "No. (error code 999)"
+        );
     }
 }

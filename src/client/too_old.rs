@@ -16,6 +16,7 @@ use crate::error::ApiError;
 use crate::net::conn::{ApiRange, Conn};
 use crate::net::reach::Observer;
 use crate::props::Properties;
+use kt_java::output::Output;
 
 /// A version of an API that a node lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -180,11 +181,32 @@ pub(crate) fn reword(mut error: ApiError, text: impl FnOnce(i16) -> String) -> A
     error
 }
 
+/// Gives an error of [`explain`] the text and class that Kafka has since 4.4 for a field or value that a version lacks.
+pub(crate) fn name_field(mut error: ApiError, field: impl FnOnce(i16) -> (String, i16)) -> ApiError {
+    if let Some(MissingApi {
+        key,
+        available: Some(available),
+        ..
+    }) = error.missing
+        && Output::Kafka4_4.applies()
+    {
+        let (field, needed) = field(available);
+        let api = kt_formats::wire::api::constant_name(key);
+        error.class = Some("org.apache.kafka.common.internals.UnsupportedProtocolFieldException");
+        error.message = Some(format!(
+            "The cluster does not support [{field}] in {api} API version {available}. Upgrade the cluster to {api} API \
+             version >= {needed} to enable [{field}]."
+        ));
+    }
+    error
+}
+
 /// What it takes besides the release for a broker to have an API.
 fn mode(key: ApiKey) -> &'static str {
     use ApiKey::*;
     match key {
-        DescribeQuorum | UnregisterBroker | AddRaftVoter | RemoveRaftVoter | ListConfigResources => ", with KRaft",
+        DescribeQuorum | UnregisterBroker | UnregisterController | AddRaftVoter | RemoveRaftVoter
+        | ListConfigResources => ", with KRaft",
         DescribeUserScramCredentials | AlterUserScramCredentials => " (3.5 with KRaft)",
         CreateDelegationToken | RenewDelegationToken | ExpireDelegationToken | DescribeDelegationToken => {
             " (3.6 with KRaft)"

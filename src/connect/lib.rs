@@ -30,6 +30,8 @@ mod worker;
 use std::fmt;
 use std::sync::{Arc, Weak};
 
+#[doc(hidden)]
+pub use settings::internal_topics;
 pub use worker::Worker;
 
 /// Where a worker keeps its state.

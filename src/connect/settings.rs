@@ -80,24 +80,10 @@ fn definition(mode: Mode) -> ConfigDef {
         key("topic.tracking.allow.reset", Type::Boolean).default("true"),
     ];
     let required = |name| key(name, Type::String).required().valid(Valid::NonEmpty);
-    let factor = |name| {
-        key(name, Type::Short)
-            .default("3")
-            .valid(Valid::BetweenOr(1, i16::MAX.into(), -1))
-    };
-    let partitions = |name| key(name, Type::Int).valid(Valid::BetweenOr(1, i32::MAX.into(), -1));
     match mode {
         Mode::Standalone => keys.push(required("offset.storage.file.filename")),
         Mode::Distributed => keys.extend([
             required("group.id"),
-            required("config.storage.topic"),
-            required("offset.storage.topic"),
-            required("status.storage.topic"),
-            factor("config.storage.replication.factor"),
-            factor("offset.storage.replication.factor"),
-            factor("status.storage.replication.factor"),
-            partitions("offset.storage.partitions").default("25"),
-            partitions("status.storage.partitions").default("5"),
             key("session.timeout.ms", Type::Int)
                 .default("10000")
                 .valid(Valid::AtLeast(1)),
@@ -106,7 +92,58 @@ fn definition(mode: Mode) -> ConfigDef {
                 .valid(Valid::OneOfAnyCase(&["DISABLED", "ENABLED", "PREPARING"])),
         ]),
     }
+    if matches!(mode, Mode::Distributed) {
+        keys.extend(topic_keys(Valid::NonEmpty));
+    }
     ConfigDef::new(keys)
+}
+
+/// `names` checks the names of the topics.
+fn topic_keys(names: Valid) -> Vec<Key> {
+    let required = |name| key(name, Type::String).required().valid(names);
+    let factor = |name| {
+        key(name, Type::Short)
+            .default("3")
+            .valid(Valid::BetweenOr(1, i16::MAX.into(), -1))
+    };
+    let partitions = |name| key(name, Type::Int).valid(Valid::BetweenOr(1, i32::MAX.into(), -1));
+    vec![
+        required("offset.storage.topic"),
+        partitions("offset.storage.partitions").default("25"),
+        factor("offset.storage.replication.factor"),
+        required("config.storage.topic"),
+        factor("config.storage.replication.factor"),
+        required("status.storage.topic"),
+        partitions("status.storage.partitions").default("5"),
+        factor("status.storage.replication.factor"),
+    ]
+}
+
+/// The topics that a distributed worker with these properties creates, each with the start of its keys, such as `offset`.
+///
+/// # Errors
+/// Kafka's `ConfigException`.
+pub fn internal_topics(given: &Properties) -> Result<[(&'static str, Topic); 3]> {
+    let props = resolved(given)?;
+    let config = ConfigDef::new(topic_keys(Valid::Any))
+        .parse(&props)
+        .map_err(|e| ApiError::config(e.0))?;
+    let topics = ["offset", "config", "status"].map(|kind| (kind, topic(kind, &config, &props)));
+    match topics.iter().find(|(_, topic)| topic.name.is_empty()) {
+        Some((kind, _)) => Err(ApiError::config(format!(
+            "Must specify non-empty value for required internal topic config: '{kind}.storage.topic'."
+        ))),
+        None => Ok(topics),
+    }
+}
+
+fn resolved(given: &Properties) -> Result<Props> {
+    let effective = config_def::effective(given)?;
+    Ok(Props::from_iter(
+        effective
+            .iter()
+            .map(|(name, value)| (name.to_owned(), value.to_owned())),
+    ))
 }
 
 fn millis(config: &Config, name: &str) -> Duration {
@@ -137,8 +174,7 @@ fn topic(kind: &str, config: &Config, props: &Props) -> Topic {
 
 impl Settings {
     pub fn new(given: &Properties, mode: Mode) -> Result<Self> {
-        let resolved = config_def::effective(given)?;
-        let mut props = Props::from_iter(resolved.iter().map(|(name, value)| (name.to_owned(), value.to_owned())));
+        let mut props = resolved(given)?;
         let config = definition(mode).parse(&props).map_err(|e| ApiError::config(e.0))?;
         let simple = "org.apache.kafka.connect.storage.SimpleHeaderConverter";
         props.entry("header.converter".into()).or_insert_with(|| simple.into());

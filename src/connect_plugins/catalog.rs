@@ -4,7 +4,7 @@ use crate::transforms::Side;
 use crate::{Config, ConfigDef, Converter, Error, Predicate, Props, Result, Transform};
 
 /// The version of Kafka whose plugins these are.
-pub const VERSION: &str = "4.3.1";
+pub const VERSION: &str = kt_java::CONNECT_VERSION;
 
 /// What a plugin is for, in the order of the REST API's list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

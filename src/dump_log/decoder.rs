@@ -216,7 +216,9 @@ impl Decoder {
                     consumer_protocol::expand(value);
                 }
             }),
-            Decoder::TransactionLog => coordinator(fields, txn::TYPES, |_, _| {}),
+            Decoder::TransactionLog => coordinator(fields, txn::TYPES, |_, value| {
+                internal::json::name_transaction_status(value)
+            }),
             Decoder::ShareGroupState => coordinator(fields, share::TYPES, |_, _| {}),
             Decoder::ClusterMetadata => Ok((None, Some(cluster_metadata(fields)))),
             Decoder::RemoteLogMetadata => Ok((None, Some(DecodedField::Text(remote_log::describe(fields))))),

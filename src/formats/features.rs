@@ -21,20 +21,25 @@ pub const STREAMS_VERSION: &str = "streams.version";
 pub struct MetadataVersion(i16);
 
 /// The names of all levels, from [`MetadataVersion::OLDEST`] on.
-const NAMES: [&str; 25] = [
+const NAMES: [&str; 28] = [
     "3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2", "3.6-IV0", "3.6-IV1", "3.6-IV2", "3.7-IV0", "3.7-IV1",
     "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0", "3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2", "4.0-IV3", "4.1-IV0",
-    "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0",
+    "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0", "4.4-IV1", "4.4-IV2", "4.5-IV0",
 ];
 
 impl MetadataVersion {
     pub const OLDEST: Self = Self(7);
     /// The first one with SCRAM credentials in the metadata.
     pub const WITH_SCRAM: Self = Self(11);
+    /// The first one whose ACLs can name a range of addresses.
+    #[doc(hidden)]
+    pub const WITH_CIDR_ACLS: Self = Self(32);
+    #[doc(hidden)]
+    pub const WITH_CONTROLLER_UNREGISTRATION: Self = Self(33);
     /// The newest one whose record formats are final, and the default of new clusters.
-    pub const NEWEST_STABLE: Self = Self(30);
-    /// The newest one that Kafka 4.3.1 knows.
-    pub const NEWEST: Self = Self(31);
+    pub const NEWEST_STABLE: Self = Self(33);
+    /// The newest one that Kafka knows.
+    pub const NEWEST: Self = Self(34);
 
     /// # Errors
     /// Kafka's message for an unknown level.
@@ -155,7 +160,7 @@ pub const FEATURES: &[Feature] = &[
     },
     Feature {
         name: SHARE_VERSION,
-        levels: &[OFF, since(28)],
+        levels: &[OFF, since(28), since(31)],
     },
     Feature {
         name: STREAMS_VERSION,
@@ -201,24 +206,25 @@ mod tests {
             ("4.2-IV0", Some(28)),
             ("4.2-IV0.5", Some(28)),
             ("4.2.", None),
-            ("4.4", None),
-            ("4.4-IV0", None),
+            ("4.4", Some(33)),
+            ("4.5", None),
+            ("4.5-IV0", None),
             ("3.2", None),
             ("", None),
         ] {
             assert_eq!(level(text), want, "{text}");
         }
-        let unstable = MetadataVersion::parse("4.4-IV0", true).unwrap();
+        let unstable = MetadataVersion::parse("4.5-IV0", true).unwrap();
         assert_eq!((unstable, unstable.is_stable()), (MetadataVersion::NEWEST, false));
         assert!(
-            MetadataVersion::parse("4.4", true)
+            MetadataVersion::parse("4.5", true)
                 .unwrap_err()
-                .ends_with("4.3-IV0, 4.4-IV0")
+                .ends_with("4.4-IV2, 4.5-IV0")
         );
         assert!(
-            MetadataVersion::parse("4.4", false)
+            MetadataVersion::parse("4.5", false)
                 .unwrap_err()
-                .ends_with("4.2-IV1, 4.3-IV0")
+                .ends_with("4.4-IV1, 4.4-IV2")
         );
     }
 
@@ -231,6 +237,7 @@ mod tests {
         assert_eq!(levels("3.3-IV3"), [0, 0, 0, 0, 0, 0]);
         assert_eq!(levels("4.0"), [1, 2, 1, 0, 0, 0]);
         assert_eq!(levels("4.3"), [1, 2, 1, 1, 1, 1]);
+        assert_eq!(levels("4.4"), [1, 2, 1, 1, 2, 1]);
         let elr = Feature::by_name(ELR_VERSION).unwrap();
         assert_eq!(elr.requirement(1).unwrap().unwrap().name(), "4.0-IV1");
         assert_eq!(elr.requirement(0), Ok(None));

@@ -99,7 +99,8 @@ impl Message {
         let mut structs = Vec::new();
         add_struct(text_of(&json["name"]), &json["fields"], range, &mut structs);
         for common in json["commonStructs"].as_array().into_iter().flatten() {
-            add_struct(text_of(&common["name"]), &common["fields"], range, &mut structs);
+            let own = Versions::of(&common["versions"]).map_or(range, |own| own.within(range.0, range.1));
+            add_struct(text_of(&common["name"]), &common["fields"], own, &mut structs);
         }
         Some(Self {
             name: text_of(&json["name"]).to_owned(),

@@ -5,6 +5,21 @@ use std::fmt::Write as _;
 
 use crate::definition::{Field, Message, Struct, Versions};
 
+/// Fields that keep the name that `kt` has released, and those that make way for them: struct, Kafka's name, `kt`'s name.
+const RELEASED_NAMES: [(&str, &str, &str); 3] = [
+    (
+        "StreamsGroupHeartbeatResponse",
+        "AcceptableRecoveryLag",
+        "acceptable_recovery_lag_v1",
+    ),
+    (
+        "StreamsGroupHeartbeatResponse",
+        "AcceptableRecoveryLagLegacy",
+        "acceptable_recovery_lag",
+    ),
+    ("TxnOffsetCommitRequest", "GenerationIdOrMemberEpoch", "generation_id"),
+];
+
 /// The modules written so far.
 #[derive(Debug, Default)]
 pub struct Modules {
@@ -87,7 +102,10 @@ fn definition(part: &Struct, message: &Message) -> Option<String> {
 }
 
 fn line(field: &Field, part: &Struct) -> String {
-    let name = snake_case(&field.name);
+    let released = RELEASED_NAMES
+        .iter()
+        .find(|(owner, name, _)| *owner == part.name && *name == field.name);
+    let name = released.map_or_else(|| snake_case(&field.name), |(_, _, ours)| (*ours).to_owned());
     // The names of two fields are Rust keywords.
     let underscore = if ["type", "match"].contains(&name.as_str()) {
         "_"

@@ -11,12 +11,14 @@ pub mod jackson;
 pub mod json;
 pub mod lang;
 pub mod number;
+#[doc(hidden)]
+pub mod output;
 pub mod pattern;
 pub mod properties;
+#[doc(hidden)]
+pub mod random;
 pub mod re2;
 pub mod regex;
+mod release;
 
-/// The Kafka version that the tools match.
-pub const KAFKA_VERSION: &str = "4.3.1";
-/// The commit that it was built from.
-pub const KAFKA_COMMIT: &str = "26b251a451ce941d";
+pub use release::{CONNECT_COMMIT, CONNECT_VERSION, KAFKA_COMMIT, KAFKA_VERSION};

@@ -1,8 +1,11 @@
-//! Every request, response and record of Apache Kafka 4.3.1, in all its versions.
+//! Every request, response and record of Apache Kafka, in all its versions.
 //!
 //! `api` and `record` are generated: `generator` reads the message definitions in Kafka's jars and writes calls of the
 //! macros in `define`. Each message becomes a struct with public fields, defaults and `with_` methods, which can be
 //! encoded ([`Encodable`]) and decoded ([`Decodable`]) in every version, and has a field table ([`Message::SCHEMA`]).
+//!
+//! Kafka's releases add fields and APIs. So build a message from its default, and end a pattern with `..` or `_`. A field
+//! keeps its name and type, also if Kafka renames it.
 //!
 //! Malformed bytes never cause a panic, and a message never makes the decoder reserve more memory than it has bytes.
 #![warn(unused_crate_dependencies)]

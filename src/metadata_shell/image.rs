@@ -19,6 +19,7 @@ use super::values::Id;
 
 #[derive(Debug, Default)]
 pub struct Image {
+    pub(super) keeps_unknown_configs: bool,
     pub provenance: Provenance,
     pub metadata_version: FeatureLevel,
     /// Levels of the other features.
@@ -193,6 +194,10 @@ impl Image {
                 let UnfenceBrokerRecord { id, epoch } = record.decode()?;
                 self.broker(id.0, epoch)?.set_fenced(false);
             }
+            record_type::UNREGISTER_CONTROLLER => {
+                self.controllers
+                    .remove(&record.decode::<UnregisterControllerRecord>()?.controller_id);
+            }
             record_type::REGISTER_CONTROLLER => {
                 let controller: RegisterControllerRecord = record.decode()?;
                 self.controllers
@@ -259,7 +264,9 @@ impl Image {
     }
 
     fn set_config(&mut self, config: &ConfigRecord) {
-        let Some(resource) = resource(config) else { return };
+        let Some(resource) = resource(config, self.keeps_unknown_configs) else {
+            return;
+        };
         let values = self.configs.entry(resource.clone()).or_default();
         match &config.value {
             Some(value) => values.insert(config.name.to_string(), value.to_string()),

@@ -14,7 +14,7 @@ pub enum Finding {
     Damaged { position: u64 },
     /// A control record other than a leader change.
     Control { kind: ControlType, offset: i64 },
-    /// A record that is not a metadata record of Kafka 4.3.1.
+    /// A record that is not a metadata record that `kt` knows.
     Unreadable { offset: i64, why: String },
     /// A record that does not fit the records before it.
     Rejected { offset: i64, why: String },
@@ -32,10 +32,13 @@ struct Loader<'a> {
 ///
 /// # Errors
 /// The file cannot be read, is damaged, or has no metadata at all.
-pub fn load(log: &LogFile, report: &mut dyn FnMut(Finding) -> Result) -> Result<Image> {
+pub fn load(log: &LogFile, keeps_unknown_configs: bool, report: &mut dyn FnMut(Finding) -> Result) -> Result<Image> {
     let mut batches = log.batches(0, log.size());
     let mut loader = Loader {
-        image: Image::default(),
+        image: Image {
+            keeps_unknown_configs,
+            ..Image::default()
+        },
         pending: None,
         has_metadata: false,
         report,

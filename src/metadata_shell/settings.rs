@@ -11,9 +11,9 @@ use kt_formats::internal_topic::record::metadata::{ClientQuotaRecord, ConfigReco
 
 use super::values::Double;
 
-/// The resource of a config, such as `TOPIC:orders`. The name is missing for defaults. `None` if Kafka 4.3.1 no longer
-/// has the config, and so ignores it.
-pub fn resource(config: &ConfigRecord) -> Option<String> {
+/// The resource of a config, such as `TOPIC:orders`. The name is missing for defaults. Unless `keeps_unknown`, `None` if
+/// Kafka does not have the config, and so ignores it.
+pub fn resource(config: &ConfigRecord, keeps_unknown: bool) -> Option<String> {
     let (kind, is_known) = match config.resource_type {
         config_resource::TOPIC => ("TOPIC", TOPIC_CONFIGS.get(&config.name).is_some()),
         config_resource::BROKER => ("BROKER", true),
@@ -24,7 +24,7 @@ pub fn resource(config: &ConfigRecord) -> Option<String> {
         }
         _ => return None,
     };
-    is_known.then(|| match config.resource_name.as_str() {
+    (is_known || keeps_unknown).then(|| match config.resource_name.as_str() {
         "" => kind.to_owned(),
         name => format!("{kind}:{name}"),
     })

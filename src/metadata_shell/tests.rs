@@ -46,7 +46,7 @@ fn read(bytes: &[u8]) -> (Result<Image>, Vec<String>) {
     let path = dir.path().join("00000000000000000000.log");
     fs::write(&path, bytes).unwrap();
     let mut findings = Vec::new();
-    let image = load(&LogFile::open(&path).unwrap(), &mut |finding| {
+    let image = load(&LogFile::open(&path).unwrap(), false, &mut |finding| {
         findings.push(match finding {
             Finding::Damaged { position } => format!("damaged {position}"),
             Finding::Control { kind, offset } => format!("{} {offset}", kind.name()),

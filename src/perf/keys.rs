@@ -20,7 +20,7 @@ impl Keys {
     /// The text is not a distribution. The message lists the valid ones.
     pub fn parse(text: &str) -> Result<Self, String> {
         let number = |n: &str| n.parse::<u64>().ok().filter(|&n| n > 0);
-        let invalid = || Err("must be none, uniform:N or zipf:N".to_owned());
+        let invalid = || Err("must be none, range, random, uniform:N or zipf:N".to_owned());
         match text.split_once(':') {
             None if text == "none" => Ok(Self::None),
             Some(("uniform", n)) => number(n).map_or_else(invalid, |n| Ok(Self::Uniform(n))),

@@ -13,6 +13,7 @@ pub mod payloads;
 pub mod producer;
 pub mod reading;
 pub mod recorder;
+pub mod records;
 pub mod report;
 pub mod round_trip;
 pub mod setup;

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use kt_client::acked::AckedProducer;
-use kt_client::bulk::{self, BulkProducer, Completions};
+use kt_client::bulk::{BulkProducer, Completions};
 use kt_client::produce::{Destination, OutgoingRecord};
 use kt_client::{ApiError, record_size};
 use kt_formats::boxed;
@@ -20,6 +20,7 @@ use super::keys::Keys;
 use super::payloads::{PayloadBatch, Payloads};
 use super::producer::{CallSize, Plan, acknowledged, bulk_options, not_constructed};
 use super::recorder::Recorder;
+use super::records::{Records, Seeded};
 use super::summary::Summary;
 use crate::{Error, Host, Result, Stop};
 
@@ -29,6 +30,8 @@ pub struct Load {
     pub duration: Option<Duration>,
     /// Records with keys are never in transactions.
     pub keys: Keys,
+    /// Each further client has the next seed.
+    pub seeded: Option<Seeded>,
     /// Whether latencies count from when a record was due.
     pub intended: bool,
 }
@@ -173,6 +176,14 @@ impl Client {
         }
     }
 
+    fn seeded(&self) -> Option<Seeded> {
+        let first = self.load.seeded?;
+        Some(Seeded {
+            seed: first.seed.wrapping_add_unsigned(self.index),
+            ..first
+        })
+    }
+
     /// The number of records that this client sends.
     fn record_count(&self) -> u64 {
         let (all, clients) = (self.plan.records, self.load.clients);
@@ -231,7 +242,7 @@ impl Client {
         if plan.transaction_ms.is_some() {
             producer.init_transactions()?;
         }
-        let mut payloads = Payloads::new(&plan.payload);
+        let mut records = Records::new(&plan.payload, self.seeded());
         let mut call_size = CallSize::unlimited();
         let begun_at = self.shared.micros();
         let mut transaction: Option<Instant> = None;
@@ -252,10 +263,7 @@ impl Client {
             let count = call_size.count().min(most).min(self.record_count() - sent);
             let tag = usize::try_from(due).unwrap_or(usize::MAX);
             let failed = |e| self.shared.count_failure(e);
-            match payloads.next(sent, count) {
-                PayloadBatch::Static(records) => producer.send(None, bulk::Payloads::Static(&records), tag, failed),
-                PayloadBatch::Borrowed(records) => producer.send(None, bulk::Payloads::Copied(&records), tag, failed),
-            }
+            records.send(&producer, sent, count, tag, failed);
             sent += count;
             let is_over = |since: Instant| {
                 plan.transaction_ms
@@ -289,8 +297,9 @@ impl Client {
                 shared.completed(&mut std::iter::once((micros, result)));
             }
         });
-        let mut payloads = Payloads::new(&plan.payload);
-        let mut random = rand::make_rng::<SmallRng>();
+        let seed = self.seeded().map(|seeded| seeded.seed.cast_unsigned());
+        let mut payloads = Payloads::new(&plan.payload, seed.unwrap_or(0));
+        let mut random: SmallRng = seed.map_or_else(rand::make_rng, rand::SeedableRng::seed_from_u64);
         let begun_at = self.shared.micros();
         let mut sent = 0;
         while self.should_continue(sent) {

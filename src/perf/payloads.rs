@@ -41,8 +41,8 @@ const LETTERS: usize = 8 << 20;
 const SHIFT: usize = 7;
 
 impl<'a> Payloads<'a> {
-    pub(super) fn new(kind: &'a Payload) -> Self {
-        let mut random = SmallRng::seed_from_u64(0);
+    pub(super) fn new(kind: &'a Payload, seed: u64) -> Self {
+        let mut random = SmallRng::seed_from_u64(seed);
         let mut letters = Vec::new();
         if let Payload::Random(size) = kind {
             letters = vec![0; LETTERS.max(size.saturating_mul(2).saturating_add(SHIFT))];
@@ -120,7 +120,7 @@ mod tests {
     fn random_payloads_have_the_given_size_and_differ() {
         for size in [1, 100, 5 << 20] {
             let kind = Payload::Random(size);
-            let mut payloads = Payloads::new(&kind);
+            let mut payloads = Payloads::new(&kind, 0);
             let mut seen = std::collections::HashSet::new();
             let total = if size == 100 { 200_000 } else { 6 };
             for first in (0..total).step_by(3) {
@@ -136,7 +136,7 @@ mod tests {
 
     #[test]
     fn monotonic_payloads_count_up() {
-        let mut payloads = Payloads::new(&Payload::Monotonic);
+        let mut payloads = Payloads::new(&Payload::Monotonic, 0);
         assert_eq!(slices(payloads.next(0, 2)), [b"0", b"1"]);
         assert_eq!(slices(payloads.next(9, 3)), [&b"9"[..], b"10", b"11"]);
     }

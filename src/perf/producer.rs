@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
-use kt_client::bulk::{self, BulkOptions, BulkProducer, Completions};
+use kt_client::bulk::{BulkOptions, BulkProducer, Completions};
 use kt_client::librdkafka::statistics::Statistics;
 use kt_client::produce::Destination;
 use kt_client::props::Properties;
@@ -17,8 +17,9 @@ use kt_java::lang::now_ms;
 use parking_lot::Mutex;
 
 use super::metrics::{self, Metrics, Sent};
-use super::payloads::{Payload, PayloadBatch, Payloads};
+use super::payloads::Payload;
 use super::recorder::float;
+use super::records::{Records, Seeded};
 use super::stats::Stats;
 use crate::{Error, Host, Result, Stop};
 
@@ -43,7 +44,7 @@ pub struct Plan {
 /// # Errors
 /// The producer cannot be created, or the coordinator rejects its transactions.
 #[boxed(?Send)]
-pub async fn run(plan: &Plan, out: &mut dyn Write, stop: Stop, host: &dyn Host) -> Result<u64> {
+pub async fn run(plan: &Plan, seeded: Option<Seeded>, out: &mut dyn Write, stop: Stop, host: &dyn Host) -> Result<u64> {
     let outcome = Arc::new(Outcome::new(plan));
     let options = BulkOptions {
         statistics: plan.print_metrics,
@@ -70,7 +71,7 @@ pub async fn run(plan: &Plan, out: &mut dyn Write, stop: Stop, host: &dyn Host) 
         }
         Ok(destination) => {
             producer.fit_batches(destination);
-            send_all(out, plan, &producer, &outcome, stop).await?;
+            send_all(out, plan, seeded, &producer, &outcome, stop).await?;
         }
     }
     producer.flush();
@@ -184,11 +185,12 @@ impl Completions for Outcome {
 async fn send_all(
     out: &mut dyn Write,
     plan: &Plan,
+    seeded: Option<Seeded>,
     producer: &BulkProducer,
     outcome: &Outcome,
     mut stop: Stop,
 ) -> Result {
-    let mut payloads = Payloads::new(&plan.payload);
+    let mut records = Records::new(&plan.payload, seeded);
     let start = now_ms();
     let mut transaction: Option<i64> = None;
     let mut sent = 0;
@@ -204,10 +206,7 @@ async fn send_all(
         }
         let tag = usize::try_from(now).unwrap_or(0);
         let failed = |e| outcome.count_failure(e);
-        match payloads.next(sent, count) {
-            PayloadBatch::Static(records) => producer.send(None, bulk::Payloads::Static(&records), tag, failed),
-            PayloadBatch::Borrowed(records) => producer.send(None, bulk::Payloads::Copied(&records), tag, failed),
-        }
+        records.send(producer, sent, count, tag, failed);
         sent += count;
         if let (Some(limit), Some(since)) = (plan.transaction_ms, transaction)
             && limit <= now - since

@@ -354,7 +354,7 @@ fn main() {
             whole,
         })
         .collect();
-    println!("{:60} {:>10} {:>10} {:>12}  ", "", "kt, half", "kt", "Kafka 4.3.1");
+    println!("{:60} {:>10} {:>10} {:>12}  ", "", "kt, half", "kt", "Kafka");
     for f in &figures {
         let kafka = f.kafka.map_or(String::new(), |k| format!("{k:.3}"));
         println!(

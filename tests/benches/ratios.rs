@@ -383,7 +383,7 @@ fn main() {
     kafka::at_full_speed();
     let records = std::env::var("KT_BENCH_RECORDS").unwrap_or_else(|_| "3000000".to_owned());
     let figures = figures(&records);
-    println!("{:32} {:>14} {:>14}  {:10} {:>8}", "", "kt", "Kafka 4.3.1", "", "ratio");
+    println!("{:32} {:>14} {:>14}  {:10} {:>8}", "", "kt", "Kafka", "", "ratio");
     for f in &figures {
         let kafka = f.kafka.map_or(String::new(), |k| format!("{k:.3}"));
         let ratio = f.ratio().map_or(String::new(), |r| format!("{r:.1}x"));

@@ -3,7 +3,8 @@
 //! `support` starts and stops brokers, tools and clusters. `golden` runs the recorded scenarios of tests/golden. The
 //! other tests are grouped by subject: `cli` (the tools), `every_tool` (what all of them must do, on sick clusters too),
 //! `every_stream` (what all followers and writers must do while a topic changes),
-//! `older` (the tools on older releases), `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas),
+//! `older` (the tools on older releases), `releases` (following Kafka's newest one),
+//! `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas),
 //! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `lag`, `interop`
 //! (other clients) and `manual` (the examples of the docs).
 
@@ -27,6 +28,7 @@ mod promises;
 #[cfg(feature = "schemas")]
 mod records;
 mod registry;
+mod releases;
 mod rest;
 mod settings;
 mod sql;

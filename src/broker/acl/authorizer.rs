@@ -6,8 +6,10 @@ use std::collections::HashSet;
 use std::net::IpAddr;
 
 use super::binding::{Acl, WILDCARD, WILDCARD_PRINCIPAL, acl_resource, operation, pattern_type, permission};
+use super::hosts::Host;
 use super::image::AclsImage;
 use super::operation::Operation;
+use crate::config::releases::KAFKA_4_4;
 use crate::config::{BrokerConfig, ConfigError, key};
 
 /// The only supported authorizer.
@@ -18,6 +20,8 @@ pub const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.Stan
 pub struct Authorizer {
     super_users: HashSet<String>,
     allow_if_no_acl: bool,
+    /// Whether the host of an ACL can be a range of addresses.
+    knows_ranges: bool,
 }
 
 /// The origin of a request.
@@ -55,6 +59,7 @@ impl Authorizer {
         }
         Ok(Some(Self {
             super_users,
+            knows_ranges: config.is_since(KAFKA_4_4),
             allow_if_no_acl: text("allow.everyone.if.no.acl.found").eq_ignore_ascii_case("true"),
         }))
     }
@@ -70,7 +75,7 @@ impl Authorizer {
         if self.super_users.contains(requester.principal) {
             return true;
         }
-        let host = requester.host.to_string();
+        let host = Host::new(requester.host, self.knows_ranges);
         let (mut has_acls, mut is_allowed) = (false, false);
         for acl in acls.matching(resource_type, name) {
             has_acls = true;
@@ -95,7 +100,7 @@ impl Authorizer {
         if self.is_allowed(acls, requester, op, (resource_type, "hardcode")) {
             return true;
         }
-        let host = requester.host.to_string();
+        let host = Host::new(requester.host, self.knows_ranges);
         let matches = |acl: &&Acl| {
             applies(acl, requester.principal, &host) && (acl.operation == op as i8 || acl.operation == operation::ALL)
         };
@@ -114,12 +119,13 @@ impl Authorizer {
     }
 }
 
-fn applies(acl: &Acl, principal: &str, host: &str) -> bool {
-    (acl.principal == principal || acl.principal == WILDCARD_PRINCIPAL) && (acl.host == WILDCARD || acl.host == host)
+fn applies(acl: &Acl, principal: &str, host: &Host) -> bool {
+    (acl.principal == principal || acl.principal == WILDCARD_PRINCIPAL)
+        && (acl.host == WILDCARD || host.matches(&acl.host))
 }
 
 /// Returns the permission of an ACL that matches the resource, if it applies to the principal, host and operation.
-fn verdict(acl: &Acl, principal: &str, host: &str, op: i8) -> Option<i8> {
+fn verdict(acl: &Acl, principal: &str, host: &Host, op: i8) -> Option<i8> {
     const DESCRIBE: i8 = Operation::Describe as i8;
     const DESCRIBE_CONFIGS: i8 = Operation::DescribeConfigs as i8;
     const IMPLY_DESCRIBE: [i8; 5] = [

@@ -60,11 +60,20 @@ pub fn validate(acl: &Acl) -> Result<(), RequestError> {
 
 /// Returns records for the valid ACLs that do not exist yet, and a result for each ACL. Existing ones are not an error.
 pub fn create(image: &AclsImage, acls: &[Acl]) -> (Vec<MetadataRecord>, Vec<Result<(), RequestError>>) {
+    create_checked(image, acls, |_| Ok(()))
+}
+
+/// Like [`create`], with a further check of each ACL.
+pub(crate) fn create_checked(
+    image: &AclsImage,
+    acls: &[Acl],
+    check: impl Fn(&Acl) -> Result<(), RequestError>,
+) -> (Vec<MetadataRecord>, Vec<Result<(), RequestError>>) {
     let mut fresh: Vec<&Acl> = Vec::new();
     let mut seen = HashSet::new();
     let mut results = Vec::with_capacity(acls.len());
     for acl in acls {
-        let result = validate(acl);
+        let result = validate(acl).and_then(|()| check(acl));
         if result.is_ok() && !image.contains(acl) && seen.insert(acl) {
             fresh.push(acl);
         }

@@ -3,6 +3,7 @@
 
 pub mod authorizer;
 pub mod binding;
+pub(crate) mod hosts;
 pub mod image;
 pub mod manage;
 pub(crate) mod operation;

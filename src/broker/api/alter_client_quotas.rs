@@ -115,7 +115,10 @@ fn check_value(entity: &QuotaEntity, key: &str, value: f64) -> Result<(), Reques
         (false, "request_percentage" | "controller_mutation_rate") => (f64::INFINITY, ""),
         _ => return invalid(format!("Invalid configuration key {key}")),
     };
-    if value.is_nan() || value <= 0.0 {
+    if !value.is_finite() {
+        return invalid(format!("Quota {key} must be a finite number"));
+    }
+    if value <= 0.0 {
         return invalid(format!("Quota {key} must be greater than 0"));
     }
     if value > largest {

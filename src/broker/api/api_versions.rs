@@ -1,4 +1,4 @@
-//! ApiVersions (18), v0-4. Returns the supported APIs and the cluster's features (KIP-511, KIP-584). A client newer
+//! ApiVersions (18), v0-5. Returns the supported APIs and the cluster's features (KIP-511, KIP-584). A client newer
 //! than the broker gets UNSUPPORTED_VERSION with the supported versions of this API, encoded as version 0.
 
 use kt_formats::wire::api::ApiKey;
@@ -12,8 +12,8 @@ use kt_formats::features::KRAFT_VERSION as KRAFT_VERSION_NAME;
 use kt_formats::wire::ErrorCode;
 
 pub async fn handle(cx: &RequestContext, req: ApiVersionsRequest) -> ApiVersionsResponse {
-    if cx.api_version >= 3 && !(is_legal(&req.client_software_name) && is_legal(&req.client_software_version)) {
-        return ApiVersionsResponse::default().with_error_code(ErrorCode::INVALID_REQUEST.code());
+    if let Err(code) = check(cx, &req) {
+        return ApiVersionsResponse::default().with_error_code(code.code());
     }
     let image = cx.image();
     let name = |s: &str| StrBytes::from_string(s.to_owned());
@@ -55,6 +55,20 @@ pub async fn handle(cx: &RequestContext, req: ApiVersionsRequest) -> ApiVersions
         .with_supported_features(supported.collect())
         .with_finalized_features(finalized.collect())
         .with_finalized_features_epoch(cx.node.quorum().status().applied - 1)
+}
+
+/// A client may say whom it means to reach, and a broker tells it if that is somebody else (KIP-1242).
+fn check(cx: &RequestContext, req: &ApiVersionsRequest) -> Result<(), ErrorCode> {
+    if cx.api_version >= 3 && !(is_legal(&req.client_software_name) && is_legal(&req.client_software_version)) {
+        return Err(ErrorCode::INVALID_REQUEST);
+    }
+    match (req.cluster_id.as_deref(), req.node_id) {
+        (None, -1) => Ok(()),
+        (None, _) | (_, -1) => Err(ErrorCode::INVALID_REQUEST),
+        _ if cx.connection.is_controller => Ok(()),
+        (Some(cluster), node) if cluster == cx.node.quorum().cluster_id() && node == cx.node.id() => Ok(()),
+        _ => Err(ErrorCode::REBOOTSTRAP_REQUIRED),
+    }
 }
 
 /// The response to an unsupported version, to be encoded as version 0.

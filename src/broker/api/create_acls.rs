@@ -5,9 +5,12 @@ use kt_formats::wire::messages::create_acls_response::AclCreationResult;
 use kt_formats::wire::messages::{CreateAclsRequest, CreateAclsResponse};
 
 use super::shared::{check_acls_changeable, error_fields};
+use crate::acl::hosts;
 use crate::acl::{Acl, manage};
 use crate::api::request::RequestContext;
+use crate::config::releases::KAFKA_4_4;
 use crate::metadata::RequestError;
+use kt_formats::features::METADATA_VERSION;
 
 pub async fn handle(cx: &RequestContext, req: CreateAclsRequest) -> CreateAclsResponse {
     let acls: Vec<Acl> = req.creations.iter().map(acl).collect();
@@ -28,9 +31,15 @@ pub async fn handle(cx: &RequestContext, req: CreateAclsRequest) -> CreateAclsRe
 
 async fn create(cx: &RequestContext, acls: &[Acl]) -> Result<Vec<Result<(), RequestError>>, RequestError> {
     check_acls_changeable(cx)?;
+    let checks_hosts = cx.node.config().is_since(KAFKA_4_4);
+    let metadata_version = cx.node.feature_level(METADATA_VERSION);
+    let check = |acl: &Acl| match checks_hosts {
+        true => hosts::validate(&acl.host, metadata_version),
+        false => Ok(()),
+    };
     cx.node
         .controller()
-        .change(|image| Ok(manage::create(&image.acls, acls)))
+        .change(|image| Ok(manage::create_checked(&image.acls, acls, check)))
         .await
 }
 

@@ -1,4 +1,4 @@
-//! DeleteGroups (42), v0-2. Deletes groups without members, along with their offsets and, for share groups, their share
+//! DeleteGroups (42), v0-3. Deletes groups without members, along with their offsets and, for share groups, their share
 //! state.
 
 use kt_formats::wire::messages::delete_groups_response::DeletableGroupResult;

@@ -8,6 +8,7 @@ use crate::api::request::{Operation, RequestContext, Resource};
 use crate::metadata::MetadataImage;
 use crate::metadata::image::config_resource::{BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP, TOPIC};
 use kt_formats::wire::ErrorCode;
+use kt_java::hash::hash_map_order;
 
 const ALL: [i8; 5] = [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP];
 
@@ -41,11 +42,19 @@ fn names(image: &MetadataImage, kind: i8) -> Vec<String> {
     match kind {
         TOPIC => image.topics.keys().map(|name| name.to_string()).collect(),
         BROKER | BROKER_LOGGER => image.brokers.keys().map(i32::to_string).collect(),
-        _ => image
-            .configs
-            .keys()
-            .filter(|(k, _)| *k == kind)
-            .map(|(_, name)| name.clone())
-            .collect(),
+        _ => {
+            let names = image
+                .configs
+                .keys()
+                .filter(|(k, _)| *k == kind)
+                .map(|(_, name)| name.clone())
+                .collect();
+            // Since 4.4, Kafka's script prints groups in the broker's order.
+            if kind == GROUP && image.is_since_4_4() {
+                hash_map_order(names, |name| name)
+            } else {
+                names
+            }
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! The APIs of Kafka 4.3.1, in the same versions. Each API has a row in [`TABLE`], which is what ApiVersions
+//! The APIs of Kafka, in the same versions. Each API has a row in [`TABLE`], which is what ApiVersions
 //! advertises, and a module with its handler.
 
 pub mod faults;
@@ -109,9 +109,11 @@ mod share_state;
 pub mod shared;
 mod streams_group_describe;
 mod streams_group_heartbeat;
+mod streams_group_topology_description_update;
 mod sync_group;
 mod txn_offset_commit;
 mod unregister_broker;
+mod unregister_controller;
 mod update_features;
 mod update_raft_voter;
 mod vote;
@@ -173,7 +175,7 @@ pub static TABLE: &[Api] = apis! {
     DescribeGroups,                0..=6,  describe_groups,                DescribeGroupsRequest;
     ListGroups,                    0..=5,  list_groups,                    ListGroupsRequest;
     SaslHandshake,                 0..=1,  sasl_handshake,                 SaslHandshakeRequest;
-    ApiVersions,                   0..=4,  api_versions,                   ApiVersionsRequest;
+    ApiVersions,                   0..=5,  api_versions,                   ApiVersionsRequest;
     CreateTopics,                  2..=7,  create_topics,                  CreateTopicsRequest;
     DeleteTopics,                  1..=6,  delete_topics,                  DeleteTopicsRequest;
     DeleteRecords,                 0..=2,  delete_records,                 DeleteRecordsRequest;
@@ -183,7 +185,7 @@ pub static TABLE: &[Api] = apis! {
     AddOffsetsToTxn,               0..=4,  add_offsets_to_txn,             AddOffsetsToTxnRequest;
     EndTxn,                        0..=5,  end_txn,                        EndTxnRequest;
     WriteTxnMarkers,               1..=2,  write_txn_markers,              WriteTxnMarkersRequest;
-    TxnOffsetCommit,               0..=5,  txn_offset_commit,              TxnOffsetCommitRequest;
+    TxnOffsetCommit,               0..=6,  txn_offset_commit,              TxnOffsetCommitRequest;
     DescribeAcls,                  1..=3,  describe_acls,                  DescribeAclsRequest;
     CreateAcls,                    1..=3,  create_acls,                    CreateAclsRequest;
     DeleteAcls,                    1..=3,  delete_acls,                    DeleteAclsRequest;
@@ -197,7 +199,7 @@ pub static TABLE: &[Api] = apis! {
     RenewDelegationToken,          1..=2,  renew_delegation_token,         RenewDelegationTokenRequest;
     ExpireDelegationToken,         1..=2,  expire_delegation_token,        ExpireDelegationTokenRequest;
     DescribeDelegationToken,       1..=3,  describe_delegation_token,      DescribeDelegationTokenRequest;
-    DeleteGroups,                  0..=2,  delete_groups,                  DeleteGroupsRequest;
+    DeleteGroups,                  0..=3,  delete_groups,                  DeleteGroupsRequest;
     ElectLeaders,                  0..=2,  elect_leaders,                  ElectLeadersRequest;
     IncrementalAlterConfigs,       0..=1,  incremental_alter_configs,      IncrementalAlterConfigsRequest;
     AlterPartitionReassignments,   0..=1,  alter_partition_reassignments,  AlterPartitionReassignmentsRequest;
@@ -229,11 +231,13 @@ pub static TABLE: &[Api] = apis! {
     WriteShareGroupState,          0..=1,  write_share_group_state,        WriteShareGroupStateRequest;
     DeleteShareGroupState,         0..=0,  delete_share_group_state,       DeleteShareGroupStateRequest;
     ReadShareGroupStateSummary,    0..=1,  read_share_group_state_summary, ReadShareGroupStateSummaryRequest;
-    StreamsGroupHeartbeat,         0..=0,  streams_group_heartbeat,        StreamsGroupHeartbeatRequest;
-    StreamsGroupDescribe,          0..=0,  streams_group_describe,         StreamsGroupDescribeRequest;
+    StreamsGroupHeartbeat,         0..=1,  streams_group_heartbeat,        StreamsGroupHeartbeatRequest;
+    StreamsGroupDescribe,          0..=1,  streams_group_describe,         StreamsGroupDescribeRequest;
     DescribeShareGroupOffsets,     0..=1,  describe_share_group_offsets,   DescribeShareGroupOffsetsRequest;
     AlterShareGroupOffsets,        0..=0,  alter_share_group_offsets,      AlterShareGroupOffsetsRequest;
     DeleteShareGroupOffsets,       0..=0,  delete_share_group_offsets,     DeleteShareGroupOffsetsRequest;
+    StreamsGroupTopologyDescriptionUpdate, 0..=0, streams_group_topology_description_update, StreamsGroupTopologyDescriptionUpdateRequest;
+    UnregisterController,          0..=0,  unregister_controller,          UnregisterControllerRequest;
 };
 
 /// The APIs of a controller's listener, sorted by key.
@@ -241,7 +245,7 @@ pub static TABLE: &[Api] = apis! {
 pub static CONTROLLER_TABLE: &[Api] = apis! {
     Fetch,                         4..=18, fetch_metadata,                 FetchRequest;
     SaslHandshake,                 0..=1,  sasl_handshake,                 SaslHandshakeRequest;
-    ApiVersions,                   0..=4,  api_versions,                   ApiVersionsRequest;
+    ApiVersions,                   0..=5,  api_versions,                   ApiVersionsRequest;
     CreateTopics,                  2..=7,  create_topics,                  CreateTopicsRequest;
     DeleteTopics,                  1..=6,  delete_topics,                  DeleteTopicsRequest;
     DescribeAcls,                  1..=3,  describe_acls,                  DescribeAclsRequest;
@@ -254,6 +258,7 @@ pub static CONTROLLER_TABLE: &[Api] = apis! {
     CreateDelegationToken,         1..=3,  create_delegation_token,        CreateDelegationTokenRequest;
     RenewDelegationToken,          1..=2,  renew_delegation_token,         RenewDelegationTokenRequest;
     ExpireDelegationToken,         1..=2,  expire_delegation_token,        ExpireDelegationTokenRequest;
+    DescribeDelegationToken,       1..=3,  describe_delegation_token,      DescribeDelegationTokenRequest;
     ElectLeaders,                  0..=2,  elect_leaders,                  ElectLeadersRequest;
     IncrementalAlterConfigs,       0..=1,  incremental_alter_configs,      IncrementalAlterConfigsRequest;
     AlterPartitionReassignments,   0..=1,  alter_partition_reassignments,  AlterPartitionReassignmentsRequest;
@@ -278,6 +283,7 @@ pub static CONTROLLER_TABLE: &[Api] = apis! {
     AddRaftVoter,                  0..=1,  add_raft_voter,                 AddRaftVoterRequest;
     RemoveRaftVoter,               0..=0,  remove_raft_voter,              RemoveRaftVoterRequest;
     UpdateRaftVoter,               0..=0,  update_raft_voter,              UpdateRaftVoterRequest;
+    UnregisterController,          0..=0,  unregister_controller,          UnregisterControllerRequest;
 };
 
 /// The outcome of a request.
@@ -310,7 +316,11 @@ pub(crate) async fn call_locally<R: Request>(node: &Arc<Node>, request: &R) -> R
         .freeze()
         .slice(4..);
     let (api_key, header) = decode_request_header(&mut frame).map_err(malformed)?;
-    let cx = RequestContext::new(node.clone(), ConnectionInfo::internal(), api_key, &header);
+    let mut connection = ConnectionInfo::internal();
+    if !CONTROLLER_TABLE.iter().any(|api| api.key == api_key) {
+        Arc::make_mut(&mut connection).is_controller = false;
+    }
+    let cx = RequestContext::new(node.clone(), connection, api_key, &header);
     let Dispatch::Response(response) = Box::pin(dispatch(&cx, frame)).await.map_err(malformed)? else {
         return Err(ErrorCode::UNSUPPORTED_VERSION.into());
     };

@@ -1,5 +1,5 @@
-//! StreamsGroupDescribe (89), v0. Returns the state, epochs, topology and members of streams groups, with each member's
-//! current and target tasks.
+//! StreamsGroupDescribe (89), v0-1. Returns the state, epochs, topology and members of streams groups, with each member's
+//! current and target tasks. v1 adds the assignor and, on request, the described topology (KIP-1331).
 
 use kt_formats::wire::messages::{GroupId, StreamsGroupDescribeRequest, StreamsGroupDescribeResponse};
 
@@ -7,16 +7,21 @@ use super::shared::{check_topics_visible, describe_group, text};
 use crate::api::request::{RequestContext, Resource};
 use crate::group::shard::Group;
 use crate::group::streams::tasks::{TaskSet, to_wire};
-use crate::group::streams::{StreamsGroup, StreamsMember};
+use crate::group::streams::{ASSIGNOR, StreamsGroup, StreamsMember};
 use crate::metadata::RequestError;
 use kt_formats::wire::messages::streams_group_describe_response::{
     Assignment, DescribedGroup, Member, Subtopology, Topology as DescribedTopology,
 };
 use kt_formats::wire::messages::streams_group_heartbeat_request::Topology;
 
+// The statuses of a described topology.
+const NOT_REQUESTED: i8 = 0;
+const NOT_STORED: i8 = 1;
+const AVAILABLE: i8 = 3;
+
 pub async fn handle(cx: &RequestContext, req: StreamsGroupDescribeRequest) -> StreamsGroupDescribeResponse {
     let groups = req.group_ids.into_iter().map(|group_id| {
-        let mut described = describe(cx, &group_id).unwrap_or_else(group_with_error);
+        let mut described = describe(cx, &group_id, req.include_topology_description).unwrap_or_else(group_with_error);
         if req.include_authorized_operations && described.error_code == 0 {
             described.authorized_operations = cx.authorized_operations(Resource::Group(&group_id));
         }
@@ -28,9 +33,9 @@ pub async fn handle(cx: &RequestContext, req: StreamsGroupDescribeRequest) -> St
     }
 }
 
-fn describe(cx: &RequestContext, group_id: &GroupId) -> Result<DescribedGroup, RequestError> {
+fn describe(cx: &RequestContext, group_id: &GroupId, with_description: bool) -> Result<DescribedGroup, RequestError> {
     let described = describe_group(cx, group_id, "streams", |group| match group {
-        Group::Streams(group) => Some(described(group)),
+        Group::Streams(group) => Some(described(group, with_description)),
         _ => None,
     })?;
     let subtopologies = described.topology.iter().flat_map(|topology| &topology.subtopologies);
@@ -52,8 +57,16 @@ fn group_with_error(error: RequestError) -> DescribedGroup {
     }
 }
 
-fn described(group: &StreamsGroup) -> DescribedGroup {
+fn described(group: &StreamsGroup, with_description: bool) -> DescribedGroup {
+    let description = group.description().filter(|_| with_description);
     DescribedGroup {
+        assignor_name: Some(text(ASSIGNOR)),
+        topology_description: description.cloned(),
+        topology_description_status: match description {
+            Some(_) => AVAILABLE,
+            None if with_description => NOT_STORED,
+            None => NOT_REQUESTED,
+        },
         group_state: text(group.state_name()),
         group_epoch: group.epoch(),
         assignment_epoch: group.target_epoch(),

@@ -1,4 +1,4 @@
-//! StreamsGroupHeartbeat (88), v0. The one request of the streams group protocol (KIP-1071): members use it to join,
+//! StreamsGroupHeartbeat (88), v0-1. The one request of the streams group protocol (KIP-1071): members use it to join,
 //! stay alive, get their tasks, report revoked ones, and leave.
 //!
 //! Missing internal topics are created here, before the response. Kafka creates them in the background, which delays
@@ -10,11 +10,14 @@ use kt_formats::wire::protocol::StrBytes;
 
 use super::shared::{text, topic_name};
 use crate::api::request::{Operation, RequestContext, Resource};
+use crate::config::{Key, key};
 use crate::group::GroupError;
+use crate::group::shard::Group;
 use crate::group::streams::tasks::{TaskSet, from_wire, to_wire};
 use crate::group::streams::topology::{InternalTopic, MISSING_INTERNAL_TOPICS};
-use crate::group::streams::{StreamsHeartbeat, StreamsHeartbeatReply};
+use crate::group::streams::{StreamsHeartbeat, StreamsHeartbeatReply, keeps_descriptions};
 use crate::metadata::RequestError;
+use crate::metadata::image::config_resource;
 use crate::metadata::topics::NewTopic;
 use kt_formats::features::STREAMS_VERSION;
 use kt_formats::wire::ErrorCode;
@@ -22,16 +25,21 @@ use kt_formats::wire::messages::streams_group_heartbeat_response::{
     EndpointToPartitions, Status, TaskIds, TopicPartition,
 };
 use kt_formats::wire::messages::{StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
+use kt_java::config_def::split_list;
 
-/// How often members report the offsets of their tasks. This is Kafka's default and cannot be configured.
-const TASK_OFFSET_INTERVAL_MS: i32 = 60_000;
-/// The largest lag at which a standby counts as caught up. Also Kafka's default.
-const ACCEPTABLE_RECOVERY_LAG: i32 = 10_000;
+const MISSING_CLIENT_TAGS: i8 = 6;
 
 pub async fn handle(cx: &RequestContext, req: StreamsGroupHeartbeatRequest) -> StreamsGroupHeartbeatResponse {
-    let member_id = req.member_id.clone();
+    let (group_id, member_id) = (req.group_id.clone(), req.member_id.clone());
     match heartbeat(cx, req).await {
-        Ok(answer) => to_response(member_id, answer),
+        Ok(answer) => {
+            let mut response = to_response(member_id, answer);
+            add_settings(cx, &group_id, &mut response);
+            if cx.api_version >= 1 && response.member_epoch >= 0 {
+                add_requests(cx, &group_id, &mut response);
+            }
+            response
+        }
         Err(error) => StreamsGroupHeartbeatResponse {
             error_code: error.code.code(),
             error_message: Some(error.message.into()),
@@ -181,8 +189,6 @@ fn to_response(member_id: StrBytes, answer: StreamsHeartbeatReply) -> StreamsGro
         member_id: text(&member_id),
         member_epoch: answer.member_epoch,
         heartbeat_interval_ms: answer.heartbeat_interval_ms,
-        acceptable_recovery_lag: ACCEPTABLE_RECOVERY_LAG,
-        task_offset_interval_ms: TASK_OFFSET_INTERVAL_MS,
         status: (!status.is_empty()).then_some(status),
         active_tasks: tasks.map(|tasks| to_wire(&tasks.active)),
         standby_tasks: tasks.map(|tasks| to_wire(&tasks.standby)),
@@ -190,5 +196,57 @@ fn to_response(member_id: StrBytes, answer: StreamsHeartbeatReply) -> StreamsGro
         endpoint_information_epoch: answer.endpoint_epoch,
         partitions_by_user_endpoint: queryable,
         ..StreamsGroupHeartbeatResponse::default()
+    }
+}
+
+/// The group's own value for a key of the broker, which it has without the prefix.
+fn own_setting(cx: &RequestContext, group_id: &str, key: Key) -> Option<String> {
+    let image = cx.image();
+    let own = image.config(config_resource::GROUP, group_id)?;
+    own.get(key.name().trim_start_matches("group.")).cloned()
+}
+
+fn add_settings(cx: &RequestContext, group_id: &str, response: &mut StreamsGroupHeartbeatResponse) {
+    let number = |key: Key| {
+        let own = own_setting(cx, group_id, key).and_then(|text| text.trim().parse().ok());
+        own.unwrap_or_else(|| cx.node.config().i64(key))
+    };
+    let narrow = |number: i64| i32::try_from(number).unwrap_or(i32::MAX);
+    response.task_offset_interval_ms = narrow(number(key!("group.streams.task.offset.interval.ms")));
+    let lag = number(key!("group.streams.acceptable.recovery.lag"));
+    match cx.api_version {
+        0 => response.acceptable_recovery_lag = narrow(lag),
+        _ => response.acceptable_recovery_lag_v1 = lag,
+    }
+}
+
+/// Asks the member for what the group lacks: the description of its topology, and client tags.
+fn add_requests(cx: &RequestContext, group_id: &str, response: &mut StreamsGroupHeartbeatResponse) {
+    let config = cx.node.config();
+    let key = key!("group.streams.rack.aware.assignment.tags");
+    let tags = own_setting(cx, group_id, key).map_or_else(|| config.list(key).to_vec(), |own| split_list(&own));
+    let member_id = response.member_id.as_str();
+    let lacks = cx.node.groups().describe_group(group_id, |group| match group {
+        Some(Group::Streams(group)) => Some((
+            group.needs_description_from(member_id),
+            group.missing_tags(member_id, tags),
+        )),
+        _ => None,
+    });
+    // If the group has just moved, its new coordinator will ask.
+    let Ok(Some((needs_description, missing_tags))) = lacks else {
+        return;
+    };
+    response.topology_description_required = needs_description && keeps_descriptions(&config);
+    if !missing_tags.is_empty() {
+        let detail = format!(
+            "Missing required client tags for rack-aware standby assignment: [{}]. Configure them via \
+             'client.tag.<tagKey>' in your Streams config.",
+            missing_tags.join(", ")
+        );
+        response.status.get_or_insert_default().push(Status {
+            status_code: MISSING_CLIENT_TAGS,
+            status_detail: detail.into(),
+        });
     }
 }

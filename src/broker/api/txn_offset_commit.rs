@@ -1,5 +1,6 @@
-//! TxnOffsetCommit (28), v0-5. Commits a group's offsets as part of a transaction. The producer can identify itself as
+//! TxnOffsetCommit (28), v0-6. Commits a group's offsets as part of a transaction. The producer can identify itself as
 //! a group member (KIP-447). Since v5 the group's partition is added to the transaction here (KIP-890).
+//! v6 uses topic ids, and has the errors of OffsetCommit (KIP-1319).
 
 use kt_formats::wire::messages::txn_offset_commit_response::{
     TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
@@ -7,8 +8,9 @@ use kt_formats::wire::messages::txn_offset_commit_response::{
 use kt_formats::wire::messages::{TxnOffsetCommitRequest, TxnOffsetCommitResponse};
 
 use super::commit_filter::{CommitFilter, RequestedOffset};
+use super::shared::resolve_topic;
 use crate::api::request::{Operation, RequestContext, Resource};
-use crate::group::offsets::OffsetCommit;
+use crate::group::offsets::{OffsetCommit, TOPIC_IDS_IN_TXN_COMMITS};
 use crate::metadata::names;
 use crate::replica::TxnProducer;
 use crate::txn::state::ProducerIdAndEpoch;
@@ -90,7 +92,11 @@ fn filter(cx: &RequestContext, req: &TxnOffsetCommitRequest) -> CommitFilter {
             leader_epoch: partition.committed_leader_epoch,
             metadata: partition.committed_metadata.as_deref(),
         });
-        filter.topic(cx, &topic.name, offsets);
+        let by_id = cx.api_version >= TOPIC_IDS_IN_TXN_COMMITS;
+        match resolve_topic(&filter.image, by_id, &topic.name, topic.topic_id) {
+            Ok(name) => filter.topic(cx, &name, offsets),
+            Err(unknown) => filter.reject_topic(topic.partitions.len(), unknown),
+        }
     }
     filter
 }
@@ -105,6 +111,7 @@ fn response(req: TxnOffsetCommitRequest, mut codes: impl Iterator<Item = i16>) -
         let partitions = partitions.collect();
         TxnOffsetCommitResponseTopic::default()
             .with_name(topic.name)
+            .with_topic_id(topic.topic_id)
             .with_partitions(partitions)
     });
     let topics = topics.collect();

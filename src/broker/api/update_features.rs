@@ -10,6 +10,7 @@ use crate::config::{Props, key};
 use crate::metadata::bootstrap::{FEATURES, KRAFT_VERSION};
 use crate::metadata::configs::prepare_elr;
 use crate::metadata::{MetadataImage, MetadataRecord, RequestError};
+use crate::node::Node;
 use crate::raft::membership;
 use kt_formats::features::{ELR_VERSION, Feature, METADATA_VERSION};
 use kt_formats::wire::ErrorCode;
@@ -73,7 +74,7 @@ fn plan(
     let mut records = Vec::new();
     for update in &req.feature_updates {
         let kind = upgrade_type(update, cx.api_version);
-        let change = change(image, cx.node.id(), update, kind, metadata_version);
+        let change = change(image, &cx.node, update, kind, metadata_version);
         let change = match &change {
             Ok(None) if raises_kraft_version(image, update) => upgrade.clone().map(|()| None),
             _ => change,
@@ -114,7 +115,7 @@ fn upgrade_type(update: &FeatureUpdateKey, version: i16) -> UpgradeType {
 /// Plans one update. `metadata_version` is the level after all of them.
 fn change(
     image: &MetadataImage,
-    controller_id: i32,
+    node: &Node,
     update: &FeatureUpdateKey,
     kind: UpgradeType,
     metadata_version: i16,
@@ -130,16 +131,23 @@ fn change(
     if level < 0 {
         return invalid("A feature version cannot be less than 0.");
     }
+    let controller_id = node.id();
     let known = FEATURES.iter().map(|(name, min, max, _)| (*name, *min, *max));
     let Some((name, min, max)) = known.chain([KRAFT_VERSION]).find(|(name, ..)| *name == feature) else {
         return invalid(&format!(
             "Local controller {controller_id} does not support this feature."
         ));
     };
+    let max = node.config().limit_level(name, max);
     if !(min..=max).contains(&level) {
         return invalid(&format!(
             "Local controller {controller_id} only supports versions {min}-{max}"
         ));
+    }
+    if name != KRAFT_VERSION.0
+        && let Some(why) = objection(image, name, level)
+    {
+        return invalid(&why);
     }
     let current = match name == KRAFT_VERSION.0 {
         true => image.kraft_version,
@@ -177,6 +185,26 @@ fn change(
         name: name.to_owned(),
         level,
     }))
+}
+
+/// Names a registered node that does not support a level, and would stop at its record.
+fn objection(image: &MetadataImage, feature: &str, level: i16) -> Option<String> {
+    let brokers = image
+        .brokers
+        .iter()
+        .map(|(id, broker)| ("Broker", id, &broker.features));
+    let controllers = image
+        .controllers
+        .iter()
+        .map(|(id, controller)| ("Controller", id, &controller.features));
+    brokers.chain(controllers).find_map(|(role, id, features)| {
+        match features.iter().find(|(name, ..)| name == feature) {
+            Some((_, min, max)) if (*min..=*max).contains(&level) => None,
+            Some((_, min, max)) => Some(format!("{role} {id} only supports versions {min}-{max}")),
+            None if level == 0 => None,
+            None => Some(format!("{role} {id} does not support this feature.")),
+        }
+    })
 }
 
 /// The error for any downgrade: the metadata log is only written in the newest format.

@@ -42,6 +42,8 @@ pub(super) struct Shared {
     pub options: NodeOptions,
     /// For nodes whose directories are new.
     pub cluster_id: String,
+    /// Whether this process has chosen the addresses of the voters.
+    pub has_own_voters: bool,
     pub clock: Clock,
     pub faults: Arc<Faults>,
     pub api_faults: Arc<ApiFaults>,
@@ -167,11 +169,11 @@ impl Member {
             .with_static(derived_props(&config, node_id, &advertised))
             .map_err(invalid)?;
         let roles = Roles::of(&config);
-        let quorum = Arc::new(RaftNode::open(&quorum_options(
-            &config,
-            &storage,
-            controller_endpoint.as_ref(),
-        )?)?);
+        let mut quorum = RaftNode::open(&quorum_options(&config, &storage, controller_endpoint.as_ref())?)?;
+        if shared.has_own_voters {
+            quorum.pin_addresses();
+        }
+        let quorum = Arc::new(quorum);
         let dialer = Dialer::new(format!("{NODE_CLIENT_ID}{node_id}")).with_security(&config);
         let config = Arc::new(parking_lot::RwLock::new(Arc::new(config)));
         let clock = shared.clock.clone();

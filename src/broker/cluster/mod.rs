@@ -51,6 +51,7 @@ use super::metadata::record::ScramCredentialRecord;
 use super::metadata::topics::NewTopic;
 use super::metadata::{MetadataRecord, RequestError};
 use super::node::{Node, NodeOptions};
+use crate::config::releases::Releases;
 use crate::node::release::Release;
 use kt_formats::wire::sasl::{ScramCredential, ScramMechanism};
 use member::{BoundNode, Shared};
@@ -106,6 +107,9 @@ impl ClusterBuilder {
 
     /// Keeps the data in `dir`, where a later cluster can pick it up. By default the data is in a temporary directory
     /// that is removed with the cluster.
+    ///
+    /// A new `dir` starts at the feature levels of Kafka 4.3, so that more releases can open it. [`Self::as_version`]
+    /// chooses later ones.
     pub fn data_dir(mut self, dir: impl Into<PathBuf>) -> Self {
         self.data_dir = Some(dir.into());
         self
@@ -156,7 +160,8 @@ impl ClusterBuilder {
         self
     }
 
-    /// Makes the broker look like this Kafka release: it neither advertises nor accepts later API versions.
+    /// Makes the broker look like this Kafka release: it neither advertises nor accepts later API versions. From
+    /// 4.3 on, that also holds for configs and feature levels.
     pub fn as_version(mut self, release: Release) -> Self {
         self.options.as_version = Some(release);
         self
@@ -171,7 +176,10 @@ impl ClusterBuilder {
     pub async fn start(self) -> io::Result<Cluster> {
         let (configs, temp_dir) = self.effective_configs()?;
         let mut bound = Vec::with_capacity(configs.len());
+        let releases = Releases::new(self.options.as_version, self.data_dir.is_some());
         for config in configs {
+            let config = config.with_releases(releases);
+            crate::group::streams::check_classes(&config).map_err(invalid)?;
             bound.push(BoundNode::new(config).await?);
         }
         if bound.len() > 1 {
@@ -185,6 +193,7 @@ impl ClusterBuilder {
         let faults = Arc::new(Faults::default());
         let shared = Shared {
             options: self.options,
+            has_own_voters: bound.len() > 1,
             cluster_id: discovery::cluster_id(&bound, &faults, self.options).await?,
             faults,
             ..Shared::default()

@@ -3,7 +3,10 @@
 
 use super::def::{ConfigKey, ConfigType, Value};
 use super::topic::{TopicConfig, synonyms};
-use super::{BROKER_CONFIGS, BrokerConfig, GROUP_CONFIGS, Props, TOPIC_CONFIGS, dynamic_keys};
+use super::{
+    BROKER_CONFIGS, BrokerConfig, GROUP_CONFIGS, INTERNAL_CONFIGS, INTERNAL_GROUP_CONFIGS, Props, TOPIC_CONFIGS,
+    dynamic_keys,
+};
 use crate::metadata::config_rules::REPLICATION_QUOTAS;
 use kt_java::number::java_double;
 
@@ -104,11 +107,15 @@ fn broker_synonyms(config: &BrokerConfig, name: &str, is_sensitive: bool) -> Vec
         }
     }
     for name in &names {
-        if let Some(value) = BROKER_CONFIGS.get(name).and_then(|k| k.default) {
+        if let Some(value) = broker_key(name).and_then(|k| k.default) {
             add(name, value, Source::Default);
         }
     }
     all.into_iter().skip_while(|s| s.name != name).collect()
+}
+
+fn broker_key(name: &str) -> Option<&'static ConfigKey> {
+    BROKER_CONFIGS.get(name).or_else(|| INTERNAL_CONFIGS.get(name))
 }
 
 fn source_of(synonyms: &[Synonym]) -> Source {
@@ -137,7 +144,10 @@ pub fn topic(broker: &BrokerConfig, props: Option<&Props>) -> Vec<Entry> {
             ..known(key, format_value(&config.value_of(key)), all)
         }
     };
-    let mut keys: Vec<_> = TOPIC_CONFIGS.keys().collect();
+    let mut keys: Vec<_> = TOPIC_CONFIGS
+        .keys()
+        .filter(|key| !broker.is_too_new(key.name))
+        .collect();
     keys.sort_unstable_by_key(|key| key.name);
     keys.into_iter().map(entry).collect()
 }
@@ -200,6 +210,7 @@ fn broker_order(name: &str) -> (usize, &str) {
 pub fn broker(config: &BrokerConfig) -> Vec<Entry> {
     let mut entries: Vec<Entry> = BROKER_CONFIGS
         .keys()
+        .filter(|key| !config.is_too_new(key.name))
         .map(|key| {
             known(
                 key,
@@ -212,7 +223,7 @@ pub fn broker(config: &BrokerConfig) -> Vec<Entry> {
     let mut others: Vec<&String> = [config.static_props(), config.dynamic_default(), config.dynamic_broker()]
         .into_iter()
         .flat_map(Props::keys)
-        .filter(|name| BROKER_CONFIGS.get(name).is_none())
+        .filter(|name| BROKER_CONFIGS.get(name).is_none() || config.is_too_new(name))
         .collect();
     others.sort();
     others.dedup();
@@ -241,9 +252,12 @@ pub fn default_broker(config: &BrokerConfig) -> Vec<Entry> {
 /// Describes every key of a group. Most default to a broker key.
 pub fn group(broker: &BrokerConfig, props: Option<&Props>) -> Vec<Entry> {
     let entry = |key: &'static ConfigKey| {
-        let broker_key = format!("group.{}", key.name);
-        let mut all = match BROKER_CONFIGS.get(&broker_key) {
-            Some(_) => broker_synonyms(broker, &broker_key, false),
+        let fallback = match key.name {
+            "streams.assignor.name" => "group.streams.assignors".to_owned(),
+            name => format!("group.{name}"),
+        };
+        let mut all = match broker_key(&fallback) {
+            Some(_) => broker_synonyms(broker, &fallback, false),
             None => {
                 let value = key.default.map(str::to_owned);
                 vec![Synonym {
@@ -269,7 +283,9 @@ pub fn group(broker: &BrokerConfig, props: Option<&Props>) -> Vec<Entry> {
             ..known(key, value, all)
         }
     };
-    GROUP_CONFIGS.keys().map(entry).collect()
+    let keys = GROUP_CONFIGS.keys().filter(|key| !broker.is_too_new(key.name));
+    let is_shown = |entry: &Entry| entry.source != Source::Default || !INTERNAL_GROUP_CONFIGS.defines(&entry.name);
+    keys.map(entry).filter(is_shown).collect()
 }
 
 /// Describes every key of a client metrics subscription (KIP-714).

@@ -10,6 +10,7 @@ pub mod describe;
 pub mod dynamic_keys;
 pub mod listeners;
 pub mod properties;
+pub(crate) mod releases;
 pub mod topic;
 mod topic_keys;
 
@@ -36,7 +37,10 @@ pub const TOPIC_CONFIGS: ConfigDef = ConfigDef(&[topic_keys::TOPIC]);
 pub const KAFKA_TOPIC_CONFIGS: ConfigDef = ConfigDef(&[topic_keys::TOPIC, topic_keys::TOPIC_INTERNAL]);
 
 /// Keys of a group.
-pub const GROUP_CONFIGS: ConfigDef = ConfigDef(&[topic_keys::GROUP]);
+pub const GROUP_CONFIGS: ConfigDef = ConfigDef(&[topic_keys::GROUP, topic_keys::GROUP_INTERNAL]);
+
+/// Those of [`GROUP_CONFIGS`] that DescribeConfigs includes only if they are set.
+const INTERNAL_GROUP_CONFIGS: ConfigDef = ConfigDef(&[topic_keys::GROUP_INTERNAL]);
 
 /// Keys with their unparsed values.
 pub type Props = BTreeMap<String, String>;
@@ -127,6 +131,7 @@ pub struct BrokerConfig {
     dynamic_default: Props,
     dynamic_broker: Props,
     values: HashMap<&'static str, Value>,
+    releases: releases::Releases,
 }
 
 impl BrokerConfig {
@@ -141,6 +146,7 @@ impl BrokerConfig {
             dynamic_default: Props::new(),
             dynamic_broker: Props::new(),
             values: HashMap::with_capacity(400),
+            releases: releases::Releases::new(None, false),
         };
         empty.parse(|_| true)
     }

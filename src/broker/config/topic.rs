@@ -33,6 +33,10 @@ pub const SYNONYMS: &[(&str, &[(Key, i64)])] = &[
         "max.compaction.lag.ms",
         &[(key!("log.cleaner.max.compaction.lag.ms"), 1)],
     ),
+    (
+        "max.decompressed.message.bytes",
+        &[(key!("max.decompressed.message.bytes"), 1)],
+    ),
     ("max.message.bytes", &[(key!("message.max.bytes"), 1)]),
     (
         "message.timestamp.after.max.ms",
@@ -53,6 +57,8 @@ pub const SYNONYMS: &[(&str, &[(Key, i64)])] = &[
     ),
     ("min.insync.replicas", &[(key!("min.insync.replicas"), 1)]),
     ("preallocate", &[(key!("log.preallocate"), 1)]),
+    ("remote.copy.lag.bytes", &[(key!("log.remote.copy.lag.bytes"), 1)]),
+    ("remote.copy.lag.ms", &[(key!("log.remote.copy.lag.ms"), 1)]),
     ("retention.bytes", &[(key!("log.retention.bytes"), 1)]),
     (
         "retention.ms",
@@ -148,6 +154,9 @@ impl TopicConfig<'_> {
 
     pub fn value_of(&self, key: &ConfigKey) -> Value {
         let name = key.name;
+        if self.broker.is_too_new(name) {
+            return key.parse(key.default).unwrap_or(Value::Null);
+        }
         if let Some(Ok(value)) = self.topic.and_then(|t| t.get(name)).map(|text| key.parse(Some(text))) {
             return value;
         }
@@ -228,6 +237,8 @@ impl TopicConfig<'_> {
             segment_index_bytes: size(topic_key!("segment.index.bytes")),
             index_interval_bytes: size(topic_key!("index.interval.bytes")),
             max_message_bytes: usize::try_from(self.i64(topic_key!("max.message.bytes"))).unwrap_or(0),
+            max_decompressed_message_bytes: usize::try_from(self.i64(topic_key!("max.decompressed.message.bytes")))
+                .unwrap_or(0),
             compression_type,
             compression_level,
             retention_ms: self.i64(topic_key!("retention.ms")),

@@ -14,6 +14,7 @@ pub(super) const TOPIC: &[ConfigKey] = config_keys! {
     Long "retention.bytes" = Some("-1"), Medium, Valid::Any, "Maximum size of a partition before old segments are deleted; -1 means no limit.";
     Long "retention.ms" = Some("604800000"), Medium, Valid::AtLeast(-1), "Milliseconds before old segments are deleted; -1 means never.";
     Int "max.message.bytes" = Some("1048588"), Medium, Valid::AtLeast(0), "Maximum size of a record batch.";
+    Int "max.decompressed.message.bytes" = Some("2147483639"), Medium, Valid::Between(1, 2147483639), "Maximum size of one record of a compressed batch, once it is decompressed.";
     Int "index.interval.bytes" = Some("4096"), Medium, Valid::AtLeast(0), "Number of bytes in the log between entries of the offset index.";
     Long "delete.retention.ms" = Some("86400000"), Medium, Valid::AtLeast(0), "How long tombstones are kept after compaction; a consumer that reads the whole topic must finish within this time.";
     Long "min.compaction.lag.ms" = Some("0"), Medium, Valid::AtLeast(0), "Minimum time a record stays uncompacted.";
@@ -38,6 +39,9 @@ pub(super) const TOPIC: &[ConfigKey] = config_keys! {
     Long "local.retention.bytes" = Some("-2"), Medium, Valid::AtLeast(-2), "Maximum size of a tiered partition on its brokers; -2 uses retention.bytes.";
     Boolean "remote.log.copy.disable" = Some("false"), Medium, Valid::Any, "Whether copying to tiered storage is disabled.";
     Boolean "remote.log.delete.on.disable" = Some("false"), Medium, Valid::Any, "Whether tiered segments are deleted when tiering is disabled.";
+    Long "remote.copy.lag.ms" = Some("0"), Medium, Valid::AtLeast(-1), "Age at which a segment is copied to tiered storage; -1 uses local.retention.ms.";
+    Long "remote.copy.lag.bytes" = Some("-1"), Medium, Valid::AtLeast(-1), "Number of newer bytes after which a segment is copied to tiered storage; -1 uses local.retention.bytes.";
+    Boolean "errors.deadletterqueue.group.enable" = Some("false"), Medium, Valid::Any, "Whether share groups may use the topic for their dead letters.";
 };
 
 /// What Kafka has for its own tests. The embedded broker does not.
@@ -51,6 +55,8 @@ pub(super) const GROUP: &[ConfigKey] = config_keys! {
     Int "consumer.assignment.interval.ms" = Some("1000"), Medium, Valid::AtLeast(0), "Minimum time between assignments of the group.";
     Int "consumer.heartbeat.interval.ms" = Some("5000"), Medium, Valid::AtLeast(1), "Heartbeat interval of the group's members.";
     Int "consumer.session.timeout.ms" = Some("45000"), Medium, Valid::AtLeast(1), "Time without heartbeats after which a member is removed.";
+    Boolean "errors.deadletterqueue.copy.record.enable" = Some("false"), Medium, Valid::Any, "Whether a dead letter has the key and value of its record.";
+    String "errors.deadletterqueue.topic.name" = Some(""), Medium, Valid::Any, "Topic for the records that a share group rejects or gets too often.";
     Int "share.assignment.interval.ms" = Some("1000"), Medium, Valid::AtLeast(0), "Minimum time between assignments of the share group.";
     String "share.auto.offset.reset" = Some("latest"), Medium, Valid::OffsetReset, "Where a share group starts: earliest, latest, or by_duration: followed by how far back.";
     Int "share.delivery.count.limit" = Some("5"), Medium, Valid::AtLeast(2), "Maximum number of times a record is delivered.";
@@ -61,8 +67,21 @@ pub(super) const GROUP: &[ConfigKey] = config_keys! {
     Boolean "share.renew.acknowledge.enable" = Some("true"), Medium, Valid::Any, "Whether members can renew the lock of a record.";
     Int "share.session.timeout.ms" = Some("45000"), Medium, Valid::AtLeast(1), "Time without heartbeats after which a member of the share group is removed.";
     Int "streams.assignment.interval.ms" = Some("1000"), Medium, Valid::AtLeast(0), "Minimum time between assignments of the streams group.";
+    String "streams.assignor.name" = None, Medium, Valid::Any, "One of group.streams.assignors.";
     Int "streams.heartbeat.interval.ms" = Some("5000"), Medium, Valid::AtLeast(1), "Heartbeat interval of the streams group's members.";
     Int "streams.initial.rebalance.delay.ms" = Some("3000"), Medium, Valid::AtLeast(0), "How long an empty streams group waits for more members.";
     Int "streams.num.standby.replicas" = Some("0"), Medium, Valid::AtLeast(0), "Number of standby replicas of each task.";
+    List "streams.rack.aware.assignment.tags" = Some(""), Low, Valid::ListOf(&[]), "Client tags that the members of the streams group are expected to have.";
     Int "streams.session.timeout.ms" = Some("45000"), Medium, Valid::AtLeast(1), "Time without heartbeats after which a member of the streams group is removed.";
+};
+
+/// Kafka does not document these.
+#[rustfmt::skip]
+pub(super) const GROUP_INTERNAL: &[ConfigKey] = config_keys! {
+    Boolean "consumer.assignor.offload.enable" = Some("true"), Medium, Valid::Any, "Whether another thread computes the assignments of a consumer group.";
+    Boolean "share.assignor.offload.enable" = Some("true"), Medium, Valid::Any, "Whether another thread computes the assignments of a share group.";
+    Long "streams.acceptable.recovery.lag" = Some("10000"), Medium, Valid::AtLeast(0), "Largest lag at which a copy of a task's state counts as caught up.";
+    Boolean "streams.assignor.offload.enable" = Some("true"), Medium, Valid::Any, "Whether another thread computes the assignments of a streams group.";
+    Int "streams.num.warmup.replicas" = Some("2"), Medium, Valid::AtLeast(0), "Maximum number of warm-up tasks.";
+    Int "streams.task.offset.interval.ms" = Some("60000"), Medium, Valid::AtLeast(1), "How often members report the offsets of their tasks.";
 };

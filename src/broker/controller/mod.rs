@@ -128,7 +128,9 @@ impl Controller {
             .restart(possibly_alive.map(|b| b.id), self.now_ms() - quarter_ms);
         let epoch = self.quorum.status().epoch;
         let min_isr = config.i64(key!("min.insync.replicas"));
-        self.quorum.prepare_metadata(&self.log_dir, min_isr).await?;
+        self.quorum
+            .prepare_metadata_as(config.releases().starts_as, &self.log_dir, min_isr)
+            .await?;
         self.term.send_replace(epoch);
         Ok(())
     }

@@ -47,6 +47,10 @@ impl ClusterView for ImageView {
         Some(TopicsVersion::of(&self.0.topic_names))
     }
 
+    fn settles_empty_groups(&self) -> bool {
+        self.0.is_since_4_4()
+    }
+
     fn group_setting(&self, group_id: &str, name: &str) -> Option<i32> {
         self.0
             .config(config_resource::GROUP, group_id)?

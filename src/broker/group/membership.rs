@@ -50,7 +50,7 @@ impl From<ErrorCode> for GroupError {
 }
 
 /// Rejects fields that are set but blank. Only the first is reported, so `fields` follows Kafka's order of checks.
-pub(super) fn check_not_blank(fields: &[(&str, Option<&str>)]) -> Result<(), GroupError> {
+pub(crate) fn check_not_blank(fields: &[(&str, Option<&str>)]) -> Result<(), GroupError> {
     let is_blank = |text: &Option<&str>| text.is_some_and(|text| text.trim().is_empty());
     match fields.iter().find(|(_, text)| is_blank(text)) {
         Some((name, _)) => Err(GroupError::invalid(format!("{name} can't be empty."))),

@@ -24,7 +24,7 @@ pub mod coordinator;
 #[cfg(test)]
 mod coordinator_tests;
 mod image_view;
-mod membership;
+pub(crate) mod membership;
 mod migration;
 #[cfg(test)]
 mod migration_tests;

@@ -6,6 +6,9 @@ use uuid::Uuid;
 
 use super::records::{OffsetAndMetadata, Record};
 
+/// The first version of TxnOffsetCommit with topic ids, `STALE_MEMBER_EPOCH` and `GROUP_ID_NOT_FOUND`.
+pub(crate) const TOPIC_IDS_IN_TXN_COMMITS: i16 = 6;
+
 /// Offsets by topic and partition, sorted.
 pub type TopicOffsets = BTreeMap<String, BTreeMap<i32, OffsetAndMetadata>>;
 

@@ -10,6 +10,7 @@ use super::consumer::records::ConsumerRecord;
 use super::consumer::{ConsumerGroup, HeartbeatReply, HeartbeatRequest, JOIN_EPOCH};
 use super::membership::GroupError;
 use super::migration::upgrade;
+use super::offsets::TOPIC_IDS_IN_TXN_COMMITS;
 use super::offsets::{OffsetCommit, Offsets, RetentionStart, TopicOffsets, tombstone};
 use super::pending::PendingOffsets;
 use super::records::Record;
@@ -495,7 +496,17 @@ impl Shard {
         commit: &OffsetCommit,
     ) -> Result<Vec<Result<(), ErrorCode>>, ErrorCode> {
         let (member_id, instance_id) = (&commit.member_id, commit.instance_id.as_deref());
+        let has_new_errors = commit.api_version >= TOPIC_IDS_IN_TXN_COMMITS;
+        let names_member = commit.generation_id >= 0 || !member_id.is_empty();
         match self.groups.get(group_id) {
+            Some(Group::Consumer(group)) if has_new_errors && names_member => {
+                let partitions = commit.partitions.iter().map(|p| (p.topic_id, p.partition));
+                // As for the newest OffsetCommit.
+                group.validate_offset_commit(member_id, commit.generation_id, i16::MAX, partitions)?;
+            }
+            Some(Group::Streams(group)) if has_new_errors && names_member => {
+                group.validate_offset_commit(member_id, commit.generation_id)?;
+            }
             Some(Group::Classic(group)) => {
                 group.validate_transactional_offset_commit(member_id, instance_id, commit.generation_id)?;
             }
@@ -507,6 +518,7 @@ impl Shard {
             }
             Some(Group::Share(_)) => return Err(ErrorCode::GROUP_ID_NOT_FOUND),
             None if commit.generation_id < 0 => {}
+            None if has_new_errors => return Err(ErrorCode::GROUP_ID_NOT_FOUND),
             None => return Err(ErrorCode::ILLEGAL_GENERATION),
         }
         turn.producer = Some(producer);

@@ -1,22 +1,24 @@
-//! What a new cluster starts with: feature levels and SCRAM users, from the `bootstrap.checkpoint` that `kafka-storage
-//! format` writes (Kafka: `BootstrapMetadata`, `BootstrapDirectory`).
+//! What a new cluster starts with: feature levels and SCRAM users, as `kafka-storage format` has written them (Kafka:
+//! `BootstrapMetadata`). They are in `bootstrap.checkpoint`, or since Kafka 4.4 in the snapshot at offset 0.
 
 use std::io;
 use std::path::Path;
 
 use super::MetadataImage;
 use super::configs::prepare_elr;
+use super::names::CLUSTER_METADATA;
 use super::quorum::Quorum;
 use super::record::MetadataRecord;
 use kt_formats::features::{ELR_VERSION, KRAFT_VERSION as KRAFT_VERSION_NAME, METADATA_VERSION};
 use kt_formats::log::checkpoint::{replace_file, replace_private_file};
+use kt_formats::wire::release::Release;
 
-/// The features of Kafka 4.3.1: name, lowest and highest supported level, initial level.
+/// The features of Kafka: name, lowest and highest supported level, initial level.
 pub const FEATURES: &[(&str, i16, i16, i16)] = &[
-    (METADATA_VERSION, 7, 30, 30),
+    (METADATA_VERSION, 7, 33, 33),
     ("eligible.leader.replicas.version", 0, 1, 1),
     ("group.version", 0, 1, 1),
-    ("share.version", 0, 1, 1),
+    ("share.version", 0, 2, 2),
     ("streams.version", 0, 1, 1),
     ("transaction.version", 0, 2, 2),
 ];
@@ -26,24 +28,32 @@ pub const KRAFT_VERSION: (&str, i16, i16) = (KRAFT_VERSION_NAME, 0, 1);
 
 /// What `kafka-storage format` writes for the metadata log to start with.
 const CHECKPOINT: &str = "bootstrap.checkpoint";
+const FIRST_SNAPSHOT: &str = "00000000000000000000-0000000000.checkpoint";
 
 /// The records of a cluster that was not formatted explicitly.
-pub(super) fn defaults() -> Vec<MetadataRecord> {
+pub(super) fn defaults(release: Release) -> Vec<MetadataRecord> {
     let record = |(name, _, _, level): &(&str, i16, i16, i16)| MetadataRecord::FeatureLevel {
         name: (*name).to_owned(),
-        level: *level,
+        level: release.feature_level(name).unwrap_or(*level),
     };
     FEATURES.iter().map(record).collect()
 }
 
-/// Reads the records for a new metadata log. If the directory was not formatted explicitly, writes the default ones.
+/// Reads the records for a new metadata log. If the directory was not formatted explicitly, writes those of `release`.
 ///
 /// # Errors
 /// The file is damaged, has no level of `metadata.version`, or cannot be written.
-pub(crate) fn load_or_create(log_dir: &Path, now_ms: i64) -> io::Result<Vec<MetadataRecord>> {
+pub(crate) fn load_or_create(log_dir: &Path, release: Release, now_ms: i64) -> io::Result<Vec<MetadataRecord>> {
+    let snapshot = log_dir.join(format!("{CLUSTER_METADATA}-0")).join(FIRST_SNAPSHOT);
+    if snapshot.try_exists()? {
+        let records = super::snapshot::read(&snapshot)?.records;
+        if level(&records, METADATA_VERSION) > 0 {
+            return Ok(records);
+        }
+    }
     let path = log_dir.join(CHECKPOINT);
     if !path.try_exists()? {
-        let records = defaults();
+        let records = defaults(release);
         write(log_dir, &records, now_ms)?;
         return Ok(records);
     }
@@ -116,14 +126,16 @@ mod tests {
         };
         let given = vec![feature(METADATA_VERSION, 21), feature("group.version", 1)];
         write(dir.path(), &given, 5).unwrap();
-        assert_eq!(load_or_create(dir.path(), 6).unwrap(), given);
+        assert_eq!(load_or_create(dir.path(), Release::newest(), 6).unwrap(), given);
         assert_eq!(
             records(given, 1).len(),
             4,
             "no default for min.insync.replicas without ELR"
         );
         write(dir.path(), &[feature("group.version", 1)], 5).unwrap();
-        let error = load_or_create(dir.path(), 6).unwrap_err().to_string();
+        let error = load_or_create(dir.path(), Release::newest(), 6)
+            .unwrap_err()
+            .to_string();
         assert!(error.contains("metadata.version"), "{error}");
     }
 }

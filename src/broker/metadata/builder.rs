@@ -170,6 +170,7 @@ impl ImageBuilder {
             | MetadataRecord::UnregisterBroker { .. }
             | MetadataRecord::BrokerRegistrationChange(_)
             | MetadataRecord::RegisterController(_)
+            | MetadataRecord::UnregisterController { .. }
             | MetadataRecord::FeatureLevel { .. }
             | MetadataRecord::ProducerIds { .. }
             | MetadataRecord::BeginTransaction { .. }

@@ -1,10 +1,14 @@
 //! Checks the configs of topics, groups, client metrics and brokers beyond the type of each key (Kafka:
 //! `LogConfig.validate`, `GroupConfig.validate`, `ClientMetricsConfigs`, `DynamicBrokerConfig.validate`).
 
+use std::collections::HashSet;
+
 use super::RequestError;
 use crate::config::dynamic_keys::{CLUSTER_WIDE, PER_BROKER};
+use crate::config::releases::KAFKA_4_4;
 use crate::config::topic::{TopicConfig, check_compaction_lags, check_names, topic_key};
 use crate::config::{BROKER_CONFIGS, BrokerConfig, ConfigError, GROUP_CONFIGS, Key, Props, TOPIC_CONFIGS, Value, key};
+use crate::group::streams::ASSIGNOR;
 use kt_formats::wire::ErrorCode;
 use kt_java::config_def::{self, ConfigType, Valid};
 
@@ -25,6 +29,9 @@ impl From<ConfigError> for RequestError {
 /// Checks a topic's values, individually and in combination.
 pub fn validate_topic(broker: &BrokerConfig, props: &Props) -> Result<(), RequestError> {
     check_names(TOPIC_CONFIGS, props.keys())?;
+    if let Some(name) = props.keys().find(|name| broker.is_too_new(name)) {
+        return invalid(format!("Unknown topic config name: {name}"));
+    }
     TOPIC_CONFIGS.validate(|name| props.get(name).map(String::as_str))?;
     let config = TopicConfig {
         broker,
@@ -109,23 +116,66 @@ const GROUP_BOUNDS: &[(&str, Option<Key>, Option<Key>)] = &[
         None,
         Some(key!("group.streams.max.standby.replicas")),
     ),
+    (
+        "streams.num.warmup.replicas",
+        None,
+        Some(key!("group.streams.max.warmup.replicas")),
+    ),
+    (
+        "streams.task.offset.interval.ms",
+        Some(key!("group.streams.min.task.offset.interval.ms")),
+        None,
+    ),
 ];
+
+fn check_group_bounds(broker: &BrokerConfig, name: &str, number: i64) -> Result<(), RequestError> {
+    let Some(&(_, low, high)) = GROUP_BOUNDS.iter().find(|(key, ..)| *key == name) else {
+        return Ok(());
+    };
+    let (side, limit) = match (low, high) {
+        (Some(low), _) if number < broker.i64(low) => ("greater", low),
+        (_, Some(high)) if number > broker.i64(high) => ("less", high),
+        _ => return Ok(()),
+    };
+    invalid(match low.zip(high) {
+        _ if !broker.is_since(KAFKA_4_4) => format!("{name} must be {side} than or equal to {limit}"),
+        Some((low, high)) => format!(
+            "{name} must be in the range {} to {} inclusive.",
+            broker.i64(low),
+            broker.i64(high)
+        ),
+        None => format!("{name} must be {side} than or equal to {}", broker.i64(limit)),
+    })
+}
+
+fn check_group_text(name: &str, text: &str) -> Result<(), RequestError> {
+    let has_duplicates = || {
+        let items = config_def::split_list(text);
+        items.iter().collect::<HashSet<_>>().len() < items.len()
+    };
+    match name {
+        "errors.deadletterqueue.topic.name" if text.starts_with("__") => {
+            invalid(format!("{name}: DLQ topic name must not start with '__'"))
+        }
+        "streams.assignor.name" if text != ASSIGNOR => invalid(format!(
+            "{name} '{text}' is not a registered task assignor. Registered assignors are: [{ASSIGNOR}]."
+        )),
+        "streams.rack.aware.assignment.tags" if has_duplicates() => {
+            invalid(format!("{name} must not contain duplicate tag keys."))
+        }
+        _ => Ok(()),
+    }
+}
 
 /// Checks a group's values, individually against the broker's limits, and in combination.
 pub fn validate_group(broker: &BrokerConfig, props: &Props) -> Result<(), RequestError> {
     for (name, value) in props {
-        let Some(key) = GROUP_CONFIGS.get(name) else {
+        let Some(key) = GROUP_CONFIGS.get(name).filter(|_| !broker.is_too_new(name)) else {
             return invalid(format!("Unknown group config name: {name}"));
         };
-        let value = key.parse(Some(value))?;
-        let (Value::Number(n), Some((_, low, high))) = (value, GROUP_BOUNDS.iter().find(|b| b.0 == name)) else {
-            continue;
-        };
-        if let Some(low) = low.filter(|low| n < broker.i64(*low)) {
-            return invalid(format!("{name} must be greater than or equal to {low}"));
-        }
-        if let Some(high) = high.filter(|high| n > broker.i64(*high)) {
-            return invalid(format!("{name} must be less than or equal to {high}"));
+        check_group_text(name, value.trim())?;
+        if let Value::Number(number) = key.parse(Some(value))? {
+            check_group_bounds(broker, name, number)?;
         }
     }
     for (heartbeat, session) in [

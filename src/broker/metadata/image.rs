@@ -171,6 +171,12 @@ impl From<&PartitionRecord> for PartitionImage {
 }
 
 impl MetadataImage {
+    /// Whether the cluster has a `metadata.version` of Kafka 4.4 or later, and so has the rules of that release.
+    pub(crate) fn is_since_4_4(&self) -> bool {
+        const FIRST_LEVEL: i16 = 31;
+        self.features.get(kt_formats::features::METADATA_VERSION) >= Some(&FIRST_LEVEL)
+    }
+
     pub fn topic(&self, name: &str) -> Option<&Arc<TopicImage>> {
         self.topics.get(name)
     }
@@ -262,6 +268,9 @@ impl MetadataImage {
                         broker.cordoned_log_dirs.clone_from(cordoned);
                     }
                 }
+            }
+            MetadataRecord::UnregisterController { controller_id } => {
+                Arc::make_mut(&mut self.controllers).remove(controller_id);
             }
             MetadataRecord::RegisterController(c) => {
                 Arc::make_mut(&mut self.controllers).insert(c.controller_id, c.clone());

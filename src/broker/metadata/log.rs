@@ -174,7 +174,9 @@ impl MetadataLog {
                 epoch: snapshot.epoch,
                 offset: snapshot.end_offset,
             };
-            return Ok((end, content.records));
+            // Those at offset 0 are only what the first leader will write to the log.
+            let records = if end.offset == 0 { Vec::new() } else { content.records };
+            return Ok((end, records));
         }
         match self.log.log_start_offset() {
             0 => Ok((LogEnd::default(), Vec::new())),

@@ -39,6 +39,9 @@ pub enum MetadataRecord {
         broker_epoch: i64,
     },
     RegisterController(RegisterController),
+    UnregisterController {
+        controller_id: i32,
+    },
     BrokerRegistrationChange(BrokerRegistrationChange),
     FeatureLevel {
         name: String,
@@ -286,6 +289,7 @@ mod tests {
                 ..BrokerRegistrationChange::default()
             }),
             MetadataRecord::RegisterBroker(broker),
+            MetadataRecord::UnregisterController { controller_id: 3 },
             MetadataRecord::UnregisterBroker {
                 broker_id: 7,
                 broker_epoch: 1 << 40,

@@ -288,7 +288,7 @@ mod tests {
 
     fn image() -> MetadataImage {
         let mut image = MetadataImage::default();
-        bootstrap::records(bootstrap::defaults(), 1)
+        bootstrap::records(bootstrap::defaults(crate::Release::newest()), 1)
             .iter()
             .for_each(|r| image.apply(r));
         let topic_id = Uuid::from_u128(9);
@@ -371,7 +371,7 @@ mod tests {
 
     #[test]
     fn truncated_or_damaged_snapshots_are_rejected() {
-        let whole = bytes(1, &Quorum::default(), &bootstrap::defaults(), 5).unwrap();
+        let whole = bytes(1, &Quorum::default(), &bootstrap::defaults(crate::Release::newest()), 5).unwrap();
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("s");
         for at in 0..whole.len() {

@@ -216,6 +216,11 @@ pub fn check_replicas(image: &MetadataImage, replicas: &[i32], factor: Option<us
         if !image.brokers.contains_key(id) {
             return bad(format!("includes broker {id}, but no such broker is registered."));
         }
+        if image.is_since_4_4() && !image.brokers[id].accepts_partitions() {
+            return bad(format!(
+                "includes broker {id}, but all its log directories are cordoned."
+            ));
+        }
         if at > 0 && sorted[at - 1] == *id {
             return bad(format!("includes the broker {id} more than once."));
         }

@@ -43,6 +43,7 @@ pub(crate) fn is_for_controller(key: ApiKey) -> bool {
             | K::ElectLeaders
             | K::UpdateFeatures
             | K::UnregisterBroker
+            | K::UnregisterController
             | K::AllocateProducerIds
             | K::DescribeQuorum
             | K::AddRaftVoter

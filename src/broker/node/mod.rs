@@ -190,6 +190,12 @@ impl Node {
         self.options.as_version
     }
 
+    /// The level of a feature, as far as the release that the broker acts as has it.
+    pub(crate) fn feature_level(&self, feature: &str) -> i16 {
+        let level = self.image().features.get(feature).copied().unwrap_or(0);
+        self.config().limit_level(feature, level)
+    }
+
     /// Limits the memory held by requests.
     pub fn request_memory(&self) -> &RequestMemory {
         &self.request_memory

@@ -10,7 +10,7 @@ mod tests {
 
     #[test]
     fn the_newest_release_has_every_version_and_feature() {
-        let newest: Release = "4.3".parse().unwrap();
+        let newest = Release::newest();
         for api in TABLE {
             assert_eq!(newest.versions(api.key, api.versions), Some(api.versions), "{api:?}");
         }

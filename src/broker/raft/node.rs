@@ -28,6 +28,7 @@ use kt_formats::internal_topic::control::ControlType;
 use kt_formats::internal_topic::record::control::{LeaderChangeMessage, leader_change_message};
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::BrokerId;
+use kt_formats::wire::release::Release;
 pub use voters::Commit;
 use voters::VoterChange;
 
@@ -155,6 +156,8 @@ pub struct RaftNode {
     status: watch::Sender<Status>,
     /// Where the controllers listen, as far as known.
     addresses: RwLock<BTreeMap<i32, (String, u16)>>,
+    /// Whether the addresses of `static_voters` count before all that the log and other nodes say.
+    has_pinned_addresses: bool,
     clock: Clock,
 }
 
@@ -225,6 +228,7 @@ impl RaftNode {
                 role_changes: 0,
             }),
             addresses: RwLock::default(),
+            has_pinned_addresses: false,
             clock: options.clock.clone(),
             inner: Mutex::new(Some(Inner {
                 stored: contents.election,
@@ -280,7 +284,19 @@ impl RaftNode {
 
     /// Where a controller listens, if known.
     pub fn address(&self, id: i32) -> Option<(String, u16)> {
-        self.addresses.read().get(&id).cloned()
+        let pinned = self
+            .static_voters
+            .iter()
+            .find(|voter| self.has_pinned_addresses && voter.id == id);
+        match pinned.and_then(|voter| voter.endpoint(self.listener())) {
+            Some(endpoint) => Some((endpoint.host.clone(), endpoint.port)),
+            None => self.addresses.read().get(&id).cloned(),
+        }
+    }
+
+    /// For the nodes of one process, whose ports may be new at each start. A dynamic quorum has the old ones in its log.
+    pub(crate) fn pin_addresses(&mut self) {
+        self.has_pinned_addresses = true;
     }
 
     /// Notes where a controller listens.
@@ -598,6 +614,16 @@ impl RaftNode {
     /// Writes what a new cluster starts with, or ends what an earlier controller left unfinished. The leader calls this
     /// before any other change. `min_isr` is its own `min.insync.replicas`.
     pub async fn prepare_metadata(&self, log_dir: &Path, min_isr: i64) -> Result<(), RequestError> {
+        self.prepare_metadata_as(Release::newest(), log_dir, min_isr).await
+    }
+
+    /// Like [`Self::prepare_metadata`]. A directory that was not formatted gets the feature levels of `release`.
+    pub(crate) async fn prepare_metadata_as(
+        &self,
+        release: Release,
+        log_dir: &Path,
+        min_isr: i64,
+    ) -> Result<(), RequestError> {
         let now_ms = self.now_ms();
         if std::mem::take(&mut self.inner()?.has_open_transaction) {
             self.change(|_, _| Ok((vec![MetadataRecord::AbortTransaction], ())))
@@ -607,7 +633,7 @@ impl RaftNode {
             if !image.features.is_empty() {
                 return Ok((Vec::new(), ()));
             }
-            let first = bootstrap::load_or_create(log_dir, now_ms)?;
+            let first = bootstrap::load_or_create(log_dir, release, now_ms)?;
             Ok((bootstrap::records(first, min_isr), ()))
         })
         .await

@@ -19,6 +19,8 @@ pub(super) struct Entry {
     pub(super) state: OnceCell<tokio::sync::Mutex<SharePartition>>,
     /// Whether the state has another owner now, or must be loaded again.
     is_fenced: AtomicBool,
+    /// Whether its dead letters are being written. It stays loaded meanwhile.
+    pub(super) is_archiving: AtomicBool,
     pub(super) waiters: Waiters,
 }
 
@@ -29,6 +31,7 @@ impl Entry {
             leader_epoch,
             state: OnceCell::new(),
             is_fenced: AtomicBool::new(false),
+            is_archiving: AtomicBool::new(false),
             waiters: Waiters::default(),
         }
     }

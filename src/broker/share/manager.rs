@@ -2,6 +2,7 @@
 //! when they are first needed, stores their changes there, and releases records that members held for too long.
 
 use std::collections::{HashMap, HashSet};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use futures_util::future::join_all;
@@ -10,8 +11,9 @@ use parking_lot::Mutex;
 use uuid::Uuid;
 
 use super::coordinator::{ShareCoordinator, ShareKey, ShareState};
+use super::dead_letters::{self, Backlog};
 use super::entry::Entry;
-use super::partition::{AckBatch, AckError, Limits, Plan, SharePartition};
+use super::partition::{AckBatch, AckError, Limits, Plan, RecordState, SharePartition};
 use super::persister::{Outcomes, Persister};
 use super::session::{IdPartition, SessionKey, ShareSessions};
 use super::settings::{GroupSettings, OffsetReset};
@@ -34,6 +36,7 @@ pub struct SharePartitionManager {
     alarm: Alarm,
     /// Deleted topics whose states are still to be deleted.
     deleted_topics: Mutex<HashSet<Uuid>>,
+    pub(super) dead_letters: Backlog,
 }
 
 impl SharePartitionManager {
@@ -45,6 +48,7 @@ impl SharePartitionManager {
             entries: Mutex::default(),
             alarm: Alarm::default(),
             deleted_topics: Mutex::default(),
+            dead_letters: Backlog::default(),
         }
     }
 
@@ -119,15 +123,22 @@ impl SharePartitionManager {
                 }
             }
         };
-        let mut is_new = false;
+        let (mut is_new, mut was_archiving) = (false, false);
         let load = async || {
             is_new = true;
             let state = self.persister.read(&entry.key, leader_epoch).await?;
+            was_archiving = state
+                .batches
+                .iter()
+                .any(|batch| batch.state == RecordState::Archiving as i8);
             let start_offset = self.start_offset(group_id, &state, partition)?;
             let loaded = SharePartition::new(&state, start_offset, leader_epoch);
             Ok::<_, ErrorCode>(tokio::sync::Mutex::new(loaded))
         };
         entry.state.get_or_try_init(load).await?;
+        if was_archiving {
+            self.dead_letters.add(&entry);
+        }
         Ok((entry, is_new))
     }
 
@@ -192,9 +203,18 @@ impl SharePartitionManager {
     }
 
     /// Stores a plan, applies it, and wakes waiting fetches.
-    async fn store_and_apply(&self, entry: &Entry, state: &mut SharePartition, plan: Plan) -> Result<(), ErrorCode> {
+    pub(super) async fn store_and_apply(
+        &self,
+        entry: &Arc<Entry>,
+        state: &mut SharePartition,
+        mut plan: Plan,
+    ) -> Result<(), ErrorCode> {
         if plan.is_empty() {
             return Ok(());
+        }
+        let has_dead_letters = plan.gives_up() && dead_letters::are_wanted(&*self.node()?, &entry.key.group_id);
+        if has_dead_letters {
+            plan.hold_for_dead_letters();
         }
         if let Some(write) = state.write_for(&plan)
             && let Err(error) = self.persister.write(&entry.key, &write).await
@@ -204,6 +224,9 @@ impl SharePartitionManager {
             return Err(write_error(error));
         }
         state.apply(plan);
+        if has_dead_letters {
+            self.dead_letters.add(entry);
+        }
         entry.waiters.wake_all();
         Ok(())
     }
@@ -238,8 +261,12 @@ impl SharePartitionManager {
     /// Releases a member's records. After the group's last session, also unloads its share partitions.
     async fn on_session_ended(&self, session: &SessionKey, partitions: &[IdPartition]) {
         self.release(session, partitions).await;
-        if !self.sessions.has_group(&session.group_id) {
-            self.unload_where(|entry| entry.key.group_id == session.group_id);
+        self.unload_if_idle(&session.group_id);
+    }
+
+    pub(super) fn unload_if_idle(&self, group_id: &str) {
+        if !self.sessions.has_group(group_id) {
+            self.unload_where(|entry| entry.key.group_id == group_id && !entry.is_archiving.load(Ordering::SeqCst));
         }
     }
 
@@ -335,10 +362,11 @@ impl SharePartitionManager {
         self.alarm.set(deadline_ms);
     }
 
-    /// Releases records that have been held for too long, until `shutdown` becomes true.
+    /// Releases records that have been held for too long, and writes dead letters, until `shutdown` becomes true.
     pub async fn run(self: Arc<Self>, mut shutdown: ShutdownSignal) {
         tokio::select! {
             () = self.run_timers() => {}
+            () = self.write_dead_letters() => {}
             () = shutdown.begun() => {}
         }
     }

@@ -8,11 +8,13 @@
 //! - [`session`]: the partitions that a member fetches from
 //! - [`coordinator`]: the state that survives a restart, in `__share_group_state`
 //! - [`persister`]: requests to the coordinators, on whichever broker they are
+//! - `dead_letters`: the topic for records that a group has given up on
 //! - `latest_offsets`: the ends of partitions, wherever their leaders are
 //!
 //! Membership and assignments belong to the group coordinator, `group::share`.
 
 pub mod coordinator;
+mod dead_letters;
 mod entry;
 pub mod fetch;
 mod latest_offsets;

@@ -20,6 +20,7 @@ use crate::{CliError, CliResult, Invocation, Ui, commands};
 pub static TOOLS: &[&Tool] = &[
     &scripts::connect_worker::DISTRIBUTED,
     &scripts::mirror_maker::TOOL,
+    &scripts::connect_internal_topics::TOOL,
     &scripts::connect_plugin_path::TOOL,
     &scripts::connect_worker::STANDALONE,
     &scripts::acls::TOOL,
@@ -231,6 +232,7 @@ pub fn find_script(name: &str) -> Option<&'static Tool> {
 }
 
 fn run_tool(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
+    kt_java::output::Output::check_variable().map_err(CliError::failed)?;
     let words = old_options::update(ui, tool, words)?;
     let mut words = match tool.grammar {
         Grammar::JoptSimpleRewritten(rewrite) => rewrite(ui, words)?,

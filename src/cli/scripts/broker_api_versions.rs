@@ -1,5 +1,5 @@
 //! `kafka-broker-api-versions.sh` (Kafka: `org.apache.kafka.tools.BrokerApiVersionsCommand`): lists the API versions
-//! that each broker supports, and the ones that Kafka 4.3.1 clients would use.
+//! that each broker supports, and the ones that Kafka's clients would use.
 //!
 //! `-o json|jsonl|csv|table` (only as `kt broker-api-versions`) prints rows of `VERSIONS`. `usable_version` is null if
 //! there is none. `min_version` and `max_version` are null if the broker lacks the API.
@@ -11,7 +11,7 @@ use crate::dispatch::tool::{Line, Purpose};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Opt, Tool, Ui, runs};
-use kt_client::admin::NodeInfo;
+use kt_client::admin::{Items, NodeInfo};
 use kt_client::config::Address;
 use kt_client::{AdminError, ClientConfig};
 use kt_formats::wire::api::VersionRange;
@@ -37,7 +37,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-static VERSIONS: Shape = Shape {
+pub(super) static VERSIONS: Shape = Shape {
     action: "",
     columns: &[
         table::number("broker", "id of the broker").above(),
@@ -54,7 +54,7 @@ static VERSIONS: Shape = Shape {
 /// Timeout of each step if `request.timeout.ms` is not set. Kafka's tool uses a shorter default than its Admin client.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(5000);
 
-/// An API of Kafka 4.3.1 (Kafka: `ApiKeys`). `latest` is -1 for APIs that 4.x has removed.
+/// An API of Kafka (Kafka: `ApiKeys`). `latest` is -1 for APIs that 4.x has removed.
 struct Api {
     key: i16,
     name: &'static str,
@@ -94,7 +94,7 @@ static APIS: &[Api] = &[
     api(15, "DescribeGroups", 0, 6, true),
     api(16, "ListGroups", 0, 5, true),
     api(17, "SaslHandshake", 0, 1, true),
-    api(18, "ApiVersions", 0, 4, true),
+    api(18, "ApiVersions", 0, 5, true),
     api(19, "CreateTopics", 2, 7, true),
     api(20, "DeleteTopics", 1, 6, true),
     api(21, "DeleteRecords", 0, 2, true),
@@ -104,7 +104,7 @@ static APIS: &[Api] = &[
     api(25, "AddOffsetsToTxn", 0, 4, true),
     api(26, "EndTxn", 0, 5, true),
     api(27, "WriteTxnMarkers", 1, 2, true),
-    api(28, "TxnOffsetCommit", 0, 5, true),
+    api(28, "TxnOffsetCommit", 0, 6, true),
     api(29, "DescribeAcls", 1, 3, true),
     api(30, "CreateAcls", 1, 3, true),
     api(31, "DeleteAcls", 1, 3, true),
@@ -118,7 +118,7 @@ static APIS: &[Api] = &[
     api(39, "RenewDelegationToken", 1, 2, true),
     api(40, "ExpireDelegationToken", 1, 2, true),
     api(41, "DescribeDelegationToken", 1, 3, true),
-    api(42, "DeleteGroups", 0, 2, true),
+    api(42, "DeleteGroups", 0, 3, true),
     api(43, "ElectLeaders", 0, 2, true),
     api(44, "IncrementalAlterConfigs", 0, 1, true),
     api(45, "AlterPartitionReassignments", 0, 1, true),
@@ -164,11 +164,13 @@ static APIS: &[Api] = &[
     api(85, "WriteShareGroupState", 0, 1, true),
     api(86, "DeleteShareGroupState", 0, 0, true),
     api(87, "ReadShareGroupStateSummary", 0, 1, true),
-    api(88, "StreamsGroupHeartbeat", 0, 0, true),
-    api(89, "StreamsGroupDescribe", 0, 0, true),
+    api(88, "StreamsGroupHeartbeat", 0, 1, true),
+    api(89, "StreamsGroupDescribe", 0, 1, true),
     api(90, "DescribeShareGroupOffsets", 0, 1, true),
     api(91, "AlterShareGroupOffsets", 0, 0, true),
     api(92, "DeleteShareGroupOffsets", 0, 0, true),
+    api(93, "StreamsGroupTopologyDescriptionUpdate", 0, 0, true),
+    api(94, "UnregisterController", 0, 0, true),
 ];
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
@@ -218,9 +220,18 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         found.into_iter().map(|(node, v)| (node_hash(&node), node, v)).collect(),
         |(h, ..)| h,
     );
-    let mut sheet = Sheet::new(&VERSIONS);
+    print(
+        ui,
+        &VERSIONS,
+        found.into_iter().map(|(_, node, outcome)| (node, outcome)).collect(),
+    )
+}
+
+/// `shape` has the columns of [`VERSIONS`].
+pub(super) fn print(ui: &mut Ui, shape: &'static Shape, found: Items<NodeInfo, Vec<(i16, VersionRange)>>) -> CliResult {
+    let mut sheet = Sheet::new(shape);
     let mut all_answered = true;
-    for (_, node, outcome) in found {
+    for (node, outcome) in found {
         match (outcome, ui.format()) {
             (Ok(versions), Format::Kafka) => {
                 let lines: Vec<String> = rows(&versions).iter().map(Row::text).collect();

@@ -1,9 +1,10 @@
-//! `kafka-cluster.sh` (Kafka: `ClusterTool`): shows a cluster's id and endpoints, and unregisters brokers.
+//! `kafka-cluster.sh` (Kafka: `ClusterTool`): shows a cluster's id, endpoints and API versions, and unregisters nodes.
 
 use std::io::Write;
 
 use serde_json::json;
 
+use super::broker_api_versions;
 use crate::args::argparse::{Command, Invoked, Number, Program, Spec};
 use crate::args::opts;
 use crate::cluster::{Target, report_request};
@@ -16,7 +17,10 @@ use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_client::router::NodeInfo;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
-use kt_ops::plan::{self, actions::Intervention};
+use kt_ops::plan::{
+    self,
+    actions::{Intervention, UnregisterController},
+};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-cluster",
@@ -25,13 +29,19 @@ pub static TOOL: Tool = Tool {
     commands: PROGRAM.commands,
     grammar: Grammar::Own,
     run: crate::runs!(run),
-    summary: "Show a cluster's id and endpoints, and unregister brokers",
+    summary: "Show a cluster's id, endpoints and API versions, and unregister nodes",
     purpose: Purpose::Cluster,
     examples: &[
         ("kt cluster list-endpoints", "Show where the brokers listen"),
         ("kt cluster cluster-id", "Show the cluster's id"),
     ],
-    shapes: &[&CLUSTER_ID, &ENDPOINTS, &UNREGISTERED],
+    shapes: &[
+        &CLUSTER_ID,
+        &ENDPOINTS,
+        &UNREGISTERED,
+        &UNREGISTERED_CONTROLLER,
+        &API_VERSIONS,
+    ],
     ..Tool::DEFAULT
 };
 
@@ -44,17 +54,35 @@ crate::options! {
         .help("Controllers to connect to: host:port, comma-separated."),
     CONFIG = Opt::value("config", "CONFIG").deprecated().help("Use --command-config instead."),
     COMMAND_CONFIG = Opt::value("command-config", "COMMAND_CONFIG").short('c').help("Client properties file."),
-    ID = Opt::value("id", "ID").short('i').help("Id of the broker."),
+    ID = Opt::value("id", "ID").short('i').help("Id of the node."),
     INCLUDE_FENCED_BROKERS = Opt::flag("include-fenced-brokers").help("Also list brokers that are registered but do not serve clients."),
 }
 
 const PROG: &str = "kafka-cluster";
 const CONNECTION: &[&Opt] = &[opt::BOOTSTRAP_SERVER, opt::BOOTSTRAP_CONTROLLER];
+const COMMON: &[Opt] = &[
+    *opt::BOOTSTRAP_SERVER,
+    *opt::BOOTSTRAP_CONTROLLER,
+    *opt::CONFIG,
+    *opt::COMMAND_CONFIG,
+];
+const WITH_ID: &[Opt] = &[
+    *opt::BOOTSTRAP_SERVER,
+    *opt::BOOTSTRAP_CONTROLLER,
+    *opt::CONFIG,
+    *opt::COMMAND_CONFIG,
+    *opt::ID,
+    *crate::args::opts::DRY_RUN,
+];
 
 static PROGRAM: Program = Program {
     global: Spec {
         prog: PROG,
-        usage: &["kafka-cluster [-h] {cluster-id,unregister,list-endpoints} ..."],
+        usage: &[
+            "kafka-cluster [-h]",
+            "              {cluster-id,unregister,unregister-controller,list-endpoints,api-versions}",
+            "              ...",
+        ],
         ..Spec::DEFAULT
     },
     commands: &[
@@ -69,12 +97,7 @@ static PROGRAM: Program = Program {
                     "              (--bootstrap-server BOOTSTRAP_SERVER |",
                     "              --bootstrap-controller BOOTSTRAP_CONTROLLER)",
                 ],
-                opts: &[
-                    *opt::BOOTSTRAP_SERVER,
-                    *opt::BOOTSTRAP_CONTROLLER,
-                    *opt::CONFIG,
-                    *opt::COMMAND_CONFIG,
-                ],
+                opts: COMMON,
                 one_of: CONNECTION,
                 ..Spec::DEFAULT
             },
@@ -90,14 +113,25 @@ static PROGRAM: Program = Program {
                     "              (--bootstrap-server BOOTSTRAP_SERVER |",
                     "              --bootstrap-controller BOOTSTRAP_CONTROLLER)",
                 ],
-                opts: &[
-                    *opt::BOOTSTRAP_SERVER,
-                    *opt::BOOTSTRAP_CONTROLLER,
-                    *opt::CONFIG,
-                    *opt::COMMAND_CONFIG,
-                    *opt::ID,
-                    *crate::args::opts::DRY_RUN,
+                opts: WITH_ID,
+                numbers: &[(opt::ID, Number::Integer)],
+                required: &[opt::ID],
+                one_of: CONNECTION,
+                ..Spec::DEFAULT
+            },
+        },
+        Command {
+            name: "unregister-controller",
+            about: "Remove a controller that is gone for good from the cluster.",
+            spec: Spec {
+                prog: PROG,
+                usage: &[
+                    "kafka-cluster unregister-controller [-h] [--config CONFIG]",
+                    "              [--command-config COMMAND_CONFIG] --id ID",
+                    "              (--bootstrap-server BOOTSTRAP_SERVER |",
+                    "              --bootstrap-controller BOOTSTRAP_CONTROLLER)",
                 ],
+                opts: WITH_ID,
                 numbers: &[(opt::ID, Number::Integer)],
                 required: &[opt::ID],
                 one_of: CONNECTION,
@@ -127,6 +161,22 @@ static PROGRAM: Program = Program {
                 ..Spec::DEFAULT
             },
         },
+        Command {
+            name: "api-versions",
+            about: "Show the API versions of all brokers or controllers.",
+            spec: Spec {
+                prog: PROG,
+                usage: &[
+                    "kafka-cluster api-versions [-h] [--config CONFIG]",
+                    "              [--command-config COMMAND_CONFIG]",
+                    "              (--bootstrap-server BOOTSTRAP_SERVER |",
+                    "              --bootstrap-controller BOOTSTRAP_CONTROLLER)",
+                ],
+                opts: COMMON,
+                one_of: CONNECTION,
+                ..Spec::DEFAULT
+            },
+        },
     ],
     help_exit: 1,
     expand_files: false,
@@ -141,6 +191,16 @@ static CLUSTER_ID: Shape = Shape {
 static UNREGISTERED: Shape = Shape {
     action: "unregister",
     columns: &[table::number("broker", "id of the broker"), table::ERROR],
+};
+
+static UNREGISTERED_CONTROLLER: Shape = Shape {
+    action: "unregister-controller",
+    columns: &[table::number("controller", "id of the controller"), table::ERROR],
+};
+
+static API_VERSIONS: Shape = Shape {
+    action: "api-versions",
+    columns: broker_api_versions::VERSIONS.columns,
 };
 
 static ENDPOINTS: Shape = Shape {
@@ -159,14 +219,17 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut invoked = PROGRAM.read(ui, &line)?;
     read_old_config(ui, &mut invoked)?;
     let access = ui.access(
-        invoked.command == "unregister",
+        invoked.command.starts_with("unregister"),
         invoked.options.has(crate::args::opts::DRY_RUN),
     );
     let target = Target::open_over_controllers(ui, &invoked.connection, access)?;
     let admin = target.admin(ui).await?;
+    let id = invoked.options.number(opt::ID).unwrap_or_default();
     let end = match invoked.command {
         "cluster-id" => cluster_id(ui, &admin).await,
-        "unregister" => unregister(ui, &admin, invoked.options.number(opt::ID).unwrap_or_default()).await,
+        "unregister" => unregister(ui, &admin, id).await,
+        "unregister-controller" => unregister_controller(ui, &admin, id).await,
+        "api-versions" => api_versions(ui, &admin).await,
         _ => list_endpoints(ui, &admin, invoked.options.has(opt::INCLUDE_FENCED_BROKERS)).await,
     };
     report_request(ui, &target, end)
@@ -209,11 +272,31 @@ async fn unregister(ui: &mut Ui, admin: &Admin, broker: i32) -> CliResult {
     if ui.format() != Format::Kafka {
         return table::print_change(ui, &UNREGISTERED, vec![json!(broker)], end);
     }
+    print_unregistered(ui, "Broker", broker, end)
+}
+
+async fn unregister_controller(ui: &mut Ui, admin: &Admin, controller: i32) -> CliResult {
+    let end = plan::apply(admin, UnregisterController(controller)).await;
+    if ui.format() != Format::Kafka {
+        return table::print_change(ui, &UNREGISTERED_CONTROLLER, vec![json!(controller)], end);
+    }
+    if let Err(e) = &end
+        && e.code == ErrorCode::UNSUPPORTED_VERSION
+    {
+        ui.note(e.text())?;
+    }
+    print_unregistered(ui, "Controller", controller, end)
+}
+
+fn print_unregistered(ui: &mut Ui, role: &str, id: i32, end: Result<(), ApiError>) -> CliResult {
     match end {
-        Ok(()) => Ok(writeln!(ui.out(), "Broker {broker} is no longer registered.")?),
+        Ok(()) => Ok(writeln!(ui.out(), "{role} {id} is no longer registered.")?),
         Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION => {
-            let text = "The target cluster does not support the broker unregistration API.";
-            unsupported(ui, text)
+            let role = role.to_lowercase();
+            unsupported(
+                ui,
+                &format!("The target cluster does not support the {role} unregistration API."),
+            )
         }
         Err(e) => Err(e.into()),
     }
@@ -223,6 +306,12 @@ async fn unregister(ui: &mut Ui, admin: &Admin, broker: i32) -> CliResult {
 fn unsupported(ui: &mut Ui, text: &str) -> CliResult {
     writeln!(ui.out(), "{text}")?;
     Err(CliError::reported_with_exit_zero())
+}
+
+async fn api_versions(ui: &mut Ui, admin: &Admin) -> CliResult {
+    let mut found = admin.api_versions().await?;
+    found.sort_by_key(|(node, _)| node.id);
+    broker_api_versions::print(ui, &API_VERSIONS, found)
 }
 
 async fn list_endpoints(ui: &mut Ui, admin: &Admin, include_fenced_brokers: bool) -> CliResult {

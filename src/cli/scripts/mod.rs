@@ -5,6 +5,7 @@ pub mod broker_api_versions;
 pub mod client_metrics;
 pub mod cluster;
 pub mod configs;
+pub(crate) mod connect_internal_topics;
 pub mod connect_plugin_path;
 pub mod connect_worker;
 pub mod console_consumer;

@@ -12,6 +12,7 @@ const MAIN_CLASSES: &[(&str, &str)] = &[
     ("ClusterTool", "kafka-cluster"),
     ("ConfigCommand", "kafka-configs"),
     ("ConnectDistributed", "connect-distributed"),
+    ("ConnectInternalTopics", "connect-internal-topics"),
     ("ConnectPluginPath", "connect-plugin-path"),
     ("ConnectStandalone", "connect-standalone"),
     ("ConsoleConsumer", "kafka-console-consumer"),

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
+use std::time::Duration;
 
 use kt_client::consumer::{Chunk, Event, Follower, GroupSettings, Settings, Topics};
 use serde_json::json;
@@ -56,6 +57,7 @@ crate::options! {
         .deprecated()
         .help("Use --command-config instead."),
     COMMAND_CONFIG = Opt::value("command-config", "CONFIG-FILE").help("Consumer properties file. The options override it."),
+    CLOSE_TIMEOUT = Opt::value("close-timeout", "CLOSE-TIMEOUT-MS").default("30000").help("How long to wait for the last commit and for leaving the group."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "HOST1:PORT1[,HOST2:PORT2[...]]").help("Brokers to connect to."),
 }
 
@@ -76,12 +78,14 @@ const SPEC: Spec = Spec {
         "                    [--assignment-strategy ASSIGNMENT-STRATEGY]",
         "                    [--consumer.config CONFIG-FILE]",
         "                    [--command-config CONFIG-FILE]",
+        "                    [--close-timeout CLOSE-TIMEOUT-MS]",
         "                    --bootstrap-server HOST1:PORT1[,HOST2:PORT2[...]]",
     ],
     opts: opt::TABLE,
     numbers: &[
         (opt::MAX_MESSAGES, Number::Integer),
         (opt::SESSION_TIMEOUT, Number::Integer),
+        (opt::CLOSE_TIMEOUT, Number::Integer),
     ],
     required: &[opt::GROUP_ID, opt::TOPIC],
     ..Spec::DEFAULT
@@ -91,6 +95,8 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let ns = SPEC.read(ui, line.tool, &line.words)?;
     let props = props(ui, &ns)?;
     let limit = u64::try_from(ns.number(opt::MAX_MESSAGES).unwrap_or(-1_i32)).ok();
+    let close_timeout = u64::try_from(ns.number(opt::CLOSE_TIMEOUT).unwrap_or(30_000_i32)).map(Duration::from_millis);
+    let close_timeout = close_timeout.map_err(|_| CliError::illegal_argument("The timeout cannot be negative."))?;
     if props.get("group.id").is_some_and(|group| group.trim().is_empty()) {
         let why = "The configured group.id should not be an empty string or whitespace.";
         return Err(CliError::failed(format!(
@@ -127,11 +133,11 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             text,
         )))
     };
-    finish(ui, consumer, ended)
+    finish(ui, consumer, ended, close_timeout).await
 }
 
 /// Prints the final events. After a signal, `shutdown_requested` comes first, as in Java's shutdown hook.
-fn finish(ui: &mut Ui, mut consumer: VerifiableConsumer, ended: CliResult) -> CliResult {
+async fn finish(ui: &mut Ui, mut consumer: VerifiableConsumer, ended: CliResult, close_timeout: Duration) -> CliResult {
     let consumed = consumer.consumed;
     shutdown::report_progress(move || format!("{consumed} records were read"));
     match &ended {
@@ -149,8 +155,11 @@ fn finish(ui: &mut Ui, mut consumer: VerifiableConsumer, ended: CliResult) -> Cl
         events::print(ui, "partitions_revoked", fields)?;
     }
     if let Some(member) = consumer.member.take() {
+        let (closed, is_closed) = tokio::sync::oneshot::channel();
+        // Not one of the runtime's threads, for which the process would wait.
+        std::thread::spawn(move || drop(closed.send(member.close())));
         // If the commit on close fails, Java's consumer at most logs it.
-        let _ = member.close();
+        let _ = tokio::time::timeout(close_timeout, is_closed).await;
     }
     events::print_bare(ui, "shutdown_complete")?;
     match ended {

@@ -228,7 +228,12 @@ impl Admin {
             }
             _ => Verdict::Done,
         };
-        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal)?;
+        let field = |version| match version < 4 && !options.states.is_empty() {
+            true => ("StatesFilter".to_owned(), 4),
+            false => (Vec::from_iter(options.types.iter().map(|t| t.name())).join(","), 5),
+        };
+        let answer = self.router.call(spec, make, judge).await;
+        let answer = answer.or_too_old(refusal).or_lacking(field)?;
         ApiError::check(answer.error_code, None)?;
         let some = |s: &str| (!s.is_empty()).then(|| s.to_string());
         Ok(answer
@@ -386,7 +391,7 @@ impl Admin {
                     .map(|r| {
                         (
                             r.group_id.to_string(),
-                            Outcome::from_coordinator_code(r.error_code, None, || ()),
+                            Outcome::from_coordinator_code(r.error_code, r.error_message.as_deref(), || ()),
                         )
                     })
                     .collect())

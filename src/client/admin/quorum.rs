@@ -8,7 +8,8 @@ use kt_formats::wire::messages::update_features_request::FeatureUpdateKey;
 use kt_formats::wire::messages::{
     AddRaftVoterRequest, AddRaftVoterResponse, ApiVersionsRequest, ApiVersionsResponse, DescribeQuorumRequest,
     DescribeQuorumResponse, RemoveRaftVoterRequest, RemoveRaftVoterResponse, UnregisterBrokerRequest,
-    UnregisterBrokerResponse, UpdateFeaturesRequest, UpdateFeaturesResponse,
+    UnregisterBrokerResponse, UnregisterControllerRequest, UnregisterControllerResponse, UpdateFeaturesRequest,
+    UpdateFeaturesResponse,
 };
 use uuid::Uuid;
 
@@ -226,21 +227,37 @@ impl Admin {
     #[boxed]
     pub async fn unregister_broker(&self, broker_id: i32) -> Result<(), AdminError> {
         let make = |_| UnregisterBrokerRequest::default().with_broker_id(BrokerId(broker_id));
-        let judge = |r: &UnregisterBrokerResponse| match ErrorCode::from(r.error_code) {
-            code @ ErrorCode::REQUEST_TIMED_OUT => Verdict::Retry(code.into()),
-            _ => judge_codes([r.error_code]),
-        };
+        let judge = |r: &UnregisterBrokerResponse| judge_unregistration(r.error_code);
         let answer = self
             .request("unregisterBroker", self.any_or_controller(), make, judge)
             .await?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref()).map_err(|e| {
-            let text = format!(
-                "Unregister broker request for broker ID {broker_id} failed: {}",
-                e.text()
-            );
-            e.logged_by("org.apache.kafka.clients.admin.KafkaAdminClient", text)
-        })
+        ApiError::check(answer.error_code, answer.error_message.as_deref())
+            .map_err(|e| not_unregistered(e, "broker", broker_id))
     }
+
+    /// Kafka: `unregisterController`.
+    #[boxed]
+    pub async fn unregister_controller(&self, controller_id: i32) -> Result<(), AdminError> {
+        let make = |_| UnregisterControllerRequest::default().with_controller_id(controller_id);
+        let judge = |r: &UnregisterControllerResponse| judge_unregistration(r.error_code);
+        let answer = self
+            .request("unregisterController", self.any_or_controller(), make, judge)
+            .await?;
+        ApiError::check(answer.error_code, answer.error_message.as_deref())
+            .map_err(|e| not_unregistered(e, "controller", controller_id))
+    }
+}
+
+fn judge_unregistration(code: i16) -> Verdict {
+    match ErrorCode::from(code) {
+        code @ ErrorCode::REQUEST_TIMED_OUT => Verdict::Retry(code.into()),
+        _ => judge_codes([code]),
+    }
+}
+
+fn not_unregistered(e: ApiError, role: &str, id: i32) -> ApiError {
+    let text = format!("Unregister {role} request for {role} ID {id} failed: {}", e.text());
+    e.logged_by("org.apache.kafka.clients.admin.KafkaAdminClient", text)
 }
 
 fn replica_state(r: &WireReplica) -> ReplicaState {

@@ -167,7 +167,8 @@ impl Admin {
         let spec = self.spec("electLeaders", Target::Controller);
         let spec = spec.since(1, election != ElectionType::Preferred);
         let refusal = |_| "API Version 0 only supports PREFERRED election type".to_owned();
-        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal)?;
+        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal);
+        let answer = answer.or_lacking(|_| ("UNCLEAN".to_owned(), 1))?;
         ApiError::check(answer.error_code, None)?;
         let mut items = Items::new();
         for topic in &answer.replica_election_results {

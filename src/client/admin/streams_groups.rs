@@ -3,7 +3,7 @@
 use futures_util::FutureExt;
 use kt_formats::boxed;
 use kt_formats::wire::messages::streams_group_describe_response::{
-    self, Assignment, DescribedGroup, Member, Subtopology, TopicInfo, Topology,
+    self, Assignment, DescribedGroup, Member, Subtopology, TopicInfo, Topology, TopologyDescription,
 };
 use kt_formats::wire::messages::{GroupId, StreamsGroupDescribeRequest, TopicName};
 
@@ -66,20 +66,55 @@ pub struct TaskIds {
     pub partitions: Vec<i32>,
 }
 
+/// A group with what brokers say about it since Kafka 4.4.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct StreamsGroupDetails {
+    pub group: StreamsGroupDescription,
+    pub assignor: Option<String>,
+    pub topology: DescribedTopology,
+}
+
+/// Kafka: `StreamsGroupTopologyDescriptionStatus`.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub enum DescribedTopology {
+    Available(TopologyDescription),
+    NotStored,
+    /// The broker's plugin has failed.
+    Failed,
+    /// Any other status, such as 0 if it was not requested.
+    Other(i8),
+}
+
 impl Admin {
     /// Kafka: `describeStreamsGroups`.
     #[boxed]
     pub async fn describe_streams_groups(&self, groups: &[String]) -> Items<String, StreamsGroupDescription> {
+        let items = self.streams_group_details(groups, false).await.into_iter();
+        items
+            .map(|(id, details)| (id, details.map(|details| details.group)))
+            .collect()
+    }
+
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn streams_group_details(
+        &self,
+        groups: &[String],
+        with_topology: bool,
+    ) -> Items<String, StreamsGroupDetails> {
         let names = CallNames {
             lookup: "describeStreamsGroups(api=FIND_COORDINATOR)",
             fulfil: "describeStreamsGroups(api=STREAMS_GROUP_DESCRIBE)",
         };
-        self.drive_groups(names, groups, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+        self.drive_groups(names, groups, move |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
                 let coordinator = admin.coordinator_node(&spec).await?;
                 let make = |_| StreamsGroupDescribeRequest {
                     group_ids: keys.iter().map(|g| GroupId(text(g))).collect(),
                     include_authorized_operations: false,
+                    include_topology_description: with_topology,
                 };
                 let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
                 Ok(answer.groups.iter().map(|g| item(g, &coordinator)).collect())
@@ -90,15 +125,22 @@ impl Admin {
     }
 }
 
-fn item(g: &DescribedGroup, coordinator: &NodeInfo) -> (String, Outcome<StreamsGroupDescription>) {
+fn item(g: &DescribedGroup, coordinator: &NodeInfo) -> (String, Outcome<StreamsGroupDetails>) {
     let id = g.group_id.to_string();
     let outcome = match &g.topology {
         None if g.error_code == 0 => {
             let class = "java.lang.IllegalStateException";
             Outcome::Done(Err(ApiError::with_class(class, "Topology information is missing")))
         }
-        topology => Outcome::from_coordinator_code(g.error_code, g.error_message.as_deref(), || {
-            description(g, &topology.clone().unwrap_or_default(), coordinator.clone())
+        topology => Outcome::from_coordinator_code(g.error_code, g.error_message.as_deref(), || StreamsGroupDetails {
+            group: description(g, &topology.clone().unwrap_or_default(), coordinator.clone()),
+            assignor: g.assignor_name.as_ref().map(ToString::to_string),
+            topology: match (&g.topology_description, g.topology_description_status) {
+                (Some(description), _) => DescribedTopology::Available(description.clone()),
+                (None, 1) => DescribedTopology::NotStored,
+                (None, 2) => DescribedTopology::Failed,
+                (None, status) => DescribedTopology::Other(status),
+            },
         }),
     };
     (id, outcome)
@@ -192,7 +234,7 @@ mod tests {
             ..described.clone()
         };
         let (_, outcome) = item(&with_topology, &coordinator());
-        assert!(matches!(outcome, Outcome::Done(Ok(d)) if d.state == GroupState::NotReady));
+        assert!(matches!(outcome, Outcome::Done(Ok(d)) if d.group.state == GroupState::NotReady));
 
         // The error comes first: a failed group has no topology.
         let refused = DescribedGroup {

@@ -115,7 +115,9 @@ impl Admin {
                     )
                 };
                 let spec = spec.since(4, !incomplete.is_empty());
-                let answer = self.validating_if(validate_only).router.call(spec, make, judge).await.or_too_old(refusal)?;
+                let answer = self.validating_if(validate_only).router.call(spec, make, judge).await;
+                let field = |_| (format!("default partitions/replication for topics [{}]", incomplete.join(",")), 4);
+                let answer = answer.or_too_old(refusal).or_lacking(field)?;
                 let outcome = |t: &CreatableTopicResult| {
                     let result = ApiError::check(t.error_code, t.error_message.as_deref()).map(|()| created(t));
                     (t.name.to_string(), result)

@@ -145,7 +145,8 @@ impl Admin {
             .router
             .call(spec, make, |_| Verdict::Done)
             .await
-            .or_too_old(refusal);
+            .or_too_old(refusal)
+            .or_lacking(|_| ("non-zero topic IDs".to_owned(), 12));
         let item = |id: &Uuid| {
             let shown = format_topic_id(id);
             if id.is_nil() {

@@ -134,7 +134,11 @@ impl Admin {
             code @ ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => Verdict::Retry(code.into()),
             _ => Verdict::Done,
         };
-        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal)?;
+        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal);
+        let answer = answer.or_lacking(|version| match has_duration && version < 1 {
+            true => ("DurationFilter".to_owned(), 1),
+            false => ("TransactionalIdPattern".to_owned(), 2),
+        })?;
         match ErrorCode::from(answer.error_code) {
             ErrorCode::NONE => {}
             code @ ErrorCode::COORDINATOR_NOT_AVAILABLE => {
@@ -451,7 +455,7 @@ fn abort_outcome(abort: &AbortTransactionSpec, code: Option<ErrorCode>) -> Outco
             ),
         ),
         Some(code) => (
-            format!("due to an unexpected error {}", code.name()),
+            format!("due to an unexpected error {code}"),
             format!("due to unexpected error: {}", code.message()),
         ),
     };

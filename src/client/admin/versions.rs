@@ -16,11 +16,18 @@ impl CallSpec {
 pub(super) trait OrTooOld {
     /// Gives the error of a call with [`CallSpec::since`] Kafka's text. `text` gets the node's newest version.
     fn or_too_old(self, text: impl FnOnce(i16) -> String) -> Self;
+
+    /// The same for Kafka's later text. `field` returns what that version lacks, and the first one that has it.
+    fn or_lacking(self, field: impl FnOnce(i16) -> (String, i16)) -> Self;
 }
 
 impl<T> OrTooOld for Result<T, ApiError> {
     fn or_too_old(self, text: impl FnOnce(i16) -> String) -> Self {
         self.map_err(|e| too_old::reword(e, text))
+    }
+
+    fn or_lacking(self, field: impl FnOnce(i16) -> (String, i16)) -> Self {
+        self.map_err(|e| too_old::name_field(e, field))
     }
 }
 

@@ -15,6 +15,7 @@ use rdkafka::types::RDKafkaRespErr;
 
 use crate::error::ApiError;
 use crate::librdkafka::backlog::Backlog;
+use crate::librdkafka::produce::OutgoingRecord;
 use crate::librdkafka::produce::{Destination, ProducerCallbacks, Sending, to_api_error};
 use crate::librdkafka::record_size;
 use crate::librdkafka::statistics::{self, Statistics};
@@ -42,7 +43,7 @@ impl ProducerContext<Partitioner> for Context {
     fn delivery(&self, _: &DeliveryResult<'_>, (): ()) {}
 }
 
-/// A producer for a single topic, of records without keys.
+/// A producer for a single topic.
 pub struct BulkProducer {
     // These two must be dropped before `inner`, the producer they belong to.
     _events: Events,
@@ -344,6 +345,39 @@ impl BulkProducer {
             let partition = partitioner.place(client, topic, rest.len(), bytes(rest));
             self.produce(partition, rest, copy_flag, &mut rejected);
         }
+    }
+
+    /// Like [`BulkProducer::send`], for pairs of key and value, which are copied. Keys choose the partitions.
+    #[doc(hidden)]
+    pub fn send_keyed(&self, records: &[(&[u8], &[u8])], tag: usize, mut rejected: impl FnMut(ApiError)) {
+        let sending = self.sending();
+        let mut messages = Vec::with_capacity(records.len());
+        for &(key, value) in records {
+            let record = OutgoingRecord {
+                key: Some(key),
+                value: Some(value),
+                ..OutgoingRecord::default()
+            };
+            match sending.limits.error(record_size::upper_bound(&record)) {
+                Some(error) => rejected(error),
+                None => messages.push(topic::message(record.key, record.value, tag)),
+            }
+        }
+        let bytes = messages.iter().map(|message| message.len).sum();
+        self.budget.acquire(messages.len(), bytes);
+        let (count, bytes) = match sending.partitioner.chooses(Some(&[])) {
+            true => (messages.len(), bytes),
+            false => (0, 0),
+        };
+        sending
+            .partitioner
+            .announce(self.inner.client(), &self.topic_name, count, bytes);
+        self.produce(
+            ANY_PARTITION,
+            &mut messages,
+            rdkafka_sys::RD_KAFKA_MSG_F_COPY,
+            &mut rejected,
+        );
     }
 
     fn sending(&self) -> &Sending {

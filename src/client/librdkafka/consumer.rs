@@ -1,4 +1,4 @@
-//! Maps Java's `ConsumerConfig` to librdkafka's settings, with the defaults of Kafka 4.3.1.
+//! Maps Java's `ConsumerConfig` to librdkafka's settings, with the defaults of Kafka.
 
 use super::{DataConfig, Mapper, common};
 use crate::config_def::{self, Client};

@@ -1,4 +1,4 @@
-//! Maps Java's `ProducerConfig` to librdkafka's settings, with the defaults of Kafka 4.3.1.
+//! Maps Java's `ProducerConfig` to librdkafka's settings, with the defaults of Kafka.
 
 use super::partitioner::Strategy;
 use super::{DataConfig, Mapper, common};

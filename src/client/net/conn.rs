@@ -14,7 +14,7 @@ use bytes::{Bytes, BytesMut};
 use kt_formats::boxed;
 use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
-use kt_formats::wire::protocol::{Message, Request, StrBytes, VersionRange};
+use kt_formats::wire::protocol::{Request, StrBytes, VersionRange};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
@@ -28,6 +28,11 @@ use crate::security::{self, Credentials, Security};
 use kt_formats::wire::frame::{self, FrameError, MAX_RESPONSE_BYTES};
 use kt_formats::wire::login::{SendRequest, Server};
 use kt_formats::wire::{ErrorCode, api, throttle};
+
+/// Of ApiVersions. The next only adds a check that `kt` does not ask for, and would cost older brokers a round trip.
+const HANDSHAKE_VERSION: i16 = 4;
+/// Of TxnOffsetCommit. Callers name topics, and later versions would drop the names.
+const LAST_WITH_TOPIC_NAMES: i16 = 5;
 
 /// A connected byte stream, plain or TLS.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -111,10 +116,11 @@ pub(crate) struct ApiRange {
 
 impl ApiRange {
     pub fn of<R: Request>() -> Self {
-        Self {
-            key: R::KEY,
-            versions: R::VERSIONS,
+        let mut versions = R::VERSIONS;
+        if R::KEY == ApiKey::TxnOffsetCommit as i16 {
+            versions.max = LAST_WITH_TOPIC_NAMES;
         }
+        Self { key: R::KEY, versions }
     }
 
     pub fn within(self, usable: VersionRange) -> Self {
@@ -189,7 +195,7 @@ impl Handshake {
     }
 
     pub(crate) async fn api_versions(&mut self) -> Result<NodeVersions, ApiError> {
-        let mut version = ApiVersionsRequest::VERSIONS.max;
+        let mut version = HANDSHAKE_VERSION;
         loop {
             let frame = self.send_raw_request(&api_versions_request(), version).await?;
             let answer = frame::decode_response::<ApiVersionsRequest>(frame.clone(), version)

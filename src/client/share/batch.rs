@@ -1,6 +1,7 @@
 //! The records of one partition from a ShareFetch (Kafka: `ShareCompletedFetch`, `ShareInFlightBatch`).
 
 use std::ops::{ControlFlow, RangeInclusive};
+use std::sync::OnceLock;
 
 use bytes::Bytes;
 
@@ -29,6 +30,7 @@ pub struct ShareBatch {
     fetched: Fetched,
     /// Sorted by offset.
     acquired: Vec<Acquired>,
+    gaps: OnceLock<Vec<super::OffsetRange>>,
 }
 
 impl ShareBatch {
@@ -46,6 +48,7 @@ impl ShareBatch {
             topic_partition,
             fetched,
             acquired,
+            gaps: OnceLock::new(),
         }
     }
 
@@ -73,6 +76,23 @@ impl ShareBatch {
             }
         })?;
         Ok(())
+    }
+
+    /// The acquired offsets that have no record, such as markers and what compaction has removed. None if the batch is damaged.
+    pub(super) fn gaps(&self) -> &[super::OffsetRange] {
+        self.gaps.get_or_init(|| {
+            let mut gaps = Vec::new();
+            let mut next = i64::MIN;
+            let visited = self.visit(|record, _| {
+                if next < record.offset {
+                    gaps.extend(self.part(&(next..=record.offset - 1)).ranges);
+                }
+                next = record.offset.saturating_add(1);
+                ControlFlow::Continue(())
+            });
+            gaps.extend(self.part(&(next..=i64::MAX)).ranges);
+            visited.map(|()| gaps).unwrap_or_default()
+        })
     }
 
     /// The acquired offsets within `offsets`.

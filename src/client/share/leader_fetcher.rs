@@ -14,7 +14,7 @@ use tokio::task::JoinHandle;
 use super::batch::{ALL, Acquired, ShareBatch};
 use super::results::{self, Results};
 use super::session::Session;
-use super::{AcknowledgeType, ShareBatchId, ShareSettings, TopicIdPartition};
+use super::{Ack, ShareBatchId, ShareSettings, TopicIdPartition};
 use crate::admin::Admin;
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
@@ -25,7 +25,7 @@ use kt_formats::wire::ErrorCode;
 pub(super) enum Command {
     /// Sets the complete list of partitions to read.
     SetPartitions(Vec<TopicIdPartition>),
-    Acknowledge(ShareBatchId, AcknowledgeType),
+    Acknowledge(ShareBatchId, Ack),
     /// Sends the acknowledgements without waiting for the next fetch.
     Commit,
     Stop,
@@ -148,7 +148,9 @@ impl Worker {
                 self.topic_partitions = topic_partitions;
             }
             Some(Command::Acknowledge(id, kind)) => {
-                self.unacknowledged -= id.count();
+                if kind != Ack::Renew {
+                    self.unacknowledged -= id.count();
+                }
                 self.results.add(&id);
                 self.session.acknowledge(&id.topic_partition, &id.ranges, kind);
             }
@@ -177,7 +179,7 @@ impl Worker {
             }
             let out = self.context.out.clone();
             let waits = !self.context.settings.fetch_ahead && self.unacknowledged > 0;
-            if waits || !self.session.is_busy() || out.is_closed() {
+            if waits || self.session.has_renewals() || !self.session.is_busy() || out.is_closed() {
                 let command = self.inbox.recv().await;
                 self.apply(command);
                 continue;

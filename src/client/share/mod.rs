@@ -76,6 +76,26 @@ pub enum AcknowledgeType {
     Reject = 3,
 }
 
+/// What a request can say about offsets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Ack {
+    /// They have no records.
+    Gap,
+    Done(AcknowledgeType),
+    /// The member keeps the records for another while (KIP-1222).
+    Renew,
+}
+
+impl Ack {
+    fn number(self) -> i8 {
+        match self {
+            Self::Gap => 0,
+            Self::Done(kind) => kind as i8,
+            Self::Renew => 4,
+        }
+    }
+}
+
 /// A partition, by topic id and by topic name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct TopicIdPartition {
@@ -97,7 +117,7 @@ pub struct ShareConsumer {
 
 /// Commands from the caller to the driver.
 enum DriverCommand {
-    Acknowledge(ShareBatchId, AcknowledgeType),
+    Acknowledge(ShareBatchId, Ack),
     Commit,
     Close,
 }
@@ -175,7 +195,35 @@ impl ShareConsumer {
 
     /// Acknowledges the records of a batch with these offsets.
     pub fn acknowledge_range(&self, batch: &ShareBatch, offsets: &RangeInclusive<i64>, kind: AcknowledgeType) {
-        self.send(DriverCommand::Acknowledge(batch.part(offsets), kind));
+        self.answer(batch, offsets, Ack::Done(kind));
+    }
+
+    /// Extends the locks of these records with the next [`Self::commit`], before which nothing more is fetched.
+    #[doc(hidden)]
+    pub fn renew_range(&self, batch: &ShareBatch, offsets: &RangeInclusive<i64>) {
+        self.answer(batch, offsets, Ack::Renew);
+    }
+
+    fn answer(&self, batch: &ShareBatch, offsets: &RangeInclusive<i64>, kind: Ack) {
+        let send = |offsets, kind| self.send(DriverCommand::Acknowledge(batch.part(&offsets), kind));
+        let (mut first, last) = (*offsets.start(), *offsets.end());
+        // An offset without a record must not get a dead letter.
+        if kind != Ack::Done(AcknowledgeType::Accept) {
+            for &(from, to) in batch
+                .gaps()
+                .iter()
+                .filter(|(from, to)| *from <= last && to >= offsets.start())
+            {
+                if first < from {
+                    send(first..=from - 1, kind);
+                }
+                send(from.max(first)..=to.min(last), Ack::Gap);
+                first = to.saturating_add(1);
+            }
+        }
+        if first <= last {
+            send(first..=last, kind);
+        }
     }
 
     /// Sends the acknowledgements now instead of with the next fetch (Kafka: `commitAsync`).
@@ -274,7 +322,7 @@ impl Driver {
         }
     }
 
-    fn forward(&self, id: ShareBatchId, kind: AcknowledgeType) {
+    fn forward(&self, id: ShareBatchId, kind: Ack) {
         if let Some(fetcher) = self.fetchers.get(&id.leader) {
             fetcher.send(Command::Acknowledge(id, kind));
         }

@@ -12,7 +12,7 @@ use kt_formats::wire::messages::{GroupId, ShareAcknowledgeRequest, ShareFetchReq
 use kt_formats::wire::protocol::StrBytes;
 use uuid::Uuid;
 
-use super::{AcknowledgeType, OffsetRange, ShareSettings, TopicIdPartition};
+use super::{Ack, OffsetRange, ShareSettings, TopicIdPartition};
 
 const INITIAL_EPOCH: i32 = 0;
 const FINAL_EPOCH: i32 = -1;
@@ -21,7 +21,7 @@ const FINAL_EPOCH: i32 = -1;
 type Key = (Uuid, i32);
 
 /// First and last offset, and the acknowledgement of the records in that range.
-type Acknowledgement = (i64, i64, AcknowledgeType);
+type Acknowledgement = (i64, i64, Ack);
 
 /// The session with one leader.
 #[derive(Debug)]
@@ -51,7 +51,7 @@ impl Session {
             .collect();
     }
 
-    pub fn acknowledge(&mut self, topic_partition: &TopicIdPartition, ranges: &[OffsetRange], kind: AcknowledgeType) {
+    pub fn acknowledge(&mut self, topic_partition: &TopicIdPartition, ranges: &[OffsetRange], kind: Ack) {
         let list = self
             .pending
             .entry((topic_partition.topic_id, topic_partition.partition.partition))
@@ -63,6 +63,11 @@ impl Session {
     pub fn is_busy(&self) -> bool {
         let has_rest = !self.known.is_empty() || !self.pending.is_empty();
         !self.assigned.is_empty() || (has_rest && !self.is_new())
+    }
+
+    /// Whether locks are to be renewed, which a request for records cannot do.
+    pub fn has_renewals(&self) -> bool {
+        !self.is_new() && self.pending.values().flatten().any(|(.., kind)| *kind == Ack::Renew)
     }
 
     /// Whether the next request starts a session. It cannot acknowledge anything.
@@ -126,11 +131,13 @@ impl Session {
         settings: &ShareSettings,
         member_id: &StrBytes,
     ) -> ShareAcknowledgeRequest {
+        let is_renew_ack = self.has_renewals();
         let topics = topics_of(std::mem::take(&mut self.pending));
         ShareAcknowledgeRequest {
             group_id: Some(GroupId(StrBytes::from_string(settings.group.clone()))),
             member_id: Some(member_id.clone()),
             share_session_epoch: epoch,
+            is_renew_ack,
             topics: topics.into_iter().map(Into::into).collect(),
             ..ShareAcknowledgeRequest::default()
         }
@@ -139,11 +146,12 @@ impl Session {
 
 fn topics_of(named: BTreeMap<Key, Vec<Acknowledgement>>) -> Vec<FetchTopic> {
     let mut topics: Vec<FetchTopic> = Vec::new();
-    for ((topic_id, partition_index), list) in named {
+    for ((topic_id, partition_index), mut list) in named {
+        list.sort_by_key(|(first, ..)| *first);
         let batch = |(first_offset, last_offset, kind): Acknowledgement| AcknowledgementBatch {
             first_offset,
             last_offset,
-            acknowledge_types: vec![kind as i8],
+            acknowledge_types: vec![kind.number()],
         };
         let partition = FetchPartition {
             partition_index,
@@ -179,6 +187,7 @@ fn forgotten_topics(keys: &[Key]) -> Vec<ForgottenTopic> {
 mod tests {
     use super::*;
     use crate::config::{Bootstrap, ConnectConfig};
+    use crate::share::AcknowledgeType;
     use kt_formats::TopicPartition;
 
     fn topic_partition(partition: i32) -> TopicIdPartition {
@@ -218,7 +227,11 @@ mod tests {
         session.advance_epoch();
         assert!(named(&ask(&mut session)).is_empty());
         session.advance_epoch();
-        session.acknowledge(&topic_partition(1), &[(3, 5), (8, 8)], AcknowledgeType::Accept);
+        session.acknowledge(
+            &topic_partition(1),
+            &[(3, 5), (8, 8)],
+            Ack::Done(AcknowledgeType::Accept),
+        );
         session.set_partitions(&[topic_partition(0), topic_partition(2)]);
         let third = ask(&mut session);
         assert_eq!((third.share_session_epoch, named(&third)), (2, vec![(1, 2), (2, 0)]));
@@ -233,17 +246,17 @@ mod tests {
         let member = StrBytes::from_static_str("m");
         let mut session = Session::new();
         session.set_partitions(&[topic_partition(0)]);
-        session.acknowledge(&topic_partition(0), &[(0, 9)], AcknowledgeType::Accept);
+        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Done(AcknowledgeType::Accept));
         assert!(session.commit(&settings, &member).is_none(), "there is no session yet");
         assert!(session.finish(&settings, &member).is_none());
         ask(&mut session);
         session.advance_epoch();
-        session.acknowledge(&topic_partition(0), &[(0, 9)], AcknowledgeType::Release);
+        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Done(AcknowledgeType::Release));
         session.reset();
         let again = ask(&mut session);
         assert_eq!((again.share_session_epoch, named(&again)), (0, vec![(0, 0)]));
         session.advance_epoch();
-        session.acknowledge(&topic_partition(0), &[(0, 9)], AcknowledgeType::Release);
+        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Done(AcknowledgeType::Release));
         let last = session.finish(&settings, &member).expect("a session");
         assert_eq!(last.share_session_epoch, -1);
         assert_eq!(
@@ -263,7 +276,7 @@ mod tests {
             session.commit(&settings, &member).is_none(),
             "there is nothing to acknowledge"
         );
-        session.acknowledge(&topic_partition(0), &[(0, 9)], AcknowledgeType::Reject);
+        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Done(AcknowledgeType::Reject));
         let commit = session.commit(&settings, &member).expect("an acknowledgement");
         assert_eq!((commit.share_session_epoch, commit.topics.len()), (1, 1));
         session.advance_epoch();

@@ -29,9 +29,6 @@ pub(crate) use body::no_body;
 pub(crate) use listener::Listener;
 pub(crate) use loggers::Loggers;
 
-/// That of Kafka 4.3.1.
-const COMMIT: &str = "26b251a451ce941d";
-
 /// Each path with its methods. `*` stands for a name, and `#` for a number.
 const PATHS: &[(&str, &str)] = &[
     ("", "GET"),
@@ -237,7 +234,9 @@ impl Api {
         let (herder, name) = (&self.herder, call.name.as_str());
         let empty = |status| move |()| reply(status, &Json::Null);
         let shown = match (method, path) {
-            (_, "") => json!({"version": VERSION, "commit": COMMIT, "kafka_cluster_id": self.cluster_id}),
+            (_, "") => {
+                json!({"version": VERSION, "commit": kt_java::CONNECT_COMMIT, "kafka_cluster_id": self.cluster_id})
+            }
             (_, "health") => {
                 json!({"status": "healthy", "message": "Worker has completed startup and is ready to handle requests."})
             }

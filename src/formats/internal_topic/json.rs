@@ -63,3 +63,26 @@ pub fn write_string(text: &str, out: &mut Vec<u8>) {
     }
     out.push(b'"');
 }
+
+/// Since Kafka 4.4, the tools name the state in a value of `__transaction_state`, if that output is chosen.
+#[doc(hidden)]
+pub fn name_transaction_status(value: &mut Value) {
+    const STATES: [&str; 8] = [
+        "Empty",
+        "Ongoing",
+        "PrepareCommit",
+        "PrepareAbort",
+        "CompleteCommit",
+        "CompleteAbort",
+        "Dead",
+        "PrepareEpochFence",
+    ];
+    if let Some(status) = value.get_mut("transactionStatus")
+        && kt_java::output::Output::Kafka4_4.applies()
+    {
+        let name = status.as_u64().and_then(|number| STATES.get(number as usize));
+        *status = name
+            .map_or_else(|| status.to_string(), |name| (*name).to_owned())
+            .into();
+    }
+}

@@ -1,6 +1,6 @@
 //! The records of Kafka's internal topics, as types and as JSON.
 //!
-//! [`record`] has a type and a field table for each record of Apache Kafka 4.3.1. [`keyed`] reads and writes them with
+//! [`record`] has a type and a field table for each record of Apache Kafka. [`keyed`] reads and writes them with
 //! the type and version that precede a key and a value in `__consumer_offsets`, `__transaction_state` and
 //! `__share_group_state`, [`metadata`] those of `__cluster_metadata`, and [`control`] those of control batches.
 //!

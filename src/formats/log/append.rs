@@ -10,7 +10,7 @@ use super::producer_state::Verdict;
 use super::segment::{Incoming, Segment, remove_files};
 use super::{AbortedTxn, LogError, VerificationGuard};
 use crate::record::control::EndTxnMarker;
-use crate::record::validate::{Rules, Validated, validate};
+use crate::record::validate::{Rules, Validated, validate_within};
 use crate::record::{Batch, Batches, RecordError, TimestampType};
 
 /// Source of an append. Determines what is checked.
@@ -105,8 +105,9 @@ impl PartitionLog {
     ) -> Result<AppendInfo, LogError> {
         self.check_writable()?;
         let config = self.config.clone();
-        let valid = validate(
+        let valid = validate_within(
             &records,
+            config.max_decompressed_message_bytes,
             &Rules {
                 topic_partition: &self.topic_partition,
                 client: options.origin == AppendOrigin::Client,

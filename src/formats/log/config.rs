@@ -14,6 +14,9 @@ pub struct LogConfig {
     pub segment_index_bytes: u64,
     pub index_interval_bytes: u64,
     pub max_message_bytes: usize,
+    /// Limits each record of a compressed batch.
+    #[doc(hidden)]
+    pub max_decompressed_message_bytes: usize,
     /// `compression.type`. `None` means `producer`.
     pub compression_type: Option<Compression>,
     /// `compression.<codec>.level` for the codec above.
@@ -61,6 +64,7 @@ impl Default for LogConfig {
             segment_index_bytes: 10 << 20,
             index_interval_bytes: 4096,
             max_message_bytes: 1_048_588,
+            max_decompressed_message_bytes: 2_147_483_639,
             compression_type: None,
             compression_level: None,
             retention_ms: 7 * DAY_MS,

@@ -319,10 +319,21 @@ impl<'a> RecordReader<'a> {
 
     /// Like [`RecordReader::next`], but does not buffer long keys or values of a compressed batch.
     pub fn next_meta(&mut self) -> Option<Result<RecordMeta, RecordError>> {
+        self.next_meta_within(usize::MAX)
+    }
+
+    /// Like [`Self::next_meta`], but refuses to decompress a record that is longer than `max_bytes`.
+    pub(super) fn next_meta_within(&mut self, max_bytes: usize) -> Option<Result<RecordMeta, RecordError>> {
         let length = match self.next_length()? {
             Ok(length) => length,
             Err(e) => return Some(Err(e)),
         };
+        if length as usize > max_bytes && matches!(self.source, Source::Stream { .. }) {
+            self.ended = true;
+            return Some(Err(invalid(format!(
+                "Invalid record size: {length} exceeds the configured maximum record size of {max_bytes}."
+            ))));
+        }
         if length as usize > SKIM_ABOVE && matches!(self.source, Source::Stream { .. }) {
             return Some(self.skim(length as usize));
         }

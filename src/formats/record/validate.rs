@@ -87,6 +87,15 @@ pub struct Validated {
 /// # Errors
 /// CORRUPT_MESSAGE (2), MESSAGE_TOO_LARGE (10), INVALID_TIMESTAMP (32) or INVALID_RECORD (87), with Kafka's text.
 pub fn validate(records: &Bytes, rules: &Rules<'_>) -> Result<Validated, Rejection> {
+    validate_within(records, usize::MAX, rules)
+}
+
+/// Like [`validate`], with `max.decompressed.message.bytes`.
+pub(crate) fn validate_within(
+    records: &Bytes,
+    max_record_bytes: usize,
+    rules: &Rules<'_>,
+) -> Result<Validated, Rejection> {
     let batch = sole_batch(records, rules)?;
     if rules.client {
         check_header(&batch.header, rules.topic_partition)?;
@@ -94,7 +103,7 @@ pub fn validate(records: &Bytes, rules: &Rules<'_>) -> Result<Validated, Rejecti
     let source = batch.header.compression()?;
     let target = rules.compression.unwrap_or(source);
     let mut in_place = source == target || (source == Compression::None && batch.header.is_control());
-    let scan = scan_records(&batch, rules)?;
+    let scan = scan_records(&batch, max_record_bytes, rules)?;
     if source != Compression::None || target != Compression::None {
         in_place &= scan.consecutive;
     }
@@ -205,7 +214,7 @@ struct Scan {
     consecutive: bool,
 }
 
-fn scan_records(batch: &Batch<'_>, rules: &Rules<'_>) -> Result<Scan, Rejection> {
+fn scan_records(batch: &Batch<'_>, max_record_bytes: usize, rules: &Rules<'_>) -> Result<Scan, Rejection> {
     let mut scan = Scan {
         count: 0,
         max_timestamp: NO_TIMESTAMP,
@@ -214,7 +223,7 @@ fn scan_records(batch: &Batch<'_>, rules: &Rules<'_>) -> Result<Scan, Rejection>
     let mut errors: Vec<(i32, String)> = Vec::new();
     let mut has_bad_timestamp = false;
     let mut reader = batch.records()?;
-    while let Some(record) = reader.next_meta() {
+    while let Some(record) = reader.next_meta_within(max_record_bytes) {
         let record = match record {
             Ok(record) => record,
             // Producers split such a batch and try again.

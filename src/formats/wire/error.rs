@@ -1,11 +1,11 @@
-//! Kafka's error codes (`org.apache.kafka.common.protocol.Errors` of Kafka 4.3.1): number, name, Java exception class,
+//! Kafka's error codes (`org.apache.kafka.common.protocol.Errors`): number, name, Java exception class,
 //! default message, and whether the error is retriable.
 //!
 //! As in Kafka, an unknown code from a newer broker keeps its number but reads as `UNKNOWN_SERVER_ERROR`.
 
 use std::fmt;
 
-/// The `error_code` of a response. Each code of Kafka 4.3.1 is an associated constant with Kafka's name.
+/// The `error_code` of a response. Each code of Kafka is an associated constant with Kafka's name.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Default)]
 pub struct ErrorCode(i16);
 
@@ -160,7 +160,7 @@ error_codes! {
     121 INVALID_RECORD_STATE, "InvalidRecordStateException", false, "The record state is invalid. The acknowledgement of delivery could not be completed.";
     122 SHARE_SESSION_NOT_FOUND, "ShareSessionNotFoundException", true, "The share session was not found.";
     123 INVALID_SHARE_SESSION_EPOCH, "InvalidShareSessionEpochException", true, "The share session epoch is invalid.";
-    124 FENCED_STATE_EPOCH, "FencedStateEpochException", false, "The share coordinator rejected the request because the share-group state epoch did not match.";
+    124 FENCED_STATE_EPOCH, "FencedStateEpochException", false, "The coordinator rejected the request because the state epoch did not match.";
     125 INVALID_VOTER_KEY, "InvalidVoterKeyException", false, "The voter key doesn't match the receiving replica's key.";
     126 DUPLICATE_VOTER, "DuplicateVoterException", false, "The voter is already part of the set of voters.";
     127 VOTER_NOT_FOUND, "VoterNotFoundException", false, "The voter is not part of the set of voters.";
@@ -170,6 +170,9 @@ error_codes! {
     131 STREAMS_INVALID_TOPOLOGY_EPOCH, "StreamsInvalidTopologyEpochException", false, "The supplied topology epoch is invalid.";
     132 STREAMS_TOPOLOGY_FENCED, "StreamsTopologyFencedException", false, "The supplied topology epoch is outdated.";
     133 SHARE_SESSION_LIMIT_REACHED, "ShareSessionLimitReachedException", true, "The limit of share sessions has been reached.";
+    134 GROUP_DELETION_FAILED, "GroupDeletionFailedException", false, "DeleteGroups could not complete; see the error message on the per-group result for details.";
+    135 STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED, "StreamsTopologyDescriptionUpdateFailedException", false, "The broker could not process the topology description update; see the error message for details.";
+    136 CONTROLLER_ID_NOT_REGISTERED, "ControllerIdNotRegisteredException", false, "The given controller ID was not registered.";
 }
 
 impl ErrorCode {
@@ -231,6 +234,12 @@ impl ErrorCode {
         if self.is_none() { Ok(()) } else { Err(self) }
     }
 
+    /// Whether it is in the table. A newer broker may send others, which have the name of `UNKNOWN_SERVER_ERROR`, as in Java.
+    #[doc(hidden)]
+    pub fn is_known(self) -> bool {
+        self.row().code == self.0
+    }
+
     fn row(self) -> &'static Row {
         // The table starts at -1 and has no gaps (tested), so the index is the code plus one.
         let index = i32::from(self.0) + 1;
@@ -261,7 +270,10 @@ impl fmt::Debug for ErrorCode {
 
 impl fmt::Display for ErrorCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
+        match self.is_known() {
+            true => f.write_str(self.name()),
+            false => write!(f, "error code {}", self.0),
+        }
     }
 }
 
@@ -276,7 +288,7 @@ mod tests {
         for (i, row) in TABLE.iter().enumerate() {
             assert_eq!(i as i32 - 1, i32::from(row.code), "{}", row.name);
         }
-        assert_eq!(TABLE.last().map(|r| r.code), Some(133));
+        assert_eq!(TABLE.last().map(|r| r.code), Some(136));
     }
 
     #[test]

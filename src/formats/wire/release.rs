@@ -15,10 +15,9 @@ pub struct Release {
 }
 
 const OLDEST: Release = Release { major: 2, minor: 1 };
-const NEWEST: Release = Release { major: 4, minor: 3 };
 
 /// The highest version of each API since a release, as `RELEASE:VERSION`. Taken from the message definitions in
-/// kafka-clients 2.1 to 4.3.
+/// kafka-clients.
 const API_VERSIONS: &str = "
     Produce 2.1:7 2.4:8 2.8:9 3.7:10 3.8:11 4.0:12 4.1:13
     Fetch 2.1:10 2.3:11 2.7:12 3.1:13 3.5:15 3.7:16 3.9:17 4.1:18
@@ -34,7 +33,7 @@ const API_VERSIONS: &str = "
     DescribeGroups 2.1:2 2.3:3 2.4:5 4.0:6
     ListGroups 2.1:2 2.4:3 2.6:4 3.8:5
     SaslHandshake 2.1:1
-    ApiVersions 2.1:2 2.4:3 3.9:4
+    ApiVersions 2.1:2 2.4:3 3.9:4 4.4:5
     CreateTopics 2.1:3 2.4:5 2.7:6 2.8:7
     DeleteTopics 2.1:3 2.4:4 2.7:5 2.8:6
     DeleteRecords 2.1:1 2.6:2
@@ -44,7 +43,7 @@ const API_VERSIONS: &str = "
     AddOffsetsToTxn 2.1:1 2.7:2 2.8:3 3.8:4
     EndTxn 2.1:1 2.7:2 2.8:3 3.8:4 4.0:5
     WriteTxnMarkers 2.1:0 2.8:1 4.2:2
-    TxnOffsetCommit 2.1:2 2.5:3 3.8:4 4.0:5
+    TxnOffsetCommit 2.1:2 2.5:3 3.8:4 4.0:5 4.4:6
     DescribeAcls 2.1:1 2.5:2 3.3:3
     CreateAcls 2.1:1 2.5:2 3.3:3
     DeleteAcls 2.1:1 2.5:2 3.3:3
@@ -58,7 +57,7 @@ const API_VERSIONS: &str = "
     RenewDelegationToken 2.1:1 2.5:2
     ExpireDelegationToken 2.1:1 2.5:2
     DescribeDelegationToken 2.1:1 2.5:2 3.3:3
-    DeleteGroups 2.1:1 2.4:2
+    DeleteGroups 2.1:1 2.4:2 4.4:3
     ElectLeaders 2.2:0 2.4:2
     IncrementalAlterConfigs 2.3:0 2.4:1
     AlterPartitionReassignments 2.4:0 4.1:1
@@ -92,26 +91,39 @@ const API_VERSIONS: &str = "
     WriteShareGroupState 4.1:0 4.2:1
     DeleteShareGroupState 4.1:0
     ReadShareGroupStateSummary 4.1:0 4.2:1
-    StreamsGroupHeartbeat 4.2:0
-    StreamsGroupDescribe 4.2:0
+    StreamsGroupHeartbeat 4.2:0 4.4:1
+    StreamsGroupDescribe 4.2:0 4.4:1
     DescribeShareGroupOffsets 4.1:0 4.2:1
     AlterShareGroupOffsets 4.1:0
     DeleteShareGroupOffsets 4.1:0
+    StreamsGroupTopologyDescriptionUpdate 4.4:0
+    UnregisterController 4.4:0
 ";
 
 /// The highest level of each feature since a release, as `RELEASE:LEVEL`. The first entry is the release that
 /// introduced it.
 const FEATURES: &str = "
-    metadata.version 3.3:7 3.4:8 3.5:11 3.6:14 3.7:19 3.8:20 3.9:21 4.0:25 4.1:27 4.2:29 4.3:30
+    metadata.version 3.3:7 3.4:8 3.5:11 3.6:14 3.7:19 3.8:20 3.9:21 4.0:25 4.1:27 4.2:29 4.3:30 4.4:33
     kraft.version 3.9:1
     transaction.version 4.0:2
     group.version 4.0:1
     eligible.leader.replicas.version 4.0:1
-    share.version 4.1:1
+    share.version 4.1:1 4.4:2
     streams.version 4.2:1
 ";
 
 impl Release {
+    #[doc(hidden)]
+    pub const fn new(major: u8, minor: u8) -> Self {
+        Self { major, minor }
+    }
+
+    /// The one that `kt` follows.
+    #[doc(hidden)]
+    pub fn newest() -> Self {
+        parse_release(kt_java::KAFKA_VERSION).expect("KAFKA_VERSION has three numbers")
+    }
+
     /// Returns the first release whose brokers support `version` of an API. Returns `None` if none does.
     pub fn first_with(key: ApiKey, version: i16) -> Option<Self> {
         let mut steps = steps(row(API_VERSIONS, &format!("{key:?}"))?);
@@ -167,9 +179,10 @@ impl FromStr for Release {
 
     /// Parses `3.9` or `3.9.1`.
     fn from_str(text: &str) -> Result<Self, String> {
+        let newest = Self::newest();
         match parse_release(text) {
-            Some(release) if (OLDEST..=NEWEST).contains(&release) => Ok(release),
-            Some(_) => Err(format!("{text} is not between {OLDEST} and {NEWEST}")),
+            Some(release) if (OLDEST..=newest).contains(&release) => Ok(release),
+            Some(_) => Err(format!("{text} is not between {OLDEST} and {newest}")),
             None => Err(format!("{text:?} is not a Kafka release, such as 3.9")),
         }
     }
@@ -220,7 +233,7 @@ mod tests {
 
     #[test]
     fn invalid_releases_are_rejected() {
-        for text in ["", "3", "x.y", "3.9.1.2", "2.0", "4.4", "3.-1"] {
+        for text in ["", "3", "x.y", "3.9.1.2", "2.0", "9.9", "3.-1"] {
             assert!(text.parse::<Release>().is_err(), "{text}");
         }
     }

@@ -5,10 +5,12 @@ pub use api_versions_request::ApiVersionsRequest;
 pub mod api_versions_request {
     use crate::prelude::*;
 
-    messages! { 0-4, flexible 3;
+    messages! { 0-5, flexible 3;
         ApiVersionsRequest {
             client_software_name with_client_software_name: StrBytes, 3+ ignorable;
             client_software_version with_client_software_version: StrBytes, 3+ ignorable;
+            cluster_id with_cluster_id: Option<StrBytes>, 5+ ignorable;
+            node_id with_node_id: i32 = (-1), 5+ ignorable;
         }
     }
 }
@@ -18,7 +20,7 @@ pub use api_versions_response::ApiVersionsResponse;
 pub mod api_versions_response {
     use crate::prelude::*;
 
-    messages! { 0-4, flexible 3;
+    messages! { 0-5, flexible 3;
         ApiVersionsResponse {
             error_code with_error_code: i16;
             api_keys with_api_keys: Vec<ApiVersion>;

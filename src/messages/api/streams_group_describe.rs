@@ -5,10 +5,11 @@ pub use streams_group_describe_request::StreamsGroupDescribeRequest;
 pub mod streams_group_describe_request {
     use crate::prelude::*;
 
-    messages! { 0-0, flexible 0;
+    messages! { 0-1, flexible 0;
         StreamsGroupDescribeRequest {
             group_ids with_group_ids: Vec<GroupId>;
             include_authorized_operations with_include_authorized_operations: bool;
+            include_topology_description with_include_topology_description: bool, 1+;
         }
     }
 }
@@ -24,7 +25,7 @@ pub mod streams_group_describe_response {
     pub use crate::api::streams_group_heartbeat_request::TaskOffset;
     pub use crate::api::streams_group_heartbeat_request::TopicInfo;
 
-    messages! { 0-0, flexible 0;
+    messages! { 0-1, flexible 0;
         StreamsGroupDescribeResponse {
             throttle_time_ms with_throttle_time_ms: i32;
             groups with_groups: Vec<DescribedGroup>;
@@ -39,6 +40,9 @@ pub mod streams_group_describe_response {
             topology with_topology: Option<Topology>;
             members with_members: Vec<Member>;
             authorized_operations with_authorized_operations: i32 = (-2147483648);
+            topology_description with_topology_description: Option<TopologyDescription>, 1+;
+            topology_description_status with_topology_description_status: i8, 1+;
+            assignor_name with_assignor_name: Option<StrBytes>, 1+ ignorable;
         }
         Topology {
             epoch with_epoch: i32;
@@ -73,6 +77,26 @@ pub mod streams_group_describe_response {
             standby_tasks with_standby_tasks: Vec<TaskIds>;
             warmup_tasks with_warmup_tasks: Vec<TaskIds>;
         }
+        TopologyDescription {
+            subtopologies with_subtopologies: Vec<TopologyDescriptionSubtopology>;
+            global_stores with_global_stores: Vec<TopologyDescriptionGlobalStore>;
+        }
+        TopologyDescriptionSubtopology {
+            subtopology_id with_subtopology_id: StrBytes;
+            nodes with_nodes: Vec<TopologyDescriptionNode>;
+        }
+        TopologyDescriptionNode {
+            name with_name: StrBytes;
+            node_type with_node_type: i8;
+            source_topics with_source_topics: Vec<TopicName>;
+            sink_topic with_sink_topic: Option<TopicName>;
+            stores with_stores: Vec<StrBytes>;
+            successors with_successors: Vec<StrBytes>;
+        }
+        TopologyDescriptionGlobalStore {
+            source with_source: TopologyDescriptionNode;
+            processor with_processor: TopologyDescriptionNode;
+        }
     }
-    nullable!(Topology);
+    nullable!(Topology TopologyDescription);
 }

@@ -5,7 +5,7 @@ pub use streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
 pub mod streams_group_heartbeat_request {
     use crate::prelude::*;
 
-    messages! { 0-0, flexible 0;
+    messages! { 0-1, flexible 0;
         StreamsGroupHeartbeatRequest {
             group_id with_group_id: GroupId;
             member_id with_member_id: StrBytes;
@@ -78,7 +78,7 @@ pub mod streams_group_heartbeat_response {
     pub use crate::api::streams_group_heartbeat_request::Endpoint;
     pub use crate::api::streams_group_heartbeat_request::TaskIds;
 
-    messages! { 0-0, flexible 0;
+    messages! { 0-1, flexible 0;
         StreamsGroupHeartbeatResponse {
             throttle_time_ms with_throttle_time_ms: i32;
             error_code with_error_code: i16;
@@ -86,12 +86,14 @@ pub mod streams_group_heartbeat_response {
             member_id with_member_id: StrBytes;
             member_epoch with_member_epoch: i32;
             heartbeat_interval_ms with_heartbeat_interval_ms: i32;
-            acceptable_recovery_lag with_acceptable_recovery_lag: i32;
+            acceptable_recovery_lag with_acceptable_recovery_lag: i32, 0-0;
             task_offset_interval_ms with_task_offset_interval_ms: i32;
+            acceptable_recovery_lag_v1 with_acceptable_recovery_lag_v1: i64 = (-1), 1+ ignorable;
             status with_status: Option<Vec<Status>> = empty;
             active_tasks with_active_tasks: Option<Vec<TaskIds>>;
             standby_tasks with_standby_tasks: Option<Vec<TaskIds>>;
             warmup_tasks with_warmup_tasks: Option<Vec<TaskIds>>;
+            topology_description_required with_topology_description_required: bool, 1+;
             endpoint_information_epoch with_endpoint_information_epoch: i32;
             partitions_by_user_endpoint with_partitions_by_user_endpoint: Option<Vec<EndpointToPartitions>>;
         }

@@ -5,7 +5,7 @@ pub use txn_offset_commit_request::TxnOffsetCommitRequest;
 pub mod txn_offset_commit_request {
     use crate::prelude::*;
 
-    messages! { 0-5, flexible 3;
+    messages! { 0-6, flexible 3;
         TxnOffsetCommitRequest {
             transactional_id with_transactional_id: TransactionalId;
             group_id with_group_id: GroupId;
@@ -17,7 +17,8 @@ pub mod txn_offset_commit_request {
             topics with_topics: Vec<TxnOffsetCommitRequestTopic>;
         }
         TxnOffsetCommitRequestTopic {
-            name with_name: TopicName;
+            name with_name: TopicName, 0-5 ignorable;
+            topic_id with_topic_id: Uuid, 6+ ignorable;
             partitions with_partitions: Vec<TxnOffsetCommitRequestPartition>;
         }
         TxnOffsetCommitRequestPartition {
@@ -34,13 +35,14 @@ pub use txn_offset_commit_response::TxnOffsetCommitResponse;
 pub mod txn_offset_commit_response {
     use crate::prelude::*;
 
-    messages! { 0-5, flexible 3;
+    messages! { 0-6, flexible 3;
         TxnOffsetCommitResponse {
             throttle_time_ms with_throttle_time_ms: i32;
             topics with_topics: Vec<TxnOffsetCommitResponseTopic>;
         }
         TxnOffsetCommitResponseTopic {
-            name with_name: TopicName;
+            name with_name: TopicName, 0-5 ignorable;
+            topic_id with_topic_id: Uuid, 6+ ignorable;
             partitions with_partitions: Vec<TxnOffsetCommitResponsePartition>;
         }
         TxnOffsetCommitResponsePartition {

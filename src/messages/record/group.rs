@@ -581,6 +581,8 @@ pub mod streams_group_metadata_value {
             metadata_hash with_metadata_hash: i64;
             validated_topology_epoch with_validated_topology_epoch: i32 = (-1), tag 0;
             last_assignment_configs with_last_assignment_configs: Option<Vec<LastAssignmentConfig>> = empty, tag 1;
+            stored_description_topology_epoch with_stored_description_topology_epoch: i32 = (-1), tag 2;
+            failed_description_topology_epoch with_failed_description_topology_epoch: i32 = (-1), tag 3;
         }
         LastAssignmentConfig {
             key with_key: StrBytes;

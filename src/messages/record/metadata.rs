@@ -378,6 +378,18 @@ pub mod unregister_broker_record {
     }
 }
 
+pub use unregister_controller_record::UnregisterControllerRecord;
+
+pub mod unregister_controller_record {
+    use crate::prelude::*;
+
+    messages! { 0-0, flexible 0;
+        UnregisterControllerRecord {
+            controller_id with_controller_id: i32;
+        }
+    }
+}
+
 pub use user_scram_credential_record::UserScramCredentialRecord;
 
 pub mod user_scram_credential_record {
@@ -434,4 +446,5 @@ records! {
     REMOVE_DELEGATION_TOKEN = 26: RemoveDelegationTokenRecord;
     REGISTER_CONTROLLER = 27: RegisterControllerRecord;
     CLEAR_ELR = 28: ClearElrRecord;
+    UNREGISTER_CONTROLLER = 29: UnregisterControllerRecord;
 }

@@ -172,3 +172,22 @@ impl Action for Intervention {
         }
     }
 }
+
+/// Removes a controller that is gone for good from the metadata.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct UnregisterController(pub i32);
+
+impl Action for UnregisterController {
+    type Answer = ();
+
+    async fn act(&self, admin: &Admin) -> Result<(), ApiError> {
+        admin.unregister_controller(self.0).await
+    }
+
+    fn placeholder() {}
+
+    fn effect(&self) -> (Thing, &'static str) {
+        (Thing::other("controller", self.0), "unregistered")
+    }
+}

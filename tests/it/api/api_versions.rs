@@ -89,7 +89,7 @@ fn an_older_release_announces_and_serves_only_its_own_apis() {
 
 #[test]
 fn an_unknown_release_is_rejected() {
-    for (release, why) in [("9.9", "is not between 2.1 and 4.3"), ("new", "is not a Kafka release")] {
+    for (release, why) in [("9.9", "is not between 2.1 and 4."), ("new", "is not a Kafka release")] {
         let done = run_kt(&["broker", "--port", "0", "--as-version", release], b"");
         assert_ne!(done.exit, 0);
         assert!(done.err().contains(why), "{}", done.err());

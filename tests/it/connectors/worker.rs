@@ -22,8 +22,7 @@ fn start_worker(user: &User) -> Running {
         settings += &format!("{part}.converter=org.apache.kafka.connect.storage.StringConverter\n");
     }
     user.write("worker.properties", settings);
-    kafka::jars();
-    let mut command = kafka::command();
+    let mut command = kafka::of_connect();
     command.args(["run", "org.apache.kafka.connect.cli.ConnectDistributed"]);
     let worker = Running::start(command.arg(user.path("worker.properties")), "");
     user.succeed(&format!(

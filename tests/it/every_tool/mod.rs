@@ -214,6 +214,7 @@ fn every_tool_that_connects_has_a_line() {
     // The mirror and the workers take their clusters from their files.
     let without_cluster = [
         "connect-distributed",
+        "connect-internal-topics",
         "connect-plugin-path",
         "connect-standalone",
         "dump-log",

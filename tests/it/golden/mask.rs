@@ -188,6 +188,15 @@ pub fn difference(case: &Case, kafka: &MaskedOutput, ours: &MaskedOutput) -> Opt
     ))
 }
 
+/// Whether two runs of Kafka's tool differ at most in the order of hash tables, and in the warnings of its clients.
+pub fn differs_only_by_chance(case: &Case, old: &MaskedOutput, new: &MaskedOutput) -> bool {
+    let words = |output: &MaskedOutput| {
+        let lines = output.stdout.lines().chain(output.stderr.lines());
+        sort_words(&Vec::from_iter(lines.filter(|line| !line.contains("] WARN ["))).join(" "))
+    };
+    difference(case, old, new).is_none() && words(old) == words(new)
+}
+
 /// The part of standard output that is compared. `kt` prints no traces and has its own help texts.
 fn lines(case: &Case, text: &str) -> Vec<String> {
     static TRACE: LazyLock<Regex> =

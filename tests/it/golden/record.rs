@@ -39,7 +39,16 @@ fn record() {
     let tools = Tools::kafka(work.path());
     for scenario in store::scenarios().iter().filter(|s| filter.has(s)) {
         runner::fill(work.path(), scenario);
-        let outputs = runner::run(scenario, KAFKA_ALONE, &tools, work.path()).expect("real Kafka starts");
+        let run = || runner::run(scenario, KAFKA_ALONE, &tools, work.path()).expect("real Kafka starts");
+        let mut outputs = run();
+        if scenario.only_kt {
+            // Kafka's tool is not reliable here, so two of three runs decide.
+            for ((_, first), ((_, second), (_, third))) in outputs.iter_mut().zip(run().into_iter().zip(run())) {
+                if second == third {
+                    *first = second;
+                }
+            }
+        }
         for (case, output) in &outputs {
             store::record(case, output);
         }

@@ -85,7 +85,7 @@ impl ScenarioCluster {
         ];
         // The scenario's settings win.
         let settings: Vec<String> = listeners.into_iter().chain(settings).collect();
-        let broker = Broker::on(data, &pairs(&settings))?;
+        let broker = Broker::newest(data, 1, &pairs(&settings))?;
         Ok(Self {
             brokers: vec![(broker.bootstrap().to_owned(), data.to_owned())],
             controller: Some(controller),
@@ -101,7 +101,7 @@ impl ScenarioCluster {
         settings.push(format!(
             "listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://{controller}"
         ));
-        let broker = Broker::with_nodes(data, count, &pairs(&settings))?;
+        let broker = Broker::newest(data, count, &pairs(&settings))?;
         let addresses = broker.bootstrap().split(',').map(str::to_owned);
         let dirs = (1..).map(|n| data.join(format!("node-{n}")));
         Ok(Self {
@@ -173,6 +173,9 @@ pub fn run(
         background: HashMap::new(),
         outputs: Vec::new(),
     };
+    for (name, text) in scenario.files.iter().filter(|(_, text)| text.contains("$B")) {
+        fs::write(work.join(name), run.placeholders.fill(text)).expect("a file of this scenario");
+    }
     for step in &scenario.steps {
         run.step(step);
     }

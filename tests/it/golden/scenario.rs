@@ -5,7 +5,7 @@
 //! only kt                          run with kt's tools only, and Kafka's to record: their output is not reliable
 //! setting log.cleaner.threads=2    a setting for every node
 //! let BS = --bootstrap-server $B   defines $BS; $B, $B2, $B3 are the brokers, $C is the controller
-//! file del.json                    a file in the working directory; its lines follow
+//! file del.json                    a file in the working directory; its lines follow, and may have $B
 //! | {"partitions": []}
 //! $ kafka-topics.sh ...            a preparation, whose output is ignored
 //! $ Program.java ...               the same with a program of tests/kafka, which needs Java

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::PathBuf;
 
-use super::mask::MaskedOutput;
+use super::mask::{MaskedOutput, differs_only_by_chance};
 use super::scenario::{Case, Scenario};
 use crate::support::tests_dir;
 
@@ -47,8 +47,10 @@ pub fn recorded(case: &Case) -> Option<MaskedOutput> {
     })
 }
 
-/// Records the output of real Kafka.
+/// Records the output of real Kafka. What has not really changed stays as it is, so that a diff shows the rest.
 pub fn record(case: &Case, output: &MaskedOutput) {
+    let old = recorded(case).filter(|old| differs_only_by_chance(case, old, output));
+    let output = old.as_ref().unwrap_or(output);
     let mut text = format!("argv: {}", case.line.script);
     for word in &case.line.argv {
         let plain = !word.is_empty() && word.chars().all(|c| c.is_ascii_graphic() && !"'\"".contains(c));

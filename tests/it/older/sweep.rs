@@ -10,6 +10,7 @@ use crate::support::{Outcome, is_nightly};
 const WITHOUT_CLUSTER: &[&str] = &[
     // These take their clusters from a file, and have tests of their own.
     "connect-distributed",
+    "connect-internal-topics",
     "connect-mirror-maker",
     "connect-plugin-path",
     "connect-standalone",
@@ -139,8 +140,8 @@ fn on_4_0() {
 
 /// Shows that every line works once nothing is missing.
 #[test]
-fn on_4_3() {
-    sweep("4.3");
+fn on_the_newest() {
+    sweep(&kt::broker::Release::newest().to_string());
 }
 
 #[test]

@@ -165,3 +165,19 @@ async fn reading_and_writing_of_c29ec881() -> Outcome {
     assert_eq!(offsets, [0]);
     Ok(())
 }
+
+/// Kafka 4.4 has renamed these fields, and widened one.
+#[test]
+fn messages_are_built_and_matched_as_in_c29ec881() {
+    use kt::wire::messages::{StreamsGroupHeartbeatResponse, TxnOffsetCommitRequest};
+
+    let TxnOffsetCommitRequest { generation_id, .. } = TxnOffsetCommitRequest::default().with_generation_id(3);
+    let built = StreamsGroupHeartbeatResponse {
+        acceptable_recovery_lag: generation_id,
+        ..Default::default()
+    };
+    assert_eq!(
+        built,
+        StreamsGroupHeartbeatResponse::default().with_acceptable_recovery_lag(3_i32)
+    );
+}

@@ -70,6 +70,13 @@ impl Broker {
         Self::spawn(command, data_dir)
     }
 
+    /// Like [`Broker::with_nodes`], at the feature levels of the newest release.
+    pub fn newest(data_dir: &Path, nodes: u16, overrides: &[(&str, &str)]) -> Result<Self, String> {
+        let mut command = Self::command(data_dir, overrides);
+        command.args(["--nodes", &nodes.to_string(), "--as-version", kt_java::KAFKA_VERSION]);
+        Self::spawn(command, data_dir)
+    }
+
     /// Starts a broker with several log directories, which are not deleted.
     pub fn across(dirs: &[&Path], overrides: &[(&str, &str)]) -> Result<Self, String> {
         let names: Vec<String> = dirs.iter().map(|dir| dir.display().to_string()).collect();

@@ -11,6 +11,18 @@ pub fn command() -> Command {
     Command::new(tests_dir("kafka").join("kafka"))
 }
 
+/// Like [`command`], for the release that Connect follows. Only that has the connectors and MirrorMaker.
+pub fn of_connect() -> Command {
+    let of_release = || {
+        let mut command = command();
+        command.env("KT_KAFKA_VERSION", "connect");
+        command
+    };
+    // A download must not count against the waits of a test.
+    assert!(of_release().arg("install").output().expect("bash").status.success());
+    of_release()
+}
+
 /// Whether tests with Apache Kafka can run. `KT_FOUR_CORNERS=1` turns them on, `KT_FOUR_CORNERS=0` off.
 ///
 /// This is for tests that check more with Java. One that checks nothing without it has `#[kt_needs::java]`.

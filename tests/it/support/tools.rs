@@ -33,7 +33,11 @@ pub const SCRIPTS: &[(&str, &str)] = &[
         "org.apache.kafka.tools.BrokerApiVersionsCommand",
     ),
     ("kafka-cluster.sh", "org.apache.kafka.tools.ClusterTool"),
-    ("kafka-configs.sh", "kafka.admin.ConfigCommand"),
+    ("kafka-configs.sh", "org.apache.kafka.tools.ConfigCommand"),
+    (
+        "connect-internal-topics.sh",
+        "org.apache.kafka.tools.ConnectInternalTopics",
+    ),
     (
         "kafka-console-consumer.sh",
         "org.apache.kafka.tools.consumer.ConsoleConsumer",
@@ -158,6 +162,7 @@ impl Tools {
                     .env("PATH", "/usr/bin:/bin")
                     .env("LANG", "C.UTF-8")
                     .env("TZ", "UTC")
+                    .env("KT_KAFKA_OUTPUT", kt_java::KAFKA_VERSION)
                     .env("HOME", links.path());
                 Running::Process(Process::start(&mut command, stdin))
             }

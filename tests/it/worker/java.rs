@@ -6,8 +6,7 @@ use crate::support::{free_ports, kafka};
 #[kt_needs::java]
 #[test]
 fn each_goes_on_where_the_other_has_stopped() {
-    // A download must not count against the waits below.
-    kafka::jars();
+    let mut command = kafka::of_connect();
     let (user, _broker) = set_up(
         "",
         "exactly.once.source.support=enabled\nplugin.discovery=service_load\n",
@@ -25,7 +24,6 @@ fn each_goes_on_where_the_other_has_stopped() {
         "java.properties",
         format!("{}listeners={url}\n", read(&user, "worker.properties")),
     );
-    let mut command = kafka::command();
     command
         .args(["run", "org.apache.kafka.connect.cli.ConnectDistributed"])
         .arg(user.path("java.properties"));

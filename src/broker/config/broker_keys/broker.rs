@@ -21,6 +21,15 @@ pub const KEYS: &[ConfigKey] = config_keys! {
 /// Keys that Kafka has for its own tests.
 #[rustfmt::skip]
 pub const INTERNAL: &[ConfigKey] = config_keys! {
+    Boolean "group.consumer.assignor.offload.enable" = Some("true"), Medium, Valid::Any, "Whether another thread computes the assignments of a consumer group.";
+    Boolean "group.share.assignor.offload.enable" = Some("true"), Medium, Valid::Any, "Whether another thread computes the assignments of a share group.";
+    String "group.share.dlq.manager.class.name" = Some("org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager"), Medium, Valid::Any, "Class that writes dead letters; with NoOpShareGroupDLQManager or none, they are dropped.";
+    Long "group.streams.acceptable.recovery.lag" = Some("10000"), Medium, Valid::AtLeast(0), "Largest lag at which a copy of a task's state counts as caught up.";
+    Boolean "group.streams.assignor.offload.enable" = Some("true"), Medium, Valid::Any, "Whether another thread computes the assignments of a streams group.";
+    Int "group.streams.max.warmup.replicas" = Some("20"), Medium, Valid::AtLeast(0), "Upper limit for the number of warm-up tasks.";
+    Int "group.streams.min.task.offset.interval.ms" = Some("15000"), Medium, Valid::AtLeast(1), "Lower limit for the time between reports of task offsets.";
+    Int "group.streams.num.warmup.replicas" = Some("2"), Medium, Valid::AtLeast(0), "Maximum number of warm-up tasks.";
+    Int "group.streams.task.offset.interval.ms" = Some("60000"), Medium, Valid::AtLeast(1), "How often members report the offsets of their tasks.";
     Int "share.coordinator.cold.partition.snapshot.interval.ms" = Some("300000"), Low, Valid::AtLeast(1), "How often rarely written share partitions get a snapshot.";
     Int "share.coordinator.state.topic.prune.interval.ms" = Some("300000"), Low, Valid::AtLeast(1), "How often records that are no longer needed are removed from the share state topic.";
     Boolean "unstable.feature.versions.enable" = Some("false"), High, Valid::Any, "Whether a cluster can be formatted with feature levels that are not final.";

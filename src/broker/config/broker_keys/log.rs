@@ -46,6 +46,7 @@ pub const KEYS: &[ConfigKey] = config_keys! {
     Long "log.roll.ms" = None, High, Valid::Any, "Milliseconds before a new segment is started.";
     Int "log.segment.bytes" = Some("1073741824"), High, Valid::AtLeast(1048576), "Maximum size of a segment.";
     Long "log.segment.delete.delay.ms" = Some("60000"), High, Valid::AtLeast(0), "How long a deleted file stays on disk.";
+    Int "max.decompressed.message.bytes" = Some("2147483639"), Medium, Valid::Between(1, 2147483639), "Maximum size of one record of a compressed batch, once it is decompressed.";
     Int "message.max.bytes" = Some("1048588"), High, Valid::AtLeast(0), "Maximum size of a record batch.";
     Int "num.recovery.threads.per.data.dir" = Some("2"), High, Valid::AtLeast(1), "Number of threads per log directory that recover logs at startup and flush them at shutdown.";
 };

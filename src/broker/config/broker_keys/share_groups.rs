@@ -4,6 +4,8 @@ use crate::config::def::{ConfigKey, Valid, config_keys};
 
 #[rustfmt::skip]
 pub const KEYS: &[ConfigKey] = config_keys! {
+    Boolean "errors.deadletterqueue.auto.create.topics.enable" = Some("false"), Medium, Valid::Any, "Whether the dead-letter topic of a share group is created when it is first needed.";
+    String "errors.deadletterqueue.topic.name.prefix" = Some("dlq."), Medium, Valid::Any, "What the names of dead-letter topics must start with.";
     Int "group.share.assignment.interval.ms" = Some("1000"), Medium, Valid::AtLeast(0), "Minimum time between assignments of a share group.";
     List "group.share.assignors" = Some("simple"), Medium, Valid::Any, "Assignors that share groups can use.";
     Int "group.share.delivery.count.limit" = Some("5"), Medium, Valid::Between(2, 10), "Maximum number of times a record is delivered to a share group.";

@@ -476,6 +476,10 @@ impl ConsumerGroup {
             metadata_hash,
         };
         self.write(turn, ConsumerRecord::GroupMetadata(Some(group)));
+        if self.is_empty() && topics.settles_empty_groups() {
+            let target = TargetAssignmentEpoch::of_empty_group(self.epoch);
+            self.write(turn, ConsumerRecord::TargetAssignmentMetadata(Some(target)));
+        }
     }
 
     fn remove_member(&mut self, turn: &mut Turn<'_>, member_id: &str) {

@@ -75,6 +75,16 @@ pub struct TargetAssignmentEpoch {
     pub timestamp_ms: i64,
 }
 
+impl TargetAssignmentEpoch {
+    /// It has no time, because nothing was assigned.
+    pub(crate) fn of_empty_group(assignment_epoch: i32) -> Self {
+        Self {
+            assignment_epoch,
+            timestamp_ms: 0,
+        }
+    }
+}
+
 /// The metadata of a member, as sent in its heartbeats.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct MemberMetadata {

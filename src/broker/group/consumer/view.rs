@@ -14,6 +14,12 @@ pub trait ClusterView: std::fmt::Debug + Send + Sync {
     /// Returns a group's own value for a setting (`kafka-configs --entity-type groups`), if it has one.
     fn group_setting(&self, group_id: &str, name: &str) -> Option<i32>;
 
+    /// Whether the target assignment of a group moves on to the epoch in which its last member has left.
+    #[doc(hidden)]
+    fn settles_empty_groups(&self) -> bool {
+        false
+    }
+
     /// Returns the size of the largest batch that `__consumer_offsets` accepts.
     fn max_batch_bytes(&self) -> usize {
         usize::MAX

@@ -324,6 +324,10 @@ impl ShareGroup {
         self.write(turn, ShareRecord::Member { member_id, value: None });
         let metadata_hash = self.hash_of_topics(topics);
         self.write_epoch(turn, metadata_hash);
+        if self.is_empty() && topics.settles_empty_groups() {
+            let target = TargetAssignmentEpoch::of_empty_group(self.epoch);
+            self.write(turn, ShareRecord::TargetAssignmentMetadata(Some(target)));
+        }
     }
 
     fn session_timeout_ms(&self, turn: &Turn<'_>) -> i32 {

@@ -412,6 +412,10 @@ impl StreamsGroup {
         }
         let hash = self.metadata_hash;
         self.write_epoch(turn, hash);
+        if self.is_empty() && turn.cluster.settles_empty_groups() {
+            let target = TargetAssignmentEpoch::of_empty_group(self.epoch);
+            self.write(turn, StreamsRecord::TargetAssignmentMetadata(Some(target)));
+        }
     }
 
     fn remove_member(&mut self, turn: &mut Turn<'_>, member_id: &str) {

@@ -6,10 +6,11 @@
 //!
 //! Persistent state changes only in `StreamsGroup::replay`. Events write records and replay them.
 //!
-//! Not implemented: warm-up tasks, which the assignor of Kafka 4.3 does not use either, and the delay of the first
+//! Not implemented: warm-up tasks, which Kafka's assignor does not use either, and the delay of the first
 //! assignment (`streams.initial.rebalance.delay.ms`), because tests should not wait for members they did not start.
 
 mod assignor;
+mod description;
 mod heartbeat;
 mod reconcile;
 pub mod records;
@@ -24,6 +25,7 @@ use std::collections::HashMap;
 use fancy_regex::Regex;
 use indexmap::IndexMap;
 
+pub(crate) use description::{check_classes, keeps_descriptions};
 pub use heartbeat::{StreamsHeartbeat, StreamsHeartbeatReply};
 use records::{
     StreamsGroupCurrentMemberAssignmentValue, StreamsGroupMemberMetadataValue, StreamsGroupMetadataValue, StreamsRecord,
@@ -35,10 +37,13 @@ use super::membership::{Deadlines, MemberEpochs, StaticMembers};
 use super::records::Record;
 use super::turn::Turn;
 use kt_formats::wire::error::ErrorCode;
+use kt_formats::wire::messages::streams_group_describe_response::TopologyDescription;
 use kt_formats::wire::messages::streams_group_heartbeat_request::{Subtopology, TaskOffset, Topology};
 
 /// The protocol type in ListGroups.
 pub const STREAMS_PROTOCOL_TYPE: &str = "streams";
+/// The name of the only assignor.
+pub(crate) const ASSIGNOR: &str = "sticky";
 /// The group type in Kafka's error messages.
 const KIND: &str = "streams";
 /// The epoch of a new group. Its first member bumps it to 2, as in Kafka 4.3.
@@ -69,6 +74,8 @@ pub struct StreamsGroup {
     members: IndexMap<String, StreamsMember>,
     static_members: StaticMembers,
     topology: Option<Topology>,
+    /// Of that topology. Not persisted.
+    description: Option<Box<TopologyDescription>>,
     /// The regular expressions of the topology, compiled once, because each committed offset is compared with them.
     source_regexes: Vec<Regex>,
     /// Whether the topology had all its topics at the last check.
@@ -90,6 +97,7 @@ impl StreamsGroup {
             members: IndexMap::new(),
             static_members: StaticMembers::default(),
             topology: None,
+            description: None,
             source_regexes: Vec::new(),
             is_ready: false,
             endpoint_epoch: 0,
@@ -115,6 +123,14 @@ impl StreamsGroup {
 
     pub fn members(&self) -> impl Iterator<Item = (&String, &StreamsMember)> {
         self.members.iter()
+    }
+
+    /// Those of these client tags that a member lacks.
+    pub(crate) fn missing_tags(&self, member_id: &str, mut tags: Vec<String>) -> Vec<String> {
+        if let Some(member) = self.members.get(member_id) {
+            tags.retain(|tag| !member.metadata.client_tags.iter().any(|own| own.key.as_str() == tag));
+        }
+        tags
     }
 
     /// Returns the target tasks of a member.
@@ -216,6 +232,7 @@ impl StreamsGroup {
             StreamsRecord::Topology(topology) => {
                 self.source_regexes = topology.as_ref().map(topology::source_regexes).unwrap_or_default();
                 self.topology = topology;
+                self.description = None;
             }
             StreamsRecord::Member {
                 member_id,

@@ -7,6 +7,7 @@ use crate::group::coordinator::GroupCoordinator;
 use crate::group::shard::{Group, Shard};
 use crate::group::turn::Turn;
 use kt_formats::wire::error::ErrorCode;
+use kt_formats::wire::messages::StreamsGroupTopologyDescriptionUpdateRequest;
 
 impl GroupCoordinator {
     /// Handles StreamsGroupHeartbeat.
@@ -17,6 +18,20 @@ impl GroupCoordinator {
     ) -> Result<StreamsHeartbeatReply, GroupError> {
         self.event(group_id, |shard, turn| shard.streams_heartbeat(turn, group_id, request))
             .await?
+    }
+
+    pub(crate) async fn describe_topology(
+        &self,
+        update: &StreamsGroupTopologyDescriptionUpdateRequest,
+    ) -> Result<(), GroupError> {
+        let group_id = update.group_id.as_str();
+        let not_found = |why: String| Err(GroupError::new(ErrorCode::GROUP_ID_NOT_FOUND, why));
+        self.event(group_id, |shard, _| match shard.group_mut(group_id) {
+            Some(Group::Streams(group)) => group.describe(update),
+            Some(_) => not_found(format!("Group {group_id} is not a streams group.")),
+            None => not_found(format!("Group {group_id} not found.")),
+        })
+        .await?
     }
 }
 

@@ -11,7 +11,7 @@ use super::structs::{optional, owned, text};
 use super::{MetadataRecord, MetadataRecordError};
 
 impl MetadataRecord {
-    /// Encodes the record in the newest version that Kafka 4.3.1 writes.
+    /// Encodes the record in the newest version that Kafka writes.
     ///
     /// # Errors
     /// Fails if a value does not fit its field.
@@ -124,6 +124,10 @@ impl MetadataRecord {
                 };
                 write(id::REMOVE_DELEGATION_TOKEN, 0, &record)
             }
+            Self::UnregisterController { controller_id } => {
+                let record = wire::UnregisterControllerRecord::default().with_controller_id(*controller_id);
+                write(id::UNREGISTER_CONTROLLER, 0, &record)
+            }
             Self::RegisterController(controller) => write(id::REGISTER_CONTROLLER, 0, &controller.to_wire()),
             Self::BeginTransaction { name } => {
                 let record = wire::BeginTransactionRecord { name: Some(text(name)) };
@@ -139,7 +143,7 @@ impl MetadataRecord {
     /// Decodes a record.
     ///
     /// # Errors
-    /// Fails if the bytes are not a metadata record of Kafka 4.3.1.
+    /// Fails if the bytes are not a metadata record of Kafka.
     pub fn decode(bytes: &[u8]) -> Result<Self, MetadataRecordError> {
         Self::read(bytes).map_err(|e| MetadataRecordError(e.to_string()))
     }
@@ -229,6 +233,9 @@ impl MetadataRecord {
                     .decode::<wire::RemoveDelegationTokenRecord>()?
                     .token_id
                     .to_string(),
+            },
+            id::UNREGISTER_CONTROLLER => Self::UnregisterController {
+                controller_id: record.decode::<wire::UnregisterControllerRecord>()?.controller_id,
             },
             id::REGISTER_CONTROLLER => {
                 Self::RegisterController(record.decode::<wire::RegisterControllerRecord>()?.into())

@@ -33,6 +33,8 @@ pub struct Jwks {
     /// Signaled when a token names an unknown key.
     unknown_key: Notify,
     audiences: Vec<String>,
+    /// `allow.unverified.audience`
+    takes_any_audience: bool,
     issuer: Option<String>,
     sub_claim: String,
     skew_ms: i64,
@@ -94,6 +96,16 @@ impl Jwks {
             let own = key(name).and_then(|v| v.trim().parse().ok());
             own.unwrap_or_else(|| config.i64(broker_key))
         };
+        // Kafka also refuses if nothing is said. Here, a configuration that has started a broker keeps doing so.
+        for claim in ["audience", "issuer"] {
+            let must_verify =
+                key(&format!("allow.unverified.{claim}")).is_some_and(|v| v.trim().eq_ignore_ascii_case("false"));
+            if must_verify && key(&format!("expected.{claim}")).is_none() {
+                return Err(format!(
+                    "set sasl.oauthbearer.expected.{claim}, or sasl.oauthbearer.allow.unverified.{claim}=true"
+                ));
+            }
+        }
         let audiences = key("expected.audience").map(|v| crate::config::def::split_list(&v));
         Ok(Self {
             keys: RwLock::new(endpoint.keys()?),
@@ -105,6 +117,7 @@ impl Jwks {
             ),
             unknown_key: Notify::new(),
             audiences: audiences.unwrap_or_default(),
+            takes_any_audience: key("allow.unverified.audience").is_some_and(|v| v.trim().eq_ignore_ascii_case("true")),
             issuer: key("expected.issuer"),
             sub_claim: key("sub.claim.name").unwrap_or_else(|| "sub".to_owned()),
             skew_ms: number(key!("sasl.oauthbearer.clock.skew.seconds"))
@@ -156,7 +169,7 @@ impl Jwks {
         }
         let audience = jwt.texts("aud");
         // A token that names an audience is for nobody else, also if none is expected (RFC 7519, 4.1.3).
-        let needs_audience = !self.audiences.is_empty() || !jwt.claims["aud"].is_null();
+        let needs_audience = !self.audiences.is_empty() || !(self.takes_any_audience || jwt.claims["aud"].is_null());
         if needs_audience && !self.audiences.iter().any(|a| audience.contains(a)) {
             return None;
         }
@@ -397,6 +410,8 @@ mod tests {
         };
         assert!(accepts(&[], "") && !accepts(&[AUDIENCE], ""));
         assert!(accepts(&[AUDIENCE], r#","aud":"kafka""#));
+        let any = ("allow.unverified.audience", "true");
+        assert!(accepts(&[any], r#","aud":"x""#) && !accepts(&[any, AUDIENCE], r#","aud":"x""#));
         for other in [r#""other""#, r#"["other"]"#, r#""Kafka""#, r#""""#, "[]", "5"] {
             let claim = format!(r#","aud":{other}"#);
             assert!(!accepts(&[], &claim) && !accepts(&[AUDIENCE], &claim), "{other}");

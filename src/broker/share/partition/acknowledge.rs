@@ -1,6 +1,6 @@
 //! Decides what happens to acquired records: they are acknowledged, released, or time out.
 
-use super::{Delivery, Limits, Plan, RecordState, Run, SharePartition};
+use super::{Cause, Delivery, Limits, Plan, RecordState, Run, SharePartition};
 use kt_formats::wire::ErrorCode;
 
 /// Kafka: `AcknowledgeType`. 0 stands for an offset without a record.
@@ -155,6 +155,7 @@ impl SharePartition {
                     }
                     renewed
                 }
+                REJECT => Delivery::given_up(Cause::Rejected, count),
                 _ => Delivery::unlocked(RecordState::Archived, count),
             };
             plan.is_renewal &= kind == RENEW;
@@ -187,7 +188,7 @@ impl SharePartition {
 /// Makes a record available again, or archives it after too many deliveries.
 fn released(count: i16, limits: &Limits) -> Delivery {
     if count >= limits.max_delivery_count {
-        Delivery::unlocked(RecordState::Archived, count)
+        Delivery::given_up(Cause::DeliveredTooOften, count)
     } else {
         Delivery::unlocked(RecordState::Available, count)
     }

@@ -119,6 +119,7 @@ impl SharePartition {
         let delivery = Delivery {
             state: RecordState::Acquired,
             count: delivery_count,
+            cause: None,
             lock: Some(acquisition.lock.clone()),
         };
         self.deliveries.set(first, last, delivery);

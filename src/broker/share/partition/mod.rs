@@ -8,6 +8,7 @@
 
 mod acknowledge;
 mod acquire;
+mod archive;
 #[cfg(test)]
 mod tests;
 
@@ -15,6 +16,7 @@ use std::sync::Arc;
 
 pub use acknowledge::{AckBatch, AckError};
 pub use acquire::{AcquireRequest, Acquired, FetchedBatch};
+pub(super) use archive::{Cause, Failure};
 
 use super::coordinator::{ShareState, StateBatch, StateWrite};
 use super::runs::{Run, Runs};
@@ -27,6 +29,9 @@ pub enum RecordState {
     /// Delivered, but not acknowledged yet.
     Acquired = 1,
     Acknowledged = 2,
+    /// On its way to the dead-letter topic.
+    #[doc(hidden)]
+    Archiving = 3,
     /// Never delivered again: rejected, delivered too often, or not a record at all.
     Archived = 4,
 }
@@ -35,6 +40,7 @@ impl RecordState {
     fn of(number: i8) -> Self {
         match number {
             2 => Self::Acknowledged,
+            3 => Self::Archiving,
             4 => Self::Archived,
             // Locks do not survive a restart.
             _ => Self::Available,
@@ -61,6 +67,8 @@ struct Delivery {
     count: i16,
     /// Set while the record is acquired.
     lock: Option<Lock>,
+    /// Why the group has given up on the record. Not stored.
+    cause: Option<Cause>,
 }
 
 impl Delivery {
@@ -69,6 +77,14 @@ impl Delivery {
             state,
             count,
             lock: None,
+            cause: None,
+        }
+    }
+
+    fn given_up(cause: Cause, count: i16) -> Self {
+        Self {
+            cause: Some(cause),
+            ..Self::unlocked(RecordState::Archived, count)
         }
     }
 

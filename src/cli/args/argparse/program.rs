@@ -6,6 +6,7 @@ use crate::args::opts::{self, CONNECTION, Parsed};
 use crate::args::{common, help};
 use crate::dispatch::tool::Line;
 use crate::{CliError, CliResult, Invocation, Opt, Rules, Tool, Ui};
+use kt_java::{KAFKA_COMMIT, KAFKA_VERSION};
 
 #[derive(Debug)]
 pub struct Program {
@@ -54,7 +55,7 @@ impl Program {
                 Err(CliError::Exit(ui.worded(self.help_exit, 0)))
             }
             Err(Stop::Version) => {
-                writeln!(ui.out(), "{KAFKA_BUILD}")?;
+                writeln!(ui.out(), "{KAFKA_VERSION} (Commit:{KAFKA_COMMIT})")?;
                 Err(CliError::Exit(0))
             }
             Err(Stop::Error(e)) => Err(self.error(ui, e)?),
@@ -170,6 +171,3 @@ impl Program {
         Ok(())
     }
 }
-
-/// What `--version` prints where argparse4j handles it.
-const KAFKA_BUILD: &str = "4.3.1 (Commit:26b251a451ce941d)";

@@ -102,7 +102,9 @@ pub struct ClusterArgs {
     /// --port is 0. By default as many as --data-dir has data of, or else 1.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=99))]
     nodes: Option<u16>,
-    /// Act as a broker of this Kafka release (2.1 to 4.3): newer API versions are neither advertised nor accepted.
+    /// Act as a broker of this Kafka release, from 2.1 on: newer API versions are neither advertised nor accepted.
+    /// From 4.3 on, it also chooses the configs, and the feature levels of a new cluster. Without it, a new --data-dir
+    /// starts at the levels of 4.3.
     #[arg(long, value_name = "RELEASE")]
     as_version: Option<Release>,
     /// Create a topic. Repeatable.

@@ -9,6 +9,7 @@ use super::{altered, describe, is_unsupported, quotas, resource, with_timeout};
 use crate::ui::Format;
 use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::admin::{Admin, AlterConfigOp, ConfigResource, QuotaAlteration, ScramAlteration, ScramMechanism};
+use kt_java::hash::hash_map_order;
 use kt_java::lang::parse_double;
 use kt_ops::plan::Change;
 use kt_ops::plan::configs::{AlterConfigs, Setting};
@@ -27,6 +28,7 @@ pub async fn run(ui: &mut Ui, admin: &Admin, p: &Parsed, request: &Request) -> C
         request,
         changes: &changes,
         old: ui.takes_notes().then(Old::new),
+        passes_unknown: !ui.rules().keeps_faults,
     };
     let end = alter.run().await;
     let old = alter.old.unwrap_or_default();
@@ -60,6 +62,8 @@ struct Alter<'a> {
     changes: &'a Changes,
     /// `None` if they are not shown.
     old: Option<Old>,
+    /// Whether the cluster decides on quotas that `kt` does not know.
+    passes_unknown: bool,
 }
 
 impl Alter<'_> {
@@ -75,11 +79,11 @@ impl Alter<'_> {
             EntityType::Ips => {
                 let is_quota = |name: &str| quotas::IP_QUOTAS.contains(&name);
                 let others: Vec<&str> = all_names(changes).filter(|n| !is_quota(n)).collect();
-                if !others.is_empty() {
+                if !others.is_empty() && !self.passes_unknown {
                     return Err(CliError::illegal_argument(format!(
                         "Only connection quota configs can be added for 'ips' using --bootstrap-server. \
                      Unexpected config names: {}",
-                        others.join(",")
+                        hash_map_order(others, |name| *name).join(", ")
                     )));
                 }
                 self.quotas().await
@@ -131,7 +135,11 @@ impl Alter<'_> {
 
     async fn users(&mut self) -> CliResult {
         let (request, changes) = (self.request, self.changes);
-        let is_quota = |name: &str| quotas::CLIENT_QUOTAS.contains(&name);
+        // Only a number can be a quota. Anything else may be a password, which no message must repeat.
+        let passes_unknown = self.passes_unknown && changes.added.iter().all(|(_, value)| value.parse::<f64>().is_ok());
+        let is_quota = |name: &str| {
+            quotas::CLIENT_QUOTAS.contains(&name) || (passes_unknown && !name.to_uppercase().starts_with("SCRAM"))
+        };
         let is_scram = |name: &str| ScramMechanism::by_name(name).is_some();
         let deleted = || changes.deleted.iter().map(String::as_str);
         // Clients have only quotas. Kafka lists unknown names first, then SCRAM mechanisms.
@@ -145,9 +153,9 @@ impl Alter<'_> {
             true => ("quota configs", "clients"),
             false => ("quota and SCRAM credential configs", "users"),
         };
-        let refused = |verb: &str, collection: &str, names: &[String]| {
+        let refused = |verb: &str, names: &[String]| {
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            let names = scala_text(collection, &names);
+            let names = hash_map_order(names, |name| *name).join(",");
             let (configs, entities) = subjects;
             CliError::illegal_argument(format!(
                 "Only {configs} can be {verb} for '{entities}' using --bootstrap-server. Unexpected config names: {names}"
@@ -155,11 +163,11 @@ impl Alter<'_> {
         };
         let added_unsupported = unsupported(changes.added_names().collect(), for_clients);
         if !added_unsupported.is_empty() {
-            return Err(refused("added", "Set", &added_unsupported));
+            return Err(refused("added", &added_unsupported));
         }
         let deleted_unsupported = unsupported(deleted().collect(), for_clients);
         if !deleted_unsupported.is_empty() {
-            return Err(refused("deleted", "ArrayBuffer", &deleted_unsupported));
+            return Err(refused("deleted", &deleted_unsupported));
         }
         let has_quotas = all_names(changes).any(is_quota);
         if all_names(changes).any(is_scram) {
@@ -251,9 +259,4 @@ impl Alter<'_> {
 
 fn all_names(changes: &Changes) -> impl Iterator<Item = &str> {
     changes.added_names().chain(changes.deleted.iter().map(String::as_str))
-}
-
-/// Names as Scala prints a collection of them: `Set(a, b)`, `ArrayBuffer(a)`.
-fn scala_text(collection: &str, names: &[&str]) -> String {
-    format!("{collection}({})", names.join(", "))
 }

@@ -79,7 +79,7 @@ fn split_pairs(list: &str) -> CliResult<Vec<(String, String)>> {
     for item in items {
         let [name, value] = split_outside(item, '=')[..] else {
             return Err(CliError::illegal_argument(
-                "requirement failed: Invalid entity config: all configs to be added must be in the format \"key=val\" \
+                "Invalid entity config: all configs to be added must be in the format \"key=val\" \
                  or  \"key=[val1,val2]\" to group values which contain commas.",
             ));
         };
@@ -175,7 +175,7 @@ mod tests {
     fn invalid_pairs_are_rejected() {
         for bad in ["a", "", "a=b=c", "a=1,b"] {
             let text = split_pairs(bad).unwrap_err().to_string();
-            assert!(text.starts_with("requirement failed: Invalid entity config"), "{bad}");
+            assert!(text.starts_with("Invalid entity config"), "{bad}");
         }
         assert_eq!(split_names("a,,b ,"), ["a", "b"]);
         assert_eq!(split_names(""), [""]);

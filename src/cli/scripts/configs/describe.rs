@@ -13,6 +13,7 @@ use kt_client::admin::{
 };
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
+use kt_java::output::Output;
 use kt_ops::plan::configs::own_source;
 
 /// Their answer takes about 300 kB.
@@ -178,7 +179,11 @@ async fn all_entities(admin: &Admin, entity_type: EntityType) -> CliResult<Vec<S
                     ids.push(id);
                 }
             }
-            scala_set_order(ids)
+            if Output::Kafka4_4.applies() {
+                ids
+            } else {
+                scala_set_order(ids)
+            }
         }
     })
 }

@@ -218,7 +218,9 @@ fn entity_types(p: &Parsed) -> CliResult<Vec<EntityType>> {
     let mut types = Vec::new();
     for name in names {
         let Some(t) = EntityType::by_name(name) else {
-            let all: Vec<&str> = EntityType::ALL.iter().map(|t| t.name()).collect();
+            let mut all: Vec<&str> = EntityType::ALL.iter().map(|t| t.name()).collect();
+            // Kafka names the loggers first.
+            all.rotate_right(1);
             return Err(CliError::illegal_argument(format!(
                 "Invalid entity type {name}, the entity type must be one of {} \
                  with a --bootstrap-server or --bootstrap-controller argument",

@@ -83,7 +83,8 @@ impl Coordinator {
         let value = match r.value {
             None => Value::Null,
             Some(bytes) => {
-                let (version, data) = decode_value(self.types(), record_type, bytes).map_err(malformed)?;
+                let (version, mut data) = decode_value(self.types(), record_type, bytes).map_err(malformed)?;
+                java_json::name_transaction_status(&mut data);
                 json!({"version": version, "data": data})
             }
         };

@@ -24,8 +24,7 @@ use options::opt;
 pub static TOOL: Tool = Tool {
     script: "kafka-consumer-groups",
     names: &["consumer-groups"],
-    about: "This tool helps to list all consumer groups, describe a consumer group, delete consumer group info, or \
-            reset consumer group offsets.",
+    about: "This tool helps to list, describe, delete and manage the offsets of consumer groups.",
     opts: options::opt::TABLE,
     run: crate::runs!(run),
     summary: "List and describe consumer groups, reset their offsets",

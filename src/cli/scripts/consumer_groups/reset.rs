@@ -83,7 +83,7 @@ async fn plan(ui: &mut Ui, service: &Service<'_>, group: String) -> CliResult<Ne
             ..NewOffsets::default()
         }),
         None => {
-            let text = format!("No reset plan for group {group} found");
+            let text = scenario::no_plan(&group);
             NewOffsets::refused(ui, p, group, text)
         }
     }

@@ -43,7 +43,7 @@ pub mod mapping {
     use super::Opt;
     crate::options! {
         RELEASE_VERSION = Opt::value("release-version", "RELEASE_VERSION")
-            .help("A release from 3.3-IV3 on, such as 4.1. By default 4.3-IV0."),
+            .help("A release from 3.3-IV3 on, such as 4.1. By default the newest."),
     }
 }
 

@@ -119,7 +119,7 @@ fn new_levels(ui: &mut Ui, options: &Namespace, kind: UpgradeType) -> CliResult<
             let text = "Can not specify `release-version` with other feature flags.";
             return Err(CliError::failed(text));
         }
-        let version = MetadataVersion::parse(release, true).map_err(CliError::failed)?;
+        let version = parse_version(ui, release)?;
         updates.push((METADATA_VERSION.to_owned(), version.level()));
         let levels = FEATURES.iter().map(|f| (f.name.to_owned(), f.default_level(version)));
         updates.extend(levels.filter(|(_, level)| kind != UpgradeType::Upgrade || *level > 0));
@@ -130,7 +130,7 @@ fn new_levels(ui: &mut Ui, options: &Namespace, kind: UpgradeType) -> CliResult<
             let text = " `metadata` flag is deprecated and may be removed in a future release.";
             writeln!(ui.out(), "{text}")?;
         }
-        let version = MetadataVersion::parse(metadata, true).map_err(CliError::failed)?;
+        let version = parse_version(ui, metadata)?;
         updates.push((METADATA_VERSION.to_owned(), version.level()));
     }
     for feature in options.all(update::opt::FEATURE) {
@@ -138,6 +138,16 @@ fn new_levels(ui: &mut Ui, options: &Namespace, kind: UpgradeType) -> CliResult<
         add(&mut updates, name, level, kind)?;
     }
     Ok(updates)
+}
+
+/// Clusters tell only the numbers of their levels, so the name of a newer one cannot be looked up.
+fn parse_version(ui: &Ui, name: &str) -> CliResult<MetadataVersion> {
+    MetadataVersion::parse(name, true).map_err(|why| match ui.rules().has_extensions {
+        true => CliError::failed(format!(
+            "{why}. For a newer one, use --feature {METADATA_VERSION}=NUMBER; 'kt features describe' shows the highest."
+        )),
+        false => CliError::failed(why),
+    })
 }
 
 /// Adds an update, after the checks of Kafka's client.

@@ -11,10 +11,14 @@ use crate::args::argparse::Namespace;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape};
 use crate::{CliError, CliResult, Ui};
+use kt_client::ApiError;
 use kt_client::admin::{Admin, RaftVoterEndpoint};
 use kt_client::props::Properties;
 use kt_formats::internal_topic::uuid_text;
+use kt_formats::wire::ErrorCode;
 use kt_java::lang::{parse_int, parse_uuid, split};
+use kt_java::output::Output;
+use kt_ops::plan::actions::UnregisterController;
 use kt_ops::plan::{self, actions::Intervention};
 
 pub(super) static ADDED: Shape = Shape {
@@ -84,14 +88,50 @@ pub(super) async fn remove(ui: &mut Ui, admin: &Admin, options: &Namespace) -> C
         true => Ok(()),
         false => plan::apply(admin, Intervention::RemoveController { id, directory }).await,
     };
+    let unregisters = options.has(remove::opt::UNREGISTER);
+    let unregistered = match end {
+        Ok(()) if unregisters && !dry_run => plan::apply(admin, UnregisterController(id)).await,
+        _ => Ok(()),
+    };
+    let unregistered = unregistered.map_err(|e| still_registered("unregister controller", id, &e));
     let directory = uuid_text(directory.as_bytes());
     if ui.format() != Format::Kafka {
-        return table::print_change(ui, &REMOVED, vec![json!(id), json!(directory)], end);
+        return table::print_change(ui, &REMOVED, vec![json!(id), json!(directory)], end).and(unregistered);
     }
-    end?;
+    end.map_err(|e| match e.code {
+        ErrorCode::UNSUPPORTED_VERSION | ErrorCode::VOTER_NOT_FOUND if unregisters => {
+            still_registered("remove KRaft voter", id, &e)
+        }
+        _ => e.into(),
+    })?;
     let done = if dry_run { "DRY RUN of removing" } else { "Removed" };
-    writeln!(ui.out(), "{done}  KRaft controller {id} with directory id {directory}")?;
+    let blank = if unregisters || Output::Kafka4_4.applies() {
+        ""
+    } else {
+        " "
+    };
+    writeln!(
+        ui.out(),
+        "{done} {blank}KRaft controller {id} with directory id {directory}"
+    )?;
+    unregistered?;
+    if unregisters {
+        let done = if dry_run {
+            "DRY RUN of unregistering"
+        } else {
+            "Unregistered"
+        };
+        writeln!(ui.out(), "{done} KRaft controller {id}")?;
+    }
     Ok(())
+}
+
+fn still_registered(step: &str, id: i32, e: &ApiError) -> CliError {
+    CliError::failed(format!(
+        "Failed to {step} {id}: {}. To unregister the controller from the cluster, run `kafka-cluster.sh \
+         unregister-controller --id {id}`.",
+        e.text()
+    ))
 }
 
 const IS_VALID: &str = "Is this a valid controller configuration file?";

@@ -43,7 +43,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let options = &invoked.options;
     let config_file = invoked.global.value(opt::COMMAND_CONFIG);
     if let Some(file) = config_file.filter(|file| !Path::new(file).exists()) {
-        return Err(CliError::failed(format!("Properties file {file} does not exists!")));
+        return Err(CliError::failed(format!("Properties file {file} does not exist.")));
     }
     let target = Target::open_over_controllers(
         ui,

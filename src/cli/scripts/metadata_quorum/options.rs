@@ -28,6 +28,7 @@ pub mod remove {
         CONTROLLER_DIRECTORY_ID = Opt::value("controller-directory-id", "CONTROLLER_DIRECTORY_ID")
             .short('d')
             .help("Id of its metadata directory, as describe --status shows it."),
+        UNREGISTER = Opt::flag("unregister").help("Then also remove it from the metadata, because it is gone for good."),
     }
 }
 
@@ -96,12 +97,13 @@ pub const COMMANDS: &[Command] = &[
                 "                      remove-controller [-h]",
                 "                      --controller-id CONTROLLER_ID",
                 "                      --controller-directory-id CONTROLLER_DIRECTORY_ID",
-                "                      [--dry-run]",
+                "                      [--dry-run] [--unregister]",
             ],
             opts: &[
                 *remove::opt::CONTROLLER_ID,
                 *remove::opt::CONTROLLER_DIRECTORY_ID,
                 *DRY_RUN,
+                *remove::opt::UNREGISTER,
             ],
             numbers: &[(remove::opt::CONTROLLER_ID, Number::Integer)],
             required: &[remove::opt::CONTROLLER_DIRECTORY_ID, remove::opt::CONTROLLER_ID],

@@ -92,7 +92,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let log = LogFile::open(path).map_err(|e| cannot_open(ui, e))?;
     let mut rejected = 0;
     let spinner = ui.progress(Work::Waiting("reading the metadata"));
-    let image = load(&log, &mut |finding| {
+    let image = load(&log, !rules.keeps_faults, &mut |finding| {
         rejected += u64::from(matches!(finding, Finding::Rejected { .. }));
         Ok(report(ui, finding).map_err(CliError::into_io)?)
     })?;

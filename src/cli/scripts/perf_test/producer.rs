@@ -34,14 +34,15 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let Some(ns) = parse(ui, &words)? else {
         return Err(help::answer(ui, line.tool)?);
     };
+    let seeded = super::producer_options::seeded(&ns)?;
     let plan = plan(ui, &ns)?;
     if let Some(extensions) = extensions {
-        return producer_extensions::run(ui, plan, extensions).await;
+        return producer_extensions::run(ui, plan, extensions.with_seed(seeded)).await;
     }
     // It listens once it sends. Until then, a signal simply ends the command.
     let stops_cleanly = ui.rules().stops_cleanly;
     let stop = Box::pin(async move { stop_at(stops_cleanly.then(ShutdownSignal::listen).and_then(Result::ok)).await });
-    match kt_perf::producer::run(&plan, ui.out(), stop, &Process).await? {
+    match kt_perf::producer::run(&plan, seeded, ui.out(), stop, &Process).await? {
         0 => Ok(()),
         _ => Err(CliError::reported_with_exit_zero()),
     }

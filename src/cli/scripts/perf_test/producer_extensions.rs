@@ -15,6 +15,7 @@ use crate::args::extensions::take_value;
 use crate::args::time::parse_duration;
 use crate::process::shutdown::ShutdownSignal;
 use crate::{CliError, CliResult, Opt, Ui};
+use kt_perf::records::{KafkaKeys, Seeded};
 
 pub const CLIENTS_OPT: Opt = Opt::value("clients", "COUNT")
     .extension()
@@ -22,9 +23,9 @@ pub const CLIENTS_OPT: Opt = Opt::value("clients", "COUNT")
 pub const DURATION_OPT: Opt = Opt::value("duration", "TIME")
     .extension()
     .help("Send for this long (30s, 5m), or until --num-records if that is given.");
-pub const KEYS_OPT: Opt = Opt::value("key-distribution", "none|uniform:N|zipf:N")
-    .extension()
-    .help("Record keys: none, or N keys, evenly distributed or by Zipf's law.");
+pub const KEYS_OPT: Opt = Opt::value("key-distribution", "KEY-DISTRIBUTION").default("none").help(
+    "Record keys: none, or with --record-key-range: range (in turn) or random. kt perf-test also has uniform:N and zipf:N.",
+);
 pub const LATENCY_OPT: Opt = Opt::value("latency-from", "send|intended")
     .extension()
     .help("Measure latency from when a record is sent or, with --throughput, from when it was due.");
@@ -41,6 +42,13 @@ pub struct ExtensionOptions {
     report: Option<String>,
 }
 
+impl ExtensionOptions {
+    pub(super) fn with_seed(mut self, seeded: Option<Seeded>) -> Self {
+        self.load.seeded = seeded;
+        self
+    }
+}
+
 /// Removes the `kt` extensions from `words`, so that argparse4j's grammar can parse the rest. Returns `None` if there
 /// are none.
 ///
@@ -54,9 +62,12 @@ pub fn take(ui: &mut Ui, words: &mut Vec<String>) -> CliResult<Option<ExtensionO
     let output = option(&["--output", "-o"])?;
     let clients = option(&["--clients"])?;
     let duration = option(&["--duration"])?;
-    let keys = option(&["--key-distribution"])?;
+    let mut keys = option(&["--key-distribution"])?;
     let from = option(&["--latency-from"])?;
     let report = option(&["--report"])?;
+    if let Some(kafkas) = keys.take_if(|text| matches!(text.as_str(), "range" | "random")) {
+        words.insert(0, format!("--key-distribution={kafkas}"));
+    }
     if let Some(format) = &output {
         ui.set_format(format)?;
     }
@@ -93,6 +104,7 @@ pub fn take(ui: &mut Ui, words: &mut Vec<String>) -> CliResult<Option<ExtensionO
             clients,
             duration,
             keys,
+            seeded: None,
             intended,
         },
         distribution,
@@ -138,6 +150,16 @@ async fn setup(ui: &Ui, plan: &Plan, extensions: &ExtensionOptions) -> Setup {
     setup.set_option(opt::WARMUP_RECORDS, Some(plan.warmup).filter(|&n| n > 0));
     setup.set_option(opt::TRANSACTION_DURATION_MS, plan.transaction_ms);
     setup.set_option(opt::KEYS, extensions.distribution.as_ref());
+    if let Some(Seeded { seed, keys }) = extensions.load.seeded {
+        setup.set_option(opt::RANDOM_SEED, Some(seed));
+        let (name, range) = match keys {
+            KafkaKeys::None => return setup,
+            KafkaKeys::Range(range) => ("range", range),
+            KafkaKeys::Random(range) => ("random", range),
+        };
+        setup.set_option(opt::KEYS, Some(name));
+        setup.set_option(opt::RECORD_KEY_RANGE, Some(range));
+    }
     setup
 }
 

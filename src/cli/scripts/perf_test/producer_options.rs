@@ -10,6 +10,7 @@ use kt_client::props::Properties;
 use kt_formats::text;
 pub use kt_perf::payloads::Payload;
 pub use kt_perf::producer::Plan;
+use kt_perf::records::{KafkaKeys, Seeded};
 
 crate::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "BOOTSTRAP-SERVER").help("Brokers to connect to. Overrides bootstrap.servers."),
@@ -37,12 +38,14 @@ crate::options! {
     REPORTING_INTERVAL = Opt::value("reporting-interval", "INTERVAL-MS")
         .default("5000")
         .help("Time between progress lines in ms."),
+    RECORD_KEY_RANGE = Opt::value("record-key-range", "KEY-RANGE").help("Number of keys, which are the numbers from 0."),
+    KEYS = KEYS_OPT,
+    RANDOM_SEED = Opt::value("random-seed", "RANDOM-SEED").default("0").help("Seed of random keys and payloads."),
     RECORD_SIZE = Opt::value("record-size", "RECORD-SIZE").help("Send random records of this size in bytes."),
     PAYLOAD_FILE = Opt::value("payload-file", "PAYLOAD-FILE").help("Send records chosen at random from this file."),
     PAYLOAD_MONOTONIC = Opt::flag("payload-monotonic").help("Send the numbers from 0 as records."),
     CLIENTS = CLIENTS_OPT,
     DURATION = DURATION_OPT,
-    KEYS = KEYS_OPT,
     LATENCY = LATENCY_OPT,
     REPORT = REPORT_OPT,
 }
@@ -60,6 +63,8 @@ pub const SPEC: Spec = Spec {
         "[--print-metrics] [--transactional-id TRANSACTIONAL-ID]",
         "[--transaction-duration-ms TRANSACTION-DURATION]",
         "[--warmup-records WARMUP-RECORDS] [--reporting-interval INTERVAL-MS]",
+        "[--record-key-range KEY-RANGE]",
+        "[--key-distribution KEY-DISTRIBUTION] [--random-seed RANDOM-SEED]",
         "(--record-size RECORD-SIZE | --payload-file PAYLOAD-FILE |",
         "--payload-monotonic)",
     ],
@@ -74,6 +79,8 @@ pub const SPEC: Spec = Spec {
         (opt::TRANSACTION_DURATION_MS, Number::Long),
         (opt::WARMUP_RECORDS, Number::Long),
         (opt::REPORTING_INTERVAL, Number::Long),
+        (opt::RECORD_KEY_RANGE, Number::Integer),
+        (opt::RANDOM_SEED, Number::Long),
     ],
     ..Spec::DEFAULT
 };
@@ -198,6 +205,30 @@ pub fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
         transaction_ms,
         print_metrics: ns.has(opt::PRINT_METRICS),
     })
+}
+
+/// `None` if neither Kafka's keys nor a seed are asked for.
+pub(super) fn seeded(ns: &Namespace) -> CliResult<Option<Seeded>> {
+    let refuse = |text: &str| Err(SPEC.error(text));
+    let distribution = ns.value(opt::KEYS).unwrap_or("none");
+    if !["none", "range", "random"].contains(&distribution) {
+        return refuse(&format!(
+            "argument --key-distribution: invalid choice: '{distribution}' (choose from {{none,range,random}})"
+        ));
+    }
+    let keys = match (distribution, ns.number::<i32>(opt::RECORD_KEY_RANGE)) {
+        (_, Some(..=0)) => return refuse("--record-key-range should be greater than zero."),
+        ("none", Some(_)) => {
+            return refuse("--key-distribution must be 'range' or 'random' when --record-key-range is specified.");
+        }
+        ("none", None) if !ns.has(opt::RANDOM_SEED) => return Ok(None),
+        ("none", None) => KafkaKeys::None,
+        (_, None) => return refuse("--record-key-range is required when --key-distribution is 'range' or 'random'."),
+        ("range", Some(count)) => KafkaKeys::Range(count.unsigned_abs()),
+        (_, Some(count)) => KafkaKeys::Random(count.unsigned_abs()),
+    };
+    let seed = ns.number(opt::RANDOM_SEED).unwrap_or(0);
+    Ok(Some(Seeded { seed, keys }))
 }
 
 fn producer_props(ui: &Ui, ns: &Namespace) -> CliResult<Properties> {

@@ -21,6 +21,7 @@ use kt_client::{AdminError, ApiError};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
+use kt_java::output::Output;
 use kt_ops::plan::{self, groups::DeleteShareOffsets};
 
 pub(super) static DELETED_OFFSETS: Shape = Shape {
@@ -78,7 +79,12 @@ pub(super) async fn reset(ui: &mut Ui, service: &Service<'_>) -> CliResult {
         partitions,
         topics: None,
     };
-    let offsets = scenario::new_offsets(ui, service, scope).await?.unwrap_or_default();
+    let Some(offsets) = scenario::new_offsets(ui, service, scope).await? else {
+        let why = scenario::no_plan(&group);
+        let refused = NewOffsets::refused(ui, p, group, why)?;
+        print_all(ui, service, &[refused], print_new_offsets)?;
+        return Err(CliError::reported_with_exit_zero());
+    };
     let old: HashMap<_, _> = old.into_iter().filter_map(|(tp, offset)| Some((tp, offset?))).collect();
     let new = NewOffsets {
         group,
@@ -90,11 +96,17 @@ pub(super) async fn reset(ui: &mut Ui, service: &Service<'_>) -> CliResult {
     if execute && !is_in_vain {
         commit(service, &new).await?;
     }
-    print_all(ui, service, &[new], new_offsets)?;
+    print_all(ui, service, &[new], print_new_offsets)?;
     match is_in_vain {
         true => Err(CliError::reported()),
         false => Ok(()),
     }
+}
+
+/// Since Kafka 4.4, a table without rows has no heading either.
+fn print_new_offsets(out: &mut dyn std::io::Write, all: &[NewOffsets]) -> std::io::Result<()> {
+    let is_blank = |new: &NewOffsets| new.error.is_some() || (new.offsets.is_empty() && Output::Kafka4_4.applies());
+    new_offsets(out, if all.iter().all(is_blank) { &[] } else { all })
 }
 
 /// The partitions that the group reads, with their start offsets.

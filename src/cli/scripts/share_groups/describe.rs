@@ -4,7 +4,8 @@ use serde_json::json;
 
 use super::options::opt;
 use super::print;
-use crate::shared::group_tools::{Service, future_failed, print_error};
+use crate::shared::group_tools::groups::Kind;
+use crate::shared::group_tools::{Service, listing_failed, print_error};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliResult, Ui};
@@ -80,7 +81,7 @@ async fn offsets_of(admin: &Admin, groups: &[GroupDescription]) -> CliResult<Vec
     let names: Vec<String> = groups.iter().map(|g| g.group_id.clone()).collect();
     let items = admin.list_share_group_offsets(&names).await.into_iter();
     items
-        .map(|(group, offsets)| Ok((group, offsets.map_err(|e| future_failed(&e))?)))
+        .map(|(group, offsets)| Ok((group, offsets.map_err(|e| listing_failed(Kind::Share, &e))?)))
         .collect()
 }
 

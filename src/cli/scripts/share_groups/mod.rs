@@ -21,7 +21,7 @@ use options::opt;
 pub static TOOL: Tool = Tool {
     script: "kafka-share-groups",
     names: &["share-groups"],
-    about: "This tool helps to list, describe, reset and delete share groups.",
+    about: "This tool helps to list, describe, delete and manage the offsets of share groups.",
     opts: opt::TABLE,
     run: crate::runs!(run),
     summary: "List and describe share groups, reset their offsets",

@@ -36,7 +36,7 @@ crate::options! {
         "Skip directories that are formatted already. Without this option they are an error.",
     ),
     RELEASE_VERSION = Opt::value("release-version", "RELEASE_VERSION").short('r').help(
-        "The metadata version, which determines the level of every feature: 3.3-IV3 or later. The default is 4.3-IV0.",
+        "The metadata version, which determines the level of every feature: 3.3-IV3 or later. The default is the newest.",
     ),
     FEATURE = Opt::value("feature", "FEATURE").short('f').help("A feature and its level, such as group.version=1. Repeatable."),
     STANDALONE = Opt::flag("standalone").short('s').help(

@@ -11,7 +11,7 @@ use crate::shared::group_tools::{Service, committed_offsets, first_error, future
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
-use kt_client::admin::{GroupState, IsolationLevel, OffsetSpec, StreamsGroupDescription, TaskIds};
+use kt_client::admin::{GroupState, IsolationLevel, OffsetSpec, StreamsGroupDescription, StreamsGroupDetails, TaskIds};
 use kt_formats::TopicPartition;
 use kt_java::hash::hash_map_order;
 
@@ -61,6 +61,7 @@ pub(super) static STATES: Shape = Shape {
         table::number("target_assignment_epoch", "epoch of the target assignment"),
         table::number("topology_epoch", "epoch of the topology"),
         table::number("members", "number of members"),
+        table::text("assignor", "what assigns the tasks; null before Kafka 4.4"),
     ],
 };
 
@@ -85,12 +86,12 @@ pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
         (_, true) => &STATES,
         _ => &OFFSETS,
     });
-    for (_, described) in service.admin.describe_streams_groups(&asked).await {
-        let g = described.map_err(|e| e.in_execution_exception())?;
+    for (_, described) in service.admin.streams_group_details(&asked, false).await {
+        let StreamsGroupDetails { group: g, assignor, .. } = described.map_err(|e| e.in_execution_exception())?;
         if p.has(opt::MEMBERS) {
             members(ui, &g, p.has(opt::VERBOSE), &mut sheet)?;
         } else if p.has(opt::STATE) {
-            state(ui, &g, p.has(opt::VERBOSE), &mut sheet)?;
+            state(ui, &g, assignor.as_deref(), p.has(opt::VERBOSE), &mut sheet)?;
         } else {
             offsets(ui, service, &g, &mut sheet).await?;
         }
@@ -135,14 +136,20 @@ fn task_ids(tasks: &[TaskIds]) -> Value {
     json!(tasks.iter().flat_map(ids).collect::<Vec<_>>())
 }
 
-fn state(ui: &mut Ui, g: &StreamsGroupDescription, verbose: bool, sheet: &mut Sheet) -> CliResult {
+fn state(
+    ui: &mut Ui,
+    g: &StreamsGroupDescription,
+    assignor: Option<&str>,
+    verbose: bool,
+    sheet: &mut Sheet,
+) -> CliResult {
     if ui.format() == Format::Kafka {
         match g.state {
             GroupState::Dead => print_error(ui, &format!("Streams group '{}' does not exist.", g.group_id))?,
             GroupState::Empty => print_error(ui, &format!("Streams group '{}' has no active members.", g.group_id))?,
             _ => {}
         }
-        print::state(ui.out(), g, verbose)?;
+        print::state(ui.out(), g, assignor.unwrap_or_default(), verbose)?;
     }
     sheet.push(vec![
         json!(g.group_id),
@@ -153,6 +160,7 @@ fn state(ui: &mut Ui, g: &StreamsGroupDescription, verbose: bool, sheet: &mut Sh
         json!(g.target_assignment_epoch),
         json!(g.topology_epoch),
         json!(g.members.len()),
+        json!(assignor),
     ]);
     Ok(())
 }

@@ -9,6 +9,7 @@ pub mod internal_topics;
 mod options;
 mod print;
 mod reset;
+mod topology;
 
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::group_tools::groups::Kind;
@@ -23,7 +24,7 @@ use options::opt;
 pub static TOOL: Tool = Tool {
     script: "kafka-streams-groups",
     names: &["streams-groups"],
-    about: "This tool helps to list, or describe streams groups.",
+    about: "This tool helps to list, describe, delete and manage the offsets of streams groups.",
     opts: opt::TABLE,
     run: crate::runs!(run),
     summary: "List and describe Kafka Streams applications, reset their offsets",
@@ -48,6 +49,7 @@ pub static TOOL: Tool = Tool {
         &describe::OFFSETS,
         &describe::MEMBERS,
         &describe::STATES,
+        &topology::NODES,
         &RESET,
         &delete::DELETED,
         &deletion::DELETED_OFFSETS,
@@ -78,6 +80,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let action = options::check(p)?;
     group_tools::run(ui, p, Kind::Streams, async |ui, service| match action {
         Action::List => list::run(ui, service, &GROUPS, &STATES).await,
+        Action::Describe if p.has(opt::TOPOLOGY) => topology::run(ui, service).await,
         Action::Describe => describe::run(ui, service).await,
         Action::Delete => delete::groups(ui, service).await,
         Action::Reset => reset::run(ui, service).await,

@@ -1,7 +1,7 @@
 //! The options of `kafka-streams-groups.sh` and their valid combinations (Kafka: `StreamsGroupCommandOptions`).
 
 use crate::shared::group_tools::options::{
-    self as shared, AVAILABLE_IF, Action, check_available, check_describe, check_scenarios, opt as common,
+    self as shared, AVAILABLE_IF, Action, check_available, check_scenarios, check_views, opt as common,
 };
 use crate::{CliError, CliResult, Opt, Parsed};
 
@@ -43,6 +43,7 @@ crate::options! {
     TO_EARLIEST = *common::TO_EARLIEST,
     TO_LATEST = *common::TO_LATEST,
     TO_OFFSET = *common::TO_OFFSET,
+    TOPOLOGY = Opt::flag("topology").help("With --describe: show the sources, processors and sinks of the application."),
     VERBOSE = *common::VERBOSE,
     VERSION = *common::VERSION,
     WAIT_INACTIVE = *common::WAIT_INACTIVE,
@@ -54,10 +55,13 @@ crate::options! {
 /// # Errors
 /// Kafka's messages, followed by the help where Kafka prints it.
 pub(super) fn check(p: &Parsed) -> CliResult<Action> {
-    check_available(p, &AVAILABLE_IF)?;
+    check_available(
+        p,
+        &[&AVAILABLE_IF[..], &[(opt::TOPOLOGY, &[opt::DESCRIBE][..])]].concat(),
+    )?;
     p.require(&[opt::BOOTSTRAP_SERVER])?;
     if p.has(opt::DESCRIBE) {
-        check_describe(p)?;
+        check_views(p, &[opt::MEMBERS, opt::OFFSETS, opt::STATE, opt::TOPOLOGY])?;
     }
     if p.has(opt::DELETE) {
         shared::require_groups(p, opt::DELETE)?;
@@ -77,7 +81,7 @@ pub(super) fn check(p: &Parsed) -> CliResult<Action> {
     if (p.has_as_script(opt::DRY_RUN) || p.has(opt::EXECUTE)) && !p.has(opt::RESET_OFFSETS) {
         return usage("Only Option [reset-offsets] accepts [execute] or [dry-run]");
     }
-    p.forbid(opt::LIST, &[opt::MEMBERS, opt::OFFSETS])?;
+    p.forbid(opt::LIST, &[opt::MEMBERS, opt::OFFSETS, opt::TOPOLOGY])?;
     let all = "--list, --describe, --delete, --reset-offsets, or --delete-offsets";
     shared::action(
         p,

@@ -6,6 +6,7 @@ use super::describe::Row;
 use crate::shared::group_tools::reset::NewOffsets;
 use crate::shared::group_tools::{or_dash, widest};
 use kt_client::admin::{StreamsGroupDescription, StreamsMember, StreamsTasks, TaskIds};
+use kt_java::output::Output;
 
 /// `--describe --offsets` of one group.
 pub(super) fn offsets(out: &mut dyn Write, g: &StreamsGroupDescription, rows: &[Row], verbose: bool) -> io::Result<()> {
@@ -125,12 +126,17 @@ fn tasks_text(prefix: &str, tasks: &StreamsTasks) -> String {
 }
 
 /// `--describe --state` of one group.
-pub(super) fn state(out: &mut dyn Write, g: &StreamsGroupDescription, verbose: bool) -> io::Result<()> {
+pub(super) fn state(out: &mut dyn Write, g: &StreamsGroupDescription, assignor: &str, verbose: bool) -> io::Result<()> {
     let coordinator = format!("{}:{} ({})", g.coordinator.host, g.coordinator.port, g.coordinator.id);
     let (group_width, coordinator_width) = (widest(15, [g.group_id.as_str()]), widest(25, [coordinator.as_str()]));
-    let mut line = |cells: [&str; 6]| {
-        let [group, coordinator, state, epoch, target_epoch, members] = cells;
-        write!(out, "{group:group_width$} {coordinator:coordinator_width$} {state:25} ")?;
+    let assignor_width = widest(15, [assignor]);
+    let mut line = |cells: [&str; 7]| {
+        let [group, coordinator, assignor, state, epoch, target_epoch, members] = cells;
+        write!(out, "{group:group_width$} {coordinator:coordinator_width$} ")?;
+        if Output::Kafka4_4.applies() {
+            write!(out, "{assignor:assignor_width$} ")?;
+        }
+        write!(out, "{state:25} ")?;
         if verbose {
             write!(out, "{epoch:15} {target_epoch:25} ")?;
         }
@@ -139,6 +145,7 @@ pub(super) fn state(out: &mut dyn Write, g: &StreamsGroupDescription, verbose: b
     line([
         "GROUP",
         "COORDINATOR (ID)",
+        "ASSIGNOR",
         "STATE",
         "GROUP-EPOCH",
         "TARGET-ASSIGNMENT-EPOCH",
@@ -147,6 +154,7 @@ pub(super) fn state(out: &mut dyn Write, g: &StreamsGroupDescription, verbose: b
     line([
         &g.group_id,
         &coordinator,
+        assignor,
         g.state.name(),
         &g.group_epoch.to_string(),
         &g.target_assignment_epoch.to_string(),

@@ -90,7 +90,7 @@ async fn plan(
         Vec::new()
     } else {
         return Err(CliError::usage_with_help(
-            "One of the reset scopes should be defined: --all-topics, --topic.",
+            "One of the reset scopes should be defined: --all-input-topics, --input-topic.",
         ));
     };
     let is_empty = partitions.is_empty() && !p.has(opt::FROM_FILE);
@@ -107,7 +107,7 @@ async fn plan(
     };
     let offsets = scenario::new_offsets(ui, service, scope).await?;
     if offsets.is_none() {
-        print_error(ui, &format!("No reset plan for group {group} found"))?;
+        print_error(ui, &scenario::no_plan(&group))?;
     }
     Ok(offsets.filter(|_| !is_empty))
 }

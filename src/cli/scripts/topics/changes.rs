@@ -48,6 +48,9 @@ pub static DELETED: Shape = Shape {
 
 pub async fn create(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
     let args = TopicArgs::read(p)?;
+    if ui.rules().keeps_faults {
+        super::log_config::validate(&args.configs)?;
+    }
     if args.name.contains(['.', '_']) {
         ui.print_notice(
             "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. \

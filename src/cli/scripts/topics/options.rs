@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use super::log_config;
 use crate::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_client::ApiError;
 use kt_java::lang;
@@ -267,7 +266,6 @@ fn parse_configs<'a>(given: impl Iterator<Item = &'a str>) -> Result<Vec<(String
             None => configs.push((name, value)),
         }
     }
-    log_config::validate(&configs)?;
     Ok(configs)
 }
 

@@ -12,6 +12,7 @@ use super::{Service, print_error};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
+use kt_java::output::Output;
 
 pub static DELETED: Shape = Shape {
     action: "--delete",
@@ -42,6 +43,9 @@ pub fn check(kind: Kind, groups: Vec<String>, listed: &[GroupListing]) -> (Vec<S
             Some(None | Some(GroupState::Empty)) => {
                 passed.push(group);
                 continue;
+            }
+            None if kind == Kind::Share && Output::Kafka4_4.applies() => {
+                ApiError::with_text(ErrorCode::GROUP_ID_NOT_FOUND, format!("Group '{group}' {unknown}."))
             }
             None => ApiError::with_class(
                 "java.lang.IllegalArgumentException",

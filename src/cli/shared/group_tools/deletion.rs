@@ -130,7 +130,7 @@ fn print_top_level(ui: &mut Ui, group: &str, error: Option<ErrorCode>) -> CliRes
             | ErrorCode::TOPIC_AUTHORIZATION_FAILED
             | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
         ) => print_error(ui, "Encountered some partition-level error, see the follow-up details."),
-        Some(code) => print_error(ui, &format!("Encountered some unknown error: {}", code.name())),
+        Some(code) => print_error(ui, &format!("Encountered some unknown error: {code}")),
     }
 }
 

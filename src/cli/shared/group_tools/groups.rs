@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use super::options::opt;
-use super::{Service, future_failed};
+use super::{Service, listing_failed};
 use crate::CliResult;
 use kt_client::AdminError;
 use kt_client::admin::{GroupListing, GroupState, GroupType};
@@ -29,7 +29,7 @@ impl Service<'_> {
     /// The groups cannot be listed.
     pub async fn all_groups(&self) -> CliResult<Vec<GroupListing>> {
         let listed = self.list_groups(self.kind.types(), Vec::new()).await;
-        let listed = listed.map_err(|e| future_failed(&e))?;
+        let listed = listed.map_err(|e| listing_failed(self.kind, &e))?;
         let named = self.named_groups();
         let ids: HashSet<&String> = listed.iter().map(|g| &g.group_id).collect();
         if !named.is_empty() && named.iter().all(|name| ids.contains(name)) {

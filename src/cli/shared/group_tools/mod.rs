@@ -29,6 +29,7 @@ use crate::{CliError, CliResult, Opt, Parsed, Ui};
 use groups::Kind;
 use kt_client::admin::{Admin, GroupOffsets};
 use kt_client::{AdminError, ApiError};
+use kt_java::output::Output;
 use options::opt;
 
 /// A tool's connection and options (Kafka: `ConsumerGroupService`, `ShareGroupService`, `StreamsGroupService`).
@@ -39,7 +40,7 @@ pub struct Service<'a> {
     kind: Kind,
     target: Target,
     /// The plan of `--from-file`, which is read once for all groups.
-    plan: OnceLock<scenario::FilePlan>,
+    plan: OnceLock<plan::Offsets>,
     /// The time of `--to-datetime` or `--by-duration`, which is the same for all groups.
     time_ms: OnceLock<i64>,
     /// The topics before any of their offsets was looked up for a reset. Scripts do without.
@@ -144,6 +145,14 @@ pub(crate) async fn run<'a>(
 /// The `RuntimeException` that Kafka's tools throw for a failed request.
 pub fn future_failed(e: &ApiError) -> CliError {
     e.in_execution_exception().in_runtime_exception().into()
+}
+
+/// Like [`future_failed`]. Since Kafka 4.4, the tool for share groups throws the cause itself.
+pub(crate) fn listing_failed(kind: Kind, e: &ApiError) -> CliError {
+    match kind == Kind::Share && Output::Kafka4_4.applies() {
+        true => CliError::Exception(e.clone()),
+        false => future_failed(e),
+    }
 }
 
 /// A `RuntimeException` with a cause, given as its `toString()`.

@@ -153,15 +153,18 @@ pub fn check_scenarios(p: &Parsed) -> CliResult {
 /// # Errors
 /// Kafka's message, followed by the help.
 pub fn check_describe(p: &Parsed) -> CliResult {
+    check_views(p, &[opt::MEMBERS, opt::OFFSETS, opt::STATE])
+}
+
+/// Like [`check_describe`], for a tool with these kinds of descriptions.
+pub(crate) fn check_views(p: &Parsed, views: &[&Opt]) -> CliResult {
     let usage = |m: &str| Err(CliError::usage_with_help(m));
     require_groups(p, opt::DESCRIBE)?;
-    if [opt::MEMBERS, opt::OFFSETS, opt::STATE]
-        .iter()
-        .filter(|o| p.has(o))
-        .count()
-        > 1
-    {
-        return usage("Option [describe] takes at most one of these options: [members], [offsets], [state]");
+    if views.iter().filter(|o| p.has(o)).count() > 1 {
+        let views = Vec::from_iter(views.iter().map(|view| format!("[{view}]"))).join(", ");
+        return usage(&format!(
+            "Option [describe] takes at most one of these options: {views}"
+        ));
     }
     if p.has(opt::STATE) && p.value(opt::STATE)?.is_some() {
         return usage("Option [describe] does not take a value for [state]");

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::options::opt;
 use super::undo::UndoFile;
-use super::{Service, csv, first_error, future_failed, print_error};
+use super::{Service, csv, first_error, listing_failed, print_error};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Ui};
@@ -78,7 +78,7 @@ pub static RESET: Shape = Shape {
 /// They cannot be fetched.
 pub async fn old_offsets(service: &Service<'_>, group: &str) -> CliResult<HashMap<TopicPartition, i64>> {
     let committed = groups::committed(&service.admin, service.kind, group).await;
-    committed.map_err(|e| future_failed(&e))
+    committed.map_err(|e| listing_failed(service.kind, &e))
 }
 
 /// Commits the offsets with `--execute`, after saving the old ones with `--undo-file`.

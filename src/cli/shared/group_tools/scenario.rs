@@ -14,13 +14,14 @@ use crate::ui::Format;
 use crate::{CliError, CliResult, Ui};
 use kt_formats::TopicPartition;
 use kt_java::hash::hash_map_order;
+use kt_java::output::Output;
 use kt_ops::groups::reset::{self, Missed, NewOffset, ResetError, To};
 
 pub use crate::args::time::age_ms;
 
 type Offsets = Vec<(TopicPartition, i64)>;
 
-const LOGGER: &str = "org.apache.kafka.tools.OffsetsUtils";
+const LOGGER: &str = "org.apache.kafka.tools.GroupOffsetsResetter";
 
 /// What to reset.
 #[derive(Debug)]
@@ -144,52 +145,41 @@ fn with_warnings(ui: &mut Ui, new: Vec<NewOffset>) -> CliResult<Offsets> {
                 "lower than earliest"
             };
             let text =
-                format!("New offset ({offset}) is {side} offset for topic partition {tp}. Value will be set to {set}");
+                format!("New offset ({offset}) is {side} offset for topic partition {tp}. Value will be set to {set}.");
             ui.log("WARN", &text, LOGGER)?;
         }
     }
     Ok(new.into_iter().map(|new| (new.partition, new.offset)).collect())
 }
 
-/// The plan of `--from-file`.
-#[derive(Debug)]
-pub(super) struct FilePlan {
-    offsets: plan::Offsets,
-    /// Why the first line is not one without a group. Kafka's script prints this for each group.
-    complaint: Option<String>,
+/// Why a group is not reset if [`new_offsets`] has none for it.
+pub(crate) fn no_plan(group: &str) -> String {
+    let stop = if Output::Kafka4_4.applies() { "." } else { "" };
+    format!("No reset plan for group {group} found{stop}")
 }
 
 /// The group's offsets in the plan of `--from-file`. The first call reads all of it, before any group is reset.
 async fn from_file(ui: &mut Ui, service: &Service<'_>, group: &str) -> CliResult<Option<Offsets>> {
     if let Some(plan) = service.plan.get() {
-        if let Some(complaint) = &plan.complaint {
-            ui.print_err(complaint)?;
-        }
-        return Ok(plan.offsets.get(group).cloned());
+        return Ok(plan.get(group).cloned());
     }
     let path = service.options.values(opt::FROM_FILE).next().unwrap_or_default();
     let plan = match ui.rules().reads_like_java {
-        true => read_as_in_kafka(ui, service, path)?,
-        false => FilePlan {
-            offsets: plan::load(ui, &service.admin, path, &service.groups().await?).await?,
-            complaint: None,
-        },
+        true => read_as_in_kafka(service, path)?,
+        false => plan::load(ui, &service.admin, path, &service.groups().await?).await?,
     };
-    Ok(service.plan.get_or_init(|| plan).offsets.get(group).cloned())
+    Ok(service.plan.get_or_init(|| plan).get(group).cloned())
 }
 
 /// Kafka's `parseResetPlan`.
-fn read_as_in_kafka(ui: &mut Ui, service: &Service<'_>, path: &str) -> CliResult<FilePlan> {
+fn read_as_in_kafka(service: &Service<'_>, path: &str) -> CliResult<plan::Offsets> {
     let text = plan_file::read_as_in_java(path, |e| runtime_exception(&format!("java.io.IOException: {e}")))?;
     // Java's split drops empty strings at the end, but returns one for an empty text.
     let lines = text.trim_end_matches('\n').split('\n');
-    let complaint = csv::parse_line(lines.clone().next().unwrap_or_default(), false).err();
-    if let Some(complaint) = &complaint {
-        ui.print_err(complaint)?;
-    }
+    let lacks_groups = csv::parse_line(lines.clone().next().unwrap_or_default(), false).is_ok();
     let mut groups = service.options.values(opt::GROUP);
-    let single = match (groups.next(), groups.next(), &complaint) {
-        (Some(group), None, None) => Some(group),
+    let single = match (groups.next(), groups.next()) {
+        (Some(group), None) if lacks_groups => Some(group),
         _ => None,
     };
     let mut offsets: HashMap<String, IndexMap<TopicPartition, i64>> = HashMap::new();
@@ -208,8 +198,5 @@ fn read_as_in_kafka(ui: &mut Ui, service: &Service<'_>, path: &str) -> CliResult
     let offsets = offsets
         .into_iter()
         .map(|(group, all)| (group, all.into_iter().collect()));
-    Ok(FilePlan {
-        offsets: offsets.collect(),
-        complaint,
-    })
+    Ok(offsets.collect())
 }

@@ -161,6 +161,8 @@ const ROWS: &[Row] = rows! {
     DescribeShareGroupOffsets GROUP_DENIED, |c, v| describe_share_group_offsets(c, v);
     AlterShareGroupOffsets GROUP_DENIED, |c, v| vec![c.wire.call(&AlterShareGroupOffsetsRequest::default().with_group_id(group(GROUP)), v).error_code];
     DeleteShareGroupOffsets GROUP_DENIED, |c, v| vec![c.wire.call(&DeleteShareGroupOffsetsRequest::default().with_group_id(group(GROUP)), v).error_code];
+    StreamsGroupTopologyDescriptionUpdate GROUP_DENIED, |c, v| vec![c.wire.call(&StreamsGroupTopologyDescriptionUpdateRequest::default().with_group_id(group(GROUP)), v).error_code];
+    UnregisterController CLUSTER_DENIED, |c, v| vec![c.wire.call(&UnregisterControllerRequest::default(), v).error_code];
 };
 
 fn alter_replica_log_dirs(c: &mut Caller, version: i16) -> Vec<i16> {

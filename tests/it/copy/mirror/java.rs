@@ -2,17 +2,18 @@
 
 use super::*;
 use crate::support::kafka::{self, Kafka};
-use crate::support::tools::java_file;
+use crate::support::tests_dir;
 
 fn mirror_maker(sides: &Sides) -> Running {
-    let mut command = kafka::command();
+    let mut command = kafka::of_connect();
     command.args(["run", "org.apache.kafka.connect.mirror.MirrorMaker"]);
     Running::start(command.arg(sides.from.path("mm2.properties")), "")
 }
 
 /// What `RemoteClusterUtils` finds in the target.
 fn remote_view(to: &User) -> String {
-    let mut command = java_file(&to.path(""), "RemoteView.java");
+    let mut command = kafka::of_connect();
+    command.arg("run").arg(tests_dir("kafka").join("RemoteView.java"));
     let done = command.args([&to.servers, "a", "g"]).output().expect("Java runs");
     assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
     String::from_utf8_lossy(&done.stdout).into_owned()

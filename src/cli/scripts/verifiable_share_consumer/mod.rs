@@ -1,8 +1,11 @@
 //! `kafka-verifiable-share-consumer.sh` (Kafka: `VerifiableShareConsumer`): consumes a topic as a member of a share group
 //! and prints each event.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+mod pattern;
+
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::ControlFlow;
+use std::sync::Arc;
 
 use serde_json::json;
 use tokio::sync::mpsc;
@@ -19,6 +22,8 @@ use kt_client::props::Properties;
 use kt_client::share::{AcknowledgeType, Acknowledged, ShareBatch, ShareConsumer, ShareSettings};
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
+use kt_java::output::Output;
+use pattern::{Answer, Pattern};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-verifiable-share-consumer",
@@ -50,6 +55,9 @@ crate::options! {
         .default("")
         .help("Set where the group starts to read a topic: earliest or latest."),
     COMMAND_CONFIG = Opt::value("command-config", "CONFIG-FILE").help("Client properties file. The options override it."),
+    ACK_PATTERN = Opt::value("ack-pattern", "ACK-PATTERN")
+        .default("")
+        .help("A comma-separated cycle of accept, release, reject and renew, in which a record's offset chooses its answer."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "HOST1:PORT1[,HOST2:PORT2[...]]").help("Brokers to connect to."),
 }
 
@@ -61,7 +69,7 @@ const SPEC: Spec = Spec {
         "[--max-messages MAX-MESSAGES] [--verbose]",
         "[--acknowledgement-mode ACKNOWLEDGEMENT-MODE]",
         "[--offset-reset-strategy OFFSET-RESET-STRATEGY]",
-        "[--command-config CONFIG-FILE]",
+        "[--command-config CONFIG-FILE] [--ack-pattern ACK-PATTERN]",
         "--bootstrap-server HOST1:PORT1[,HOST2:PORT2[...]]",
     ],
     opts: opt::TABLE,
@@ -89,6 +97,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         return Err(SPEC.error("argument --bootstrap-server is required"));
     }
     let mode = mode(&ns)?;
+    let pattern = read_pattern(&ns, mode)?;
     let connect = connect_config(ui, &ns)?;
     let (out, results) = mpsc::unbounded_channel();
     let settings = ShareSettings {
@@ -101,11 +110,14 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         poll_records: usize::try_from(settings.max_records).unwrap_or(0).max(1),
         results,
         mode,
+        pattern,
         verbose: ns.has(opt::VERBOSE),
         limit: u64::try_from(ns.number(opt::MAX_MESSAGES).unwrap_or(-1_i32)).ok(),
         acknowledged: 0,
+        was_stopped: false,
         unacknowledged: BTreeMap::new(),
         fetched: VecDeque::new(),
+        not_renewed: Vec::new(),
     };
     events::print_bare(ui, "startup_complete")?;
     let ended = async {
@@ -126,6 +138,10 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         other => other,
     };
     events::print_bare(ui, "shutdown_complete")?;
+    // Java's shutdown hook prints this even if nothing has asked. It takes the place of the last line.
+    if !consumer.was_stopped && Output::Kafka4_4.applies() {
+        events::print_bare(ui, "shutdown_requested")?;
+    }
     failed
 }
 
@@ -139,6 +155,20 @@ fn mode(ns: &Namespace) -> CliResult<Mode> {
             "java.lang.IllegalArgumentException: No enum constant {CLASS}.AcknowledgementMode.{name}"
         ))),
     }
+}
+
+fn read_pattern(ns: &Namespace, mode: Mode) -> CliResult<Pattern> {
+    let pattern = Pattern::parse(ns.value(opt::ACK_PATTERN).unwrap_or_default())?;
+    if pattern.is_given() && mode == Mode::Auto {
+        return Err(SPEC.error("--ack-pattern requires --acknowledgement-mode to be 'sync' or 'async', not 'auto'"));
+    }
+    if pattern.only_renews() {
+        return Err(SPEC.error(
+            "--ack-pattern must contain at least one non-RENEW type; a pattern of only 'renew' would re-deliver every \
+             record indefinitely without ever resolving it",
+        ));
+    }
+    Ok(pattern)
 }
 
 fn connect_config(ui: &Ui, ns: &Namespace) -> CliResult<ConnectConfig> {
@@ -198,23 +228,35 @@ struct ConsumedRecord {
     offset: i64,
     key: Option<String>,
     value: Option<String>,
+    renewals: u64,
 }
 
 /// A fetched batch that has not been reported yet.
 struct Fetched {
-    batch: ShareBatch,
+    batch: Arc<ShareBatch>,
     records: Vec<ConsumedRecord>,
+}
+
+/// A record that has been answered.
+struct Answered {
+    answer: Answer,
+    batch: Arc<ShareBatch>,
+    record: ConsumedRecord,
 }
 
 struct VerifiableShareConsumer {
     results: mpsc::UnboundedReceiver<Acknowledged>,
     mode: Mode,
+    pattern: Pattern,
     verbose: bool,
     limit: Option<u64>,
     acknowledged: u64,
+    was_stopped: bool,
     /// Offsets whose acknowledgement has no result yet.
-    unacknowledged: BTreeMap<TopicPartition, BTreeSet<i64>>,
+    unacknowledged: BTreeMap<TopicPartition, BTreeMap<i64, Answered>>,
     fetched: VecDeque<Fetched>,
+    /// To be released.
+    not_renewed: Vec<Answered>,
     /// `max.poll.records`
     poll_records: usize,
 }
@@ -231,6 +273,9 @@ impl VerifiableShareConsumer {
 
     async fn consume(&mut self, ui: &mut Ui, stop: &mut ShutdownSignal, member: &mut ShareConsumer) -> CliResult {
         while self.limit.is_none_or(|limit| self.acknowledged < limit) {
+            for Answered { batch, record, .. } in self.not_renewed.drain(..) {
+                member.acknowledge_range(&batch, &(record.offset..=record.offset), AcknowledgeType::Release);
+            }
             let waits = self.mode == Mode::Sync && !self.unacknowledged.is_empty();
             if !waits && !self.fetched.is_empty() {
                 self.poll(ui, member)?;
@@ -238,7 +283,11 @@ impl VerifiableShareConsumer {
             }
             tokio::select! {
                 biased;
-                signal = stop.requested() => return Err(signal),
+                signal = stop.requested() => {
+                    self.was_stopped = true;
+                    events::print_bare(ui, "shutdown_requested")?;
+                    return Err(signal);
+                }
                 Some(result) = self.results.recv() => self.report_result(ui, &result)?,
                 batch = member.next(), if !waits => {
                     self.fetch(batch?)?;
@@ -259,11 +308,15 @@ impl VerifiableShareConsumer {
                 offset: record.offset,
                 key: text(record.key),
                 value: text(record.value),
+                renewals: 0,
             });
             ControlFlow::Continue(())
         });
         visited.map_err(ApiError::from)?;
-        self.fetched.push_back(Fetched { batch, records });
+        self.fetched.push_back(Fetched {
+            batch: Arc::new(batch),
+            records,
+        });
         Ok(())
     }
 
@@ -274,7 +327,7 @@ impl VerifiableShareConsumer {
         while total < self.poll_records
             && let Some(Fetched { batch, records }) = self.fetched.pop_front()
         {
-            member.acknowledge(&batch, AcknowledgeType::Accept);
+            self.answer(member, &batch, &records);
             if records.is_empty() {
                 continue;
             }
@@ -290,7 +343,11 @@ impl VerifiableShareConsumer {
                 "count": offsets.len(),
                 "offsets": offsets,
             }));
-            self.unacknowledged.entry(partition).or_default().extend(offsets);
+            let waiting = self.unacknowledged.entry(partition).or_default();
+            for record in records {
+                let (answer, batch) = (self.pattern.answer(record.offset, record.renewals), batch.clone());
+                waiting.insert(record.offset, Answered { answer, batch, record });
+            }
         }
         if self.mode != Mode::Auto {
             member.commit();
@@ -302,6 +359,35 @@ impl VerifiableShareConsumer {
         events::print(ui, "records_consumed", fields)
     }
 
+    fn answer(&self, member: &ShareConsumer, batch: &ShareBatch, records: &[ConsumedRecord]) {
+        if !self.pattern.is_given() || records.is_empty() {
+            return member.acknowledge(batch, AcknowledgeType::Accept);
+        }
+        for (at, record) in records.iter().enumerate() {
+            let mut offsets = record.offset..=record.offset;
+            // The first time, offsets without records are answered with their neighbours.
+            if record.renewals == 0 {
+                let first = if at == 0 { i64::MIN } else { record.offset };
+                offsets = first..=records.get(at + 1).map_or(i64::MAX, |next| next.offset - 1);
+            }
+            self.pattern
+                .answer(record.offset, record.renewals)
+                .send(member, batch, &offsets);
+        }
+    }
+
+    /// Lets the next poll return a record whose lock was renewed.
+    fn consume_again(&mut self, Answered { batch, mut record, .. }: Answered) {
+        record.renewals += 1;
+        match self.fetched.back_mut().filter(|last| Arc::ptr_eq(&last.batch, &batch)) {
+            Some(last) => last.records.push(record),
+            None => self.fetched.push_back(Fetched {
+                batch,
+                records: vec![record],
+            }),
+        }
+    }
+
     fn report_result(&mut self, ui: &mut Ui, result: &Acknowledged) -> CliResult {
         let Some(waiting) = self.unacknowledged.get_mut(&result.partition) else {
             return Ok(());
@@ -309,11 +395,9 @@ impl VerifiableShareConsumer {
         let ranges = result.ranges.iter().filter(|(first, last)| first <= last);
         let offsets: Vec<i64> = ranges
             .flat_map(|(first, last)| waiting.range(first..=last))
-            .copied()
+            .map(|(offset, _)| *offset)
             .collect();
-        for offset in &offsets {
-            waiting.remove(offset);
-        }
+        let answered = Vec::from_iter(offsets.iter().filter_map(|offset| waiting.remove(offset)));
         if waiting.is_empty() {
             self.unacknowledged.remove(&result.partition);
         }
@@ -331,6 +415,16 @@ impl VerifiableShareConsumer {
         match &result.result {
             Ok(()) => self.acknowledged += count as u64,
             Err(e) => fields["error"] = json!(e.text()),
+        }
+        if result.result.is_ok() && self.pattern.is_given() {
+            fields["ackTypeCounts"] = pattern::counts(&Vec::from_iter(answered.iter().map(|one| one.answer)));
+        }
+        for renewed in answered.into_iter().filter(|one| one.answer == Answer::Renew) {
+            match result.result {
+                Ok(()) => self.consume_again(renewed),
+                // Or the member would wait for an answer to it, and fetch nothing more.
+                Err(_) => self.not_renewed.push(renewed),
+            }
         }
         events::print(ui, "offsets_acknowledged", fields)
     }
