@@ -41,6 +41,10 @@ generate:
 messages:
     cargo run -p kt-messages-generator --example generate
 
+# Follow a release of Kafka: record it, generate its messages, and list what differs. Needs Java and Maven.
+follow-kafka VERSION:
+    tests/kafka/follow {{quote(VERSION)}}
+
 # Record matching scenarios again, with Kafka's own tools on real Kafka. Needs Java and Maven.
 golden-record PICK='':
     KT_GOLDEN_RECORD=1 KT_GOLDEN='{{PICK}}' cargo test --test it golden::record -- --ignored --nocapture

@@ -18,7 +18,7 @@ import java.util.*;
 import java.util.concurrent.*;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import org.apache.kafka.common.utils.Exit;
+import org.apache.kafka.common.utils.internals.Exit;
 
 public class ToolServer {
     static final InheritableThreadLocal<Run> CURRENT = new InheritableThreadLocal<>();
