@@ -264,6 +264,7 @@ pub static CONTROLLER_TABLE: &[Api] = apis! {
     AlterPartitionReassignments,   0..=1,  alter_partition_reassignments,  AlterPartitionReassignmentsRequest;
     ListPartitionReassignments,    0..=0,  list_partition_reassignments,   ListPartitionReassignmentsRequest;
     AlterClientQuotas,             0..=1,  alter_client_quotas,            AlterClientQuotasRequest;
+    DescribeUserScramCredentials,  0..=0,  describe_user_scram_credentials,DescribeUserScramCredentialsRequest;
     AlterUserScramCredentials,     0..=0,  alter_user_scram_credentials,   AlterUserScramCredentialsRequest;
     Vote,                          0..=2,  vote,                           VoteRequest;
     BeginQuorumEpoch,              0..=1,  begin_quorum_epoch,             BeginQuorumEpochRequest;

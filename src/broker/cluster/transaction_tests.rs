@@ -147,6 +147,7 @@ async fn offsets_are_committed_with_the_transaction() {
             .with_partition_index(0)
             .with_committed_offset(offset);
         let topic = TxnOffsetCommitRequestTopic::default()
+            .with_topic_id(cluster.node().image().topic("t").unwrap().id)
             .with_name(TopicName(text("t")))
             .with_partitions(vec![partition]);
         let request = TxnOffsetCommitRequest::default()

@@ -133,6 +133,9 @@ async fn a_commit_that_names_a_member_is_validated() {
     assert_eq!(try_commit(&named).await, Ok(vec![Ok(())]));
     named.generation_id = 2;
     assert_eq!(try_commit(&named).await, Err(ErrorCode::ILLEGAL_GENERATION));
-    let unknown = coordinator.commit_transactional_offsets("h", producer(1), &named).await;
-    assert_eq!(unknown, Err(ErrorCode::ILLEGAL_GENERATION));
+    for (version, code) in [(5, ErrorCode::ILLEGAL_GENERATION), (6, ErrorCode::GROUP_ID_NOT_FOUND)] {
+        named.api_version = version;
+        let unknown = coordinator.commit_transactional_offsets("h", producer(1), &named).await;
+        assert_eq!(unknown, Err(code));
+    }
 }

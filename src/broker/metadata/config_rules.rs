@@ -385,7 +385,7 @@ mod tests {
         );
         assert_eq!(
             text(validate_group(&broker, &props(&[("consumer.session.timeout.ms", "1")]))),
-            "consumer.session.timeout.ms must be greater than or equal to group.consumer.min.session.timeout.ms"
+            "consumer.session.timeout.ms must be in the range 45000 to 60000 inclusive."
         );
         assert!(
             validate_broker(

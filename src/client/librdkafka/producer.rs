@@ -17,6 +17,14 @@ pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
     let id = format!("producer-{}", props.get("transactional.id").unwrap_or("1"));
     let mut config = common(props, Client::PRODUCER, &id)?;
     let idempotent = is_idempotent(props)?;
+    let is_rack_aware = props
+        .get("partitioner.rack.aware")
+        .is_some_and(|value| value.eq_ignore_ascii_case("true"));
+    if is_rack_aware && props.get("client.rack").is_none_or(str::is_empty) {
+        return Err(ApiError::config(
+            "client.rack must be provided if partitioner.rack.aware is enabled",
+        ));
+    }
     let mut map = Mapper {
         props,
         out: config.rdkafka,

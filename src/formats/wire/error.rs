@@ -310,7 +310,7 @@ mod tests {
 
     #[test]
     fn an_unknown_code_keeps_its_number() {
-        for code in [134, i16::MAX, i16::MIN, -2] {
+        for code in [9999, i16::MAX, i16::MIN, -2] {
             let unknown = ErrorCode::from(code);
             assert_eq!(unknown.code(), code);
             assert_eq!(unknown.name(), "UNKNOWN_SERVER_ERROR");

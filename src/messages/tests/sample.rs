@@ -97,9 +97,9 @@ impl Sample<'_> {
         }
     }
 
-    /// Writes any value but 0, with at least `least` items if it is an array.
+    /// Writes any value but the usual defaults 0 and -1, with at least `least` items if it is an array.
     fn value(&mut self, kind: Kind, least: usize) {
-        let number = self.random.below(u64::MAX >> 11) | 1;
+        let number = self.random.below(u64::MAX >> 11) & !2 | 1;
         match kind {
             Kind::Bool => self.out.put_u8(1),
             Kind::Int8 => self.out.put_u8(number as u8),

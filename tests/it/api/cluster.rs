@@ -46,7 +46,7 @@ fn invalid_updates_fail_with_kafkas_messages() {
     let mut wire = Wire::connect(broker.bootstrap());
     let refused = [
         ("no.such.feature", 1, UPGRADE, "does not support this feature."),
-        ("share.version", 5, UPGRADE, "only supports versions 0-1"),
+        ("share.version", 5, UPGRADE, "only supports versions 0-2"),
         (
             "transaction.version",
             1,

@@ -89,6 +89,10 @@ impl ClusterView for FilteredCluster<'_> {
         self.cluster.max_batch_bytes()
     }
 
+    fn settles_empty_groups(&self) -> bool {
+        self.cluster.settles_empty_groups()
+    }
+
     fn topics_version(&self) -> Option<TopicsVersion> {
         self.cluster.topics_version()
     }

@@ -127,7 +127,8 @@ fn each_offset_can_have_its_own_type() {
     let mut partition = fresh();
     acquire(&mut partition, &request("a", 10, 0), &[batch(0, 5)]);
     let stored = acknowledge(&mut partition, "a", &[ack(0, 5, &[1, 1, 2, 3, 0, 2])]);
-    assert_eq!(stored.unwrap(), "2:0-1*1 0:2-2*1 4:3-4*1 0:5-5*1");
+    // A rejected record may become a dead letter, so it is kept apart from a gap.
+    assert_eq!(stored.unwrap(), "2:0-1*1 0:2-2*1 4:3-3*1 4:4-4*1 0:5-5*1");
     assert_eq!(partition.start_offset(), 2);
     assert_eq!(
         acquire(&mut partition, &request("b", 10, 0), &[batch(0, 5)]),

@@ -186,8 +186,8 @@ mod tests {
                 "No MetadataVersion with feature level 6.",
             ),
             (
-                &[("metadata.version", 31)],
-                "metadata.version 4.4-IV0 is not yet stable.",
+                &[("metadata.version", 34)],
+                "metadata.version 4.5-IV0 is not yet stable.",
             ),
             (
                 &[("metadata.version", 22), (elr, 1)],
