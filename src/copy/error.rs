@@ -31,6 +31,8 @@ pub enum Error {
     },
     #[error("the same copy is running already; it holds {}", .0.display())]
     Running(PathBuf),
+    #[error("another process has changed {}, so this one gives way; the backup is not harmed", .0.display())]
+    Overtaken(PathBuf),
     /// A record of the source cannot be read, filtered, masked or translated, or is too large.
     #[error("offset {offset} of partition {partition}: {why}")]
     Record {

@@ -7,6 +7,9 @@ use kt_client::admin::AccessControlEntry;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use crate::catalog::Usage;
+use crate::error::{Error, refused};
+
 /// What goes along with the records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct With {
@@ -21,6 +24,19 @@ pub struct Inventory {
     /// Tells this source from others.
     pub origin: String,
     pub topics: Vec<Topic>,
+}
+
+impl Inventory {
+    pub(crate) const BACKUP_OF: &str = "backup of ";
+
+    /// The id of the cluster that the records are from, also through backups.
+    pub(crate) fn cluster_of(origin: &str) -> &str {
+        origin
+            .trim_start_matches(Self::BACKUP_OF)
+            .split(' ')
+            .next()
+            .unwrap_or_default()
+    }
 }
 
 /// Committed offsets, by group and partition.
@@ -44,6 +60,34 @@ pub struct Topic {
     pub schemas: Option<Vec<Schema>>,
 }
 
+/// More about a [`Topic`], whose fields are released.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Facts {
+    /// `None` if the source does not tell.
+    pub cleanup: Option<Cleanup>,
+    /// Their start offsets. They go along with the other groups.
+    pub share_groups: Groups,
+    pub usage: Usage,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Cleanup {
+    /// Whether records go because of their age.
+    pub expires: bool,
+    /// The `delete.retention.ms` of a topic that is compacted.
+    pub tombstone_ms: Option<i64>,
+}
+
+impl Facts {
+    pub fn expires(&self) -> bool {
+        self.cleanup.is_some_and(|cleanup| cleanup.expires)
+    }
+
+    pub fn tombstone_ms(&self) -> Option<i64> {
+        self.cleanup?.tombstone_ms
+    }
+}
+
 /// A version of a subject.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Schema {
@@ -58,6 +102,24 @@ pub struct Schema {
 }
 
 impl Topic {
+    /// Refuses a `--partition` that it does not have.
+    pub(crate) fn check_partition(&self, wanted: Option<i32>) -> Result<(), Error> {
+        let count = self.partitions.len();
+        match wanted.filter(|n| usize::try_from(*n).map_or(true, |n| n >= count)) {
+            Some(n) => Err(refused(format!(
+                "topic {} has no partition {n}; its last is {}",
+                self.name,
+                count.saturating_sub(1)
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    /// Whether it has never had a record.
+    pub(crate) fn is_unused(&self) -> bool {
+        self.partitions.iter().all(|offsets| offsets.end == 0)
+    }
+
     /// Whether a topic of the same name with this id is another one.
     pub(crate) fn differs_from(&self, id: Uuid) -> bool {
         !id.is_nil() && !self.id.is_nil() && id != self.id

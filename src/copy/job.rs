@@ -1,25 +1,24 @@
 //! Plans a copy, and checks it before anything is written.
 
 use std::collections::{BTreeSet, HashMap};
-use std::ops::Range;
 use std::path::PathBuf;
 
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use kt_client::consumer::Scope;
-use kt_formats::TopicPartition;
-use kt_ops::records::Filter;
-
 use kt_ops::plan::Edit;
-use kt_ops::records::{Pattern, Selection, Span, Times};
+use kt_ops::records::{Filter, Pattern, Selection};
 
+use crate::catalog::Carrier;
 use crate::error::{Error, Result, refused};
-use crate::inventory::{Inventory, Topic};
+use crate::inventory::{Facts, Inventory, Topic};
 use crate::mask::Mask;
+use crate::meter::Gauge;
 use crate::pump::{Count, Pump, Watcher};
-use crate::shape::{SchemaIds, Shaper};
-use crate::sink::{Earlier, Sink, SourcePartition, Stretch};
-use crate::source::{Cluster, Kind, Source, offsets_of};
+use crate::shape::Shaper;
+use crate::sink::{Earlier, Sink, SourcePartition};
+use crate::source::{Cluster, Kind, Source};
+use crate::work::Work;
 use crate::{backup, cluster};
 
 /// The size up to which records are joined into a batch.
@@ -33,6 +32,22 @@ pub enum Start {
     Time(i64),
     /// So many of the newest records of each topic.
     Last(usize),
+}
+
+impl Start {
+    pub(crate) fn time(self) -> Option<i64> {
+        if let Self::Time(ms) = self { Some(ms) } else { None }
+    }
+}
+
+/// A [`Target`], with all that a backup can be.
+#[derive(Debug)]
+pub enum Destination {
+    Cluster {
+        cluster: Box<Cluster>,
+        state: Option<PathBuf>,
+    },
+    Backup(backup::Storing),
 }
 
 #[derive(Debug)]
@@ -64,6 +79,22 @@ pub struct Options {
     pub rate: Option<u64>,
     pub follows: bool,
     pub is_dry_run: bool,
+}
+
+/// [`Options`], whose fields are released, and the rest of what a job is told.
+#[derive(Debug)]
+pub struct Order {
+    pub options: Options,
+    /// With one, the job goes on exactly where the one before it has stopped, reads what is new from its start, and gives the
+    /// target the partitions that it lacks.
+    pub sequel: Option<Sequel>,
+    /// Whether the time to start at is relative to the present, and so another one in each run.
+    pub start_moves: bool,
+    /// The same for the time to end at.
+    pub until_moves: bool,
+    /// Whether records get the schema ids of the target's registry.
+    pub translates: bool,
+    pub gauge: Gauge,
 }
 
 /// What a job that follows its source passes on to the next one, which takes over because the source has changed.
@@ -100,13 +131,13 @@ pub struct Summary {
 #[derive(Debug)]
 pub(crate) enum Prepared {
     Cluster(Box<cluster::Prepared>),
-    Backup(backup::Prepared),
+    Backup(Box<backup::Prepared>),
 }
 
 impl Prepared {
     pub fn earlier(&self, partition: SourcePartition) -> Option<Earlier> {
         match self {
-            Self::Cluster(target) => target.earlier(partition),
+            Self::Cluster(target) => target.history.earlier(partition),
             Self::Backup(target) => target.earlier(partition),
         }
     }
@@ -115,21 +146,44 @@ impl Prepared {
 /// A copy that is ready to run.
 #[derive(Debug)]
 pub struct Job {
-    pub(crate) source: Source,
-    pub(crate) topics: Vec<Topic>,
-    pub(crate) options: Options,
+    pub(crate) task: Task,
     pub(crate) target: Prepared,
-    /// What to read.
-    pub(crate) work: Vec<Stretch>,
-    /// What cannot be read any more.
-    lost: Vec<Stretch>,
-    sequel: Option<Sequel>,
-    gaps: Vec<String>,
     /// Holds the ledger of a copy that cannot be resumed.
     _scratch: Option<tempfile::TempDir>,
 }
 
-async fn check_apart(source: &Source, target: &Target, inventory: &Inventory, names: &[String]) -> Result {
+/// What a job reads, and how it shapes that.
+#[derive(Debug)]
+pub(crate) struct Task {
+    pub source: Source,
+    pub topics: Vec<Topic>,
+    pub facts: Vec<Facts>,
+    pub order: Order,
+    pub work: Work,
+    /// For each topic, the largest batch that a cluster takes. `None` for a backup.
+    pub limits: Option<Vec<usize>>,
+    pub began_ms: i64,
+}
+
+impl Task {
+    /// One for each topic.
+    pub fn shapers<'a>(&'a self, carrier: Option<&'a dyn Carrier>) -> Vec<Shaper<'a>> {
+        let mut shapers =
+            Vec::from_iter((0..self.topics.len()).map(|topic| Shaper::of(&self.order.options, topic, carrier)));
+        for (shaper, limit) in shapers.iter_mut().zip(self.limits.iter().flatten()) {
+            (shaper.limit, shaper.keeps_offsets) = (*limit, false);
+        }
+        for (own, account) in &self.work.accounts {
+            shapers[own.topic].times.from = account.from_ms;
+        }
+        for (own, present) in &self.work.present {
+            shapers[own.topic].present.insert(own.number, &present.offsets);
+        }
+        shapers
+    }
+}
+
+async fn check_apart(source: &Source, target: &Destination, inventory: &Inventory, names: &[String]) -> Result {
     let mut seen = HashMap::new();
     for (topic, name) in inventory.topics.iter().zip(names) {
         kt_formats::topic_name::validate(name).map_err(refused)?;
@@ -143,7 +197,7 @@ async fn check_apart(source: &Source, target: &Target, inventory: &Inventory, na
         }
     }
     match (&source.0, target) {
-        (Kind::Cluster(from), Target::Cluster { cluster: to, .. }) => {
+        (Kind::Cluster(from), Destination::Cluster { cluster: to, .. }) => {
             if from.admin.cluster().await?.cluster_id != to.admin.cluster().await?.cluster_id {
                 return Ok(());
             }
@@ -159,7 +213,7 @@ async fn check_apart(source: &Source, target: &Target, inventory: &Inventory, na
             }
             Ok(())
         }
-        (Kind::Backup(from), Target::Backup(to)) if from.dir().canonicalize().ok() == to.canonicalize().ok() => {
+        (Kind::Backup(from), Destination::Backup(to)) if from.place.is_same(&to.place) => {
             Err(refused("the source and the target are the same directory"))
         }
         _ => Ok(()),
@@ -167,49 +221,45 @@ async fn check_apart(source: &Source, target: &Target, inventory: &Inventory, na
 }
 
 impl Job {
-    /// `tell` gets what the user should know. A `sequel` goes on exactly where the job before it has stopped, reads what is
-    /// new from its start, and gives the target the partitions that it lacks.
+    /// `tell` gets what the user should know.
     ///
     /// # Errors
-    /// The target cannot take the records, the source is damaged, or it does not fit an earlier run.
+    /// The target cannot take the records, or the source does not fit an earlier run.
     #[doc(hidden)]
     pub fn prepare(
         source: Source,
         inventory: Inventory,
-        target: Target,
-        options: Options,
-        sequel: Option<Sequel>,
+        target: Destination,
+        order: Order,
         tell: &dyn Fn(&str),
     ) -> LocalBoxFuture<'_, Result<Self>> {
-        Self::check(source, inventory, target, options, sequel, tell).boxed_local()
+        Self::check(source, inventory, target, order, tell).boxed_local()
     }
 
     async fn check(
         source: Source,
         inventory: Inventory,
-        target: Target,
-        options: Options,
-        sequel: Option<Sequel>,
+        target: Destination,
+        order: Order,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
+        let (began_ms, options) = (kt_java::lang::now_ms(), &order.options);
         check_apart(&source, &target, &inventory, &options.names).await?;
-        let gaps = match &source.0 {
-            Kind::Backup(_) if options.follows => return Err(refused("a backup cannot be followed")),
-            Kind::Backup(backup) => backup.verify(&inventory.topics).await?,
-            Kind::Cluster(_) => Vec::new(),
-        };
-        let mut scratch = None;
+        if options.follows && source.admin().is_none() {
+            return Err(refused("a backup cannot be followed"));
+        }
+        let facts = source.facts(&inventory.topics).await?;
+        let (mut work, mut limits, mut scratch) = (Work::default(), None, None);
         let target = match target {
-            Target::Backup(_) if options.restarts => {
-                return Err(refused("--restart does not delete a backup; choose another directory"));
+            Destination::Backup(storing) => {
+                let target = backup::Prepared::new(storing, &inventory, options, tell).await?;
+                let advice =
+                    "put back another copy of the file, or begin a new backup while the source has these records";
+                work.gaps
+                    .extend(target.damage.iter().map(|damage| format!("{damage}; {advice}")));
+                Prepared::Backup(Box::new(target))
             }
-            Target::Backup(dir) => Prepared::Backup(backup::Prepared::new(
-                &dir,
-                &inventory,
-                &options.names,
-                &options.settings,
-            )?),
-            Target::Cluster { cluster, state } => {
+            Destination::Cluster { cluster, state } => {
                 let state = match state {
                     Some(dir) => dir,
                     None => scratch
@@ -217,134 +267,38 @@ impl Job {
                         .path()
                         .to_owned(),
                 };
-                Prepared::Cluster(Box::new(
-                    cluster::Prepared::new(cluster, &inventory, &options, sequel.as_ref(), &state, tell).await?,
-                ))
+                let mut target = cluster::Prepared::new(*cluster, &source, &inventory, &order, &state, tell).await?;
+                (work.present, limits) = (target.history.present()?, Some(target.limits.clone()));
+                Prepared::Cluster(Box::new(target))
             }
         };
-        let mut job = Self {
+        let task = Task {
             source,
             topics: inventory.topics,
-            options,
+            facts,
+            order,
+            work,
+            limits,
+            began_ms,
+        };
+        let mut job = Self {
+            task,
             target,
-            work: Vec::new(),
-            lost: Vec::new(),
-            sequel,
-            gaps,
             _scratch: scratch,
         };
         job.choose_work(tell).await?;
+        job.task.stop_at_horizon(tell).await?;
         job.look_ahead(tell).await?;
         Ok(job)
     }
 
-    async fn choose_work(&mut self, tell: &dyn Fn(&str)) -> Result {
-        let options = &self.options;
-        let first = if self.sequel.is_some() {
-            Start::First
-        } else {
-            options.start
-        };
-        let starts = self.source.starts(&self.topics, first, &options.selection).await?;
-        let mut goes_on = false;
-        for (index, topic) in self.topics.iter().enumerate() {
-            let count = topic.partitions.len();
-            if let Some(n) = options
-                .partition
-                .filter(|n| usize::try_from(*n).map_or(true, |n| n >= count))
-            {
-                return Err(refused(format!(
-                    "topic {} has no partition {n}; its last is {}",
-                    topic.name,
-                    count.saturating_sub(1)
-                )));
-            }
-            for (partition, offsets) in
-                offsets_of(topic).filter(|(tp, _)| options.partition.is_none_or(|n| n == tp.partition))
-            {
-                let own = SourcePartition {
-                    topic: index,
-                    number: partition.partition,
-                };
-                let mut start = starts.get(&partition).copied().unwrap_or(offsets.start);
-                if start > offsets.end && matches!(options.start, Start::Offset(_)) {
-                    return Err(refused(format!(
-                        "there is no offset {start} in partition {partition}; it ends at {}",
-                        offsets.end
-                    )));
-                }
-                start = start.min(offsets.end);
-                if let Some(earlier) = self.target.earlier(own) {
-                    self.check_same(topic, &partition, &offsets, earlier)?;
-                    // A range such as "the last 10 minutes" has moved on since.
-                    let moves_on = earlier.next >= earlier.goal && matches!(first, Start::Time(_) | Start::Last(_));
-                    (start, goes_on) = (
-                        if moves_on {
-                            start.max(earlier.next)
-                        } else {
-                            earlier.next
-                        },
-                        true,
-                    );
-                }
-                if start < offsets.start {
-                    self.lost.push(Stretch {
-                        partition: own,
-                        offsets: start..offsets.start,
-                    });
-                    self.gaps.push(format!(
-                        "offsets {start} to {} of partition {partition} were deleted before they were copied",
-                        offsets.start - 1
-                    ));
-                }
-                self.work.push(Stretch {
-                    partition: own,
-                    offsets: start.max(offsets.start)..offsets.end,
-                });
-            }
-        }
-        if goes_on && self.sequel.is_none() {
-            tell("going on where an earlier run has stopped");
-        }
-        Ok(())
-    }
-
-    fn check_same(&self, topic: &Topic, partition: &TopicPartition, offsets: &Range<i64>, earlier: Earlier) -> Result {
-        let advice = match self.target {
-            Prepared::Cluster(_) => "--restart copies all that it has now",
-            Prepared::Backup(_) => "choose another directory",
-        };
-        let is_recreated = self
-            .sequel
-            .as_ref()
-            .is_some_and(|sequel| sequel.is_recreated(&topic.name));
-        if is_recreated || topic.differs_from(earlier.topic_id) {
-            return Err(refused(format!(
-                "topic {} of the source was deleted and created again since the last run; {advice}",
-                topic.name
-            )));
-        }
-        if offsets.end < earlier.next {
-            let (end, next) = (offsets.end, earlier.next);
-            return Err(refused(format!(
-                "partition {partition} of the source was truncated: it ends at {end}, but was copied up to {next}; {advice}"
-            )));
-        }
-        Ok(())
-    }
-
-    pub(crate) fn spans(&self, follows: bool, is_wanted: impl Fn(usize) -> bool) -> Vec<Span> {
-        let span = |Stretch { partition, offsets }: &Stretch| Span {
-            partition: TopicPartition::new(self.topics[partition.topic].name.as_str(), partition.number),
-            start: offsets.start,
-            end: (!follows).then_some(offsets.end),
-        };
-        let wanted = self.work.iter().filter(|stretch| is_wanted(stretch.partition.topic));
-        wanted.map(span).collect()
+    #[doc(hidden)]
+    pub fn source(&self) -> &Source {
+        &self.task.source
     }
 
     pub fn topics(&self) -> &[Topic] {
-        &self.topics
+        &self.task.topics
     }
 
     /// What changes in the target before the records are written.
@@ -357,97 +311,55 @@ impl Job {
 
     /// What is known to be missing already.
     pub fn gaps(&self) -> &[String] {
-        &self.gaps
+        &self.task.work.gaps
     }
 
     /// For each topic, the number of offsets to read. Not each has a record that is copied.
     pub fn offsets(&self) -> Vec<i64> {
-        let mut offsets = vec![0; self.topics.len()];
-        for stretch in &self.work {
+        let mut offsets = vec![0; self.task.topics.len()];
+        for stretch in &self.task.work.stretches {
             offsets[stretch.partition.topic] += stretch.offsets.end - stretch.offsets.start;
         }
         offsets
     }
 
-    /// Copies until all is done, something fails, the source changes, or `stop` is ready. `ids` are for each topic, or
-    /// empty. A job that follows its source also notices topics that come to match `pattern`.
+    /// Copies until all is done, something fails, the source changes, or `stop` is ready. A job that follows its source
+    /// also notices topics that come to match `pattern`.
     ///
     /// # Errors
     /// The target cannot be set up. Later errors are in the summary.
     #[doc(hidden)]
     pub fn execute<'a>(
         self,
-        ids: Vec<SchemaIds>,
+        carrier: Option<&'a dyn Carrier>,
         pattern: Option<Pattern>,
         watcher: &'a dyn Watcher,
         stop: LocalBoxFuture<'a, ()>,
     ) -> LocalBoxFuture<'a, Result<Summary>> {
         async move {
-            let spans = self.spans(self.options.follows, |_| true);
-            let (sink, limits) = match self.target {
-                Prepared::Cluster(target) => {
-                    let limits = target.limits.clone();
-                    let writer = target.start(&self.topics, &self.work).await?;
-                    (Sink::Cluster(Box::new(writer)), Some(limits))
-                }
-                Prepared::Backup(target) => {
-                    let writer = target.start(&self.topics, &self.work, &self.lost)?;
-                    (Sink::Backup(Box::new(writer)), None)
-                }
+            let Self { task, target, _scratch } = self;
+            let Task {
+                source,
+                topics,
+                facts,
+                work,
+                order: Order { options, .. },
+                ..
+            } = &task;
+            let sink = match target {
+                Prepared::Cluster(target) => Sink::Cluster(Box::new(target.start(topics, work).await?)),
+                Prepared::Backup(target) => Sink::Backup(Box::new(target.start(topics, facts, work).await?)),
             };
-            let scope = match (pattern, self.options.partition) {
+            let scope = match (pattern, options.partition) {
                 (Some(pattern), _) => Scope::Matching(pattern),
                 (None, Some(_)) => Scope::Assigned,
                 (None, None) => Scope::Topics,
             };
-            let stream = self
-                .source
-                .read(spans, &self.topics, self.options.follows.then_some(scope))?;
-            // A topic that is still missing is left for a later job.
-            let mut sequel = self.sequel.unwrap_or_default();
-            for topic in &self.topics {
-                sequel.recreated.remove(&topic.name);
-            }
-            let pump = Pump {
-                shapers: shapers(&self.options, limits.as_deref(), ids),
-                counts: vec![Count::default(); self.topics.len()],
-                gaps: self.gaps,
-                sequel,
-                source: &self.source,
-                topics: self.topics,
-                options: &self.options,
-                watcher,
-                sink,
-            };
-            let summary = pump.run(stream, &self.work, stop).await;
-            Filter::unseen_fields(&self.options.selection.filters).for_each(|note| watcher.tell(&note));
+            let scan = source.read(&work.stretches, topics, options.follows.then_some(scope))?;
+            let summary = Pump::new(&task, sink, carrier, watcher).run(scan, stop).await;
+            Filter::unseen_fields(&options.selection.filters).for_each(|note| watcher.tell(&note));
             Ok(summary)
         }
         .boxed_local()
     }
-}
-
-pub(crate) fn shapers<'a>(options: &'a Options, limits: Option<&[usize]>, ids: Vec<SchemaIds>) -> Vec<Shaper<'a>> {
-    let from = if let Start::Time(ms) = options.start {
-        Some(ms)
-    } else {
-        None
-    };
-    let tenth = options.rate.and_then(|rate| usize::try_from(rate / 10).ok());
-    let mut ids = ids.into_iter();
-    let shaper = |index: usize| Shaper {
-        selection: &options.selection,
-        times: Times {
-            from,
-            until: options.until,
-        },
-        masks: &options.masks,
-        ids: ids.next().unwrap_or_default(),
-        limit: limits.map_or(usize::MAX, |limits| limits[index]),
-        goal: tenth.unwrap_or(BATCH_BYTES).min(BATCH_BYTES),
-        keeps_offsets: limits.is_none(),
-        codec: None,
-        joins_compressed: false,
-    };
-    (0..options.names.len()).map(shaper).collect()
 }

@@ -1,33 +1,51 @@
-//! Copies topics from a cluster or a backup directory to another.
+//! Copies topics from a cluster or a backup to another.
 //!
 //! A [`Source`] tells what it has in an [`Inventory`], and is read in batches. A shaper turns those into pieces that the
 //! target takes, and leaves alone what need not change. [`Job::prepare`] checks all that can be checked without writing,
 //! and [`Job::execute`] does the work. [`mirror`] is the same as a service, in the manner of MirrorMaker 2.
+//!
+//! Every offset of the source is accounted for: copied once, left out by a rule that the user gave, or reported as lost.
+//! The target keeps that account, a cluster in a local ledger and a backup in its manifest.
 #![warn(unused_crate_dependencies)]
 
-mod backup;
+mod account;
+#[doc(hidden)]
+pub mod backup;
+mod catalog;
 mod cluster;
+#[doc(hidden)]
+pub mod compare;
 mod error;
+mod horizon;
 mod inventory;
 mod job;
+mod lineage;
 mod look_ahead;
 mod mask;
+#[doc(hidden)]
+pub mod meter;
 pub mod mirror;
 mod pump;
+mod ranges;
 #[cfg(feature = "schemas")]
 pub mod registry;
 mod released;
+#[doc(hidden)]
+pub mod revival;
 mod shape;
 mod sink;
 mod source;
+mod work;
 
 use std::path::Path;
 
 #[doc(hidden)]
+pub use catalog::Carrier;
+#[doc(hidden)]
 pub use error::Error;
 pub use inventory::{Inventory, Schema, Topic, With};
 #[doc(hidden)]
-pub use job::{Ending, Sequel, Summary};
+pub use job::{Destination, Ending, Order, Sequel, Summary};
 pub use job::{Job, Options, Start, Target};
 pub use mask::Mask;
 pub use pump::{Count, Watcher};
@@ -35,6 +53,10 @@ pub use pump::{Count, Watcher};
 pub use released::{Report, Result};
 pub use shape::SchemaIds;
 pub use source::{Cluster, Source};
+
+/// Where schema registries keep their state.
+#[doc(hidden)]
+pub const SCHEMAS_TOPIC: &str = "_schemas";
 
 /// Locks a file for as long as the result lives, so that no copy runs twice at a time.
 fn lock(path: &Path) -> error::Result<std::fs::File> {

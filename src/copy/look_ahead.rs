@@ -1,63 +1,170 @@
-//! Reads without writing: all records that might be too large for the target, and the others until each mask has found
-//! its field. A mistyped mask would give away what it should hide.
+//! Reads without writing, to find what would go wrong halfway or silently.
 
-use std::collections::HashMap;
+use std::collections::BTreeSet;
 
+use futures_util::FutureExt;
+use futures_util::future::LocalBoxFuture;
 use kt_formats::record::Batch;
-use kt_java::lang::now_ms;
 
+use crate::catalog::Carrier;
+use crate::cluster;
 use crate::error::{Result, refused};
-use crate::job::{Job, Prepared, shapers};
+use crate::job::{Job, Prepared, Task};
+use crate::sink::Stretch;
 use crate::source::Step;
+use crate::work::restart_advice;
+
+/// How many offsets of each partition are read to see how old its records are.
+const SAMPLE: i64 = 1000;
 
 impl Job {
     pub(crate) async fn look_ahead(&self, tell: &dyn Fn(&str)) -> Result {
-        let (limits, mut retentions) = match &self.target {
-            Prepared::Cluster(target) => (Some(&target.limits[..]), target.retentions.clone()),
-            Prepared::Backup(_) => (None, Vec::new()),
-        };
-        let shapers = shapers(&self.options, limits, Vec::new());
+        self.task.check_sizes_and_masks().await?;
+        if let Prepared::Cluster(target) = &self.target {
+            target.history.check_original(&self.task).await?;
+            self.task.check_order(target, tell).await?;
+            self.task.check_retention(target, tell).await?;
+        }
+        Ok(())
+    }
+
+    /// The rest of a dry run: it reads all records if one of them could stop the copy, and tries the groups. Returns what
+    /// the copy would lack.
+    ///
+    /// # Errors
+    /// Those that the copy would end with.
+    #[doc(hidden)]
+    pub fn rehearse<'a>(
+        self,
+        carrier: Option<&'a dyn Carrier>,
+        tell: &'a dyn Fn(&str),
+    ) -> LocalBoxFuture<'a, Result<Vec<String>>> {
+        async move {
+            let Self { task, target, .. } = self;
+            let (options, mut gaps) = (&task.order.options, task.work.gaps.clone());
+            let has_rules = !options.masks.is_empty() || !options.selection.filters.is_empty();
+            let reads_all = has_rules || carrier.is_some() || task.source.admin().is_none();
+            let stretches = if reads_all {
+                task.work.stretches.clone()
+            } else {
+                task.samples()
+            };
+            let (shapers, mut scan) = (task.shapers(carrier), task.source.scan(&stretches, &task.topics)?);
+            loop {
+                match scan.next().await? {
+                    Step::Load(load) => drop(
+                        shapers[scan.own(&load.partition).topic].shape(&load, &mut vec![false; options.masks.len()])?,
+                    ),
+                    Step::Missing(gap) => gaps.push(gap.to_string()),
+                    Step::Damaged(damage) => gaps.push(damage.to_string()),
+                    Step::Changed(_) => {}
+                    Step::End => break,
+                }
+            }
+            if let Prepared::Cluster(target) = target {
+                let remarks = target.rehearse_groups(&task).await?;
+                remarks.warnings.iter().for_each(|line| tell(line));
+                gaps.extend(remarks.gaps);
+            }
+            Ok(gaps)
+        }
+        .boxed_local()
+    }
+}
+
+impl Task {
+    fn samples(&self) -> Vec<Stretch> {
+        let mut samples = self.work.stretches.clone();
+        for Stretch { offsets, .. } in &mut samples {
+            offsets.end = offsets.end.min(offsets.start + SAMPLE);
+        }
+        samples
+    }
+
+    /// Reads all records that might be too large for the target, and the others until each mask has found its field. A
+    /// mistyped mask would give away what it should hide.
+    async fn check_sizes_and_masks(&self) -> Result {
+        let (shapers, masks) = (self.shapers(None), &self.order.options.masks);
         let is_tight = |topic: usize| {
-            let largest = self.topics[topic].max_message_bytes;
-            largest.is_some_and(|bytes| bytes > shapers[topic].limit)
+            self.topics[topic]
+                .max_message_bytes
+                .is_some_and(|bytes| bytes > shapers[topic].limit)
         };
         let reads_all = (0..self.topics.len()).any(is_tight);
-        let indexes: HashMap<&str, usize> = self.topics.iter().map(|topic| topic.name.as_str()).zip(0..).collect();
-        let (mut hits, mut has_records) = (vec![false; self.options.masks.len()], false);
-        let now_ms = now_ms();
-        let spans = self.spans(false, |topic| !reads_all || !hits.is_empty() || is_tight(topic));
-        let mut stream = self.source.read_range(spans, &self.topics)?;
-        while reads_all || !has_records || hits.contains(&false) {
-            let load = match stream.next().await? {
-                Step::Load(load) => load,
-                Step::Missing(_) | Step::Changed(_) => continue,
-                Step::End => break,
-            };
-            let topic = indexes[&*load.partition.topic];
-            let pieces = shapers[topic].shape(&load, &mut hits)?;
-            let mut batches = pieces.iter().filter_map(|piece| piece.batch.as_ref());
-            let Some(first) = batches.find_map(|bytes| Batch::parse(bytes).ok()?) else {
-                continue;
-            };
-            has_records = true;
-            let retention = retentions.get_mut(topic).and_then(Option::take);
-            if retention.is_some_and(|ms| (0..now_ms - ms).contains(&first.header.max_timestamp)) {
-                let name = &self.options.names[topic];
-                tell(&format!(
-                    "warning: records are older than the retention.ms of topic {name} in the target, which will delete them soon"
-                ));
-            }
+        let (mut hits, mut has_records) = (vec![false; masks.len()], false);
+        let mut stretches = self.work.stretches.clone();
+        stretches.retain(|own| !reads_all || !hits.is_empty() || is_tight(own.partition.topic));
+        let mut scan = self.source.scan(&stretches, &self.topics)?;
+        while (reads_all || !has_records || hits.contains(&false))
+            && let Some(load) = scan.next_load().await?
+        {
+            let pieces = shapers[scan.own(&load.partition).topic].shape(&load, &mut hits)?;
+            has_records |= pieces.iter().any(|piece| piece.batch.is_some());
         }
-        // What an earlier run has checked holds for the few records that have come since.
-        let is_new = self
-            .work
-            .iter()
-            .all(|stretch| self.target.earlier(stretch.partition).is_none());
-        match self.options.masks.iter().zip(hits).find(|(_, hit)| !hit) {
-            Some((mask, _)) if has_records && is_new => {
+        match masks.iter().zip(hits).find(|(_, hit)| !hit) {
+            // What an earlier run has checked holds for the few records that have come since.
+            Some((mask, _)) if has_records && !self.work.is_resumed => {
                 Err(refused(format!("--mask {mask}: no record has this field")))
             }
             _ => Ok(()),
         }
+    }
+
+    /// The topics in which some stretches have a record to copy whose time passes a test.
+    async fn topics_with(&self, stretches: &[Stretch], test: impl Fn(usize, i64) -> bool) -> Result<BTreeSet<usize>> {
+        let (shapers, mut scan) = (self.shapers(None), self.source.scan(stretches, &self.topics)?);
+        let asked = BTreeSet::from_iter(stretches.iter().map(|own| own.partition.topic));
+        let (mut found, mut hits) = (BTreeSet::new(), vec![false; self.order.options.masks.len()]);
+        while found != asked
+            && let Some(load) = scan.next_load().await?
+        {
+            let topic = scan.own(&load.partition).topic;
+            let pieces = shapers[topic].shape(&load, &mut hits)?;
+            let mut firsts = pieces
+                .iter()
+                .filter_map(|piece| Batch::parse(piece.batch.as_ref()?).ok()?);
+            if firsts.any(|batch| test(topic, batch.header.base_timestamp)) {
+                found.insert(topic);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Looks for records that would arrive after newer ones of another copy.
+    async fn check_order(&self, target: &cluster::Prepared, tell: &dyn Fn(&str)) -> Result {
+        let mut older = self.work.stretches.clone();
+        for Stretch { partition, offsets } in &mut older {
+            offsets.end = offsets
+                .end
+                .min(self.work.present.get(partition).map_or(0, |present| present.copied_end));
+        }
+        older.retain(|stretch| !stretch.offsets.is_empty());
+        for topic in self.topics_with(&older, |_, _| true).await? {
+            let name = &self.topics[topic].name;
+            let what =
+                format!("records of topic {name} come after newer ones, which a copy with other options has brought");
+            if target.are_compacted[topic] {
+                return Err(refused(format!(
+                    "{what}, and compaction would keep the older; {}",
+                    restart_advice(name)
+                )));
+            }
+            tell(&format!("warning: {what}"));
+        }
+        Ok(())
+    }
+
+    async fn check_retention(&self, target: &cluster::Prepared, tell: &dyn Fn(&str)) -> Result {
+        let mut samples = self.samples();
+        samples.retain(|sample| target.retentions[sample.partition.topic].is_some());
+        let is_expired =
+            |topic: usize, ms: i64| target.retentions[topic].is_some_and(|age| (0..self.began_ms - age).contains(&ms));
+        for topic in self.topics_with(&samples, is_expired).await? {
+            let name = &self.order.options.names[topic];
+            tell(&format!(
+                "warning: records are older than the retention.ms of topic {name} in the target, which will delete them soon"
+            ));
+        }
+        Ok(())
     }
 }

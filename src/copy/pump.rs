@@ -1,23 +1,31 @@
 //! Moves the records, at the allowed rate, and notes how far it has come.
 
-use std::collections::{BTreeSet, HashMap, VecDeque};
-
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::ops::Range;
 use std::time::Duration;
 
+use kt_java::lang::now_ms;
 use kt_ops::records::{Cause, Gap};
 use tokio::time::Instant;
 
+use crate::account::{Account, Ids};
+use crate::catalog::Carrier;
 use crate::cluster::survey;
-use crate::error::{Error, Result};
-use crate::inventory::Topic;
-use crate::job::{Ending, Options, Sequel, Summary};
+use crate::error::{Error, Result, refused};
+use crate::inventory::{Facts, Topic};
+use crate::job::{Ending, Sequel, Summary, Task};
+use crate::ranges::overlap;
 use crate::shape::{Piece, Shaper};
-use crate::sink::{Sink, SourcePartition, Stretch, Written};
-use crate::source::{Change, Kind, Load, Source, Step, Stream};
+use crate::sink::{Sink, SourcePartition, Written};
+use crate::source::{Change, Kind, Load, Scan, Step};
 
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a copy that ends early waits for the batches that are under way.
 const DRAIN_LIMIT: Duration = Duration::from_secs(2);
+/// How long a copy that is told to stop waits for its last checkpoint.
+const STOP_LIMIT: Duration = Duration::from_secs(10);
+/// How long a checkpoint of a copy that follows its source waits for the groups.
+const GROUPS_LIMIT: Duration = Duration::from_secs(10);
 
 /// What the target has got.
 #[derive(Clone, Copy, Debug, Default)]
@@ -34,94 +42,197 @@ pub trait Watcher {
 }
 
 pub(crate) struct Pump<'a> {
-    pub source: &'a Source,
-    pub topics: Vec<Topic>,
-    pub options: &'a Options,
-    pub shapers: Vec<Shaper<'a>>,
-    pub sink: Sink,
-    pub watcher: &'a dyn Watcher,
-    pub counts: Vec<Count>,
-    pub gaps: Vec<String>,
-    pub sequel: Sequel,
+    task: &'a Task,
+    /// Those of the task, with the latest offsets of groups.
+    topics: Vec<Topic>,
+    facts: Vec<Facts>,
+    carrier: Option<&'a dyn Carrier>,
+    shapers: Vec<Shaper<'a>>,
+    sink: Sink,
+    watcher: &'a dyn Watcher,
+    accounts: BTreeMap<SourcePartition, Account>,
+    /// The next offset of the source that the target lacks.
+    places: HashMap<SourcePartition, i64>,
+    counts: Vec<Count>,
+    /// The same at the last checkpoint.
+    stored_counts: Vec<Count>,
+    gaps: Vec<String>,
+    told: BTreeSet<String>,
+    sequel: Sequel,
 }
 
-/// The next offset of the source that the target lacks, in each partition.
-type Places = HashMap<SourcePartition, i64>;
+/// Whether compaction may have removed a record. The markers of transactions look the same.
+fn has_holes(load: &Load) -> bool {
+    let whole = load
+        .parsed()
+        .map(|batch| batch.header)
+        .filter(|header| header.record_count == header.last_offset_delta + 1);
+    let covered = whole.map(|header| overlap(&(header.base_offset..header.next_offset()), &load.offsets));
+    covered.map(|offsets| offsets.end - offsets.start).sum::<i64>() < load.offsets.end - load.offsets.start
+}
 
-impl Pump<'_> {
-    pub async fn run(mut self, stream: Stream, work: &[Stretch], stop: impl Future<Output = ()>) -> Summary {
-        let mut places = Places::from_iter(work.iter().map(|own| (own.partition, own.offsets.start)));
+impl<'a> Pump<'a> {
+    pub fn new(task: &'a Task, sink: Sink, carrier: Option<&'a dyn Carrier>, watcher: &'a dyn Watcher) -> Self {
+        // A topic that is still missing is left for a later job.
+        let mut sequel = task.order.sequel.clone().unwrap_or_default();
+        for topic in &task.topics {
+            sequel.recreated.remove(&topic.name);
+        }
+        let counts = vec![Count::default(); task.topics.len()];
+        Self {
+            task,
+            topics: task.topics.clone(),
+            facts: task.facts.clone(),
+            carrier,
+            shapers: task.shapers(carrier),
+            sink,
+            watcher,
+            accounts: task.work.accounts.clone(),
+            places: task
+                .work
+                .stretches
+                .iter()
+                .map(|own| (own.partition, own.offsets.start))
+                .collect(),
+            stored_counts: counts.clone(),
+            counts,
+            gaps: Vec::new(),
+            told: BTreeSet::new(),
+            sequel,
+        }
+    }
+
+    pub async fn run(mut self, scan: Scan, stop: impl Future<Output = ()>) -> Summary {
+        let (task, gauge) = (self.task, &self.task.order.gauge);
+        task.work.gaps.iter().for_each(|gap| self.report(gap.clone()));
+        gauge.assign(
+            task.work
+                .stretches
+                .iter()
+                .map(|own| (own.partition.named(&task.topics), Some(own.offsets.clone()))),
+        );
+        gauge.complete(
+            self.accounts
+                .values()
+                .map(|account| account.complete_ms)
+                .min()
+                .flatten(),
+        );
         let mut ending = tokio::select! {
             biased;
             () = stop => Ending::Stopped,
-            end = self.pump(stream, &mut places) => end.unwrap_or_else(Ending::Failed),
+            never = gauge.watch(task.source.admin()), if task.order.options.follows || gauge.is_shown() => match never {},
+            end = self.pump(scan) => end.unwrap_or_else(Ending::Failed),
         };
         let drained = async {
             self.sink.drop_queued();
             while self.sink.is_busy() {
                 let written = self.sink.step().await.unwrap_or_default();
-                self.count(written, &mut places);
+                self.count(written);
                 self.sink.drop_queued();
             }
         };
         // The next run finds out what has become of the rest.
         let _ = tokio::time::timeout(DRAIN_LIMIT, drained).await;
-        let closed = self.sink.close();
-        match closed.and(self.checkpoint(matches!(ending, Ending::Done)).await) {
-            Ok(left_out) => self.gaps.extend(left_out),
-            Err(_) if matches!(ending, Ending::Failed(_)) => {}
-            Err(e) => ending = Ending::Failed(e),
+        let limit = if matches!(ending, Ending::Stopped) {
+            STOP_LIMIT
+        } else {
+            Duration::MAX
+        };
+        let finished = tokio::time::timeout(limit, self.finish(matches!(ending, Ending::Done))).await;
+        match finished.unwrap_or_else(|_| Err(refused("the target has not taken the last records in time"))) {
+            Err(e) if !matches!(ending, Ending::Failed(_)) => ending = Ending::Failed(e),
+            Err(_) | Ok(()) => {}
         }
+        let counts = if matches!(self.sink, Sink::Backup(_)) {
+            self.stored_counts
+        } else {
+            self.counts
+        };
         Summary {
-            counts: self.counts,
+            counts,
             gaps: self.gaps,
             ending,
         }
     }
 
-    async fn pump(&mut self, mut stream: Stream, places: &mut Places) -> Result<Ending> {
-        let indexes: HashMap<String, usize> = self.topics.iter().map(|topic| topic.name.clone()).zip(0..).collect();
-        let (mut shaped, mut told) = (VecDeque::<(SourcePartition, Piece)>::new(), BTreeSet::new());
+    async fn pump(&mut self, mut scan: Scan) -> Result<Ending> {
+        let options = &self.task.order.options;
+        let mut shaped = VecDeque::<(SourcePartition, Piece)>::new();
         let (mut ending, mut allowed_at) = (None, Instant::now());
         let mut checkpoints = tokio::time::interval_at(allowed_at + CHECKPOINT_INTERVAL, CHECKPOINT_INTERVAL);
-        checkpoints.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             while allowed_at <= Instant::now()
                 && let Some((from, piece)) = shaped.pop_front()
             {
-                if let Some(rate) = self.options.rate {
+                if let Some(rate) = options.rate {
                     // Timers fire late, and that time is not lost.
                     let since = allowed_at.max(Instant::now() - Duration::from_millis(20));
                     allowed_at = since + Duration::from_secs_f64(piece.size() as f64 / rate as f64);
                 }
                 let written = self.sink.push(from, piece)?;
-                self.count(written, places);
+                self.count(written);
             }
             if let Some(ending) = ending.take_if(|_| shaped.is_empty() && !self.sink.is_busy()) {
                 return Ok(ending);
             }
             tokio::select! {
-                written = self.sink.step(), if self.sink.is_busy() => self.count(written?, places),
+                written = self.sink.step(), if self.sink.is_busy() => self.count(written?),
                 () = tokio::time::sleep_until(allowed_at), if !shaped.is_empty() => {}
-                step = stream.next(), if ending.is_none() && shaped.is_empty() && self.sink.has_room() => match step? {
+                step = scan.next(), if ending.is_none() && shaped.is_empty() && self.sink.has_room() => match step? {
                     Step::Load(load) => {
-                        let from = SourcePartition { topic: indexes[&*load.partition.topic], number: load.partition.partition };
+                        let from = scan.own(&load.partition);
                         shaped.extend(self.shape(from, &load)?.into_iter().map(|piece| (from, piece)));
                     }
-                    Step::Missing(gap) => self.note(&gap, &indexes)?,
+                    Step::Missing(gap) => self.note_gap(&gap, &scan)?,
+                    Step::Damaged(damage) => {
+                        self.report(damage.to_string());
+                        self.lose(scan.own(&damage.partition), damage.offsets)?;
+                    }
                     Step::Changed(change) => ending = self.take_change(change),
                     Step::End => ending = Some(Ending::Done),
                 },
                 _ = checkpoints.tick() => {
-                    let left_out = self.checkpoint(self.options.follows).await?.into_iter();
-                    left_out.filter(|line| told.insert(line.clone())).for_each(|line| self.watcher.tell(&line));
+                    self.pause().await?;
+                    checkpoints.reset();
                 }
             }
         }
     }
 
-    fn shape(&self, from: SourcePartition, load: &Load) -> Result<Vec<Piece>> {
-        self.shapers[from.topic].shape(load, &mut vec![false; self.options.masks.len()])
+    fn shape(&mut self, from: SourcePartition, load: &Load) -> Result<Vec<Piece>> {
+        let (task, name) = (self.task, &load.partition.topic);
+        let pieces = self.shapers[from.topic].shape(load, &mut vec![false; task.order.options.masks.len()])?;
+        let mut account = self.accounts[&from].clone();
+        account.observe(load);
+        if self.carrier.is_some_and(|carrier| carrier.has_translated(from.topic)) {
+            if account.ids.replace(Ids::Translated) == Some(Ids::Kept) {
+                self.report(format!("earlier runs have left the source's schema ids in partition {}; delete the topic in the target, and copy it again", load.partition));
+            }
+        } else if !task.order.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
+            account.ids = Some(Ids::Kept);
+        }
+        let since = account.complete_ms.or(account.began_ms);
+        let is_overdue = task.facts[from.topic]
+            .tombstone_ms()
+            .is_some_and(|ms| since.is_none_or(|since| now_ms() - since > ms));
+        // Without an earlier record in the target, no tombstone is needed.
+        let has_earlier = self.accounts[&from].mark.is_some() || since.is_none();
+        if is_overdue && has_earlier && task.source.admin().is_some() && has_holes(load) {
+            account.may_lack_tombstones = true;
+            self.tell_once(format!(
+                "warning: topic {name} was not read to its end within its delete.retention.ms, so compaction may have removed \
+                 tombstones, and deleted keys may live on in the target; --verify tells"
+));
+        }
+        self.update(from, |old| *old = account)?;
+        Ok(pieces)
+    }
+
+    fn update(&mut self, from: SourcePartition, change: impl FnOnce(&mut Account)) -> Result {
+        let account = self.accounts.entry(from).or_default();
+        change(account);
+        self.sink.note(from, account.clone())
     }
 
     /// What is new has to be checked and set up like the rest, so another job takes over.
@@ -134,7 +245,7 @@ impl Pump<'_> {
         (!matches!(change, Change::Deleted(_))).then(|| Ending::Changed(self.sequel.clone()))
     }
 
-    fn note(&mut self, gap: &Gap, indexes: &HashMap<String, usize>) -> Result {
+    fn note_gap(&mut self, gap: &Gap, scan: &Scan) -> Result {
         match gap {
             Gap::Rewound { partition, from, .. } => {
                 let (partition, offset) = (partition.clone(), *from);
@@ -144,62 +255,156 @@ impl Pump<'_> {
                 partition,
                 offsets,
                 cause: Cause::Deleted,
-            } => {
-                let from = SourcePartition {
-                    topic: indexes[&*partition.topic],
-                    number: partition.partition,
-                };
-                self.sink.lose(from, offsets.clone());
-                if self.options.follows {
-                    self.watcher.tell(&gap.to_string());
-                }
-            }
+            } => self.lose(scan.own(partition), offsets.clone())?,
             Gap::Offsets { .. } | Gap::Partitions { .. } | Gap::Recreated { .. } => {}
         }
-        self.gaps.push(gap.to_string());
+        self.report(gap.to_string());
         Ok(())
     }
 
-    fn count(&mut self, all: impl IntoIterator<Item = Written>, places: &mut Places) {
+    fn lose(&mut self, from: SourcePartition, offsets: Range<i64>) -> Result {
+        self.update(from, |account| account.lost.insert(offsets))
+    }
+
+    /// A copy that follows its source has no end at which to tell.
+    fn report(&mut self, gap: String) {
+        self.task.order.gauge.count_errors(1);
+        if self.task.order.options.follows {
+            self.watcher.tell(&gap);
+        }
+        self.gaps.push(gap);
+    }
+
+    fn tell_once(&mut self, line: String) {
+        if !self.told.contains(&line) {
+            self.watcher.tell(&line);
+            self.told.insert(line);
+        }
+    }
+
+    fn count(&mut self, all: impl IntoIterator<Item = Written>) {
         for written in all {
-            let count = &mut self.counts[written.from.topic];
-            count.records += written.records;
-            count.bytes += written.bytes as u64;
-            let before = places.insert(written.from, written.next).unwrap_or(written.next);
+            let (count, own) = (
+                &mut self.counts[written.from.topic],
+                Count {
+                    records: written.records,
+                    bytes: written.bytes as u64,
+                },
+            );
+            count.records += own.records;
+            count.bytes += own.bytes;
+            self.task
+                .order
+                .gauge
+                .advance(&written.from.named(&self.topics), written.next, own, written.timestamp);
+            let before = self.places.insert(written.from, written.next).unwrap_or(written.next);
             self.watcher.advance(u64::try_from(written.next - before).unwrap_or(0));
         }
     }
 
-    /// Returns the groups that were left out.
-    async fn checkpoint(&mut self, with_groups: bool) -> Result<Vec<String>> {
-        let bare = |topic: &Topic| Topic {
-            name: topic.name.clone(),
-            ..Topic::default()
-        };
+    /// The checkpoint of a copy that goes on.
+    async fn pause(&mut self) -> Result {
+        let order = &self.task.order;
+        let reached = order.gauge.reached_ms().filter(|_| order.options.follows);
+        for own in &self.task.work.stretches {
+            self.complete(own.partition, reached)?;
+        }
+        self.store().await?;
+        order.gauge.complete(reached);
+        if order.options.follows {
+            let problems = self
+                .move_groups()
+                .await
+                .unwrap_or_else(|e| vec![format!("cannot copy the groups: {e}")]);
+            order.gauge.count_errors(problems.len());
+            problems.into_iter().for_each(|line| self.tell_once(line));
+        }
+        Ok(())
+    }
+
+    async fn finish(&mut self, is_done: bool) -> Result {
+        let task = self.task;
+        for own in &task.work.stretches {
+            let as_of = match &task.source.0 {
+                Kind::Cluster(_) => Some(task.began_ms),
+                Kind::Backup(backup) => backup.account(own.partition.named(&task.topics)).complete_ms,
+            };
+            let until = task
+                .order
+                .options
+                .until
+                .filter(|_| task.order.until_moves)
+                .unwrap_or(i64::MAX);
+            if self.places[&own.partition] >= own.offsets.end {
+                self.complete(own.partition, as_of.map(|ms| ms.min(until)))?;
+            }
+        }
         // What is written is noted first, so that a source that is away cannot hold that up.
-        self.sink
-            .checkpoint(&Vec::from_iter(self.topics.iter().map(bare)))
-            .await?;
-        if !with_groups {
+        self.sink.close().and(self.store().await)?;
+        if is_done && self.has_groups() {
+            let problems = self.move_groups().await?;
+            self.gaps.extend(problems);
+            self.store().await?;
+        }
+        Ok(())
+    }
+
+    /// A ledger only needs the time for tombstones.
+    fn complete(&mut self, own: SourcePartition, ms: Option<i64>) -> Result {
+        let is_needed = matches!(self.sink, Sink::Backup(_)) || self.facts[own.topic].tombstone_ms().is_some();
+        match is_needed && ms > self.accounts[&own].complete_ms {
+            true => self.update(own, |account| account.complete_ms = ms),
+            false => Ok(()),
+        }
+    }
+
+    async fn store(&mut self) -> Result {
+        match &mut self.sink {
+            Sink::Cluster(writer) => writer.checkpoint()?,
+            Sink::Backup(writer) => {
+                for topic in 0..self.topics.len() {
+                    if let Some(catalog) = self.carrier.and_then(|carrier| carrier.catalog(topic)) {
+                        writer.note_schemas(topic, catalog)?;
+                    }
+                }
+                writer.checkpoint().await?;
+            }
+        }
+        self.stored_counts.clone_from(&self.counts);
+        Ok(())
+    }
+
+    fn has_groups(&self) -> bool {
+        self.topics.iter().any(|topic| topic.groups.is_some())
+    }
+
+    /// Returns the groups that were left out.
+    async fn move_groups(&mut self) -> Result<Vec<String>> {
+        if !self.has_groups() {
             return Ok(Vec::new());
         }
-        if let Kind::Cluster(source) = &self.source.0 {
-            match survey::read_groups(&source.admin, &mut self.topics).await {
-                Err(e) if self.options.follows => {
-                    return Ok(vec![format!("the source does not tell its groups: {e}")]);
-                }
-                read => read?,
-            }
-            let has_groups = self.topics.iter().any(|topic| topic.groups.is_some());
-            if has_groups && !survey::are_unchanged(&source.admin, &self.topics).await {
+        if let Some(admin) = self.task.source.admin() {
+            let admin = &admin.with_timeout(if self.task.order.options.follows {
+                GROUPS_LIMIT
+            } else {
+                admin.timeout()
+            });
+            survey::read_groups(admin, &mut self.topics).await?;
+            survey::read_share_groups(admin, &self.topics, &mut self.facts).await?;
+            if !survey::are_unchanged(admin, &self.topics).await {
                 return Ok(vec![
                     "leaving out the groups: a topic was deleted and created again".to_owned(),
                 ]);
             }
         }
-        match self.topics.iter().any(|topic| topic.groups.is_some()) {
-            true => self.sink.checkpoint(&self.topics).await,
-            false => Ok(Vec::new()),
-        }
+        let remarks = match &mut self.sink {
+            Sink::Cluster(writer) => writer.move_groups(&self.topics, &self.facts).await?,
+            Sink::Backup(writer) => {
+                writer.note_groups(&self.topics, &self.facts);
+                return Ok(Vec::new());
+            }
+        };
+        remarks.warnings.into_iter().for_each(|line| self.tell_once(line));
+        Ok(remarks.gaps)
     }
 }

@@ -3,8 +3,14 @@
 use std::path::Path;
 
 use kt_client::ApiError;
+use kt_formats::record::Record;
 
-use crate::{Count, Ending, Inventory, Job, Options, SchemaIds, Sequel, Source, Target, Watcher, With};
+use crate::backup::{Backup, Keys, Place, Storing};
+use crate::catalog::{Carrier, Side, id_of};
+use crate::meter::Gauge;
+use crate::{
+    Count, Destination, Ending, Inventory, Job, Options, Order, SchemaIds, Sequel, Source, Target, Watcher, With,
+};
 
 pub type Result<T = ()> = std::result::Result<T, ApiError>;
 
@@ -18,7 +24,7 @@ pub struct Report {
 #[doc(hidden)]
 impl Source {
     pub fn backup(dir: &Path) -> Result<Self> {
-        Ok(Self::open_backup(dir)?)
+        Ok(Backup::open_blocking(Place::Directory(dir.to_owned()), Keys::default())?.into())
     }
 
     pub async fn topics(&self) -> Result<Vec<String>> {
@@ -39,7 +45,27 @@ impl Job {
         options: Options,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
-        Ok(Self::prepare(source, inventory, target, options, None, tell).await?)
+        let target = match target {
+            Target::Cluster { cluster, state } => Destination::Cluster {
+                cluster: Box::new(cluster),
+                state,
+            },
+            Target::Backup(dir) => Destination::Backup(Storing {
+                place: Place::Directory(dir),
+                compresses: None,
+                recipients: Vec::new(),
+                keep: None,
+            }),
+        };
+        let order = Order {
+            options,
+            sequel: None,
+            start_moves: false,
+            until_moves: false,
+            translates: true,
+            gauge: Gauge::default(),
+        };
+        Ok(Self::prepare(source, inventory, target, order, tell).await?)
     }
 
     pub async fn run(
@@ -48,7 +74,8 @@ impl Job {
         watcher: &dyn Watcher,
         stop: impl Future<Output = ()>,
     ) -> Result<Report> {
-        let summary = self.execute(ids, None, watcher, Box::pin(stop)).await?;
+        let carrier = (!ids.is_empty()).then_some(&ids as &dyn Carrier);
+        let summary = self.execute(carrier, None, watcher, Box::pin(stop)).await?;
         let failure = match summary.ending {
             Ending::Done | Ending::Stopped => None,
             Ending::Changed(Sequel { .. }) => Some(ApiError::kafka("the source has changed; run the copy again")),
@@ -59,5 +86,26 @@ impl Job {
             gaps: summary.gaps,
             failure,
         })
+    }
+}
+
+impl Carrier for Vec<SchemaIds> {
+    fn new_id(&self, topic: usize, side: Side, record: &Record<'_>) -> std::result::Result<Option<u32>, String> {
+        let ids = self.get(topic).and_then(|ids| {
+            if side == Side::Key {
+                ids.key.as_ref()
+            } else {
+                ids.value.as_ref()
+            }
+        });
+        let Some((ids, id)) = ids.zip(side.of(record).and_then(id_of)) else {
+            return Ok(None);
+        };
+        match ids.get(&id) {
+            Some(new) => Ok((*new != id).then_some(*new)),
+            None => Err(format!(
+                "its {side} has schema id {id}, which the topic's subject lacks"
+            )),
+        }
     }
 }

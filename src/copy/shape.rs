@@ -9,8 +9,12 @@ use kt_client::producer::Part;
 use kt_formats::record::{Batch, BatchOptions, Compression, Record, RecordBatchBuilder, RecordError, TimestampType};
 use kt_ops::records::{self, Selection, SelectionError, Times};
 
+use crate::backup::FILE_MS;
+use crate::catalog::{Carrier, Side};
 use crate::error::{Error, Result};
+use crate::job::{BATCH_BYTES, Options};
 use crate::mask::Mask;
+use crate::ranges::Ranges;
 use crate::source::Load;
 
 /// What a record may take besides its key, value and headers, when it is rebuilt.
@@ -31,7 +35,10 @@ pub(crate) struct Shaper<'a> {
     pub selection: &'a Selection,
     pub times: Times,
     pub masks: &'a [Mask],
-    pub ids: SchemaIds,
+    /// With the index that the topic has for it.
+    pub carrier: Option<(&'a dyn Carrier, usize)>,
+    /// By partition, the offsets whose records the target has already.
+    pub present: HashMap<i32, &'a Ranges>,
     /// The size of the largest batch that the target takes.
     pub limit: usize,
     /// The size up to which records are joined.
@@ -57,6 +64,11 @@ pub(crate) struct Piece {
 impl Piece {
     pub fn size(&self) -> usize {
         self.batch.as_ref().map_or(0, Bytes::len)
+    }
+
+    /// The newest time of its records.
+    pub fn timestamp(&self) -> Option<i64> {
+        Some(Batch::parse(self.batch.as_ref()?).ok()??.header.max_timestamp).filter(|ms| *ms >= 0)
     }
 
     /// Whether a part of its batch is the last one.
@@ -99,6 +111,8 @@ struct Open {
     builder: RecordBatchBuilder,
     codec: Compression,
     runs: Vec<Range<i64>>,
+    /// That of its first record.
+    timestamp: i64,
 }
 
 /// The pieces of one load.
@@ -111,7 +125,27 @@ struct Work<'a> {
     pieces: Vec<Piece>,
 }
 
-impl Shaper<'_> {
+impl<'a> Shaper<'a> {
+    /// For a topic of a copy, as a backup takes it.
+    pub fn of(options: &'a Options, topic: usize, carrier: Option<&'a dyn Carrier>) -> Self {
+        let tenth = options.rate.and_then(|rate| usize::try_from(rate / 10).ok());
+        Self {
+            selection: &options.selection,
+            times: Times {
+                from: options.start.time(),
+                until: options.until,
+            },
+            masks: &options.masks,
+            carrier: carrier.map(|carrier| (carrier, topic)),
+            present: HashMap::new(),
+            limit: usize::MAX,
+            goal: tenth.unwrap_or(BATCH_BYTES).min(BATCH_BYTES),
+            keeps_offsets: true,
+            codec: None,
+            joins_compressed: false,
+        }
+    }
+
     /// Fails if a record cannot be read, filtered, masked or translated, or is too large.
     pub fn shape(&self, load: &Load, hits: &mut [bool]) -> Result<Vec<Piece>> {
         let mut work = Work {
@@ -133,9 +167,12 @@ impl Shaper<'_> {
         Ok(work.pieces)
     }
 
-    fn looks_at_records(&self) -> bool {
-        let translates = self.ids.key.is_some() || self.ids.value.is_some();
-        translates || !self.masks.is_empty() || !self.selection.filters.is_empty() || self.times != Times::ALL
+    pub fn looks_at_records(&self) -> bool {
+        self.carrier.is_some()
+            || !self.present.is_empty()
+            || !self.masks.is_empty()
+            || !self.selection.filters.is_empty()
+            || self.times != Times::ALL
     }
 }
 
@@ -207,32 +244,28 @@ impl Work<'_> {
         let shaper = self.shaper;
         if !self.load.offsets.contains(&record.offset)
             || !shaper.times.contains(record.timestamp)
+            || shaper
+                .present
+                .get(&self.load.partition.partition)
+                .is_some_and(|present| present.contains(record.offset))
             || !self.matches_filters(record)?
         {
             return Ok(Fate::Dropped);
         }
         let mut changed = [None, None];
-        let sides = [
-            ("key", record.key, &shaper.ids.key),
-            ("value", record.value, &shaper.ids.value),
-        ];
-        for ((side, bytes, ids), changed) in sides.into_iter().zip(&mut changed) {
-            let Some(bytes) = bytes else { continue };
-            if let (Some(ids), [0, a, b, c, d, rest @ ..]) = (ids, bytes) {
-                let id = u32::from_be_bytes([*a, *b, *c, *d]);
-                let unknown = || {
-                    format!(
-                        "its {side} has schema id {id}, which the topic's subject lacks; --keep-schema-ids copies it as it is"
-                    )
-                };
-                let new = *ids.get(&id).ok_or_else(|| self.at(record.offset, unknown()))?;
-                *changed = (new != id).then(|| [&[0][..], &new.to_be_bytes(), rest].concat());
+        for (side, changed) in Side::BOTH.into_iter().zip(&mut changed) {
+            let Some(bytes) = side.of(record) else { continue };
+            if let Some((carrier, topic)) = shaper.carrier {
+                let new = carrier
+                    .new_id(topic, side, record)
+                    .map_err(|why| self.at(record.offset, why))?;
+                *changed = new.map(|id| [&[0][..], &id.to_be_bytes(), &bytes[5..]].concat());
             }
             for (n, mask) in shaper
                 .masks
                 .iter()
                 .enumerate()
-                .filter(|(_, mask)| mask.is_key == (side == "key"))
+                .filter(|(_, mask)| mask.is_key == (side == Side::Key))
             {
                 let no_json = |e| {
                     self.at(
@@ -273,7 +306,10 @@ impl Work<'_> {
                 .runs
                 .first()
                 .is_some_and(|run| record.offset - run.start < i64::from(i32::MAX));
+            let is_in_next_file =
+                self.shaper.keeps_offsets && record.timestamp.saturating_sub(open.timestamp) > FILE_MS;
             is_near
+                && !is_in_next_file
                 && open.codec == codec
                 && open.builder.estimated_size() + size.max(record.size_in_bytes) + SLACK <= room
         };
@@ -288,6 +324,7 @@ impl Work<'_> {
             }),
             codec,
             runs: Vec::new(),
+            timestamp: record.timestamp,
         });
         match open.runs.last_mut() {
             Some(run) if run.end == record.offset => run.end += 1,

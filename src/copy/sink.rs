@@ -2,6 +2,9 @@
 
 use std::ops::Range;
 
+use kt_formats::TopicPartition;
+
+use crate::account::Account;
 use crate::error::Result;
 use crate::inventory::Topic;
 use crate::shape::{Piece, count};
@@ -15,6 +18,32 @@ pub(crate) struct SourcePartition {
     pub number: i32,
 }
 
+impl SourcePartition {
+    pub fn all(topics: &[Topic]) -> impl Iterator<Item = Self> + use<'_> {
+        (0..topics.len()).flat_map(|topic| Self::of_topic(topics, topic))
+    }
+
+    pub fn of_topic(topics: &[Topic], topic: usize) -> impl Iterator<Item = Self> + use<> {
+        (0..)
+            .take(topics[topic].partitions.len())
+            .map(move |number| Self { topic, number })
+    }
+
+    /// `topics` are those of the source, or their copies in the same order.
+    pub fn named(self, topics: &[Topic]) -> TopicPartition {
+        TopicPartition::new(topics[self.topic].name.as_str(), self.number)
+    }
+
+    /// Empty if that side lacks the partition.
+    pub fn offsets(self, topics: &[Topic]) -> Range<i64> {
+        topics[self.topic]
+            .partitions
+            .get(self.number as usize)
+            .cloned()
+            .unwrap_or_default()
+    }
+}
+
 /// Offsets of such a partition.
 #[derive(Clone, Debug)]
 pub(crate) struct Stretch {
@@ -23,12 +52,11 @@ pub(crate) struct Stretch {
 }
 
 /// How far an earlier run has come in a partition of the source.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Earlier {
     pub topic_id: uuid::Uuid,
     pub next: i64,
-    /// The end that it set out for.
-    pub goal: i64,
+    pub account: Account,
 }
 
 /// Records that the target has now.
@@ -37,6 +65,8 @@ pub(crate) struct Written {
     pub from: SourcePartition,
     pub records: i64,
     pub bytes: usize,
+    /// The newest among them.
+    pub timestamp: Option<i64>,
     pub next: i64,
 }
 
@@ -46,6 +76,7 @@ impl Written {
             from,
             records: count(&piece.runs),
             bytes: piece.size(),
+            timestamp: piece.timestamp(),
             next: piece.next,
         }
     }
@@ -60,15 +91,18 @@ impl Sink {
     pub fn has_room(&self) -> bool {
         match self {
             Self::Cluster(writer) => writer.has_room(),
-            Self::Backup(_) => true,
+            Self::Backup(writer) => writer.has_room(),
         }
     }
 
     pub fn is_busy(&self) -> bool {
-        matches!(self, Self::Cluster(writer) if writer.is_busy())
+        match self {
+            Self::Cluster(writer) => writer.is_busy(),
+            Self::Backup(writer) => writer.is_busy(),
+        }
     }
 
-    /// Returns what is written at once.
+    /// Returns what is written at once. In a backup, that counts from the next checkpoint on.
     pub fn push(&mut self, from: SourcePartition, piece: Piece) -> Result<Vec<Written>> {
         match self {
             Self::Cluster(writer) => writer.push(from, piece),
@@ -76,18 +110,19 @@ impl Sink {
         }
     }
 
-    /// Notes offsets that the source has deleted. Only a backup has a place for that.
-    pub fn lose(&mut self, from: SourcePartition, offsets: Range<i64>) {
-        if let Self::Backup(writer) = self {
-            writer.lose(from, offsets);
+    pub fn note(&mut self, from: SourcePartition, account: Account) -> Result {
+        match self {
+            Self::Cluster(writer) => writer.note(from, account)?,
+            Self::Backup(writer) => writer.note(from, account),
         }
+        Ok(())
     }
 
     /// Works on what was pushed. Cancel safe.
     pub async fn step(&mut self) -> Result<Vec<Written>> {
         match self {
             Self::Cluster(writer) => writer.step().await,
-            Self::Backup(_) => Ok(Vec::new()),
+            Self::Backup(writer) => writer.step().await.map(|()| Vec::new()),
         }
     }
 
@@ -103,14 +138,6 @@ impl Sink {
         match self {
             Self::Cluster(writer) => writer.close(),
             Self::Backup(_) => Ok(()),
-        }
-    }
-
-    /// Stores how far the copy has come, and the groups of `topics`. Returns the groups that had to be left out.
-    pub async fn checkpoint(&mut self, topics: &[Topic]) -> Result<Vec<String>> {
-        match self {
-            Self::Cluster(writer) => writer.checkpoint(topics).await,
-            Self::Backup(writer) => writer.checkpoint(topics).map(|()| Vec::new()),
         }
     }
 }

@@ -1,8 +1,7 @@
 //! Reads a cluster or a backup in the same way.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
-use std::path::Path;
 
 use bytes::Bytes;
 use kt_client::admin::Admin;
@@ -10,14 +9,16 @@ use kt_client::consumer::{self, Assignment, Event, Follower, KnownTopic, Scope, 
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
+use kt_formats::record::{Batch, Record};
 use kt_ops::records::{self, Chunk, Gap, Partitions, Patience, Selection, Span};
 use uuid::Uuid;
 
-use crate::backup::{self, Backup};
+use crate::backup::{self, Backup, Damage};
 use crate::cluster;
 use crate::error::{Result, refused};
-use crate::inventory::{Inventory, Topic, With};
+use crate::inventory::{Facts, Inventory, Topic, With};
 use crate::job::Start;
+use crate::sink::{SourcePartition, Stretch};
 
 #[derive(Clone, Debug)]
 pub struct Cluster {
@@ -54,12 +55,34 @@ impl Load {
             batches: chunk.batches()?,
         })
     }
+
+    /// The batches that reach into its offsets.
+    pub fn parsed(&self) -> impl Iterator<Item = Batch<'_>> {
+        let all = self.batches.iter().filter_map(|bytes| Batch::parse(bytes).ok()?);
+        all.filter(|batch| {
+            batch.header.base_offset < self.offsets.end && batch.header.next_offset() > self.offsets.start
+        })
+    }
+
+    pub fn visit(&self, mut each: impl FnMut(&Record<'_>)) -> Result {
+        for batch in self.parsed() {
+            let mut records = batch.records()?;
+            while let Some(record) = records.next().transpose()? {
+                if self.offsets.contains(&record.offset) {
+                    each(&record);
+                }
+            }
+        }
+        Ok(())
+    }
 }
 
 #[derive(Debug)]
 pub(crate) enum Step {
     Load(Load),
     Missing(Gap),
+    /// A load without these records follows.
+    Damaged(Damage),
     /// Only a source that is followed has these.
     Changed(Change),
     End,
@@ -93,7 +116,7 @@ impl Cluster {
     pub(crate) fn read(
         &self,
         spans: Vec<Span>,
-        topics: &[Topic],
+        topics: &[&Topic],
         scope: Option<Scope>,
         isolation: &str,
     ) -> Result<Stream> {
@@ -119,16 +142,44 @@ impl Cluster {
     }
 }
 
+#[doc(hidden)]
+impl From<Backup> for Source {
+    fn from(backup: Backup) -> Self {
+        Self(Kind::Backup(backup))
+    }
+}
+
 impl Source {
     pub fn cluster(cluster: Cluster) -> Self {
         Self(Kind::Cluster(cluster))
     }
 
-    /// # Errors
-    /// The directory has no manifest, or a damaged one.
-    #[doc(hidden)]
-    pub fn open_backup(dir: &Path) -> Result<Self> {
-        Ok(Self(Kind::Backup(Backup::open(dir)?)))
+    /// `None` of a backup.
+    pub(crate) fn admin(&self) -> Option<&Admin> {
+        match &self.0 {
+            Kind::Cluster(cluster) => Some(&cluster.admin),
+            Kind::Backup(_) => None,
+        }
+    }
+
+    pub(crate) async fn facts(&self, topics: &[Topic]) -> Result<Vec<Facts>> {
+        match &self.0 {
+            Kind::Cluster(c) => cluster::survey::facts(&c.admin, topics).await,
+            Kind::Backup(backup) => Ok(topics.iter().map(|topic| backup.facts(&topic.name)).collect()),
+        }
+    }
+
+    /// The schemas of a topic, and the name after which its subjects are called.
+    #[cfg(feature = "schemas")]
+    pub(crate) fn catalog(&self, topic: &Topic) -> (String, crate::catalog::Catalog) {
+        let (name, facts) = match &self.0 {
+            Kind::Cluster(_) => (None, Facts::default()),
+            Kind::Backup(backup) => (backup.original_name(&topic.name), backup.facts(&topic.name)),
+        };
+        (
+            name.unwrap_or(&topic.name).to_owned(),
+            crate::catalog::Catalog::of(topic, &facts),
+        )
     }
 
     /// The topics that it has, without Kafka's own.
@@ -171,7 +222,10 @@ impl Source {
                 .map(|(partition, offsets)| (partition, offsets.end))
         };
         match (start, &self.0) {
-            (Start::First, _) | (Start::Time(_), Kind::Backup(_)) => Ok(HashMap::new()),
+            (Start::First, _) => Ok(HashMap::new()),
+            (Start::Time(ms), Kind::Backup(backup)) => Ok(ends()
+                .filter_map(|(tp, _)| Some((tp.clone(), backup.offset_at(tp, ms)?)))
+                .collect()),
             (Start::Offset(offset), _) => Ok(ends().map(|(partition, _)| (partition, offset)).collect()),
             (Start::Time(ms), Kind::Cluster(c)) => cluster::survey::offsets_at(&c.admin, topics, ms).await,
             (Start::Last(_), Kind::Backup(_)) => Err(refused("for a backup, --last takes a duration such as 10m")),
@@ -196,15 +250,71 @@ impl Source {
         }
     }
 
-    pub(crate) fn read_range(&self, spans: Vec<Span>, topics: &[Topic]) -> Result<Stream> {
-        self.read(spans, topics, None)
+    pub(crate) fn scan(&self, stretches: &[Stretch], topics: &[Topic]) -> Result<Scan> {
+        self.read(stretches, topics, None)
     }
 
     /// With a scope, it reads on for ever.
-    pub(crate) fn read(&self, spans: Vec<Span>, topics: &[Topic], scope: Option<Scope>) -> Result<Stream> {
-        match &self.0 {
-            Kind::Cluster(cluster) => cluster.read(spans, topics, scope, COMMITTED),
-            Kind::Backup(backup) => Ok(Stream::Backup(backup.read(spans))),
+    pub(crate) fn read(&self, stretches: &[Stretch], topics: &[Topic], scope: Option<Scope>) -> Result<Scan> {
+        let span = |Stretch { partition, offsets }: &Stretch| Span {
+            partition: partition.named(topics),
+            start: offsets.start,
+            end: scope.is_none().then_some(offsets.end),
+        };
+        let spans = Vec::from_iter(
+            stretches
+                .iter()
+                .filter(|own| scope.is_some() || !own.offsets.is_empty())
+                .map(span),
+        );
+        let indexes = BTreeSet::from_iter(stretches.iter().map(|own| own.partition.topic));
+        let stream = match &self.0 {
+            _ if spans.is_empty() && scope.is_none() => None,
+            Kind::Cluster(cluster) => Some(cluster.read(
+                spans,
+                &Vec::from_iter(indexes.iter().map(|n| &topics[*n])),
+                scope,
+                COMMITTED,
+            )?),
+            Kind::Backup(backup) => Some(Stream::Backup(backup.read(spans))),
+        };
+        let indexes = indexes.into_iter().map(|n| (topics[n].name.clone(), n)).collect();
+        Ok(Scan { stream, indexes })
+    }
+}
+
+/// A stream of topics of an inventory.
+#[derive(Debug)]
+pub(crate) struct Scan {
+    /// `None` if there is nothing to read.
+    stream: Option<Stream>,
+    indexes: HashMap<String, usize>,
+}
+
+impl Scan {
+    /// Cancel safe.
+    pub async fn next(&mut self) -> Result<Step> {
+        match &mut self.stream {
+            Some(stream) => stream.next().await,
+            None => Ok(Step::End),
+        }
+    }
+
+    /// Passes over what cannot be read.
+    pub async fn next_load(&mut self) -> Result<Option<Load>> {
+        loop {
+            match self.next().await? {
+                Step::Load(load) => return Ok(Some(load)),
+                Step::Missing(_) | Step::Damaged(_) | Step::Changed(_) => {}
+                Step::End => return Ok(None),
+            }
+        }
+    }
+
+    pub fn own(&self, partition: &TopicPartition) -> SourcePartition {
+        SourcePartition {
+            topic: self.indexes[&*partition.topic],
+            number: partition.partition,
         }
     }
 }
@@ -222,11 +332,7 @@ impl Stream {
     /// Cancel safe.
     pub async fn next(&mut self) -> Result<Step> {
         match self {
-            Self::Backup(reader) => {
-                // Lets signals and timers in.
-                tokio::task::yield_now().await;
-                Ok(reader.next()?.map_or(Step::End, Step::Load))
-            }
+            Self::Backup(reader) => reader.next().await,
             Self::Cluster(follower) => Ok(match follower.next().await? {
                 Event::Records(chunk) => Step::Load(Load::of(&chunk)?),
                 Event::Gap(gap) => Step::Missing(gap),

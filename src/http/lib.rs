@@ -13,6 +13,8 @@
 
 mod body;
 mod connection;
+#[doc(hidden)]
+pub mod exposition;
 mod limits;
 mod refusal;
 mod server;

@@ -7,7 +7,6 @@
 mod alerts;
 mod api;
 pub mod burrow_config;
-mod exposition;
 mod metrics;
 mod watched;
 mod webhook;

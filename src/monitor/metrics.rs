@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kt_http::exposition::Family;
+use kt_http::exposition::Label::{Number, Text};
 use kt_ops::health::Quorum;
 use kt_ops::lag::{Group, Partition, PartitionLag, Report, Rules, Topic, Verdict};
 
 use crate::api::burrow_status;
-use crate::exposition::Family;
-use crate::exposition::Label::{Number, Text};
 use crate::watched::{Latest, Slow, Watched};
 
 /// What a program calls a group, a topic and a partition.

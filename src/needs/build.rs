@@ -14,6 +14,7 @@ fn main() {
         ("JAVA", java),
         ("KERBEROS", java && kerberos),
         ("JQ", ["jq", "curl"].into_iter().all(is_installed)),
+        ("S3", is_installed("weed")),
         ("BROWSER", browsers.into_iter().any(is_installed)),
         ("CONTAINERS", containers && succeeds("test", &["-w", "/"])),
     ] {

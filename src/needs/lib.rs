@@ -24,6 +24,12 @@ pub fn jq(_: TokenStream, test: TokenStream) -> TokenStream {
     ignore_unless(env!("HAS_JQ"), "jq and curl", test)
 }
 
+/// The test starts an S3 server.
+#[proc_macro_attribute]
+pub fn s3(_: TokenStream, test: TokenStream) -> TokenStream {
+    ignore_unless(env!("HAS_S3"), "SeaweedFS", test)
+}
+
 /// The test opens a page.
 #[proc_macro_attribute]
 pub fn browser(_: TokenStream, test: TokenStream) -> TokenStream {

@@ -208,8 +208,7 @@ impl Client {
                 return Err(self.unreadable(&reference.name, why));
             }
             // Stored schemas may refer to soft-deleted ones.
-            let path = version_path(&reference.subject, &reference.version.to_string());
-            let version = self.read_version(&self.get(&format!("{path}?deleted=true"))?)?;
+            let version = self.any_version(&reference.subject, reference.version)?;
             let other = version.schema.within(&reference.subject);
             self.collect(&other, &name, depth + 1, found)?;
             if name != reference.name {
@@ -260,6 +259,37 @@ impl Client {
     /// There is no such version, or the registry does not answer.
     pub fn version(&self, subject: &str, version: &str) -> Result<Version> {
         self.read_version(&self.get(&version_path(subject, version))?)
+    }
+
+    /// Like [`Client::version`], also for one that was deleted softly.
+    ///
+    /// # Errors
+    /// There is no such version, or the registry does not answer.
+    #[doc(hidden)]
+    pub fn any_version(&self, subject: &str, version: i64) -> Result<Version> {
+        self.read_version(&self.get(&format!("{}?deleted=true", version_path(subject, &version.to_string())))?)
+    }
+
+    /// The subjects that have a schema in a version which is not deleted.
+    ///
+    /// # Errors
+    /// There is no such schema, or the registry does not answer.
+    #[doc(hidden)]
+    pub fn subjects_of(&self, id: u32) -> Result<Vec<String>> {
+        let versions = self.list(&format!("/schemas/ids/{id}/versions?"))?;
+        self.strings(&versions.iter().map(|version| version["subject"].clone()).collect())
+    }
+
+    /// Registers a schema under a given id and version.
+    ///
+    /// # Errors
+    /// The registry is not in the mode `IMPORT`, or has another schema there.
+    #[doc(hidden)]
+    pub fn import(&self, version: &Version) -> Result<()> {
+        let mut body = version.schema.to_json();
+        (body["id"], body["version"]) = (json!(version.id), json!(version.version));
+        let path = format!("/subjects/{}/versions", segment(&version.subject));
+        self.http.call(Method::POST, &path, Some(&body)).map(drop)
     }
 
     /// Registers a schema and returns its id. Registering it again changes nothing.
@@ -339,6 +369,17 @@ impl Client {
             Setting::Mode => json!({ "mode": value }),
         };
         self.setting_in(&self.http.call(Method::PUT, &setting.path(subject), Some(&body))?)
+    }
+
+    /// Sets the global mode, also of a registry that has subjects.
+    ///
+    /// # Errors
+    /// The mode is invalid, or the registry does not answer.
+    #[doc(hidden)]
+    pub fn force_mode(&self, mode: &str) -> Result<()> {
+        self.http
+            .call(Method::PUT, "/mode?force=true", Some(&json!({ "mode": mode })))
+            .map(drop)
     }
 
     /// Removes a setting, so that the more general one applies.

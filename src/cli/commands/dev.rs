@@ -28,8 +28,13 @@ pub struct Args {
 /// The broker or the command cannot be started. If the command fails, [`CliError::Exit`] with its exit code (128 + N if
 /// signal N killed it).
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
-    let (builder, client_config) = args.broker.prepare(0)?;
     let (mut interrupt, mut terminate) = (system::interrupt()?, system::terminate()?);
+    let unpacked = tokio::select! {
+        unpacked = args.broker.backup.unpack(ui) => unpacked?,
+        _ = interrupt.recv() => return Err(CliError::Exit(130)),
+        _ = terminate.recv() => return Err(CliError::Exit(143)),
+    };
+    let (builder, client_config) = args.broker.prepare_with(0, unpacked.as_ref())?;
     let (cluster, services) = tokio::select! {
         started = args.broker.start(builder, &client_config) => started?,
         _ = interrupt.recv() => return Err(CliError::Exit(130)),

@@ -1,6 +1,7 @@
 //! `kt`'s own commands, which clap parses.
 
 pub mod apply;
+pub(crate) mod backup;
 pub mod batch;
 pub mod broker;
 pub mod broker_ctl;

@@ -35,6 +35,10 @@ const EXAMPLES: &[Example] = &[
     ("kt copy --from SOURCE --to TARGET --topic orders --last 10m", "Get some real records"),
     ("kt copy --to ./backup --topic orders --with configs,groups", "Back up a topic"),
     ("kt copy --from ./backup --rename NAME", "Restore it under another name"),
+    ("kt copy --from SOURCE --to TARGET --topic orders --verify", "Prove that both have the same"),
+    ("kt backup list PLACE", "Show the offsets, times and holes of each partition"),
+    ("kt backup verify PLACE", "Look for damage"),
+    ("kt backup prune PLACE --older-than 30d --dry-run", "Show what is older than a month"),
     ("kt sql 'SELECT country, count(*) FROM orders GROUP BY 1'", "Count the records of a topic by a field"),
     ("kt sql 'SELECT * FROM orders WHERE total > 100 EMIT CHANGES' -o jsonl", "Follow a topic"),
     ("kt sql -f FILE --to-flink", "Print a job for Apache Flink"),
@@ -113,7 +117,11 @@ fn exit_codes(name: &str) -> [&'static str; 2] {
         ],
         "copy" => [
             "All records have arrived, or would after a dry run.",
-            "A check failed, or records or the offsets of a group are missing.",
+            "A check failed, records or the offsets of a group are missing, or --verify has found a difference.",
+        ],
+        "backup verify" => [
+            "The backup is whole.",
+            "It has holes or damaged files, or cannot be read.",
         ],
         "apply" => [
             "The cluster matches the files, or would after a dry run.",

@@ -7,8 +7,8 @@ use clap::{CommandFactory, Parser, Subcommand};
 use super::tool::Purpose;
 use super::{completions, generate, manual, multicall};
 use crate::commands::{
-    apply, batch, broker, broker_ctl, connect, console, container, context, copy, dev, export, install_links, lag, log,
-    monitor, ready, rest_proxy, sql, status, tour, undo,
+    apply, backup, batch, broker, broker_ctl, connect, console, container, context, copy, dev, export, install_links,
+    lag, log, monitor, ready, rest_proxy, sql, status, tour, undo,
 };
 #[cfg(feature = "schemas")]
 use crate::commands::{schema, schema_registry};
@@ -84,6 +84,8 @@ enum Native {
     /// Keys, values, headers, timestamps and partitions arrive unchanged, and aborted records never do. The same command
     /// goes on where it has stopped, and writes nothing twice.
     Copy(Box<copy::Args>),
+    /// List, verify or prune a backup of 'kt copy'
+    Backup(backup::Args),
     /// Ask topics with SQL, follow them, and write the results to other topics
     ///
     /// Every topic is a table. Its columns come from its schemas in the registry, or from a sample of its JSON or CSV values,
@@ -188,6 +190,9 @@ enum PerfTest {
 /// What these commands print as JSON or CSV.
 pub static SHAPES: &[(&str, &Shape)] = &[
     ("apply", &edits::EDITS),
+    ("backup list", &backup::HOLDINGS),
+    ("backup prune", &backup::PRUNED),
+    ("backup verify", &backup::CHECKED),
     ("broker", &broker::STARTED),
     ("broker-ctl", &broker_ctl::DONE),
     ("broker-ctl", &broker_ctl::LOGS),
@@ -214,6 +219,7 @@ pub static SHAPES: &[(&str, &Shape)] = &[
     ("context show", &context::CONTEXT),
     ("context use", &context::CHANGED),
     ("copy", &copy::COPIED),
+    ("copy", &copy::COMPARED),
     ("install-links", &install_links::LINKS),
     ("lag", &lag::GROUPS),
     ("lag", &lag::PARTITIONS),
@@ -244,7 +250,7 @@ pub static SHAPES: &[(&str, &Shape)] = &[
 pub fn purpose(name: &str) -> Purpose {
     match name {
         "batch" | "context" | "log" | "ready" | "status" | "ui" | "undo" => Purpose::Cluster,
-        "connect" | "copy" | "sql" => Purpose::Records,
+        "backup" | "connect" | "copy" | "sql" => Purpose::Records,
         "lag" | "monitor" => Purpose::Groups,
         "apply" | "export" => Purpose::Topics,
         "schema" => Purpose::Schemas,
@@ -306,6 +312,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     match kt.command {
         Native::Apply(a) => runtime::block_on(interruptible(apply::run(ui, a)))?,
         Native::Export(a) => runtime::block_on(interruptible(export::run(ui, a)))?,
+        Native::Backup(a) => runtime::block_on(interruptible(backup::run(ui, a)))?,
         Native::Copy(a) => runtime::block_on(interruptible(copy::run(ui, *a)))?,
         Native::Connect(a) => runtime::block_on(interruptible(connect::run(ui, a)))?,
         Native::Lag(a) => runtime::block_on(interruptible(lag::run(ui, a)))?,

@@ -10,6 +10,7 @@ use crate::cluster::properties_file;
 use crate::commands::broker::LogArgs;
 use crate::dispatch::tool::{Grammar, Line, Purpose, Tool};
 use crate::process::shutdown::ShutdownSignal;
+use crate::shared::copy_metrics::Listener;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Opt, Ui, runs};
 
@@ -40,6 +41,7 @@ pub static TOOL: Tool = Tool {
 crate::options! {
     CLUSTERS = Opt::value("clusters", "CLUSTER [CLUSTER ...]").help("Only run the flows that lead to these clusters."),
     DRY_RUN = Opt::flag("dry-run").extension().help("List the topics that would be copied, and change nothing."),
+    METRICS = Opt::value("metrics", "[HOST:]PORT").extension().help("Serve lag, rates and errors to Prometheus. The host is 127.0.0.1 by default."),
 }
 
 static LISTED: Shape = Shape {
@@ -77,14 +79,18 @@ struct Options {
     file: String,
     targets: Vec<String>,
     is_dry_run: bool,
+    metrics: Option<Listener>,
 }
 
 impl Options {
     /// Returns `None` for `--help`.
     fn parse(ui: &mut Ui, mut words: Vec<String>) -> CliResult<Option<Self>> {
-        let mut is_dry_run = false;
+        let (mut is_dry_run, mut metrics) = (false, None);
         if ui.rules().has_extensions {
             is_dry_run = words.extract_if(.., |word| word == "--dry-run").count() > 0;
+            if let Some(address) = take_value(&mut words, &["--metrics"])? {
+                metrics = Some(Listener::parse(&address).map_err(|why| CliError::usage(format!("--metrics: {why}")))?);
+            }
             if let Some(format) = take_value(&mut words, &["--output", "-o"])? {
                 ui.set_format(&format)?;
             }
@@ -109,6 +115,7 @@ impl Options {
             file,
             targets,
             is_dry_run,
+            metrics,
         }))
     }
 }
@@ -146,6 +153,15 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     if options.is_dry_run {
         return list(ui, &config).await;
     }
+    let enabled = config.flows.iter().filter(|flow| flow.is_enabled);
+    let _meter = match &options.metrics {
+        Some(listener) => Some(
+            listener
+                .serve(ui, enabled.map(|flow| (flow.to_string(), flow.gauge.clone())).collect())
+                .await?,
+        ),
+        None => None,
+    };
     let mut signal = ShutdownSignal::listen()?;
     let end = mirror::run(&config, async { drop(signal.requested().await) }).await;
     end.map_err(|e| CliError::failed(e.text()))

@@ -1,5 +1,6 @@
 //! What several scripts have in common.
 
+pub(crate) mod copy_metrics;
 pub mod feature_levels;
 pub mod group_tools;
 pub(crate) mod json_layouts;

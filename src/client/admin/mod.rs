@@ -12,6 +12,7 @@ mod acls;
 mod cluster;
 mod configs;
 mod driver;
+mod epochs;
 mod group_offsets;
 mod groups;
 mod log_dirs;

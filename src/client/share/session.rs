@@ -139,7 +139,6 @@ impl Session {
             share_session_epoch: epoch,
             is_renew_ack,
             topics: topics.into_iter().map(Into::into).collect(),
-            ..ShareAcknowledgeRequest::default()
         }
     }
 }

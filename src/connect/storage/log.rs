@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use kt_client::ApiError;
-use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
+use kt_client::admin::Admin;
 use kt_client::net::backoff::Backoff;
 use kt_client::producer::Outgoing;
 use kt_client::props::Properties;
@@ -28,23 +28,6 @@ pub(crate) fn entry(key: String, value: &Json) -> Entry {
     )
 }
 
-/// Refuses a topic that would lose entries. Like Kafka, it lets one pass whose configs it may not see.
-async fn check_compaction(name: &str, admin: &Admin) -> Result {
-    let resource = [ConfigResource::new(ResourceType::Topic, name)];
-    let configs = admin
-        .describe_configs(&resource, DescribeConfigsOptions::default())
-        .await
-        .remove(0)
-        .1;
-    let policy = configs.iter().flatten().find(|entry| entry.name == "cleanup.policy");
-    match policy.and_then(|entry| entry.value.as_deref()) {
-        None | Some("compact") => Ok(()),
-        Some(policy) => Err(ApiError::config(format!(
-            "topic {name} has cleanup.policy={policy}, so it would lose the worker's state; set it to compact"
-        ))),
-    }
-}
-
 pub(crate) struct Log {
     name: Arc<str>,
     admin: Admin,
@@ -59,7 +42,7 @@ pub(crate) struct Log {
 impl Log {
     pub async fn open(topic: &Topic, admin: &Admin, consumer: Properties, producer: Properties) -> Result<Self> {
         if !topic.ensure(admin).await? {
-            check_compaction(&topic.name, admin).await?;
+            topic.check_compaction(admin, "the worker's state").await?;
         }
         Ok(Self {
             name: topic.name.as_str().into(),

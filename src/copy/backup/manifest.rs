@@ -1,18 +1,24 @@
 //! The format of `manifest.json`.
 
 use std::collections::BTreeMap;
-use std::io::{ErrorKind, Write};
+use std::fmt::Display;
 use std::ops::Range;
-use std::path::{Path, PathBuf};
 
+use bytes::Bytes;
+use kt_formats::TopicPartition;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
+use serde_json::value::RawValue;
 
+use super::packing::Packing;
+use super::segment::Segment;
+use super::store::{MANIFEST, Revision, Store};
+use crate::account::Account;
 use crate::error::{Error, Result, about};
-use crate::inventory::Topic;
+use crate::inventory::{Facts, Topic};
 
-const NAME: &str = "manifest.json";
-const VERSION: u64 = 1;
+/// The checksum covers the fields of these types, so a new field takes a new version.
+const VERSION: u64 = 2;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Manifest {
@@ -20,6 +26,11 @@ pub(super) struct Manifest {
     pub origin: String,
     /// The ranges, filters and masks that it was made with.
     pub settings: String,
+    /// A random number of the run that has written it.
+    #[serde(default)]
+    pub run: u32,
+    #[serde(default)]
+    pub packing: Packing,
     /// By their names in the backup.
     pub topics: BTreeMap<String, Stored>,
 }
@@ -28,6 +39,8 @@ pub(super) struct Manifest {
 pub(super) struct Stored {
     /// With its name in the cluster, and the offsets that have been read.
     pub source: Topic,
+    #[serde(default)]
+    pub facts: Facts,
     pub partitions: Vec<Partition>,
 }
 
@@ -36,55 +49,69 @@ pub(super) struct Partition {
     /// The end that the last run set out for.
     pub goal: i64,
     pub segments: Vec<Segment>,
-    /// The offsets that the source had deleted when their turn came.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub lost: Vec<Range<i64>>,
+    #[serde(flatten)]
+    pub account: Account,
 }
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Segment {
-    pub base_offset: i64,
-    pub bytes: u64,
-    pub crc32c: u32,
+#[derive(Serialize, Deserialize)]
+struct Envelope<T> {
+    version: u64,
+    crc32c: Option<u32>,
+    backup: Option<T>,
 }
 
-impl Segment {
-    pub fn path(&self, dir: &Path, topic: &str, partition: i32) -> PathBuf {
-        kt_formats::log::offset_file(&dir.join(format!("{topic}-{partition}")), self.base_offset, "log")
-    }
+/// A partition, with what its topic says about it.
+pub(super) struct View<'a> {
+    pub name: TopicPartition,
+    pub offsets: Range<i64>,
+    pub partition: &'a Partition,
 }
 
-/// Independent of white space and of the order of keys.
-fn checksum(content: &Value) -> u32 {
-    let mut content = content.clone();
+/// Independent of white space.
+fn checksum(content: &impl Serialize) -> serde_json::Result<u32> {
+    let mut sum = crc32c::Crc32cWriter::new(std::io::sink());
+    serde_json::to_writer(std::io::BufWriter::new(&mut sum), content)?;
+    Ok(sum.crc32c())
+}
+
+/// Version 1 sorts the keys, for which the whole manifest has to be a tree in memory.
+fn sorted_checksum(json: &str) -> serde_json::Result<u32> {
+    let mut content: Value = serde_json::from_str(json)?;
     content.sort_all_objects();
-    crc32c::crc32c(content.to_string().as_bytes())
+    checksum(&content)
 }
 
 impl Manifest {
-    /// `None` if the directory has none.
-    pub fn read(dir: &Path) -> Result<Option<Self>> {
-        let path = dir.join(NAME);
-        let bytes = match std::fs::read(&path) {
-            Err(e) if e.kind() == ErrorKind::NotFound => return Ok(None),
-            bytes => bytes.map_err(about(&path))?,
+    /// `None` if the store has none.
+    pub fn read(store: &dyn Store) -> Result<Option<(Self, Revision)>> {
+        let Some((bytes, revision)) = store.manifest()? else {
+            return Ok(None);
         };
-        let damaged = |why: &dyn std::fmt::Display| Error::Damaged {
+        let path = store.path(MANIFEST);
+        let damaged = |why: &dyn Display| Error::Damaged {
             path: path.clone(),
             why: why.to_string(),
             advice: "use another copy of it",
         };
-        let json = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
-        let file: Value = serde_json::from_slice(json).map_err(|e| damaged(&e))?;
-        match file["version"].as_u64() {
-            Some(VERSION) => {}
-            Some(other) => return Err(about(&path)(format!("it has version {other}, which needs a newer kt"))),
-            None => return Err(damaged(&"it has no version")),
+        let text = kt_formats::text::decode_keeping_line_ends(&bytes).map_err(|e| damaged(&e))?;
+        drop(bytes);
+        let file: Envelope<&RawValue> = serde_json::from_str(&text).map_err(|e| damaged(&e))?;
+        if file.version > VERSION {
+            return Err(about(&path)(format!(
+                "it has version {}, which needs a newer kt",
+                file.version
+            )));
         }
-        if file["crc32c"] != checksum(&file["backup"]) {
+        let json = file.backup.map_or("null", RawValue::get);
+        let manifest: Self = serde_json::from_str(json).map_err(|e| damaged(&e))?;
+        let sum = if file.version == 1 {
+            sorted_checksum(json)
+        } else {
+            checksum(&manifest)
+        };
+        if file.crc32c != Some(sum.map_err(|e| damaged(&e))?) {
             return Err(damaged(&"its checksum does not match"));
         }
-        let manifest = Self::deserialize(&file["backup"]).map_err(|e| damaged(&e))?;
         for (name, stored) in &manifest.topics {
             // Names become paths.
             kt_formats::topic_name::validate(name).map_err(|e| damaged(&e))?;
@@ -92,21 +119,55 @@ impl Manifest {
                 return Err(damaged(&format!("the partitions of {name} do not add up")));
             }
         }
-        Ok(Some(manifest))
+        Ok(Some((manifest, revision)))
     }
 
-    pub fn write(&self, dir: &Path) -> Result {
-        let path = dir.join(NAME);
-        let content = serde_json::to_value(self).map_err(about(&path))?;
-        let file = json!({"version": VERSION, "crc32c": checksum(&content), "backup": content});
-        let replace = || {
-            let draft = dir.join(".manifest.new");
-            let mut new = std::fs::File::create(&draft)?;
-            new.write_all(format!("{file:#}\n").as_bytes())?;
-            new.sync_all()?;
-            std::fs::rename(&draft, &path)?;
-            kt_formats::files::sync_dir(dir)
+    pub fn to_bytes(&self) -> serde_json::Result<Bytes> {
+        let file = Envelope {
+            version: VERSION,
+            crc32c: Some(checksum(self)?),
+            backup: Some(self),
         };
-        replace().map_err(about(&path))
+        let mut bytes = Vec::new();
+        // Tabs make it a quarter smaller than spaces.
+        let tabs = serde_json::ser::PrettyFormatter::with_indent(b"\t");
+        file.serialize(&mut serde_json::Serializer::with_formatter(&mut bytes, tabs))?;
+        bytes.push(b'\n');
+        Ok(bytes.into())
+    }
+
+    pub fn view(&self, name: TopicPartition) -> Option<View<'_>> {
+        let (stored, n) = (self.topics.get(&*name.topic)?, name.partition as usize);
+        Some(View {
+            offsets: stored.source.partitions.get(n)?.clone(),
+            partition: stored.partitions.get(n)?,
+            name,
+        })
+    }
+
+    /// The partitions of a topic.
+    pub fn views<'a>(&'a self, topic: &'a str) -> impl Iterator<Item = View<'a>> {
+        (0..).map_while(move |n| self.view(TopicPartition::new(topic, n)))
+    }
+}
+
+impl View<'_> {
+    /// Each file, with the offsets that it may have.
+    pub fn files(&self) -> impl Iterator<Item = (&Segment, Range<i64>)> {
+        let segments = &self.partition.segments;
+        let bounds = segments
+            .iter()
+            .skip(1)
+            .map(|next| next.base_offset)
+            .chain([self.offsets.end]);
+        segments.iter().zip(bounds).map(|(segment, bound)| {
+            let end = segment.contents.map_or(bound, |contents| contents.end);
+            (segment, segment.base_offset..end)
+        })
+    }
+
+    /// What a run that was cut short has not reached.
+    pub fn unreached(&self) -> Option<Range<i64>> {
+        (self.offsets.end < self.partition.goal).then_some(self.offsets.end..self.partition.goal)
     }
 }

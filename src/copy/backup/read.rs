@@ -1,220 +1,283 @@
-//! Verifies and reads a backup.
+//! Opens and reads a backup. A damaged file is named and passed over.
 
 use std::collections::VecDeque;
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read, Take};
-use std::path::{Path, PathBuf};
+use std::fmt;
+use std::ops::Range;
+use std::path::PathBuf;
+use std::sync::Arc;
 
 use bytes::Bytes;
-use kt_formats::record::batch::RECORD_BATCH_OVERHEAD;
-use kt_formats::record::{Batch, BatchHeader, batch};
+use kt_formats::TopicPartition;
 use kt_ops::records::Span;
+use parking_lot::Mutex;
+use tokio::sync::mpsc;
 
-use super::manifest::{Manifest, Segment};
-use crate::error::{Error, Result, about, refused};
-use crate::inventory::{Inventory, Topic, With};
-use crate::source::Load;
+use super::manifest::{Manifest, Stored};
+use super::packing::Keys;
+use super::segment::Flaw;
+use super::store::{Place, Revision, Store, aside};
+use crate::account::Account;
+use crate::error::{Result, refused};
+use crate::inventory::{Facts, Inventory, Topic, With};
+use crate::ranges::{in_words, overlap};
+use crate::source::{Load, Step};
 
 const LOAD_BYTES: usize = 1 << 20;
+/// How many partitions are read at a time, so that the target can write them side by side.
+pub(super) const READERS: usize = 4;
 
-#[derive(Debug)]
-pub(crate) struct Backup {
-    dir: PathBuf,
-    manifest: Manifest,
+/// A backup as it was when it was opened.
+#[derive(Clone, Debug)]
+pub struct Backup {
+    pub(crate) place: Place,
+    pub(super) store: Arc<dyn Store>,
+    pub(super) manifest: Arc<Manifest>,
+    pub(super) revision: Revision,
+    pub(super) keys: Keys,
 }
 
-type SegmentFile = BufReader<Take<File>>;
-
-/// A segment may be longer than the manifest says, if the backup was cut short.
-fn open(path: &Path, bytes: u64) -> io::Result<SegmentFile> {
-    Ok(BufReader::with_capacity(256 << 10, File::open(path)?.take(bytes)))
+/// A file that is not as it was written.
+#[derive(Clone, Debug)]
+pub(crate) struct Damage {
+    pub partition: TopicPartition,
+    pub offsets: Range<i64>,
+    pub(super) path: PathBuf,
+    pub(super) flaw: Flaw,
 }
 
-pub(super) async fn verify(path: &Path, segment: &Segment) -> Result {
-    let mut file = open(path, segment.bytes).map_err(about(path))?;
-    let (mut crc, mut size) = (0, 0);
-    while let block @ [_, ..] = file.fill_buf().map_err(about(path))? {
-        let length = block.len();
-        (crc, size) = (crc32c::crc32c_append(crc, block), size + length as u64);
-        file.consume(length);
-        tokio::task::yield_now().await;
+impl fmt::Display for Damage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self {
+            partition,
+            offsets,
+            path,
+            flaw,
+        } = self;
+        write!(
+            f,
+            "{} is damaged: {flaw}; that costs {} of partition {partition}",
+            path.display(),
+            in_words(offsets)
+        )
     }
-    let why = match () {
-        () if size < segment.bytes => format!("it has {size} of {} bytes", segment.bytes),
-        () if crc != segment.crc32c => "its checksum does not match".to_owned(),
-        () => return Ok(()),
-    };
-    Err(Error::Damaged {
-        path: path.to_owned(),
-        why,
-        advice: "use another copy of it, or leave its topic out",
-    })
 }
 
 impl Backup {
-    pub fn open(dir: &Path) -> Result<Self> {
-        let missing = || {
-            refused(format!(
-                "{} is no backup: there is no manifest.json in it",
-                dir.display()
-            ))
-        };
-        let manifest = Manifest::read(dir)?.ok_or_else(missing)?;
-        Ok(Self {
-            dir: dir.to_owned(),
-            manifest,
-        })
+    /// # Errors
+    /// The place has no manifest, or a damaged one.
+    pub async fn open(place: Place, keys: Keys) -> Result<Self> {
+        aside(move || Self::open_blocking(place, keys)).await
     }
 
-    pub fn dir(&self) -> &Path {
-        &self.dir
+    pub(crate) fn open_blocking(place: Place, keys: Keys) -> Result<Self> {
+        let store = place.open()?;
+        let missing = || refused(format!("{place} is no backup: there is no manifest.json in it"));
+        let (manifest, revision) = Manifest::read(&*store)?.ok_or_else(missing)?;
+        Ok(Self {
+            place,
+            store,
+            manifest: Arc::new(manifest),
+            revision,
+            keys,
+        })
     }
 
     pub fn topics(&self) -> Vec<String> {
         self.manifest.topics.keys().cloned().collect()
     }
 
-    pub fn inventory(&self, names: &[String], with: With) -> Result<Inventory> {
+    pub(super) fn stored(&self, name: &str) -> Result<&Stored> {
+        let has = || kt_client::waits::brief(&self.topics());
+        let stored = self.manifest.topics.get(name);
+        stored.ok_or_else(|| refused(format!("the backup has no topic '{name}', only {}", has())))
+    }
+
+    /// With all that went along.
+    pub(crate) fn topic(&self, name: &str) -> Result<Topic> {
+        Ok(Topic {
+            name: name.to_owned(),
+            ..self.stored(name)?.source.clone()
+        })
+    }
+
+    /// The name that a topic had in its cluster.
+    #[cfg(feature = "schemas")]
+    pub(crate) fn original_name(&self, name: &str) -> Option<&str> {
+        Some(&self.manifest.topics.get(name)?.source.name)
+    }
+
+    pub(crate) fn facts(&self, name: &str) -> Facts {
+        self.manifest
+            .topics
+            .get(name)
+            .map(|stored| stored.facts.clone())
+            .unwrap_or_default()
+    }
+
+    pub(crate) fn account(&self, partition: TopicPartition) -> Account {
+        self.manifest
+            .view(partition)
+            .map(|view| view.partition.account.clone())
+            .unwrap_or_default()
+    }
+
+    pub(crate) fn inventory(&self, names: &[String], with: With) -> Result<Inventory> {
         let topic = |name: &String| {
-            let has = || kt_client::waits::brief(&self.topics());
-            let stored = self.manifest.topics.get(name);
-            let stored = stored.ok_or_else(|| refused(format!("the backup has no topic '{name}', only {}", has())))?;
-            let mut topic = Topic {
-                name: name.clone(),
-                ..stored.source.clone()
-            };
+            let mut topic = self.topic(name)?;
             let lacks = |what| refused(format!("the backup of {name} was made without '--with {what}'"));
             topic.keep(with).map_err(lacks)?;
             Ok(topic)
         };
         Ok(Inventory {
-            origin: format!("backup of {} {}", self.manifest.origin, self.manifest.settings),
+            origin: format!(
+                "{}{} {}",
+                Inventory::BACKUP_OF,
+                self.manifest.origin,
+                self.manifest.settings
+            ),
             topics: names.iter().map(topic).collect::<Result<_>>()?,
         })
     }
 
-    /// Checks every segment of these topics. Returns what the backup set out to store and lacks.
-    pub async fn verify(&self, topics: &[Topic]) -> Result<Vec<String>> {
+    /// What the backup set out to store of a partition from an offset on, and lacks, in a sentence each.
+    pub(crate) fn gaps(&self, partition: &TopicPartition, from: i64) -> Vec<String> {
+        let Some(view) = self.manifest.view(partition.clone()) else {
+            return Vec::new();
+        };
         let mut gaps = Vec::new();
-        for Topic { name, partitions, .. } in topics {
-            for ((n, partition), offsets) in (0..).zip(&self.manifest.topics[name].partitions).zip(partitions) {
-                for segment in &partition.segments {
-                    verify(&segment.path(&self.dir, name, n), segment).await?;
+        for lost in view.partition.account.lost.within(&(from..i64::MAX)).iter() {
+            let lost = in_words(&lost);
+            gaps.push(format!(
+                "the backup lacks {lost} of partition {partition}, which were deleted before they were copied"
+            ));
+        }
+        if let Some(rest) = view.unreached().as_ref().map(in_words) {
+            gaps.push(format!(
+                "the backup was cut short, and lacks {rest} of partition {partition}"
+            ));
+        }
+        gaps
+    }
+
+    /// An offset before which the partition has no record of this time or a later one.
+    pub(crate) fn offset_at(&self, partition: TopicPartition, ms: i64) -> Option<i64> {
+        let view = self.manifest.view(partition)?;
+        let is_older = view
+            .partition
+            .segments
+            .iter()
+            .map_while(|file| file.contents.filter(|own| own.newest_ms < ms));
+        is_older.last().map(|contents| contents.end)
+    }
+
+    pub(crate) fn read(&self, spans: Vec<Span>) -> Reader {
+        let (sender, steps) = mpsc::channel(1);
+        let (count, waiting) = (spans.len().min(READERS), Arc::new(Mutex::new(VecDeque::from(spans))));
+        for _ in 0..count {
+            let (backup, waiting, sender) = (self.clone(), waiting.clone(), sender.clone());
+            drop(aside(move || {
+                let next = || waiting.lock().pop_front().filter(|_| !sender.is_closed());
+                if let Err(e) = std::iter::from_fn(next).try_for_each(|span| backup.read_span(span, &sender)) {
+                    // Nobody may be listening any more.
+                    let _ = sender.blocking_send(Err(e));
                 }
-                gaps.extend(partition.lost.iter().map(|lost| {
-                    let (first, last) = (lost.start, lost.end - 1);
-                    format!("the backup lacks offsets {first} to {last} of partition {name}-{n}, which were deleted before they were copied")
-                }));
-                if offsets.end < partition.goal {
-                    let (first, last) = (offsets.end, partition.goal - 1);
-                    gaps.push(format!(
-                        "the backup was cut short, and lacks offsets {first} to {last} of partition {name}-{n}"
-                    ));
+            }));
+        }
+        Reader(steps)
+    }
+
+    fn read_span(&self, span: Span, sender: &mpsc::Sender<Result<Step>>) -> Result {
+        let Some(view) = self.manifest.view(span.partition) else {
+            return Ok(());
+        };
+        let (partition, wanted) = (&view.name, span.start..span.end.unwrap_or(view.offsets.end));
+        let mut loader = Loader {
+            sender,
+            partition,
+            next: wanted.start,
+            batches: Vec::new(),
+            bytes: 0,
+        };
+        for (segment, offsets) in view.files() {
+            let offsets = overlap(&offsets, &wanted);
+            if offsets.is_empty() || sender.is_closed() {
+                continue;
+            }
+            if segment.encoding.is_encrypted() && self.keys.is_empty() {
+                return Err(refused(format!(
+                    "{} is encrypted; name the file with its secret key by --identity",
+                    self.place
+                )));
+            }
+            let end = offsets.end;
+            match segment.open(&*self.store, partition)? {
+                Ok(file) => file.visit(&self.keys, |header, bytes| {
+                    loader.add(bytes, header.next_offset().min(end));
+                    header.next_offset() < end && !sender.is_closed()
+                })?,
+                Err(flaw) => {
+                    let path = self.store.path(&segment.name(partition));
+                    loader.send(Step::Damaged(Damage {
+                        partition: partition.clone(),
+                        offsets,
+                        path,
+                        flaw,
+                    }));
                 }
             }
+            loader.pass_on(end);
         }
-        Ok(gaps)
-    }
-
-    pub fn read(&self, spans: Vec<Span>) -> Reader {
-        let with_files = |span: Span| {
-            let (topic, n) = (&*span.partition.topic, span.partition.partition);
-            let stored = &self.manifest.topics[topic];
-            let segments = &stored.partitions[n as usize].segments;
-            let first = segments
-                .partition_point(|s| s.base_offset <= span.start)
-                .saturating_sub(1);
-            Part {
-                files: segments[first..]
-                    .iter()
-                    .map(|s| (s.path(&self.dir, topic, n), s.bytes))
-                    .collect(),
-                position: 0,
-                end: span.end.unwrap_or(stored.source.partitions[n as usize].end),
-                span,
-            }
-        };
-        Reader(
-            spans
-                .into_iter()
-                .map(with_files)
-                .filter(|part| part.span.start < part.end)
-                .collect(),
-        )
+        loader.pass_on(wanted.end);
+        Ok(())
     }
 }
 
-/// What is left to read of a partition.
+/// Gathers the batches of a partition into loads.
+struct Loader<'a> {
+    sender: &'a mpsc::Sender<Result<Step>>,
+    partition: &'a TopicPartition,
+    /// Where the next load starts.
+    next: i64,
+    batches: Vec<Bytes>,
+    bytes: usize,
+}
+
+impl Loader<'_> {
+    fn add(&mut self, batch: Bytes, end: i64) {
+        if end > self.next {
+            self.bytes += batch.len();
+            self.batches.push(batch);
+        }
+        if self.bytes >= LOAD_BYTES {
+            self.pass_on(end);
+        }
+    }
+
+    fn pass_on(&mut self, end: i64) {
+        if end > self.next {
+            let load = Load {
+                partition: self.partition.clone(),
+                topic_id: uuid::Uuid::nil(),
+                offsets: self.next..end,
+                batches: std::mem::take(&mut self.batches),
+            };
+            (self.next, self.bytes) = (end, 0);
+            self.send(Step::Load(load));
+        }
+    }
+
+    fn send(&self, step: Step) {
+        // Reading ends soon if nobody listens.
+        let _ = self.sender.blocking_send(Ok(step));
+    }
+}
+
 #[derive(Debug)]
-struct Part {
-    span: Span,
-    end: i64,
-    /// With their sizes.
-    files: VecDeque<(PathBuf, u64)>,
-    /// In the first file.
-    position: u64,
-}
-
-/// Reads the partitions in turn, so that the target can write them side by side.
-#[derive(Debug)]
-pub(crate) struct Reader(VecDeque<Part>);
-
-fn read_batch(file: &mut SegmentFile) -> io::Result<(BatchHeader, Bytes)> {
-    let mut bytes = vec![0; RECORD_BATCH_OVERHEAD];
-    file.read_exact(&mut bytes)?;
-    let size = batch::batch_size(&bytes).map_err(io::Error::other)?;
-    file.take(
-        size.unwrap_or(RECORD_BATCH_OVERHEAD)
-            .saturating_sub(RECORD_BATCH_OVERHEAD) as u64,
-    )
-    .read_to_end(&mut bytes)?;
-    let batch = Batch::parse(&bytes)
-        .map_err(io::Error::other)?
-        .ok_or(io::ErrorKind::UnexpectedEof)?;
-    batch.ensure_valid().map_err(io::Error::other)?;
-    Ok((batch.header, bytes.into()))
-}
-
-impl Part {
-    /// Returns the next batches, and the offset after them.
-    fn read(&mut self) -> Result<(Vec<Bytes>, i64)> {
-        let (mut batches, mut size, mut next) = (Vec::new(), 0, self.span.start);
-        let Some((path, length)) = self.files.front() else {
-            return Ok((batches, self.end));
-        };
-        let mut file = open(path, length - self.position).map_err(about(path))?;
-        io::Seek::seek(file.get_mut().get_mut(), io::SeekFrom::Start(self.position)).map_err(about(path))?;
-        while self.position < *length && size < LOAD_BYTES {
-            let (header, bytes) = read_batch(&mut file).map_err(about(path))?;
-            (self.position, size) = (self.position + bytes.len() as u64, size + bytes.len());
-            if header.next_offset() > next {
-                next = header.next_offset();
-                batches.push(bytes);
-            }
-        }
-        if self.position >= *length {
-            self.files.pop_front();
-            self.position = 0;
-        }
-        Ok((batches, next.min(self.end)))
-    }
-}
+pub(crate) struct Reader(mpsc::Receiver<Result<Step>>);
 
 impl Reader {
-    pub fn next(&mut self) -> Result<Option<Load>> {
-        let Some(mut part) = self.0.pop_front() else {
-            return Ok(None);
-        };
-        let (batches, next) = part.read()?;
-        let load = Load {
-            partition: part.span.partition.clone(),
-            topic_id: uuid::Uuid::nil(),
-            offsets: std::mem::replace(&mut part.span.start, next)..next,
-            batches,
-        };
-        if next < part.end {
-            self.0.push_back(part);
-        }
-        Ok(Some(load))
+    /// Cancel safe.
+    pub async fn next(&mut self) -> Result<Step> {
+        self.0.recv().await.unwrap_or(Ok(Step::End))
     }
 }

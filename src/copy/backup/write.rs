@@ -1,250 +1,303 @@
-//! Makes a backup, or adds to one.
+//! Gathers batches into parts, stores those side by side, and replaces the manifest when all are stored.
 
-use std::collections::BTreeSet;
-use std::fs::{self, File};
-use std::io::{Seek, SeekFrom, Write};
-use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::collections::{HashMap, HashSet, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
 
-use kt_formats::record::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, batch};
+use bytes::Bytes;
+use futures_util::StreamExt;
+use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesUnordered;
+use kt_formats::TopicPartition;
+use kt_formats::record::{Batch, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, batch};
+use kt_java::lang::now_ms;
 
-use super::manifest::{Manifest, Partition, Segment};
-use crate::error::{Error, Result, about, refused};
-use crate::inventory::{Inventory, Topic};
+use super::claim::Claim;
+use super::manifest::{Manifest, Partition, Stored};
+use super::segment::{Contents, Segment};
+use super::store::{MANIFEST, aside};
+use crate::account::Account;
+use crate::catalog::Catalog;
+use crate::error::{Error, Result, about};
+use crate::inventory::{Facts, Topic};
 use crate::shape::Piece;
-use crate::sink::{Earlier, SourcePartition, Stretch, Written};
+use crate::sink::{SourcePartition, Written};
 
-const SEGMENT_BYTES: u64 = 1 << 30;
-const LOCK: &str = ".lock";
+const PART_BYTES: usize = 8 << 20;
+/// Of the parts that still grow. Beyond it, the largest is stored as it is.
+const OPEN_BYTES: usize = 20 << 20;
+/// Of all parts, also those on their way.
+const HELD_BYTES: usize = 40 << 20;
+const UPLOADS: usize = 8;
+/// Pruning removes whole files, so a file ends when its records have moved on by a day.
+pub(crate) const FILE_MS: i64 = 86_400_000;
 
-/// A directory that has been checked, but not changed.
-#[derive(Debug)]
-pub(crate) struct Prepared {
-    dir: PathBuf,
-    manifest: Manifest,
-    /// The names in the backup, in the order of the inventory.
-    names: Vec<String>,
-    lock: Option<File>,
+/// Batches of one partition that are stored together.
+struct Part {
+    from: SourcePartition,
+    base_offset: i64,
+    /// The newest time in its first batch.
+    first_ms: i64,
+    contents: Contents,
+    batches: Vec<Bytes>,
+    bytes: usize,
 }
 
-#[derive(Debug)]
+struct Uploaded {
+    from: SourcePartition,
+    /// The size of the part in memory.
+    bytes: usize,
+    segment: Segment,
+}
+
 pub(crate) struct Writer {
-    backup: Prepared,
-    /// The files and directories that may not be on disk yet.
-    dirty: BTreeSet<PathBuf>,
+    claim: Arc<Claim>,
+    /// Its offsets are ahead of its files while there are parts.
+    manifest: Manifest,
+    names: Vec<String>,
+    keep: Option<Duration>,
+    open: HashMap<SourcePartition, Part>,
+    open_bytes: usize,
+    held_bytes: usize,
+    ready: VecDeque<Part>,
+    uploads: FuturesUnordered<BoxFuture<'static, Result<Uploaded>>>,
+    uploading: HashSet<SourcePartition>,
+    /// For each partition whose last file is of this run, the `first_ms` of that file.
+    tails: HashMap<SourcePartition, i64>,
+    commit: Option<BoxFuture<'static, Result>>,
+    /// No manifest is written after it, since that would have a hole.
+    failure: Option<Error>,
 }
 
-impl Prepared {
-    pub fn new(dir: &Path, inventory: &Inventory, names: &[String], settings: &str) -> Result<Self> {
-        let refuse = |why: String| Err(refused(format!("{} {why}; choose another directory", dir.display())));
-        let lock = dir
-            .join(LOCK)
-            .exists()
-            .then(|| crate::lock(&dir.join(LOCK)))
-            .transpose()?;
-        let manifest = match Manifest::read(dir)? {
-            Some(manifest) => manifest,
-            None if fs::read_dir(dir)
-                .into_iter()
-                .flatten()
-                .flatten()
-                .any(|file| is_foreign(&file)) =>
-            {
-                return refuse("is neither empty nor a backup".to_owned());
-            }
-            None => Manifest {
-                origin: inventory.origin.clone(),
-                settings: settings.to_owned(),
-                ..Manifest::default()
-            },
-        };
-        if manifest.origin != inventory.origin {
-            return refuse(format!(
-                "is a backup of cluster {}, not of {}",
-                manifest.origin, inventory.origin
-            ));
-        }
-        if manifest.settings != settings {
-            return refuse(format!("was made with other options: '{}'", manifest.settings));
-        }
-        for (topic, name) in inventory.topics.iter().zip(names) {
-            let Some(stored) = manifest.topics.get(name) else {
-                continue;
-            };
-            if stored.source.name != topic.name {
-                return refuse(format!("has topic {} under the name {name}", stored.source.name));
-            }
-            for (n, partition) in (0..).zip(&stored.partitions) {
-                for segment in &partition.segments {
-                    let path = segment.path(dir, name, n);
-                    if fs::metadata(&path).map_err(about(&path))?.len() < segment.bytes {
-                        return Err(Error::Damaged {
-                            path: dir.to_owned(),
-                            why: format!("{} is too short", path.display()),
-                            advice: "choose another directory",
-                        });
-                    }
-                }
-            }
-        }
-        Ok(Self {
-            dir: dir.to_owned(),
-            manifest,
-            names: names.to_vec(),
-            lock,
-        })
-    }
-
-    pub fn earlier(&self, SourcePartition { topic, number: n }: SourcePartition) -> Option<Earlier> {
-        let stored = self.manifest.topics.get(&self.names[topic])?;
-        Some(Earlier {
-            topic_id: stored.source.id,
-            next: stored.source.partitions.get(n as usize)?.end,
-            goal: stored.partitions.get(n as usize)?.goal,
-        })
-    }
-
-    pub fn start(mut self, topics: &[Topic], work: &[Stretch], lost: &[Stretch]) -> Result<Writer> {
-        if self.lock.is_none() {
-            fs::create_dir_all(&self.dir).map_err(about(&self.dir))?;
-            self.lock = Some(crate::lock(&self.dir.join(LOCK))?);
-        }
-        for (topic, name) in topics.iter().zip(&self.names) {
-            let stored = self.manifest.topics.entry(name.clone()).or_default();
-            let (old, new) = (std::mem::take(&mut stored.source), topic.clone());
-            stored.source = Topic {
-                partitions: old.partitions,
-                configs: new.configs.or(old.configs),
-                acls: new.acls.or(old.acls),
-                groups: new.groups.or(old.groups),
-                schemas: new.schemas.or(old.schemas),
-                max_message_bytes: new
-                    .max_message_bytes
-                    .zip(old.max_message_bytes.or(Some(0)))
-                    .map(|(a, b)| a.max(b)),
-                ..new
-            };
-            let count = topic.partitions.len().max(stored.partitions.len());
-            stored.source.partitions.resize(count, 0..0);
-            stored.partitions.resize(count, Partition::default());
-        }
-        let mut writer = Writer {
-            backup: self,
-            dirty: BTreeSet::new(),
-        };
-        for stretch in work {
-            let ((offsets, partition), span) = (writer.partition(stretch.partition), &stretch.offsets);
-            *offsets = if partition.segments.is_empty() {
-                span.start
-            } else {
-                offsets.start
-            }..span.start;
-            partition.goal = span.end;
-        }
-        for stretch in lost {
-            writer.lose(stretch.partition, stretch.offsets.clone());
-        }
-        writer.backup.manifest.write(&writer.backup.dir)?;
-        Ok(writer)
-    }
-}
-
-/// A run that ended before its first manifest leaves only files of these names.
-fn is_foreign(file: &fs::DirEntry) -> bool {
-    ![LOCK, ".manifest.new", "lost+found"]
-        .iter()
-        .any(|name| file.file_name() == *name)
+fn is_a_day_later(first_ms: i64, contents: Contents) -> bool {
+    contents.newest_ms.saturating_sub(first_ms) > FILE_MS
 }
 
 impl Writer {
-    fn partition(
-        &mut self,
-        SourcePartition { topic, number: n }: SourcePartition,
-    ) -> (&mut Range<i64>, &mut Partition) {
-        let stored = self
-            .backup
-            .manifest
-            .topics
-            .entry(self.backup.names[topic].clone())
-            .or_default();
-        (
-            &mut stored.source.partitions[n as usize],
-            &mut stored.partitions[n as usize],
-        )
+    pub(super) fn new(claim: Claim, manifest: Manifest, names: Vec<String>, keep: Option<Duration>) -> Self {
+        Self {
+            claim: Arc::new(claim),
+            manifest,
+            names,
+            keep,
+            open: HashMap::new(),
+            open_bytes: 0,
+            held_bytes: 0,
+            ready: VecDeque::new(),
+            uploads: FuturesUnordered::new(),
+            uploading: HashSet::new(),
+            tails: HashMap::new(),
+            commit: None,
+            failure: None,
+        }
     }
 
-    /// Notes offsets that will never come, so that a restore can tell.
-    pub fn lose(&mut self, from: SourcePartition, mut offsets: Range<i64>) {
-        let lost = &mut self.partition(from).1.lost;
-        if let Some(last) = lost.pop_if(|last| last.end >= offsets.start) {
-            offsets.start = offsets.start.min(last.start);
+    fn stored(&mut self, topic: usize) -> &mut Stored {
+        self.manifest.topics.entry(self.names[topic].clone()).or_default()
+    }
+
+    fn partition(&mut self, own: SourcePartition) -> &mut Partition {
+        &mut self.stored(own.topic).partitions[own.number as usize]
+    }
+
+    pub fn has_room(&self) -> bool {
+        self.held_bytes < HELD_BYTES
+    }
+
+    pub fn is_busy(&self) -> bool {
+        !self.uploads.is_empty()
+    }
+
+    pub fn note(&mut self, from: SourcePartition, mut account: Account) {
+        if let Some(mark) = account
+            .mark
+            .as_mut()
+            .filter(|_| self.manifest.packing.encoding().is_encrypted())
+        {
+            mark.checksum = None;
         }
-        lost.push(offsets);
+        self.partition(from).account = account;
+    }
+
+    pub fn note_schemas(&mut self, topic: usize, catalog: Catalog) -> Result {
+        let added = self.stored(topic).add_schemas(catalog);
+        added.inspect_err(|e| self.failure = Some(e.clone()))
+    }
+
+    pub fn note_groups(&mut self, topics: &[Topic], facts: &[Facts]) {
+        for (index, (topic, facts)) in topics.iter().zip(facts).enumerate() {
+            self.stored(index).set_groups(topic, facts);
+        }
     }
 
     pub fn append(&mut self, from: SourcePartition, piece: &Piece) -> Result<Written> {
         if let (Some(bytes), Some(first)) = (&piece.batch, piece.runs.first()) {
             // The markers of transactions are not stored.
             let bytes = batch::with_producer(bytes, first.start, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, NO_SEQUENCE);
-            let last = self
-                .partition(from)
-                .1
-                .segments
-                .last()
-                .filter(|last| last.bytes < SEGMENT_BYTES);
-            let mut segment = last.cloned().unwrap_or(Segment {
-                base_offset: first.start,
-                ..Segment::default()
-            });
-            let path = segment.path(&self.backup.dir, &self.backup.names[from.topic], from.number);
-            self.write(&path, segment.bytes, &bytes).map_err(about(&path))?;
-            segment.bytes += bytes.len() as u64;
-            segment.crc32c = crc32c::crc32c_append(segment.crc32c, &bytes);
-            let segments = &mut self.partition(from).1.segments;
-            segments.pop_if(|last| last.base_offset == segment.base_offset);
-            segments.push(segment);
+            let contents = Contents::of(&Batch::parse(&bytes)?.expect("a piece has a whole batch"));
+            self.gather(from, first.start, contents, bytes.into());
+            self.start_uploads();
         }
-        self.partition(from).0.end = piece.next;
+        self.stored(from.topic).source.partitions[from.number as usize].end = piece.next;
         Ok(Written::of(from, piece))
     }
 
-    fn write(&mut self, path: &Path, position: u64, bytes: &[u8]) -> std::io::Result<()> {
-        if let Some(dir) = path.parent().filter(|_| position == 0) {
-            fs::create_dir_all(dir)?;
-            self.dirty.insert(dir.to_owned());
+    fn gather(&mut self, from: SourcePartition, base_offset: i64, contents: Contents, batch: Bytes) {
+        let is_full = |part: &Part| part.bytes + batch.len() > PART_BYTES || is_a_day_later(part.first_ms, contents);
+        if self.open.get(&from).is_some_and(is_full) {
+            self.seal(from);
         }
-        let mut file = File::options()
-            .write(true)
-            .create(position == 0)
-            .truncate(false)
-            .open(path)?;
-        if self.dirty.insert(path.to_owned()) {
-            // What a killed run wrote after its last manifest.
-            file.set_len(position)?;
+        let part = self
+            .open
+            .entry(from)
+            .and_modify(|part| part.contents = part.contents.and(contents));
+        let part = part.or_insert(Part {
+            from,
+            base_offset,
+            first_ms: contents.newest_ms,
+            contents,
+            batches: Vec::new(),
+            bytes: 0,
+        });
+        for total in [&mut part.bytes, &mut self.open_bytes, &mut self.held_bytes] {
+            *total += batch.len();
         }
-        file.seek(SeekFrom::Start(position))?;
-        file.write_all(bytes)
+        part.batches.push(batch);
+        while self.open_bytes > OPEN_BYTES
+            && let Some(largest) = self.open.values().max_by_key(|part| part.bytes)
+        {
+            self.seal(largest.from);
+        }
     }
 
-    pub fn checkpoint(&mut self, topics: &[Topic]) -> Result {
-        for path in std::mem::take(&mut self.dirty) {
-            let synced = match path.is_dir() {
-                true => kt_formats::files::sync_dir(&path),
-                false => File::options()
-                    .write(true)
-                    .open(&path)
-                    .and_then(|file| file.sync_data()),
-            };
-            synced.map_err(about(&path))?;
+    fn seal(&mut self, from: SourcePartition) {
+        if let Some(part) = self.open.remove(&from) {
+            self.open_bytes -= part.bytes;
+            self.ready.push_back(part);
         }
-        for (topic, name) in topics
-            .iter()
-            .zip(&self.backup.names)
-            .filter(|(topic, _)| topic.groups.is_some())
+    }
+
+    /// Each partition has one under way at most, since the next may add to its file.
+    fn start_uploads(&mut self) {
+        while self.failure.is_none()
+            && self.uploads.len() < UPLOADS
+            && let Some(index) = self.ready.iter().position(|part| !self.uploading.contains(&part.from))
+            && let Some(part) = self.ready.remove(index)
         {
-            let stored = self.backup.manifest.topics.entry(name.clone()).or_default();
-            stored.source.groups.clone_from(&topic.groups);
+            self.upload(part);
         }
-        self.backup.manifest.write(&self.backup.dir)
+    }
+
+    /// The file that a part goes to, as it is so far.
+    fn file_for(&mut self, part: &Part) -> Segment {
+        let limit = self.claim.store.append_limit();
+        if self
+            .tails
+            .get(&part.from)
+            .is_some_and(|ms| !is_a_day_later(*ms, part.contents))
+            && let Some(tail) = self.partition(part.from).segments.last()
+            && tail.bytes + part.bytes as u64 <= limit
+        {
+            return tail.clone();
+        }
+        self.tails.insert(part.from, part.first_ms);
+        Segment {
+            base_offset: part.base_offset,
+            encoding: self.manifest.packing.encoding(),
+            run: (!self.claim.is_exclusive()).then_some(self.manifest.run),
+            ..Segment::default()
+        }
+    }
+
+    fn upload(&mut self, part: Part) {
+        let mut segment = self.file_for(&part);
+        let Part {
+            from,
+            contents,
+            batches,
+            bytes,
+            ..
+        } = part;
+        let name = segment.name(&TopicPartition::new(self.names[from.topic].as_str(), from.number));
+        let (claim, packing) = (self.claim.clone(), self.manifest.packing.clone());
+        self.uploading.insert(from);
+        self.uploads.push(aside(move || {
+            let (position, chunks) = (
+                segment.bytes,
+                packing.pack(batches).map_err(about(&claim.store.path(&name)))?,
+            );
+            for chunk in &chunks {
+                segment.bytes += chunk.len() as u64;
+                segment.crc32c = crc32c::crc32c_append(segment.crc32c, chunk);
+            }
+            segment.contents = Some(segment.contents.map_or(contents, |earlier| earlier.and(contents)));
+            claim.store.append(&name, position, chunks)?;
+            Ok(Uploaded { from, bytes, segment })
+        }));
+    }
+
+    /// Waits for a part. Cancel safe.
+    pub async fn step(&mut self) -> Result {
+        let Some(done) = self.uploads.next().await else {
+            return Ok(());
+        };
+        let Uploaded { from, bytes, segment } = done.inspect_err(|e| self.failure = Some(e.clone()))?;
+        let segments = &mut self.partition(from).segments;
+        segments.pop_if(|last| last.base_offset == segment.base_offset);
+        segments.push(segment);
+        self.held_bytes -= bytes;
+        self.uploading.remove(&from);
+        self.start_uploads();
+        Ok(())
+    }
+
+    async fn finish_commit(&mut self) -> Result {
+        if let Some(commit) = &mut self.commit {
+            if let Err(e) = commit.await {
+                self.failure = Some(e);
+            }
+            self.commit = None;
+        }
+        self.failure.clone().map_or(Ok(()), Err)
+    }
+
+    /// Takes what is too old out of the manifest, and returns the names of its files.
+    fn expire(&mut self) -> Vec<String> {
+        let Some(keep) = self.keep else { return Vec::new() };
+        let before_ms = now_ms().saturating_sub(i64::try_from(keep.as_millis()).unwrap_or(i64::MAX));
+        let mut files = Vec::new();
+        for name in &self.names {
+            if let Some(stored) = self
+                .manifest
+                .topics
+                .get_mut(name)
+                .filter(|stored| stored.facts.expires())
+            {
+                files.extend(
+                    stored
+                        .prune(name, before_ms)
+                        .into_iter()
+                        .flat_map(|pruned| pruned.files),
+                );
+            }
+        }
+        files
+    }
+
+    /// Stores all that was appended. Cancel safe.
+    pub async fn checkpoint(&mut self) -> Result {
+        self.finish_commit().await?;
+        self.ready.extend(std::mem::take(&mut self.open).into_values());
+        self.open_bytes = 0;
+        self.start_uploads();
+        while self.is_busy() {
+            self.step().await?;
+        }
+        let (claim, expired) = (self.claim.clone(), self.expire());
+        let manifest = self.manifest.to_bytes().map_err(about(&claim.store.path(MANIFEST)))?;
+        self.commit = Some(aside(move || {
+            claim.commit(manifest).and_then(|()| claim.delete(&expired))
+        }));
+        self.finish_commit().await
     }
 }

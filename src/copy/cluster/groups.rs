@@ -1,109 +1,251 @@
 //! Lets groups go on in the target with the record that they would read next in the source.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
-use kt_client::admin::{Admin, GroupState};
+use kt_client::admin::{Admin, GroupState, Items, ListGroupsOptions};
+use kt_client::waits;
 use kt_formats::TopicPartition;
-use kt_ops::groups::{Kind, states};
+use kt_formats::wire::ErrorCode;
+use kt_ops::groups::{Committed, Kind, committed, states};
 use kt_ops::plan::Plan;
 use kt_ops::plan::groups::SetOffsets;
 
-use super::ledger::{Key, Ledger};
+use super::history::History;
+use super::ledger::Run;
 use crate::error::Result;
-use crate::inventory::Topic;
+use crate::inventory::{Facts, Topic};
+use crate::ranges::Ranges;
+use crate::sink::SourcePartition;
 
 pub(crate) type Offsets = BTreeMap<String, Vec<(TopicPartition, i64)>>;
 
-/// For each committed offset, that of the first copied record at or after it, or else the end of the copies.
-fn exact(ledger: &mut Ledger, places: &[(&Topic, Key, &TopicPartition)]) -> Result<Offsets> {
-    // The lowest offset comes last.
-    let mut open: HashMap<Key, Vec<(i64, &String, &TopicPartition)>> = HashMap::new();
-    for (topic, key, partition) in places {
-        for (group, offsets) in topic.groups.iter().flatten() {
-            if let Some(offset) = offsets.get(&key.1).filter(|offset| **offset >= 0) {
-                open.entry(*key).or_default().push((*offset, group, partition));
-            }
-        }
-    }
-    let mut found = Offsets::new();
-    if open.is_empty() {
-        return Ok(found);
-    }
-    open.values_mut().for_each(|commits| commits.sort_by(|a, b| b.cmp(a)));
-    let mut put = |group: &String, partition: &TopicPartition, offset| {
-        found
-            .entry(group.clone())
-            .or_default()
-            .push((partition.clone(), offset))
+#[derive(Debug, Default)]
+pub(crate) struct Remarks {
+    /// About the groups that should have moved and have not.
+    pub gaps: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
+/// Where a group stands in a partition of the source.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Commit<'a> {
+    pub kind: Kind,
+    pub group: &'a str,
+    pub offset: i64,
+}
+
+/// None unless the groups of the topic go along.
+pub(crate) fn commits<'a>(topic: &'a Topic, facts: &'a Facts, partition: i32) -> Vec<Commit<'a>> {
+    let Some(consumers) = &topic.groups else {
+        return Vec::new();
     };
-    let state = ledger.replay(&mut |key, run| {
-        let Some(commits) = open.get_mut(&key) else { return };
-        while let Some((offset, group, partition)) = commits.pop_if(|(offset, ..)| *offset < run.source.end) {
-            put(group, partition, run.target + (offset - run.source.start).max(0));
+    let mut all = Vec::new();
+    for (kind, groups) in [(Kind::Consumer, consumers), (Kind::Share, &facts.share_groups)] {
+        for (group, offsets) in groups {
+            let offset = offsets.get(&partition).copied().filter(|offset| *offset >= 0);
+            all.extend(offset.map(|offset| Commit { kind, group, offset }));
         }
-    })?;
-    for (key, commits) in open {
-        commits
-            .into_iter()
-            .for_each(|(_, group, partition)| put(group, partition, state.positions[&key].target_next));
     }
-    Ok(found)
+    all
 }
 
-/// See [`advance`].
-pub(super) async fn translate(
+/// A partition of the target.
+struct Mapped<'a> {
+    partition: TopicPartition,
+    first: i64,
+    /// The end of the records that the source has, too.
+    end: i64,
+    /// All other records were written by the target's own producers, and no group of the source has read them.
+    copied: Ranges,
+    /// With the first copy of a record that the group has not read.
+    commits: Vec<(Commit<'a>, Option<i64>)>,
+}
+
+pub(super) struct Translation<'a>(BTreeMap<SourcePartition, Mapped<'a>>);
+
+impl<'a> Translation<'a> {
+    pub fn new(
+        history: &mut History,
+        topics: &'a [Topic],
+        facts: &'a [Facts],
+        partitions: impl Iterator<Item = SourcePartition>,
+    ) -> Result<Self> {
+        let mut translation = Self(BTreeMap::new());
+        for own in partitions {
+            let commits = commits(&topics[own.topic], &facts[own.topic], own.number);
+            if !commits.is_empty() {
+                let (partition, first) = (own.named(&history.copies), own.offsets(&history.copies).start);
+                let commits = commits.into_iter().map(|commit| (commit, None)).collect();
+                translation.0.insert(
+                    own,
+                    Mapped {
+                        partition,
+                        first,
+                        end: first,
+                        copied: Ranges::default(),
+                        commits,
+                    },
+                );
+            }
+        }
+        if !translation.0.is_empty() {
+            history.runs(&mut |own, _, run| translation.add(own, &run))?;
+        }
+        Ok(translation)
+    }
+
+    pub fn add(&mut self, own: SourcePartition, run: &Run) {
+        let Some(mapped) = self.0.get_mut(&own) else { return };
+        mapped.copied.insert(run.in_target());
+        if run.is_outdated {
+            return;
+        }
+        mapped.end = mapped.end.max(run.in_target().end);
+        for (commit, unread) in mapped
+            .commits
+            .iter_mut()
+            .filter(|(commit, _)| commit.offset < run.source.end)
+        {
+            let there = run.target + (commit.offset - run.source.start).max(0);
+            *unread = Some(unread.map_or(there, |other| other.min(there)));
+        }
+    }
+
+    pub async fn apply(self, admin: &Admin, is_dry_run: bool) -> Result<Remarks> {
+        let mut remarks = Remarks::default();
+        // Asking about a group would make a new cluster create its topic for offsets.
+        let mut existing = None;
+        if is_dry_run && !self.0.is_empty() {
+            let all = admin.list_groups(&ListGroupsOptions::default()).await?.all()?;
+            existing = Some(BTreeSet::from_iter(all.into_iter().map(|group| group.group_id)));
+        }
+        for kind in [Kind::Consumer, Kind::Share] {
+            let mut wanted = BTreeMap::<String, Vec<(&Mapped<'_>, i64)>>::new();
+            for mapped in self.0.values() {
+                for (commit, unread) in mapped.commits.iter().filter(|(commit, _)| commit.kind == kind) {
+                    let offset = unread.unwrap_or(mapped.end).max(mapped.first);
+                    wanted
+                        .entry(commit.group.to_owned())
+                        .or_default()
+                        .push((mapped, offset));
+                }
+            }
+            let may_exist = |group: &&String| existing.as_ref().is_none_or(|existing| existing.contains(*group));
+            let (asked, new): (Vec<_>, Vec<_>) = wanted.keys().partition(may_exist);
+            for group in new {
+                safe_moves(group, &wanted[group], &Committed::new(), &mut remarks);
+            }
+            let mut moves = Offsets::new();
+            for (group, now) in places(admin, kind, asked.into_iter(), &mut remarks.gaps).await {
+                let offsets = safe_moves(&group, &wanted[&group], &now, &mut remarks);
+                moves.insert(group, offsets);
+            }
+            remarks.gaps.extend(set(admin, kind, moves, is_dry_run).await?);
+        }
+        Ok(remarks)
+    }
+}
+
+/// A group never moves backwards, and never past a record that it has read on neither side.
+fn safe_moves(
+    group: &str,
+    wanted: &[(&Mapped<'_>, i64)],
+    now: &Committed,
+    remarks: &mut Remarks,
+) -> Vec<(TopicPartition, i64)> {
+    let (mut moves, mut ahead, mut held) = (Vec::new(), Vec::new(), Vec::new());
+    for &(mapped, offset) in wanted {
+        let (partition, now) = (&mapped.partition, now.get(&mapped.partition).copied());
+        let reachable = offset.min(mapped.copied.first_absent(now.unwrap_or(0).max(mapped.first)));
+        ahead.extend((now > Some(offset) && offset < mapped.end).then_some(partition));
+        held.extend((reachable < offset).then_some(partition));
+        moves.extend((now < Some(reachable)).then(|| (partition.clone(), reachable)));
+    }
+    if !ahead.is_empty() {
+        remarks.warnings.push(format!(
+            "warning: group '{group}' is further in {} of the target than in the source, and stays there; if it should read those \
+             records again, delete its offsets in the target, and run this again",
+            waits::list("partition", &ahead)
+        ));
+    }
+    if !held.is_empty() {
+        remarks.gaps.push(format!(
+            "group '{group}' has not read the target's own records in {}, so it stays before them, and will read copies again that \
+             it has read in the source",
+            waits::list("partition", &held)
+        ));
+    }
+    moves
+}
+
+fn not_set(group: &str, why: &str) -> String {
+    format!("the offsets of group '{group}' were not set: {why}")
+}
+
+/// Where groups stand. Those that do not tell are among the problems.
+async fn places(
     admin: &Admin,
-    ledger: &mut Ledger,
-    places: Vec<(&Topic, Key, &TopicPartition)>,
-) -> Result<Vec<String>> {
-    advance(admin, exact(ledger, &places)?).await
+    kind: Kind,
+    groups: impl Iterator<Item = &String>,
+    problems: &mut Vec<String>,
+) -> BTreeMap<String, Committed> {
+    let mut answers = Items::<String, Committed>::new();
+    if kind == Kind::Share {
+        for group in groups {
+            answers.push((group.clone(), committed(admin, kind, group).await));
+        }
+    } else {
+        for (group, now) in admin
+            .list_group_offsets(&Vec::from_iter(groups.map(|group| (group.clone(), None))), false)
+            .await
+        {
+            let now = now.map(|now| now.into_iter().filter_map(|(tp, at)| Some((tp, at?.offset))).collect());
+            answers.push((group, now));
+        }
+    }
+    let mut places = BTreeMap::new();
+    for (group, now) in answers {
+        match now {
+            Err(e) if e.code != ErrorCode::GROUP_ID_NOT_FOUND => problems.push(not_set(&group, e.text())),
+            now => drop(places.insert(group, now.unwrap_or_default())),
+        }
+    }
+    places
 }
 
-/// Moves groups forward. Returns a sentence for each that should have moved and has not.
-pub(crate) async fn advance(admin: &Admin, mut wanted: Offsets) -> Result<Vec<String>> {
-    if wanted.is_empty() {
-        return Ok(Vec::new());
-    }
-    let asked = Vec::from_iter(wanted.keys().map(|group| (group.clone(), None)));
+/// Returns a sentence for each group that has not moved.
+pub(crate) async fn set(admin: &Admin, kind: Kind, mut moves: Offsets, is_dry_run: bool) -> Result<Vec<String>> {
     let mut problems = Vec::new();
-    let mut leave =
-        |group: &str, why: &str| problems.push(format!("the offsets of group '{group}' were not set: {why}"));
-    for (group, now) in admin.list_group_offsets(&asked, false).await {
-        let now: HashMap<_, _> = match now {
-            Ok(now) => now
-                .into_iter()
-                .filter_map(|(tp, committed)| Some((tp, committed?.offset)))
-                .collect(),
-            Err(e) if e.code == kt_formats::wire::ErrorCode::GROUP_ID_NOT_FOUND => HashMap::new(),
-            Err(e) => {
-                leave(&group, e.text());
-                wanted.remove(&group);
-                continue;
-            }
-        };
-        wanted
-            .entry(group)
-            .and_modify(|offsets| offsets.retain(|(tp, offset)| now.get(tp).is_none_or(|now| now < offset)));
-    }
-    wanted.retain(|_, offsets| !offsets.is_empty());
-    for (group, state) in states(admin, Kind::Consumer, &Vec::from_iter(wanted.keys().cloned())).await? {
+    moves.retain(|_, offsets| !offsets.is_empty());
+    for (group, state) in states(admin, kind, &Vec::from_iter(moves.keys().cloned())).await? {
         if !matches!(state, None | Some(GroupState::Empty | GroupState::Dead)) {
-            leave(&group, "it is active in the target");
-            wanted.remove(&group);
+            problems.push(not_set(&group, "it is active in the target"));
+            moves.remove(&group);
         }
     }
-    let changes = wanted.into_iter().map(|(group, offsets)| SetOffsets {
-        kind: Kind::Consumer,
-        group,
-        offsets,
-    });
-    let plan = Plan::of(changes);
-    if !plan.changes().is_empty() {
-        for (change, done) in plan.apply(admin).await {
-            if let Err(e) = done.and_then(|each| each.into_iter().try_for_each(|(_, done)| done)) {
-                leave(&change.group, e.text());
-            }
+    if is_dry_run || moves.is_empty() {
+        return Ok(problems);
+    }
+    let plan = Plan::of(
+        moves
+            .into_iter()
+            .map(|(group, offsets)| SetOffsets { kind, group, offsets }),
+    );
+    for (change, done) in plan.apply(admin).await {
+        if let Err(e) = done.and_then(|each| each.into_iter().try_for_each(|(_, done)| done)) {
+            problems.push(not_set(&change.group, e.text()));
         }
     }
+    Ok(problems)
+}
+
+/// Moves consumer groups forward. Returns a sentence for each that should have moved and has not.
+pub(crate) async fn advance(admin: &Admin, mut wanted: Offsets) -> Result<Vec<String>> {
+    let mut problems = Vec::new();
+    let places = places(admin, Kind::Consumer, wanted.keys(), &mut problems).await;
+    for (group, offsets) in &mut wanted {
+        offsets.retain(|(tp, offset)| places.get(group).is_some_and(|now| now.get(tp) < Some(offset)));
+    }
+    problems.extend(set(admin, Kind::Consumer, wanted, false).await?);
     Ok(problems)
 }

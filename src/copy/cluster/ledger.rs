@@ -6,17 +6,21 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, BufWriter, ErrorKind, Write};
-use std::ops::Range;
+use std::ops::{Not, Range};
 use std::path::{Path, PathBuf};
 
 use kt_formats::record::batch::increment_sequence;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use crate::account::{Account, Mark};
 use crate::error::{Result, about, refused};
 use crate::shape::count;
 
-const VERSION: u32 = 1;
+/// Version 1 has no accounts, marks and outdated runs.
+const VERSION: u32 = 2;
+/// How many topics of one name a ledger remembers in the target. Clusters that were set up alike have the same id.
+const NAMESAKES: usize = 8;
 /// The file is rewritten when it has doubled, and grown by this much.
 const GROWTH_BYTES: u64 = 4 << 20;
 
@@ -48,6 +52,10 @@ pub(super) struct Position {
     pub sequence: i32,
     /// What was sent with that sequence number. At most one of them arrives.
     pub unconfirmed: Vec<Sent>,
+    #[serde(default)]
+    pub account: Account,
+    /// One of the last records that were written.
+    pub target_mark: Option<Mark>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -62,6 +70,50 @@ pub(super) struct Run {
     pub source: Range<i64>,
     /// The offset of the first one.
     pub target: i64,
+    /// The source has other records at these offsets now, or they were copied again.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub is_outdated: bool,
+}
+
+impl Run {
+    pub fn new(source: Range<i64>, target: i64) -> Self {
+        Self {
+            source,
+            target,
+            is_outdated: false,
+        }
+    }
+
+    pub fn outdated(self) -> Self {
+        Self {
+            is_outdated: true,
+            ..self
+        }
+    }
+
+    pub fn in_target(&self) -> Range<i64> {
+        self.target..self.target + (self.source.end - self.source.start)
+    }
+
+    /// The parts before and from an offset of the source.
+    pub fn split(self, offset: i64) -> (Option<Self>, Option<Self>) {
+        let middle = offset.clamp(self.source.start, self.source.end);
+        let part = |source: Range<i64>| {
+            let target = self.target + (source.start - self.source.start);
+            (!source.is_empty()).then_some(Self {
+                source,
+                target,
+                is_outdated: self.is_outdated,
+            })
+        };
+        (part(self.source.start..middle), part(middle..self.source.end))
+    }
+
+    /// Its parts, of which that from an offset of the source on is outdated.
+    pub fn outdated_from(self, offset: i64) -> impl Iterator<Item = Self> {
+        let (valid, rest) = self.split(offset);
+        valid.into_iter().chain(rest.map(Self::outdated))
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -71,9 +123,11 @@ pub(super) enum Entry {
         version: u32,
         copy: String,
     },
-    /// Replaces an earlier pair of the same names.
+    /// Replaces an earlier pair of the same names whose target has the same id.
     Pair(u32, Pair),
-    At(Key, Position),
+    At(Key, Box<Position>),
+    Account(Key, Account),
+    Marked(Key, Mark),
     Run(Key, Run),
     Sent(Key, Sent),
     /// The number of records, and the offset of the first.
@@ -98,13 +152,18 @@ impl State {
             Entry::Start { .. } | Entry::Closed => {}
             Entry::Pair(number, pair) => {
                 let is_same = |old: &Pair| old.source == pair.source && old.target == pair.target;
-                if let Some(old) = self.pairs.iter().find(|(_, old)| is_same(old)).map(|(n, _)| *n) {
+                let namesakes = Vec::from_iter(self.pairs.iter().filter(|(_, old)| is_same(old)));
+                let replaced = namesakes.iter().find(|(_, old)| old.target_id == pair.target_id);
+                let oldest = namesakes.first().filter(|_| namesakes.len() >= NAMESAKES);
+                if let Some(old) = replaced.or(oldest).map(|(number, _)| **number) {
                     self.pairs.remove(&old);
                     self.positions.retain(|(number, _), _| *number != old);
                 }
                 self.pairs.insert(number, pair);
             }
-            Entry::At(key, position) => drop(self.positions.insert(key, position)),
+            Entry::At(key, position) => drop(self.positions.insert(key, *position)),
+            Entry::Account(key, account) => self.positions.entry(key).or_default().account = account,
+            Entry::Marked(key, mark) => self.positions.entry(key).or_default().target_mark = Some(mark),
             Entry::Run(key, run) => each(key, run),
             Entry::Sent(key, sent) => self.positions.entry(key).or_default().unconfirmed.push(sent),
             Entry::Passed(key, next) => self.positions.entry(key).or_default().next = next,
@@ -116,7 +175,7 @@ impl State {
                 };
                 for source in sent.runs {
                     let length = source.end - source.start;
-                    each(key, Run { source, target });
+                    each(key, Run::new(source, target));
                     target += length;
                 }
                 (position.next, position.target_next) = (sent.next, target);
@@ -135,6 +194,8 @@ pub(super) struct Ledger {
     file: Option<BufWriter<File>>,
     /// Those entries.
     unwritten: Vec<Entry>,
+    /// Until then, too: the offsets of the source from which on runs are outdated.
+    rewound: BTreeMap<Key, i64>,
     rewrite_at: u64,
     _lock: Option<File>,
 }
@@ -158,9 +219,50 @@ impl Ledger {
             copy,
             file: None,
             unwritten: Vec::new(),
+            rewound: BTreeMap::new(),
             rewrite_at: 0,
             _lock: lock,
         })
+    }
+
+    /// The other ledgers of its directory whose descriptions pass a test. They are not loaded.
+    pub fn others(&self, is_wanted: impl Fn(&str) -> bool) -> Result<Vec<Self>> {
+        let (dir, mut others) = (self.path.parent().unwrap_or(&self.path), Vec::new());
+        let files = fs::read_dir(dir)
+            .into_iter()
+            .flatten()
+            .flatten()
+            .map(|file| file.path());
+        for path in files.filter(|path| *path != self.path && path.extension() == self.path.extension()) {
+            let first = BufReader::new(File::open(&path).map_err(about(&path))?).lines().next();
+            if let Some(Ok(Entry::Start { copy, .. })) = first
+                .and_then(std::io::Result::ok)
+                .map(|line| serde_json::from_str(&line))
+                && is_wanted(&copy)
+            {
+                others.push(Self::open(dir, copy, false)?);
+            }
+        }
+        Ok(others)
+    }
+
+    /// Fails if a process is writing to it.
+    pub fn check_idle(&self) -> Result {
+        let lock = self.path.with_extension("lock");
+        if lock.exists() {
+            crate::lock(&lock).map(drop)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Goes back to an offset at which the source was truncated. Only before [`Ledger::rewrite`].
+    pub fn rewind(&mut self, key: Key, offset: i64) -> Result {
+        let mut at = self.state.positions[&key].clone();
+        (at.next, at.unconfirmed) = (offset, Vec::new());
+        at.account.rewind(offset);
+        self.rewound.insert(key, offset);
+        self.note(Entry::At(key, Box::new(at)))
     }
 
     pub fn load(&mut self) -> Result {
@@ -171,6 +273,10 @@ impl Ledger {
     /// Calls `each` with the runs, which are in order for each key.
     pub fn replay(&mut self, each: &mut dyn FnMut(Key, Run)) -> Result<State> {
         self.flush()?;
+        let each = &mut |key, run: Run| {
+            let rewound = self.rewound.get(&key).copied().unwrap_or(i64::MAX);
+            run.outdated_from(rewound).for_each(|part| each(key, part));
+        };
         let (path, mut state) = (&self.path, State::default());
         let mut file = match File::open(path) {
             Err(e) if e.kind() == ErrorKind::NotFound => None,
@@ -182,9 +288,14 @@ impl Ledger {
             && file.read_until(b'\n', &mut line).map_err(about(path))? > 0
             && line.ends_with(b"\n")
         {
-            let unusable = |why: &str| refused(format!("{} {why}; delete it to copy everything again", path.display()));
+            let unusable = |why: &str| {
+                refused(format!(
+                    "{} {why}; to start over, delete it, and its topics in the target",
+                    path.display()
+                ))
+            };
             match serde_json::from_slice(&line).map_err(|_| unusable("is damaged"))? {
-                Entry::Start { version, .. } if version != VERSION => return Err(unusable("needs a newer kt")),
+                Entry::Start { version, .. } if version > VERSION => return Err(unusable("needs a newer kt")),
                 Entry::Start { copy, .. } if copy != self.copy => return Err(unusable("is that of another copy")),
                 entry => state.apply(entry, each),
             }
@@ -249,7 +360,8 @@ impl Ledger {
         let state = self.replay(&mut |key, run| match open.get_mut(&key) {
             _ if !pairs.contains_key(&key.0) => {}
             Some(last)
-                if last.source.end == run.source.start
+                if last.is_outdated == run.is_outdated
+                    && last.source.end == run.source.start
                     && last.target - last.source.start == run.target - run.source.start =>
             {
                 last.source.end = run.source.end;
@@ -267,7 +379,7 @@ impl Ledger {
         state
             .positions
             .into_iter()
-            .for_each(|(key, position)| put(Entry::At(key, position)));
+            .for_each(|(key, position)| put(Entry::At(key, Box::new(position))));
         if state.is_closed {
             put(Entry::Closed);
         }
@@ -279,6 +391,7 @@ impl Ledger {
         };
         self.rewrite_at = replace().map_err(about(&draft))?.len() * 2 + GROWTH_BYTES;
         (self.file, self.unwritten) = (Some(file), Vec::new());
+        self.rewound.clear();
         Ok(())
     }
 }

@@ -1,17 +1,15 @@
 //! Checks a target cluster, and creates what it lacks.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
-
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
 use kt_client::admin::{
-    AclBinding, AclOperation, AclResourceType, Admin, ConfigEntry, ConfigResource, IsolationLevel, NewPartitions,
-    OffsetSpec, PatternType, ResourcePattern, ResourceType, TopicDescription,
+    AclBinding, AclOperation, AclResourceType, Admin, ConfigEntry, ConfigResource, NewPartitions, PatternType,
+    ResourcePattern, ResourceType, TopicDescription,
 };
 use kt_client::producer::{self, Producer};
 use kt_client::waits;
-use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::plan::acls::AddAcls;
 use kt_ops::plan::configs::AlterConfigs;
@@ -19,22 +17,23 @@ use kt_ops::plan::topics::{AddPartitions, Definition};
 use kt_ops::plan::{Edit, Gate, Outcome, Plans};
 use tokio::time::Instant;
 
-use super::ledger::{Entry, Ledger, NO_PRODUCER, Pair, Position};
+use super::Writer;
+use super::groups::{Remarks, Translation};
+use super::history::{self, History};
+use super::ledger::Run;
 use super::survey::{self, setting};
-use super::write::Route;
-use super::{Writer, recover};
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Inventory, Topic};
-use crate::job::{Options, Sequel};
-use crate::sink::{Earlier, SourcePartition, Stretch};
-use crate::source::Cluster;
+use crate::job::{Order, Task};
+use crate::source::{Cluster, Source};
+use crate::work::Work;
 
 pub(crate) const MAX_BYTES: &str = "max.message.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 pub(crate) const DEFAULT_MAX_BYTES: usize = 1_048_588;
 
 /// Whether a config is about the brokers of the source, or would change or refuse the records' timestamps.
-fn stays_behind(key: &str) -> bool {
+pub(crate) fn stays_behind(key: &str) -> bool {
     let starts = [
         "message.timestamp.",
         "message.format.",
@@ -55,13 +54,12 @@ pub(crate) struct Prepared {
     names: Vec<String>,
     plans: Plans,
     follows: bool,
-    ledger: Ledger,
-    /// For each topic, the pair of the ledger that goes on.
-    pairs: Vec<Option<u32>>,
+    pub history: History,
     /// For each topic, its `max.message.bytes`.
     pub limits: Vec<usize>,
     /// For each topic, its `retention.ms`, if that deletes records.
     pub retentions: Vec<Option<i64>>,
+    pub are_compacted: Vec<bool>,
 }
 
 pub(super) fn replaced_timestamps(topic: &str) -> Error {
@@ -128,44 +126,53 @@ async fn defaults(admin: &Admin) -> Result<Vec<ConfigEntry>> {
 impl Prepared {
     pub async fn new(
         cluster: Cluster,
+        source: &Source,
         inventory: &Inventory,
-        options: &Options,
-        sequel: Option<&Sequel>,
+        order: &Order,
         state: &Path,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
-        let id = cluster.admin.cluster().await?.cluster_id.clone().unwrap_or_default();
-        let copy = format!("{} to {id} {}", inventory.origin, options.settings);
-        let mut ledger = Ledger::open(state, copy, !options.is_dry_run)?;
-        ledger.load()?;
-        let mut prepared = Self {
-            cluster,
-            names: options.names.clone(),
-            plans: Plans::default(),
-            follows: options.follows,
-            ledger,
-            pairs: Vec::new(),
-            limits: Vec::new(),
-            retentions: Vec::new(),
-        };
+        let (ledger, names) = (
+            history::open_ledger(&cluster, inventory, order, state).await?,
+            &order.options.names,
+        );
         let mut found = Vec::new();
         for (topic, (_, target)) in inventory
             .topics
             .iter()
-            .zip(prepared.cluster.admin.describe_topics(&prepared.names, true).await)
+            .zip(cluster.admin.describe_topics(names, true).await)
         {
+            let is_own = |name: &str| {
+                ledger
+                    .state
+                    .pairs
+                    .values()
+                    .any(|pair| pair.source == topic.name && pair.target == name)
+            };
             found.push(match target {
                 Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => None,
                 Err(e) => return Err(e.into()),
-                Ok(target) => check(topic, &target, sequel.is_some(), tell).map(|()| Some(target))?,
+                Ok(target) => check(
+                    topic,
+                    &target,
+                    order.sequel.is_some() || (order.options.follows && is_own(&target.name)),
+                    tell,
+                )
+                .map(|()| Some(target))?,
             });
         }
-        prepared.plan(&inventory.topics, &found, tell).await?;
-        let restarts = |topic: &Topic, pair: &Pair| match sequel {
-            Some(sequel) => sequel.is_recreated(&topic.name) || topic.differs_from(pair.source_id),
-            None => options.restarts,
+        let copies = survey::copies(&cluster.admin, names, &found).await?;
+        let mut prepared = Self {
+            history: History::read(ledger, (source, inventory), (&cluster, copies), order, tell).await?,
+            cluster,
+            names: names.clone(),
+            plans: Plans::default(),
+            follows: order.options.follows,
+            limits: Vec::new(),
+            retentions: Vec::new(),
+            are_compacted: Vec::new(),
         };
-        prepared.resume(&inventory.topics, &found, &restarts, tell).await?;
+        prepared.plan(&inventory.topics, &found, tell).await?;
         Ok(prepared)
     }
 
@@ -254,6 +261,8 @@ impl Prepared {
             };
             self.limits
                 .push(then(MAX_BYTES).and_then(|bytes| bytes.parse().ok()).unwrap_or(limit));
+            self.are_compacted
+                .push(then("cleanup.policy").is_some_and(|policy| policy.contains("compact")));
             let deletes = then("cleanup.policy").is_some_and(|policy| policy.contains("delete"));
             self.retentions.push(
                 then("retention.ms")
@@ -286,91 +295,20 @@ impl Prepared {
         refusal(&self.plans.rehearse(admin).await)
     }
 
-    async fn ends(&self, topics: impl Iterator<Item = &TopicDescription>) -> Result<HashMap<TopicPartition, i64>> {
-        let partitions = topics.flat_map(|t| {
-            t.partitions
-                .iter()
-                .map(|p| TopicPartition::new(t.name.as_str(), p.partition))
-        });
-        let admin = &self.cluster.admin;
-        Ok(survey::offsets(admin, partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?)
-    }
-
-    /// Finds out how far earlier runs have come. What they wrote to a topic that is gone does not count.
-    async fn resume(
-        &mut self,
-        topics: &[Topic],
-        found: &[Option<TopicDescription>],
-        restarts: &dyn Fn(&Topic, &Pair) -> bool,
-        tell: &dyn Fn(&str),
-    ) -> Result {
-        let (ends, state) = (self.ends(found.iter().flatten()).await?, &self.ledger.state);
-        let known: HashMap<_, _> = state
-            .pairs
-            .iter()
-            .map(|(n, pair)| ((&pair.source, &pair.target), (*n, pair)))
-            .collect();
-        let mut resumed = HashMap::new();
-        for (topic, found) in topics.iter().zip(found) {
-            self.pairs.push(None);
-            let Some(found) = found else { continue };
-            let ends = Vec::from_iter(found.partitions.iter().map(|p| {
-                let partition = TopicPartition::new(found.name.as_str(), p.partition);
-                (ends[&partition], partition)
-            }));
-            let earlier = known
-                .get(&(&topic.name, &found.name))
-                .filter(|(_, pair)| !restarts(topic, pair));
-            let is_same = |(_, pair): &&(u32, &Pair)| pair.target_id == found.topic_id;
-            let is_empty = ends.iter().all(|(end, _)| *end == 0);
-            if !is_empty && earlier.is_some_and(|earlier| !is_same(&earlier)) {
-                return Err(refused(format!(
-                    "topic {} of the target has records, but is not the one that the last run wrote to: it was created \
-                     again, or this is another cluster with the same id; --restart copies everything after its records",
-                    found.name
-                )));
-            }
-            let Some((number, _)) = earlier.filter(is_same) else {
-                if !is_empty {
-                    tell(&format!(
-                        "topic {} of the target has had records before; the copies come after them",
-                        found.name
-                    ));
-                }
-                continue;
-            };
-            let key = |partition: &TopicPartition| (*number, partition.partition);
-            match ends
-                .iter()
-                .find(|(end, tp)| state.positions.get(&key(tp)).is_some_and(|at| at.target_next > *end))
-            {
-                // Before Kafka 2.8, nothing else tells that a topic was created again.
-                Some(_) if is_empty => continue,
-                Some((_, partition)) => {
-                    return Err(refused(format!(
-                        "partition {partition} of the target has lost records of an earlier run; --restart copies everything again"
-                    )));
-                }
-                None => resumed.extend(ends.iter().map(|(end, tp)| (tp.clone(), (key(tp), *end)))),
-            }
-            self.pairs.pop();
-            self.pairs.push(Some(*number));
-        }
-        recover::recover(&self.cluster, &mut self.ledger, &resumed, tell).await
-    }
-
     pub fn edits(&self) -> Vec<Edit> {
         self.plans.edits()
     }
 
-    pub fn earlier(&self, partition: SourcePartition) -> Option<Earlier> {
-        let number = self.pairs[partition.topic]?;
-        let at = self.ledger.state.positions.get(&(number, partition.number))?;
-        Some(Earlier {
-            topic_id: self.ledger.state.pairs[&number].source_id,
-            next: at.next,
-            goal: at.goal,
-        })
+    /// Tries the groups as if all records had arrived.
+    pub async fn rehearse_groups(mut self, task: &Task) -> Result<Remarks> {
+        let stretches = &task.work.stretches;
+        let partitions = stretches.iter().map(|stretch| stretch.partition);
+        let mut translation = Translation::new(&mut self.history, &task.topics, &task.facts, partitions)?;
+        for stretch in stretches.iter().filter(|stretch| !stretch.offsets.is_empty()) {
+            let end = stretch.partition.offsets(&self.history.copies).end;
+            translation.add(stretch.partition, &Run::new(stretch.offsets.clone(), end));
+        }
+        translation.apply(&self.cluster.admin, true).await
     }
 
     /// Waits until the brokers know the topics and partitions that were just created.
@@ -388,8 +326,8 @@ impl Prepared {
         }
     }
 
-    pub async fn start(mut self, topics: &[Topic], work: &[Stretch]) -> Result<Writer> {
-        self.ledger.rewrite()?;
+    pub async fn start(mut self, topics: &[Topic], work: &Work) -> Result<Writer> {
+        self.history.ledger.rewrite()?;
         refusal(&self.plans.apply(&self.cluster.admin).await)?;
         let described = self.describe(topics).await?;
         topics
@@ -401,57 +339,16 @@ impl Prepared {
             .admin
             .clone()
             .with_unknown_topic_limit(self.cluster.admin.timeout());
-        let (ends, mut numbers) = (self.ends(described.iter()).await?, Vec::new());
-        for ((topic, target), resumed) in topics.iter().zip(&described).zip(&self.pairs) {
-            let number =
-                resumed.unwrap_or_else(|| self.ledger.state.pairs.keys().next_back().map_or(0, |last| last + 1));
-            if resumed.is_none() {
-                let pair = Pair {
-                    source: topic.name.clone(),
-                    source_id: topic.id,
-                    target: target.name.clone(),
-                    target_id: target.topic_id,
-                };
-                self.ledger.note(Entry::Pair(number, pair))?;
-            }
-            numbers.push(number);
-        }
+        let described = Vec::from_iter(described.into_iter().map(Some));
+        let copies = survey::copies(&self.cluster.admin, &self.names, &described).await?;
+        self.history.begin(topics, copies, work)?;
         let producer = Producer::start(self.cluster.admin.clone(), producer::Options::default()).await?;
-        let mut routes = Vec::new();
-        for Stretch {
-            partition: from,
-            offsets,
-        } in work
-        {
-            let route = Route {
-                from: *from,
-                key: (numbers[from.topic], from.number),
-                to: TopicPartition::new(self.names[from.topic].as_str(), from.number),
-                topic_id: described[from.topic].topic_id,
-            };
-            let fresh = || Position {
-                target_next: ends[&route.to],
-                producer: NO_PRODUCER,
-                ..Position::default()
-            };
-            let mut at = self
-                .ledger
-                .state
-                .positions
-                .get(&route.key)
-                .cloned()
-                .unwrap_or_else(fresh);
-            (at.next, at.goal) = (offsets.start, offsets.end);
-            self.ledger.note(Entry::At(route.key, at))?;
-            routes.push(route);
-        }
-        self.ledger.sync()?;
         // The offsets of groups would fill the journal.
         let admin = if self.follows {
             Gate::bypass(&self.cluster.admin)
         } else {
             self.cluster.admin
         };
-        Ok(Writer::new(admin, producer, self.ledger, routes))
+        Ok(Writer::new(admin, producer, self.history, work))
     }
 }

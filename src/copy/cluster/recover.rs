@@ -50,7 +50,7 @@ pub(super) async fn recover(
                 cause: Cause::Deleted, ..
             }) => continue,
             Step::Missing(gap) => return Err(refused(format!("cannot tell what the last run has copied: {gap}"))),
-            Step::Changed(_) => continue,
+            Step::Changed(_) | Step::Damaged(_) => continue,
             Step::End => return Ok(()),
         };
         let (key, _) = ends[&load.partition];
@@ -66,7 +66,7 @@ pub(super) async fn recover(
                 let (partition, offset) = (&load.partition, header.base_offset);
                 return Err(refused(format!(
                     "from offset {offset} on, partition {partition} of the target has records of this copy whose note was lost; \
-                     delete the topic there, or copy everything again with --restart"
+                     delete the topic there, and run the copy again"
                 )));
             }
             ledger.note(Entry::Arrived(key, records, header.base_offset))?;

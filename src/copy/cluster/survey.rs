@@ -4,16 +4,15 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use kt_client::admin::{
     AclBinding, AclResourceType, Admin, ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions,
-    IsolationLevel, OffsetSpec, PatternType, ResourceType, TopicDescription,
+    IsolationLevel, ListGroupsOptions, OffsetSpec, PatternType, ResourceType, TopicDescription,
 };
 use kt_client::{ApiError, waits};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::groups::{self, Kind};
 pub(crate) use kt_ops::storage::{describe_new, offsets};
 
 use crate::error::{Result, refused};
-use crate::inventory::{Groups, Inventory, Topic, With};
+use crate::inventory::{Cleanup, Facts, Groups, Inventory, Topic, With};
 use crate::source::offsets_of;
 
 fn partitions_of(topics: &[Topic]) -> impl Iterator<Item = TopicPartition> + use<'_> {
@@ -125,6 +124,77 @@ pub(crate) async fn inventory(admin: &Admin, names: &[String], with: With, tell:
     Ok(Inventory { origin, topics })
 }
 
+pub(crate) async fn facts(admin: &Admin, topics: &[Topic]) -> Result<Vec<Facts>> {
+    let cleanup = |configs: Vec<ConfigEntry>| {
+        let policy = setting(&configs, "cleanup.policy")?;
+        let tombstone_ms = setting(&configs, "delete.retention.ms").and_then(|ms| ms.parse().ok());
+        Some(Cleanup {
+            expires: policy.contains("delete"),
+            tombstone_ms: tombstone_ms.filter(|_| policy.contains("compact")),
+        })
+    };
+    let names = Vec::from_iter(topics.iter().map(|topic| topic.name.clone()));
+    let all = configs(admin, ResourceType::Topic, &names).await.into_iter();
+    let mut facts = Vec::from_iter(all.map(|configs| Facts {
+        cleanup: configs.ok().and_then(cleanup),
+        ..Facts::default()
+    }));
+    read_share_groups(admin, topics, &mut facts).await?;
+    Ok(facts)
+}
+
+async fn list_groups(admin: &Admin, protocols: &[&str]) -> Result<Vec<String>> {
+    let all = admin
+        .list_groups(&ListGroupsOptions::default())
+        .await?
+        .all()?
+        .into_iter();
+    Ok(all
+        .filter(|group| protocols.contains(&group.protocol.as_str()))
+        .map(|group| group.group_id)
+        .collect())
+}
+
+/// Reads the start offsets anew, for the topics that have groups.
+pub(crate) async fn read_share_groups(admin: &Admin, topics: &[Topic], facts: &mut [Facts]) -> Result {
+    let wanted = topics.iter().zip(facts).filter(|(topic, _)| topic.groups.is_some());
+    let mut wanted = BTreeMap::from_iter(wanted.map(|(topic, facts)| (topic.name.as_str(), &mut facts.share_groups)));
+    if wanted.is_empty() {
+        return Ok(());
+    }
+    for (group, offsets) in admin
+        .list_share_group_offsets(&list_groups(admin, &["share"]).await?)
+        .await
+    {
+        for (partition, start) in offsets? {
+            if let (Some(groups), Some(start)) = (wanted.get_mut(&*partition.topic), start) {
+                groups
+                    .entry(group.clone())
+                    .or_default()
+                    .insert(partition.partition, start.start_offset);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The topics of a target, with their ids and offsets. One that is missing has no partitions.
+pub(crate) async fn copies(admin: &Admin, names: &[String], found: &[Option<TopicDescription>]) -> Result<Vec<Topic>> {
+    let topic = |(name, found): (&String, &Option<TopicDescription>)| Topic {
+        name: name.clone(),
+        id: found.as_ref().map(|found| found.topic_id).unwrap_or_default(),
+        partitions: vec![0..0; found.as_ref().map_or(0, |found| found.partitions.len())],
+        ..Topic::default()
+    };
+    let mut topics = Vec::from_iter(names.iter().zip(found).map(topic));
+    let ask = async |spec| offsets(admin, partitions_of(&topics), spec, IsolationLevel::ReadUncommitted).await;
+    let (firsts, ends) = (ask(OffsetSpec::Earliest).await?, ask(OffsetSpec::Latest).await?);
+    for topic in &mut topics {
+        topic.partitions = offsets_of(topic).map(|(tp, _)| firsts[&tp]..ends[&tp]).collect();
+    }
+    Ok(topics)
+}
+
 /// Reads the committed offsets anew, for the topics that have groups.
 pub(crate) async fn read_groups(admin: &Admin, topics: &mut [Topic]) -> Result {
     let mut wanted: BTreeMap<&str, &mut Groups> = topics
@@ -134,8 +204,13 @@ pub(crate) async fn read_groups(admin: &Admin, topics: &mut [Topic]) -> Result {
     if wanted.is_empty() {
         return Ok(());
     }
-    let listed = groups::list(admin, Kind::Consumer, Vec::new(), Vec::new()).await?;
-    let all = Vec::from_iter(listed.into_iter().map(|group| (group.group_id, None)));
+    // The offsets of a streams group are stored like those of a consumer group.
+    let all = Vec::from_iter(
+        list_groups(admin, &["", "consumer", "streams"])
+            .await?
+            .into_iter()
+            .map(|group| (group, None)),
+    );
     for (group, offsets) in admin.list_group_offsets(&all, false).await {
         let offsets = match offsets {
             Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => continue,

@@ -5,24 +5,24 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use kt_client::admin::Admin;
 use kt_client::producer::{BatchId, Numbered, Outcome, Producer, ProducerId, Progress, Sequence};
 use kt_formats::TopicPartition;
-use uuid::Uuid;
 
-use super::groups;
-use super::ledger::{Entry, Key, Ledger, NO_PRODUCER, Position, Sent};
+use super::groups::{Remarks, Translation};
+use super::history::History;
+use super::ledger::{Entry, Key, NO_PRODUCER, Position, Sent};
 use super::prepare::replaced_timestamps;
+use crate::account::{Account, Mark};
 use crate::error::{Error, Result, refused};
-use crate::inventory::Topic;
+use crate::inventory::{Facts, Topic};
 use crate::shape::{Piece, count};
 use crate::sink::{SourcePartition, Written};
+use crate::work::Work;
 
 const QUEUE_BYTES: usize = 12 << 20;
 
 /// Where the records of a partition go.
-pub(super) struct Route {
-    pub from: SourcePartition,
-    pub key: Key,
-    pub to: TopicPartition,
-    pub topic_id: Uuid,
+struct Route {
+    key: Key,
+    to: TopicPartition,
 }
 
 /// A piece that is not written in full yet. One without a batch only waits for those before it.
@@ -39,7 +39,7 @@ struct Queue {
 pub(crate) struct Writer {
     admin: Admin,
     producer: Producer,
-    ledger: Ledger,
+    history: History,
     queues: BTreeMap<SourcePartition, Queue>,
     sources: HashMap<TopicPartition, SourcePartition>,
     queued_bytes: usize,
@@ -48,12 +48,17 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    pub(super) fn new(admin: Admin, mut producer: Producer, ledger: Ledger, routes: Vec<Route>) -> Self {
+    pub(super) fn new(admin: Admin, mut producer: Producer, history: History, work: &Work) -> Self {
         let (mut queues, mut sources) = (BTreeMap::new(), HashMap::new());
-        for route in routes {
-            producer.expect_topic(&route.to, route.topic_id);
+        for from in work.stretches.iter().map(|stretch| stretch.partition) {
+            let key = history.key(from).expect("the run has begun");
+            let route = Route {
+                key,
+                to: from.named(&history.copies),
+            };
+            producer.expect_topic(&route.to, history.copies[from.topic].id);
             // A batch of a killed run may still be on its way. The broker only knows it again under the same id.
-            let at = &ledger.state.positions[&route.key];
+            let at = &history.ledger.state.positions[&route.key];
             if !at.unconfirmed.is_empty() && at.producer != NO_PRODUCER {
                 let (id, epoch) = at.producer;
                 let sequence = Sequence {
@@ -62,14 +67,14 @@ impl Writer {
                 };
                 producer.resume(&route.to, sequence);
             }
-            sources.insert(route.to.clone(), route.from);
+            sources.insert(route.to.clone(), from);
             let pieces = VecDeque::new();
-            queues.insert(route.from, Queue { route, pieces });
+            queues.insert(from, Queue { route, pieces });
         }
         Self {
             admin,
             producer,
-            ledger,
+            history,
             queues,
             sources,
             queued_bytes: 0,
@@ -104,7 +109,7 @@ impl Writer {
         let mut passed = Vec::new();
         if let Some(queue) = self.queues.get_mut(&from) {
             while let Some(Queued { batch: None, piece }) = queue.pieces.front() {
-                self.ledger.note(Entry::Passed(queue.route.key, piece.next))?;
+                self.history.ledger.note(Entry::Passed(queue.route.key, piece.next))?;
                 passed.push(Written::of(from, piece));
                 queue.pieces.pop_front();
             }
@@ -127,7 +132,7 @@ impl Writer {
                 let noted = parts.iter().try_for_each(|part| self.note_sent(part));
                 // The next run could not tell what has become of a batch that is sent without its note.
                 noted
-                    .and_then(|()| self.ledger.flush())
+                    .and_then(|()| self.history.ledger.flush())
                     .inspect_err(|_| self.producer.abandon())?;
             }
             Progress::Done(outcomes) => {
@@ -157,7 +162,7 @@ impl Writer {
             Some(Sequence { producer, number }) => ((producer.id, producer.epoch), *number),
             None => (NO_PRODUCER, 0),
         };
-        let at = &self.ledger.state.positions[&key];
+        let at = &self.history.ledger.state.positions[&key];
         if at.producer != producer || (producer != NO_PRODUCER && at.sequence != sequence) {
             let renumbered = Position {
                 producer,
@@ -165,9 +170,9 @@ impl Writer {
                 unconfirmed: Vec::new(),
                 ..at.clone()
             };
-            self.ledger.note(Entry::At(key, renumbered))?;
+            self.history.ledger.note(Entry::At(key, Box::new(renumbered)))?;
         }
-        self.ledger.note(Entry::Sent(key, Sent { runs, next }))
+        self.history.ledger.note(Entry::Sent(key, Sent { runs, next }))
     }
 
     fn conclude(&mut self, Outcome { part, result }: Outcome, written: &mut Vec<Written>) -> Result {
@@ -184,19 +189,27 @@ impl Writer {
             offset: piece.runs.first().map_or(piece.next, |run| run.start),
             cause: Box::new(cause),
         })?;
-        if arrival.offset < self.ledger.state.positions[&key].target_next {
+        if arrival.offset < self.history.ledger.state.positions[&key].target_next {
             return Err(refused(format!(
                 "partition {} of the target has lost records that were copied, or was deleted and created again; \
-                 --restart copies everything again",
+                 --verify tells what it lacks",
                 part.partition
             )));
         }
-        self.ledger
+        self.history
+            .ledger
             .note(Entry::Arrived(key, count(&piece.runs), arrival.offset))?;
         written.push(Written::of(from, &piece));
         if queued.piece.ends_with(&part) {
             self.queued_bytes -= queued.piece.size();
             queue.pieces.pop_front();
+            // A mark for every batch would take decompressing them all.
+            if queue.pieces.iter().all(|queued| queued.batch.is_none())
+                && let Some(mut mark) = Mark::of(&part.bytes).filter(|_| arrival.log_append_time_ms.is_none())
+            {
+                mark.offset = arrival.offset;
+                self.history.ledger.note(Entry::Marked(key, mark))?;
+            }
             written.extend(self.pass(from)?);
         }
         // Without the right to read the topic's configs, nothing else tells.
@@ -208,18 +221,32 @@ impl Writer {
 
     /// Tells the next run that it need not look for batches, if that is so.
     pub fn close(&mut self) -> Result {
-        let is_settled = self.ledger.state.positions.values().all(|at| at.unconfirmed.is_empty());
+        let is_settled = self
+            .history
+            .ledger
+            .state
+            .positions
+            .values()
+            .all(|at| at.unconfirmed.is_empty());
         if is_settled {
-            self.ledger.note(Entry::Closed)
+            self.history.ledger.note(Entry::Closed)
         } else {
             Ok(())
         }
     }
 
-    pub async fn checkpoint(&mut self, topics: &[Topic]) -> Result<Vec<String>> {
-        self.ledger.sync()?;
-        let routes = self.queues.values().map(|queue| &queue.route);
-        let places = routes.map(|route| (&topics[route.from.topic], route.key, &route.to));
-        groups::translate(&self.admin, &mut self.ledger, places.collect()).await
+    pub fn note(&mut self, from: SourcePartition, account: Account) -> Result {
+        self.history
+            .ledger
+            .note(Entry::Account(self.queues[&from].route.key, account))
+    }
+
+    pub fn checkpoint(&mut self) -> Result {
+        self.history.ledger.sync()
+    }
+
+    pub async fn move_groups(&mut self, topics: &[Topic], facts: &[Facts]) -> Result<Remarks> {
+        let translation = Translation::new(&mut self.history, topics, facts, self.queues.keys().copied())?;
+        translation.apply(&self.admin, false).await
     }
 }

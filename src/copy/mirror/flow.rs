@@ -26,6 +26,13 @@ const GLANCE: Duration = Duration::from_millis(50);
 /// A shift that has lasted so long was no part of a series of failures.
 const RECOVERED: Duration = Duration::from_secs(10);
 
+/// Begins the end of a member's `client.id`, by which the others see its choice of topics.
+const CHOICE: &str = "-topics-";
+
+fn choice_mark(flow: &Flow) -> String {
+    format!("{CHOICE}{:08x}", flow.choice)
+}
+
 /// `None` until the next survey is done.
 type Topics = Option<Arc<[Mirrored]>>;
 
@@ -58,7 +65,8 @@ pub(super) async fn run(flow: &Flow, stop: watch::Receiver<bool>) -> Result {
     let watching = async {
         tokio::join!(
             trouble::watch(flow, &flow.source.alias, &running.place.source),
-            trouble::watch(flow, &flow.target.alias, &running.place.target)
+            trouble::watch(flow, &flow.target.alias, &running.place.target),
+            running.measure()
         );
         Ok(())
     };
@@ -85,6 +93,38 @@ struct Running<'a> {
 }
 
 impl Running<'_> {
+    async fn measure(&self) {
+        let gauge = &self.place.flow.gauge;
+        while gauge.is_shown() {
+            gauge.sample(&self.place.source).await;
+            gauge.complete(gauge.reached_ms());
+        }
+    }
+
+    /// Each process copies only its own topics in its slots, so with different ones, some partitions are nobody's.
+    async fn check_fellows(&self) {
+        let (flow, own) = (self.place.flow, choice_mark(self.place.flow));
+        let described = self
+            .place
+            .target
+            .describe_consumer_groups(std::slice::from_ref(&flow.group_id))
+            .await;
+        let mut members = described
+            .iter()
+            .flat_map(|(_, group)| group)
+            .flat_map(|group| &group.members);
+        if let Some(other) =
+            members.find(|member| member.client_id.contains(CHOICE) && !member.client_id.ends_with(&own))
+        {
+            let (host, group, target) = (other.host.trim_start_matches('/'), &flow.group_id, &flow.target.alias);
+            flow.gauge.count_errors(1);
+            tracing::error!(
+                "{flow}: a process on {host} shares group {group}, but has other topics in its file, so partitions of both wait \
+                 until it stops; give all the same file, or each file its own {target}.group.id"
+            );
+        }
+    }
+
     /// Only ends with an error, and only before anything has been copied.
     async fn keep_topics(&self) -> Result {
         let flow = self.place.flow;
@@ -171,6 +211,9 @@ impl Running<'_> {
                 else {
                     return Ok(());
                 };
+                unless_stopped(&self.stop, flow.offsets.check_compaction(&self.place.target))
+                    .await
+                    .transpose()?;
                 if flow.host.is_some() {
                     unless_stopped(&self.stop, self.check_host()).await.transpose()?;
                 }
@@ -179,8 +222,13 @@ impl Running<'_> {
                     let all = (0..).take(slots).collect();
                     return self.shifts(&all, slots, || *self.stop.borrow()).await;
                 }
-                let joined = WorkGroup::join(&flow.target.consumer, &flow.group_id, &flow.offsets.name)?;
-                self.work(member.insert(joined), slots).await
+                let mut props = flow.target.consumer.clone();
+                props.set(
+                    "client.id",
+                    props.get("client.id").unwrap_or_default().to_owned() + &choice_mark(flow),
+                );
+                let joined = WorkGroup::join(&props, &flow.group_id, &flow.offsets.name)?;
+                self.work(member.insert(joined)).await
             };
             let problem = match attempt.await {
                 Err(Error::Kafka(e)) if e.code == ErrorCode::INCONSISTENT_GROUP_PROTOCOL => format!(
@@ -199,9 +247,16 @@ impl Running<'_> {
     }
 
     /// Works on each assignment until the mirror is stopped.
-    async fn work(&self, member: &mut WorkGroup, slot_count: usize) -> Result {
+    async fn work(&self, member: &mut WorkGroup) -> Result {
         while let Some(slots) = unless_stopped(&self.stop, member.next_assignment()).await {
             let slots = slots.map_err(|e| e.about(format_args!("group {}", self.place.flow.group_id)))?;
+            self.place.flow.gauge.assign([]);
+            // The topic may have got more partitions.
+            let asked =
+                async { tokio::join!(self.place.flow.offsets.ensure(&self.place.target), self.check_fellows()).0 };
+            let Some(slot_count) = unless_stopped(&self.stop, asked).await.transpose()? else {
+                break;
+            };
             // A rebalance waits for the turn, so the next owner finds the positions stored.
             let Some(turn) = member.turn().filter(|_| !slots.is_empty()) else {
                 continue;

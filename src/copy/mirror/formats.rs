@@ -129,6 +129,12 @@ pub(super) struct Position {
     /// A [`Trail`]. MirrorMaker 2 ignores the field, and drops it when it goes on.
     #[serde(rename = "kt.trail", skip_serializing_if = "Option::is_none")]
     pub trail: Option<String>,
+    /// The leader epoch of the last record that was copied. Connect allows no nested fields.
+    #[serde(rename = "kt.epoch", skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<i32>,
+    /// The offset after that record.
+    #[serde(rename = "kt.epoch.end", skip_serializing_if = "Option::is_none")]
+    pub epoch_end: Option<i64>,
 }
 
 impl Position {

@@ -21,17 +21,29 @@ const BATCH_BYTES: usize = 256 << 10;
 const SMALL_SEGMENTS: (&str, &str) = ("segment.bytes", "16777216");
 
 impl Internal {
-    /// Creates the topic if it is missing. Returns the number of its partitions.
-    pub async fn ensure(&self, admin: &Admin) -> Result<usize> {
+    pub fn topic(&self) -> Topic {
         let configs =
             std::iter::once(("cleanup.policy", "compact")).chain((!self.keeps_history).then_some(SMALL_SEGMENTS));
-        let topic = Topic {
+        Topic {
             name: self.name.clone(),
             partitions: self.partitions,
             replication_factor: self.replication_factor,
             factor_key: self.factor_key.clone(),
             configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
-        };
+        }
+    }
+
+    /// Refuses a topic for positions from which retention would delete those of quiet partitions.
+    pub async fn check_compaction(&self, admin: &Admin) -> Result {
+        Ok(self
+            .topic()
+            .check_compaction(admin, "positions, and records would be copied again")
+            .await?)
+    }
+
+    /// Creates the topic if it is missing. Returns the number of its partitions.
+    pub async fn ensure(&self, admin: &Admin) -> Result<usize> {
+        let topic = self.topic();
         topic.ensure(admin).await?;
         Ok(topic.count_partitions(admin).await?)
     }

@@ -17,6 +17,7 @@ mod heartbeats;
 mod hosted;
 mod internal;
 mod names;
+mod positions;
 mod rewritten;
 mod search;
 mod shift;

@@ -67,7 +67,7 @@ impl Names {
     }
 
     pub fn is_heartbeats(&self, topic: &str) -> bool {
-        topic.rsplit(self.separator.as_str()).next() == Some(HEARTBEATS)
+        topic == HEARTBEATS || topic.rsplit(self.separator.as_str()).next() == Some(HEARTBEATS)
     }
 
     fn is_internal(&self, topic: &str) -> bool {
@@ -80,6 +80,6 @@ impl Names {
 
     fn came_through_target(&self, topic: &str) -> bool {
         let mut clusters = topic.rsplit(self.separator.as_str()).skip(1);
-        self.has_prefix(topic) && clusters.any(|cluster| cluster == self.target)
+        self.has_prefix(topic) && !self.separator.is_empty() && clusters.any(|cluster| cluster == self.target)
     }
 }

@@ -2,14 +2,14 @@
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
 use kt_client::admin::Admin;
-use kt_client::consumer::{Assignment, Event, Follower, KnownTopic, Scope, Settings};
+use kt_client::consumer::{Assignment, Event, Follower, KnownTopic, Scope, Settings, Start};
 use kt_client::producer::{self, Identity, Producer};
+use kt_client::waits;
 use kt_formats::TopicPartition;
 use kt_ops::records::{Chunk, Selection, Times};
 use tokio::sync::{Notify, Semaphore, mpsc};
@@ -17,15 +17,15 @@ use tokio::sync::{Notify, Semaphore, mpsc};
 use super::Flow;
 use super::checkpoints::Checkpoints;
 use super::formats::{Entry, Position};
-use super::internal::{self, Appender};
+use super::internal::Appender;
 use super::rewritten::{Detours, Rewritten};
 use super::survey::Mirrored;
-use super::trail::{Trail, is_other};
 use super::trouble::Warnings;
 use super::writer::{Parcel, Progress, Writer};
-use crate::error::{Error, Result, refused};
+use crate::account::Epoch;
+use crate::error::{Error, Result};
 use crate::job::BATCH_BYTES;
-use crate::shape::{SchemaIds, Shaper};
+use crate::shape::Shaper;
 use crate::source::Load;
 
 /// How much may be read and not yet written.
@@ -81,11 +81,12 @@ pub(super) struct Workplace<'a> {
 }
 
 pub(super) struct Shift<'a> {
-    flow: &'a Flow,
-    place: &'a Workplace<'a>,
+    pub flow: &'a Flow,
+    pub place: &'a Workplace<'a>,
     topics: &'a [Mirrored],
     slots: &'a BTreeSet<i32>,
-    assigned: Vec<Assigned<'a>>,
+    pub slot_count: usize,
+    pub assigned: Vec<Assigned<'a>>,
 }
 
 /// Where the records of a partition go.
@@ -105,6 +106,7 @@ impl<'a> Shift<'a> {
             place,
             topics,
             slots,
+            slot_count,
             assigned: Assigned::all(place.flow, topics, slots, slot_count),
         }
     }
@@ -121,6 +123,23 @@ impl<'a> Shift<'a> {
         let start = |own: &Progress<'_>| Assignment::new(own.of.partition.clone(), own.start());
         let starts = Vec::from_iter(partitions.iter().map(start));
         tracing::info!("{flow}: mirroring {} of the source's partitions", starts.len());
+        let skipped = Vec::from_iter(
+            starts
+                .iter()
+                .filter(|own| own.start == Start::Latest)
+                .map(|own| &own.partition),
+        );
+        if !skipped.is_empty() {
+            let partitions = waits::list("partition", &skipped);
+            tracing::warn!(
+                "{flow}: leaving out what is in {partitions} so far: there is no position, and auto.offset.reset is latest"
+            );
+        }
+        flow.gauge.assign(
+            partitions
+                .iter()
+                .map(|own| (own.of.partition.clone(), own.next.map(|next| next..next))),
+        );
 
         let (syncs, unsent) = mpsc::channel(SYNC_BACKLOG);
         let (mut routes, mut writers) = (Routes::new(), Vec::new());
@@ -176,70 +195,6 @@ impl<'a> Shift<'a> {
         join_all(producers).await.into_iter().collect()
     }
 
-    /// Reads the positions.
-    async fn positions(&self) -> Result<Vec<Progress<'_>>> {
-        let slots = BTreeSet::from_iter(self.assigned.iter().map(|of| of.slot));
-        let slots = Vec::from_iter(slots.into_iter().map(|slot| self.flow.offsets.partition(slot)));
-        let mut values: HashMap<&[u8], Option<Vec<u8>>> = self.assigned.iter().map(|of| (&of.key[..], None)).collect();
-        let ranges = internal::settled_extents(&self.place.target, &slots).await?;
-        internal::read(&self.flow.target, ranges, |record| {
-            if let Some(value) = record.key.and_then(|key| values.get_mut(key)) {
-                *value = record.value.map(<[u8]>::to_vec);
-            }
-            ControlFlow::Continue(())
-        })
-        .await?;
-        self.assigned
-            .iter()
-            .map(|of| self.progress(of, values[&of.key[..]].as_deref()))
-            .collect()
-    }
-
-    fn progress<'b>(&self, of: &'b Assigned<'b>, position: Option<&[u8]>) -> Result<Progress<'b>> {
-        let (flow, partition, ids) = (self.flow, &of.partition, of.topic.ids);
-        let Some(position) = position else {
-            let is_skipped = flow.starts_at_end && !self.is_new(of);
-            return Ok(Progress::new(of, None, (!is_skipped).then(|| Trail::new(ids, 0))));
-        };
-        let position: Position = serde_json::from_slice(position).map_err(|e| {
-            let topic = &flow.offsets.name;
-            refused(format!(
-                "the position of partition {partition} in topic {topic} is not Connect's JSON: {e}"
-            ))
-        })?;
-        let (next, trail) = (
-            position.offset.saturating_add(1).max(0),
-            position.trail.as_deref().and_then(Trail::parse),
-        );
-        Ok(match trail {
-            Some(trail) if is_other(trail.ids.source, ids.source) => {
-                tracing::warn!(
-                    "{flow}: copying partition {partition} from its start: the topic was deleted and created again"
-                );
-                Progress::new(of, None, Some(Trail::new(ids, 0)))
-            }
-            Some(trail) if is_other(trail.ids.target, ids.target) => {
-                let remote = &of.remote;
-                if next > 0 {
-                    tracing::warn!(
-                        "{flow}: partition {remote} was created again, and lacks the records before offset {next}"
-                    );
-                }
-                Progress::new(of, Some(next), Some(Trail::new(ids, 0)))
-            }
-            trail => Progress::new(of, Some(next), trail.or(Some(Trail::new(ids, next)))),
-        })
-    }
-
-    /// Whether a partition has come about while the flow was running.
-    fn is_new(&self, of: &Assigned<'_>) -> bool {
-        let first = self.place.first_topics.get().map_or(&[][..], |first| first);
-        let Ok(index) = first.binary_search_by(|topic| topic.name.cmp(&of.topic.name)) else {
-            return true;
-        };
-        is_other(first[index].ids.source, of.topic.ids.source) || of.partition.partition >= first[index].partitions
-    }
-
     /// Only ends with an error.
     async fn read<'b>(&self, starts: Vec<Assignment>, routes: Routes<'b>, room: &'b Semaphore) -> Result {
         let flow = self.flow;
@@ -269,7 +224,10 @@ impl<'a> Shift<'a> {
                 }
                 Event::Recreated(change) => return Err(Error::SourceRecreated(change.topic.to_string())),
                 Event::Deleted(change) => tracing::warn!("{flow}: {change}"),
-                Event::Gap(gap) => tracing::warn!("{flow}: {gap}"),
+                Event::Gap(gap) => {
+                    flow.gauge.count_errors(1);
+                    tracing::warn!("{flow}: {gap}");
+                }
                 Event::Assigned(_) | Event::End => {}
             }
         }
@@ -307,7 +265,8 @@ impl<'a> Shift<'a> {
                 selection: &Selection::default(),
                 times: Times::ALL,
                 masks: &[],
-                ids: SchemaIds::default(),
+                carrier: None,
+                present: HashMap::new(),
                 limit,
                 goal: BATCH_BYTES,
                 keeps_offsets: false,
@@ -315,6 +274,7 @@ impl<'a> Shift<'a> {
                 joins_compressed: load.batches.len() > FEW_BATCHES,
             };
             let (pieces, from) = (shaper.shape(&load, &mut [])?, load.offsets.start);
+            let epochs = Epoch::of(&load);
             drop(load);
             let kib = pieces.iter().map(|piece| piece.size() / 1024 + 1).sum::<usize>();
             let kib = u32::try_from(kib).unwrap_or(u32::MAX).min(QUEUE_KIB);
@@ -324,6 +284,7 @@ impl<'a> Shift<'a> {
                 from,
                 to,
                 pieces,
+                epochs,
                 room: room.acquire_many(kib).await.ok(),
             });
         }

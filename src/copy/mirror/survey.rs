@@ -9,6 +9,7 @@ use kt_client::admin::{
 };
 use kt_client::{ApiError, waits};
 use kt_formats::wire::ErrorCode;
+use kt_ops::identity::{Identity, Kinship};
 
 use super::Flow;
 use super::trail::Ids;
@@ -19,6 +20,8 @@ use crate::error::{Error, Result, refused};
 
 /// Topics of old clusters have these, but Kafka 4 refuses them.
 const GONE_CONFIGS: [&str; 2] = ["message.format.version", "message.downconversion.enable"];
+/// One request may make a controller write 10,000 records at most.
+const TOPICS_PER_REQUEST: usize = 50;
 
 /// A topic that is ready on both sides.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,6 +74,10 @@ pub(super) async fn list(flow: &Flow) -> Result<Vec<Listed>> {
     let mut survey = Survey::new(flow, &source, &target);
     let names = survey.names().await?;
     let pairs = survey.pairs(&names).await?;
+    if !flow.offsets.topic().rehearse(&target).await? {
+        flow.offsets.check_compaction(&target).await?;
+    }
+    survey.rehearse(&pairs).await?;
     Warnings::default().set(flow, survey.problems);
     let listed = |(topic, remote): Pair| Listed {
         partitions: topic.partitions.len(),
@@ -124,10 +131,59 @@ impl<'a> Survey<'a> {
         let wanted = all.filter(|name| self.flow.names.copies(name));
         let (circular, mut names): (Vec<_>, Vec<_>) = wanted.partition(|name| self.flow.is_circular(name));
         self.problems.extend(circular.iter().map(|name| {
-            format!("leaving out topic {name}: it keeps its name, and another flow would bring its records back; exclude it there")
+            format!("leaving out topic {name}: another flow would bring its records back, to be copied again; exclude it there")
         }));
+        if self.is_one_cluster().await? {
+            self.leave_out_own_copies(&mut names)?;
+        }
         names.sort();
         Ok(names)
+    }
+
+    async fn is_one_cluster(&self) -> Result<bool> {
+        if self.source.cluster().await?.cluster_id != self.target.cluster().await?.cluster_id {
+            return Ok(false);
+        }
+        let (source, target) = (
+            Identity::read_all(self.source).await?,
+            Identity::read_all(self.target).await?,
+        );
+        Ok(source.kinship(&target) == Kinship::Same)
+    }
+
+    /// Within one cluster, a copy would be copied again without end.
+    fn leave_out_own_copies(&self, names: &mut Vec<String>) -> Result {
+        let flow = self.flow;
+        let what = format!("{} and {} are the same cluster", flow.source.alias, flow.target.alias);
+        // A transform may send the records elsewhere.
+        if flow.names.keeps_names && !flow.host.as_ref().is_some_and(|host| host.hooks.rewrites()) {
+            return Err(refused(format!(
+                "{what}, so each topic would be appended to itself; check their bootstrap.servers"
+            )));
+        }
+        let prefix = format!("{}{}", flow.names.source, flow.names.separator);
+        names.retain(|name| !(flow.names.has_prefix(name) && name.starts_with(&prefix)));
+        Ok(())
+    }
+
+    /// Fails like a first round that can make no topic ready.
+    async fn rehearse(&mut self, pairs: &[Pair]) -> Result {
+        let missing = pairs.iter().filter(|(_, remote)| remote.is_none());
+        let missing = Vec::from_iter(missing.map(|(topic, _)| NewTopic {
+            name: self.flow.names.remote(&topic.name),
+            partitions: topic.partitions.len().try_into().ok(),
+            replication_factor: Some(self.flow.replication_factor),
+            ..NewTopic::default()
+        }));
+        let mut ready = pairs.len() - missing.len();
+        for topics in missing.chunks(TOPICS_PER_REQUEST) {
+            let results = self.target.create_topics(topics, true).await;
+            ready += self.sort("create topic", results)?.len();
+        }
+        match self.problems.first().filter(|_| ready == 0) {
+            Some(problem) => Err(refused(problem)),
+            None => Ok(()),
+        }
     }
 
     async fn pairs(&mut self, names: &[String]) -> Result<Vec<Pair>> {
@@ -221,8 +277,7 @@ impl<'a> Survey<'a> {
             }
         }
         let mut awaited = Vec::new();
-        // One request may make a controller write 10,000 records at most.
-        for topics in created.chunks(50) {
+        for topics in created.chunks(TOPICS_PER_REQUEST) {
             let mut results = self.target.create_topics(topics, false).await;
             let is_there = |e: &ApiError| e.code == ErrorCode::TOPIC_ALREADY_EXISTS;
             awaited.extend(

@@ -21,6 +21,7 @@ impl Warnings {
     /// Logs those that the last round did not have.
     pub fn set(&mut self, flow: &Flow, problems: impl IntoIterator<Item = String>) {
         let problems = BTreeSet::from_iter(problems);
+        flow.gauge.count_errors(problems.len());
         for problem in problems.difference(&self.0) {
             tracing::warn!("{flow}: {problem}");
         }

@@ -18,8 +18,10 @@ use super::formats::{Entry, Position, Sync};
 use super::shift::Assigned;
 use super::trail::Trail;
 use super::{Flow, internal, trouble};
+use crate::account::Epoch;
 use crate::error::Result;
-use crate::shape::Piece;
+use crate::pump::Count;
+use crate::shape::{Piece, count};
 
 /// The time from a write to the commit of its position. Readers of committed records wait that long for a transaction.
 const COMMIT_DELAY: Duration = Duration::from_millis(200);
@@ -36,6 +38,8 @@ pub(super) struct Parcel<'a> {
     /// The partition's copy, unless a transform has chosen another topic.
     pub to: TopicPartition,
     pub pieces: Vec<Piece>,
+    /// Those of its records.
+    pub epochs: Vec<Epoch>,
     /// Its share of the memory.
     pub room: Option<SemaphorePermit<'a>>,
 }
@@ -46,20 +50,28 @@ struct Queued {
     from: i64,
     to: TopicPartition,
     piece: Piece,
+    epochs: Vec<Epoch>,
 }
 
 /// How far a partition has been copied.
 pub(super) struct Progress<'a> {
     pub of: &'a Assigned<'a>,
     /// The first offset of the source that is not done, once it is known.
-    next: Option<i64>,
+    pub next: Option<i64>,
     /// The runs that have no sync yet, after the last one that has. `None` until the start is known.
     trail: Option<Trail>,
+    /// That of the last record that was copied.
+    pub epoch: Option<Epoch>,
 }
 
 impl<'a> Progress<'a> {
     pub fn new(of: &'a Assigned<'a>, next: Option<i64>, trail: Option<Trail>) -> Self {
-        Self { of, next, trail }
+        Self {
+            of,
+            next,
+            trail,
+            epoch: None,
+        }
     }
 
     pub fn start(&self) -> Start {
@@ -97,7 +109,10 @@ impl<'a> Progress<'a> {
     /// A worker shows its positions to users, so there they are only Connect's.
     fn position(&self, is_hosted: bool) -> Option<Entry> {
         let trail = self.trail.as_ref().filter(|_| !is_hosted);
+        let epoch = self.epoch.filter(|_| !is_hosted);
         let position = Position {
+            epoch: epoch.map(|epoch| epoch.number),
+            epoch_end: epoch.map(|epoch| epoch.end),
             offset: self.next.filter(|next| *next > 0 || !is_hosted)? - 1,
             trail: trail.map(|trail| trail.tail(RUNS_PER_POSITION).to_string()),
         };
@@ -177,6 +192,7 @@ impl<'a> Writer<'a> {
                 partition: parcel.partition,
                 from: parcel.from,
                 to: parcel.to.clone(),
+                epochs: parcel.epochs.clone(),
                 piece,
             });
             queues.entry(parcel.partition).or_default().extend(pieces);
@@ -225,6 +241,20 @@ impl<'a> Writer<'a> {
         // Offsets in another topic say nothing about where a group goes on in the copy.
         let offset = offset.filter(|_| queued.to == progress.of.remote);
         progress.advance(queued.from, done, offset);
+        if let Some(end) = done.runs.last().map(|run| run.end) {
+            progress.epoch = queued
+                .epochs
+                .iter()
+                .find(|epoch| epoch.end >= end)
+                .map(|epoch| Epoch { end, ..*epoch });
+        }
+        let written = Count {
+            records: count(&done.runs),
+            bytes: done.size() as u64,
+        };
+        self.flow
+            .gauge
+            .advance(&progress.of.partition, done.next, written, done.timestamp());
         self.moved.insert(queued.partition);
         self.due.get_or_insert_with(|| Instant::now() + COMMIT_DELAY);
     }

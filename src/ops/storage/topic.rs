@@ -1,7 +1,7 @@
 //! A topic that a service creates when it needs it.
 
 use kt_client::ApiError;
-use kt_client::admin::{Admin, NewTopic};
+use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, NewTopic, ResourceType};
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
@@ -24,6 +24,36 @@ impl Topic {
     /// Creates the topic if it is missing. Returns whether it was.
     #[boxed]
     pub async fn ensure(&self, admin: &Admin) -> Result<bool> {
+        self.create_if_missing(admin, false).await
+    }
+
+    /// Fails where [`Topic::ensure`] would, and changes nothing. Returns whether the topic is missing.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn rehearse(&self, admin: &Admin) -> Result<bool> {
+        self.create_if_missing(admin, true).await
+    }
+
+    /// Refuses a topic that would lose its `content`. Like Kafka, it lets one pass whose configs it may not see.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn check_compaction(&self, admin: &Admin, content: &str) -> Result<()> {
+        let name = &self.name;
+        let resource = [ConfigResource::new(ResourceType::Topic, name)];
+        let (_, configs) = admin
+            .describe_configs(&resource, DescribeConfigsOptions::default())
+            .await
+            .remove(0);
+        let policy = configs.iter().flatten().find(|entry| entry.name == "cleanup.policy");
+        match policy.and_then(|entry| entry.value.as_deref()) {
+            None | Some("compact") => Ok(()),
+            Some(policy) => Err(ApiError::config(format!(
+                "topic {name} has cleanup.policy={policy}, so it would lose {content}; set it to compact"
+            ))),
+        }
+    }
+
+    async fn create_if_missing(&self, admin: &Admin, only_validates: bool) -> Result<bool> {
         let name = &self.name;
         match admin
             .once()
@@ -43,7 +73,7 @@ impl Topic {
             configs: self.configs.clone(),
             ..NewTopic::default()
         };
-        match admin.create_topics(&[topic], false).await.remove(0).1 {
+        match admin.create_topics(&[topic], only_validates).await.remove(0).1 {
             Ok(_) => Ok(true),
             Err(e) if e.code == ErrorCode::TOPIC_ALREADY_EXISTS => Ok(false),
             Err(e) if e.code == ErrorCode::INVALID_REPLICATION_FACTOR => {

@@ -61,7 +61,7 @@ impl StreamsGroup {
         }
         let current = self.topology.as_ref().map_or(-1, |topology| topology.epoch);
         if update.topology_epoch != current {
-            return Err(GroupError::invalid(&format!(
+            return Err(GroupError::invalid(format!(
                 "Topology epoch {} does not match the group's current topology epoch {current}.",
                 update.topology_epoch
             )));

@@ -2,6 +2,7 @@
 
 mod advice;
 mod certificates;
+mod from_backup;
 mod leases;
 mod log;
 mod metrics;
@@ -15,6 +16,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use from_backup::{BackupArgs, Unpacked};
 use leases::Leases;
 pub use log::LogArgs;
 use security::{Security, SecurityArgs};
@@ -45,6 +47,8 @@ pub struct Args {
     host: Option<String>,
     #[command(flatten)]
     cluster: ClusterArgs,
+    #[command(flatten)]
+    pub(super) backup: BackupArgs,
     #[command(flatten)]
     security: SecurityArgs,
     /// Write a properties file with which any tool or Java client can connect. It is deleted when the broker stops.
@@ -166,7 +170,17 @@ pub fn run(ui: &mut Ui, args: &Args, how: &RunArgs) -> CliResult {
             "--watch needs a terminal; 'kt broker-ctl show' prints the same",
         ));
     }
-    let (builder, mut client_config) = args.prepare(9092)?;
+    let mut unpacked = None;
+    if args.backup.is_given() {
+        unpacked = runtime::block_on_all(async {
+            let mut stop_condition = StopCondition::new(false)?;
+            tokio::select! {
+                unpacked = args.backup.unpack(ui) => unpacked,
+                () = stop_condition.wait() => Err(CliError::Exit(130)),
+            }
+        })??;
+    }
+    let (builder, mut client_config) = args.prepare_with(9092, unpacked.as_ref())?;
     let shared_config = how.leases.as_ref().map(|file| file.with_extension("properties"));
     client_config.path = client_config.path.or(shared_config.as_deref());
     let service = Service {
@@ -242,6 +256,14 @@ impl Args {
     /// # Errors
     /// An option or a configuration is invalid.
     pub fn prepare(&self, default_port: u16) -> CliResult<(ClusterBuilder, ClientConfigFile<'_>)> {
+        self.prepare_with(default_port, None)
+    }
+
+    pub(super) fn prepare_with(
+        &self,
+        default_port: u16,
+        unpacked: Option<&Unpacked>,
+    ) -> CliResult<(ClusterBuilder, ClientConfigFile<'_>)> {
         let host = self.host();
         #[cfg_attr(not(feature = "schemas"), allow(unused_mut))]
         let mut security = self.security.prepare(host, self.cluster.data_dir.as_deref())?;
@@ -255,8 +277,15 @@ impl Args {
         for (mechanism, user, password) in &security.scram_users {
             builder = builder.scram_user(*mechanism, user.as_str(), password.as_str());
         }
+        if let Some(unpacked) = unpacked {
+            builder = unpacked.configure(builder);
+        }
+        // Unless asked for, the registry of a backup does not get in the way of another.
         #[cfg(feature = "schemas")]
-        if let Some(port) = self.schema_registry {
+        if let Some(port) = self
+            .schema_registry
+            .or(unpacked.filter(|own| own.has_schemas).map(|_| Some(0)))
+        {
             let default = if default_port == 0 {
                 0
             } else {

@@ -1,19 +1,26 @@
-//! `kt copy`: copies topics between clusters and backup directories.
+//! `kt copy`: copies topics between clusters and backups.
 
 #[cfg_attr(not(feature = "schemas"), path = "no_registry.rs")]
 mod registry;
 mod run;
 mod side;
 mod topics;
+mod verify;
 
-use chrono::{DateTime, Utc};
+use std::time::Duration;
+
+use chrono::{DateTime, TimeDelta, Utc};
+use kt_copy::backup::Recipient;
 use kt_copy::{Mask, Options, Start, With};
 use kt_ops::records::{Filter, Selection};
 
 use self::registry::Registries;
 use self::side::Side;
+pub use self::verify::COMPARED;
 use crate::args::time;
 use crate::cluster::{Access, ServerArgs};
+use crate::commands::backup::KeyArgs;
+use crate::shared::copy_metrics::Listener;
 
 use crate::shared::moving;
 
@@ -24,7 +31,8 @@ use crate::{CliError, CliResult, Ui};
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("sides").args(["from", "to"]).required(true).multiple(true))]
 pub struct Args {
-    /// A context, servers such as host:9092, or a directory such as ./backup. By default the current cluster.
+    /// A context, servers such as host:9092, a directory such as ./backup, or a bucket: s3://BUCKET/PATH, gs://...
+    /// or az://... By default the current cluster.
     #[arg(long, value_name = "SOURCE")]
     from: Option<String>,
     /// The same for the target.
@@ -54,11 +62,25 @@ pub struct Args {
     #[arg(long, value_name = "PATH")]
     mask: Vec<Mask>,
     /// What goes along with the records, comma-separated.
-    #[arg(long, value_name = "PARTS", value_delimiter = ',', value_parser = ["configs", "acls", "groups", "schemas"])]
+    #[arg(long, value_name = "PARTS", value_delimiter = ',', value_parser = ["configs", "acls", "groups", "schemas", "nothing"])]
     with: Vec<String>,
     /// Leave the schema ids in records as they are, even if the registries differ.
     #[arg(long)]
     keep_schema_ids: bool,
+    /// Copy a record as it is if the source has no schema for its id. All other ids are translated.
+    #[arg(long, conflicts_with = "keep_schema_ids")]
+    keep_unknown_ids: bool,
+    /// Compress the new files of a backup. Later runs do the same.
+    #[arg(long, value_name = "CODEC", value_parser = ["zstd", "none"], num_args = 0..=1, default_missing_value = "zstd")]
+    compress: Option<String>,
+    /// Encrypt the new files of a backup to this public key of age. Later runs do the same. May be repeated.
+    #[arg(long, value_name = "RECIPIENT")]
+    encrypt_to: Vec<String>,
+    #[command(flatten)]
+    keys: KeyArgs,
+    /// Prune the backup as it is written: keep records for this long, such as 30d.
+    #[arg(long, value_name = "DURATION", value_parser = time::parse_duration)]
+    keep: Option<Duration>,
     /// The bytes per second, such as 10MB.
     #[arg(long, value_name = "RATE", value_parser = moving::parse_rate)]
     rate: Option<i64>,
@@ -71,6 +93,13 @@ pub struct Args {
     /// Check everything, and show what would be done.
     #[arg(long)]
     dry_run: bool,
+    /// Copy nothing, but compare the two sides record by record, and exit with 1 if they differ. Without --with, also
+    /// compare configs, groups and schemas.
+    #[arg(long, conflicts_with_all = ["follow", "restart", "dry_run", "metrics"])]
+    verify: bool,
+    /// Serve lag, rates and errors to Prometheus. The host is 127.0.0.1 by default.
+    #[arg(long, value_name = "[HOST:]PORT", value_parser = Listener::parse)]
+    metrics: Option<Listener>,
     /// Client properties file for the source.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, requires = "from")]
     from_config: Option<String>,
@@ -103,6 +132,19 @@ pub static COPIED: Shape = Shape {
 };
 
 impl Args {
+    fn changes_target(&self) -> bool {
+        !self.dry_run && !self.verify
+    }
+
+    /// The message does not repeat a wrong one, which may be the secret key.
+    fn recipients(&self) -> CliResult<Vec<Recipient>> {
+        let parse = |text: &String| {
+            text.parse()
+                .map_err(|why| CliError::usage(format!("--encrypt-to: {why}")))
+        };
+        self.encrypt_to.iter().map(parse).collect()
+    }
+
     fn with(&self) -> With {
         let has = |part: &str| self.with.iter().any(|given| given == part);
         With {
@@ -184,6 +226,11 @@ impl Args {
     }
 }
 
+/// Whether a time, such as `1h ago` or `yesterday`, is another one in a later run.
+fn is_relative(text: Option<&str>, now: DateTime<Utc>) -> bool {
+    text.is_some_and(|text| time::parse_time(text, now).ok() != time::parse_time(text, now + TimeDelta::days(400)).ok())
+}
+
 /// # Errors
 /// A check fails, or not everything has arrived.
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
@@ -204,8 +251,16 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         Access::Read,
     )
     .await?;
-    let access = Access::change_if(!args.dry_run);
+    let access = Access::change_if(args.changes_target());
     let to = Side::open(ui, args.to.as_deref(), args.to_config.as_deref(), &current, access).await?;
+    if !to.is_backup() && (args.compress.is_some() || !args.encrypt_to.is_empty() || args.keep.is_some()) {
+        return Err(CliError::usage(
+            "--compress, --encrypt-to and --keep need a backup as the target, such as --to ./backup",
+        ));
+    }
     let registries = Registries::new(&args, &from, &to)?;
-    run::Run::new(&args, started, from, to, registries).run(ui).await
+    if args.verify {
+        return verify::run(ui, &args, args.options(started)?, [&from, &to], &registries).await;
+    }
+    run::Run::new(&args, started, from, to, &registries).run(ui).await
 }

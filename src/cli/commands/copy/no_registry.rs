@@ -1,14 +1,15 @@
 //! Stands in for `registry.rs` in a build without the feature `schemas`.
 
-use kt_copy::{SchemaIds, Topic};
-use kt_ops::plan::Edit;
+use kt_copy::{Carrier, Source, Topic};
 use kt_ops::records::Decoder;
 
 use super::{Args, Side};
 use crate::{CliError, CliResult};
 
 #[derive(Debug)]
-pub struct Registries;
+pub struct Registries {
+    pub is_in_target: bool,
+}
 
 impl Registries {
     pub fn new(args: &Args, from: &Side, to: &Side) -> CliResult<Self> {
@@ -22,7 +23,9 @@ impl Registries {
             true => Err(CliError::failed(
                 "this kt was built without the feature 'schemas'; copy with --keep-schema-ids",
             )),
-            false => Ok(Self),
+            false => Ok(Self {
+                is_in_target: has_registry(to),
+            }),
         }
     }
 
@@ -34,7 +37,11 @@ impl Registries {
         Ok(())
     }
 
-    pub fn write(&self, _: &[Topic], _: &[String], _: bool) -> CliResult<(Vec<SchemaIds>, Vec<Edit>)> {
-        Ok((Vec::new(), Vec::new()))
+    pub fn translates(&self) -> bool {
+        false
+    }
+
+    pub fn carrier(&self, _: &Args, _: &Source, _: &[Topic], _: &[String]) -> CliResult<Option<Box<dyn Carrier + '_>>> {
+        Ok(None)
     }
 }

@@ -2,8 +2,9 @@
 
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
-use kt_copy::{SchemaIds, Topic};
-use kt_ops::plan::{Edit, Gate};
+use kt_copy::registry::{Courier, Route};
+use kt_copy::{Carrier, Source, Topic};
+use kt_ops::plan::Gate;
 use kt_ops::records::Decoder;
 use kt_ops::records::decode::SchemaDecoder;
 use kt_schemas::client::Client;
@@ -11,7 +12,7 @@ use kt_schemas::record::Dialect;
 
 use super::{Args, Side};
 use crate::commands::schema::registry::{self, URL};
-use crate::ui::progress;
+use crate::ui::{edits, progress};
 use crate::{CliError, CliResult};
 
 #[derive(Debug)]
@@ -22,10 +23,11 @@ pub struct Registries {
     from: Option<Client>,
     /// Where they are registered, and the client whose journal notes that.
     to: Option<(Client, Admin)>,
-    is_asked_for: bool,
     /// Whether a target that takes schemas has no known registry.
     is_target_unknown: bool,
     keeps_ids: bool,
+    /// Whether the target is a cluster whose registry is known.
+    pub is_in_target: bool,
 }
 
 /// `None` if nothing names a registry.
@@ -57,7 +59,7 @@ impl Registries {
         let goes_along = is_asked_for || !(args.keep_schema_ids || is_shared || is_target_unknown);
         let connect =
             |props: &Option<Properties>| props.as_ref().filter(|_| goes_along).map(registry::connect).transpose();
-        let protected = to_url.filter(|_| goes_along && !args.dry_run && !args.server.has_yes());
+        let protected = to_url.filter(|_| goes_along && args.changes_target() && !args.server.has_yes());
         protected.map_or(Ok(()), registry::check_protection)?;
         Ok(Self {
             from: if from.props().is_some() {
@@ -67,11 +69,11 @@ impl Registries {
             },
             to: match to {
                 Side::Cluster(cluster) => connect(&target)?.map(|client| (client, cluster.admin.clone())),
-                Side::Directory(_) => None,
+                Side::Backup(_) => None,
             },
-            is_asked_for,
             is_target_unknown,
             keeps_ids: args.keep_schema_ids,
+            is_in_target: !to.is_backup() && target.is_some(),
             source,
         })
     }
@@ -95,37 +97,37 @@ impl Registries {
         if self.is_target_unknown && !self.keeps_ids && (self.source.is_some() || topics.iter().any(has_schemas)) {
             progress::tell("schema ids stay as they are; --to-registry would translate them");
         }
-        let bare = Vec::from_iter(
-            topics
-                .iter()
-                .filter(|topic| !has_schemas(topic))
-                .map(|topic| &topic.name),
-        );
-        if self.is_asked_for && !bare.is_empty() {
-            progress::tell(&format!(
-                "no subject is named after {}, so no schema ids are translated there",
-                kt_client::waits::brief(&bare)
-            ));
-        }
         Ok(())
     }
 
-    /// Returns the ids for each topic, and what was registered, or would be.
-    pub fn write(
+    /// Whether records get the ids of the target's registry.
+    pub fn translates(&self) -> bool {
+        self.to.is_some() && !self.keeps_ids
+    }
+
+    /// Registers the schemas that are known so far. Returns what takes care of the others, unless records keep their ids.
+    pub fn carrier(
         &self,
+        args: &Args,
+        source: &Source,
         topics: &[Topic],
         names: &[String],
-        is_dry_run: bool,
-    ) -> CliResult<(Vec<SchemaIds>, Vec<Edit>)> {
-        let (mut ids, mut edits) = (Vec::new(), Vec::new());
-        let Some((to, admin)) = &self.to else {
-            return Ok((ids, edits));
+    ) -> CliResult<Option<Box<dyn Carrier + '_>>> {
+        let route = Route {
+            from: self.from.as_ref(),
+            to: self.to.as_ref().map(|(client, _)| client),
+            gate: self.to.as_ref().and_then(|(_, admin)| admin.attachment::<Gate>()),
+            is_dry_run: !args.changes_target(),
+            keeps_unknown_ids: args.keep_unknown_ids,
+            tell: progress::tell,
+            announce: if args.verify {
+                |_| {}
+            } else {
+                |edit| progress::tell(&edits::line(edit))
+            },
         };
-        for (topic, name) in topics.iter().zip(names) {
-            let (found, made) = kt_copy::registry::write(to, topic, name, admin.attachment::<Gate>(), is_dry_run)?;
-            ids.extend((!self.keeps_ids).then_some(found));
-            edits.extend(made);
-        }
-        Ok((ids, edits))
+        let courier = Courier::new(route, source, topics, names)?;
+        let is_stored = self.from.is_some() && self.to.is_none();
+        Ok((self.translates() || is_stored).then(|| Box::new(courier) as _))
     }
 }

@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use chrono::{DateTime, Utc};
-use kt_copy::{Ending, Job, SchemaIds, Sequel, Source, Summary, Target, Watcher};
+use kt_copy::backup::Storing;
+use kt_copy::meter::Gauge;
+use kt_copy::{Carrier, Destination, Ending, Job, Order, SCHEMAS_TOPIC, Sequel, Summary, Watcher};
 use kt_ops::records::Pattern;
 use serde_json::json;
 
-use super::{Args, COPIED, Registries, Side};
+use super::{Args, COPIED, Registries, Side, is_relative};
 use crate::cluster::changes;
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::ui::edits;
@@ -22,7 +24,8 @@ pub(super) struct Run<'a> {
     started: DateTime<Utc>,
     from: Side,
     to: Side,
-    registries: Registries,
+    registries: &'a Registries,
+    gauge: Gauge,
     /// By the topics' names in the source.
     rows: BTreeMap<String, Row>,
 }
@@ -35,10 +38,10 @@ struct Row {
 }
 
 /// A job, and what it takes to run it.
-struct Planned {
+struct Planned<'a> {
     job: Job,
     names: Vec<String>,
-    ids: Vec<SchemaIds>,
+    carrier: Option<Box<dyn Carrier + 'a>>,
 }
 
 impl From<kt_copy::Error> for CliError {
@@ -80,13 +83,14 @@ fn state_dir(ui: &mut Ui, is_dry_run: bool) -> CliResult<Option<PathBuf>> {
 }
 
 impl<'a> Run<'a> {
-    pub fn new(args: &'a Args, started: DateTime<Utc>, from: Side, to: Side, registries: Registries) -> Self {
+    pub fn new(args: &'a Args, started: DateTime<Utc>, from: Side, to: Side, registries: &'a Registries) -> Self {
         Self {
             args,
             started,
             from,
             to,
             registries,
+            gauge: Gauge::default(),
             rows: BTreeMap::new(),
         }
     }
@@ -94,7 +98,7 @@ impl<'a> Run<'a> {
     pub async fn run(mut self, ui: &mut Ui) -> CliResult {
         let mut state = match self.to {
             Side::Cluster(_) => state_dir(ui, self.args.dry_run)?,
-            Side::Directory(_) => None,
+            Side::Backup(_) => None,
         };
         // Even if no later run can go on from it, the next job of this one has to.
         let scratch = (state.is_none() && self.args.follow)
@@ -102,14 +106,23 @@ impl<'a> Run<'a> {
             .transpose()?;
         state = state.or_else(|| Some(scratch.as_ref()?.path().to_owned()));
 
+        let flow = [&self.args.from, &self.args.to]
+            .map(|side| side.as_deref().unwrap_or("cluster"))
+            .join("->");
+        let _meter = match &self.args.metrics {
+            Some(listener) => Some(listener.serve(ui, vec![(flow, self.gauge.clone())]).await?),
+            None => None,
+        };
         let mut planned = self.plan(ui, state.clone(), None).await?;
         let offsets = planned.job.offsets();
         if self.args.dry_run {
             for (row, offsets) in self.rows.values_mut().zip(offsets) {
                 (row.records, row.bytes) = (offsets, None);
             }
+            let rehearsal = planned.job.rehearse(planned.carrier.as_deref(), &progress::tell);
+            let gaps = ui.waiting("reading the records", rehearsal).await?;
             self.print(ui)?;
-            edits::fail_with(planned.job.gaps().to_vec(), "dry run: the copy would be incomplete")?;
+            edits::fail_with(gaps, "dry run: the copy would be incomplete")?;
             return ui.print_err("dry run: nothing was changed");
         }
 
@@ -153,20 +166,21 @@ impl<'a> Run<'a> {
     }
 
     /// Chooses the topics, checks both sides, and registers the schemas.
-    async fn plan(&mut self, ui: &mut Ui, state: Option<PathBuf>, sequel: Option<Sequel>) -> CliResult<Planned> {
+    async fn plan(&mut self, ui: &mut Ui, state: Option<PathBuf>, sequel: Option<Sequel>) -> CliResult<Planned<'a>> {
         let (args, is_first) = (self.args, sequel.is_none());
         let mut options = args.options(self.started)?;
         options.restarts &= is_first;
         if !options.selection.filters.is_empty() {
             options.selection.decoders.extend(self.registries.decoder()?);
         }
-        let source = match &self.from {
-            Side::Cluster(cluster) => Source::cluster(cluster.clone()),
-            Side::Directory(dir) => Source::open_backup(dir)?,
-        };
+        let source = ui.waiting("opening the source", self.from.source(&args.keys)).await?;
         let names = match &self.from {
             Side::Cluster(cluster) if !is_first => self.pattern().await?.find(&cluster.admin, &cluster.props).await?,
-            side => args.topics.choose(&source, matches!(side, Side::Directory(_))).await?,
+            side => {
+                args.topics
+                    .choose(&source, side.is_backup(), self.registries.is_in_target)
+                    .await?
+            }
         };
         let targets = args.topics.rename(&names, is_first)?;
         options.names.clone_from(&targets);
@@ -174,16 +188,33 @@ impl<'a> Run<'a> {
         let mut inventory = ui.waiting("asking the source", survey).await?;
         self.registries.read(&mut inventory.topics)?;
         let target = match self.to.clone() {
-            Side::Cluster(cluster) => Target::Cluster { cluster, state },
-            Side::Directory(dir) => Target::Backup(dir),
+            Side::Cluster(cluster) => Destination::Cluster {
+                cluster: Box::new(cluster),
+                state,
+            },
+            Side::Backup(place) => Destination::Backup(Storing {
+                place,
+                compresses: args.compress.as_ref().map(|codec| codec != "none"),
+                recipients: args.recipients()?,
+                keep: args.keep,
+            }),
         };
-        let job = Job::prepare(source, inventory, target, options, sequel, &progress::tell);
-        let job = ui.waiting("checking", job).await?;
-        let (ids, registered) = self.registries.write(job.topics(), &targets, args.dry_run)?;
-        ui.announce(|ui| {
-            let mut all = registered.into_iter().chain(job.edits());
-            all.try_for_each(|edit| ui.print_err(&edits::line(&edit)))
-        })?;
+        let order = Order {
+            options,
+            sequel,
+            start_moves: args.last.is_some() || is_relative(args.from_time.as_deref(), self.started),
+            until_moves: is_relative(args.until_time.as_deref(), self.started),
+            translates: self.registries.translates(),
+            gauge: self.gauge.clone(),
+        };
+        let job = ui
+            .waiting(
+                "checking",
+                Job::prepare(source, inventory, target, order, &progress::tell),
+            )
+            .await?;
+        let carrier = self.registries.carrier(args, job.source(), job.topics(), &targets)?;
+        ui.announce(|ui| job.edits().iter().try_for_each(|edit| ui.print_err(&edits::line(edit))))?;
         for (name, target) in names.iter().zip(targets) {
             self.rows.entry(name.clone()).or_insert(Row {
                 target,
@@ -191,12 +222,12 @@ impl<'a> Run<'a> {
                 bytes: Some(0),
             });
         }
-        Ok(Planned { job, names, ids })
+        Ok(Planned { job, names, carrier })
     }
 
     /// Within one cluster, the copies may match `--include` as well, and would be copied again and again.
     async fn pattern(&self) -> CliResult<Pattern> {
-        let mut own = BTreeSet::new();
+        let mut own = BTreeSet::from_iter(self.registries.is_in_target.then(|| SCHEMAS_TOPIC.to_owned()));
         if let (Side::Cluster(from), Side::Cluster(to)) = (&self.from, &self.to)
             && from.admin.cluster().await?.cluster_id == to.admin.cluster().await?.cluster_id
         {
@@ -206,14 +237,19 @@ impl<'a> Run<'a> {
         self.args.topics.pattern(own)
     }
 
-    async fn execute(&mut self, planned: Planned, bar: &Progress, mut signal: ShutdownSignal) -> CliResult<Summary> {
-        let Planned { job, names, ids } = planned;
+    async fn execute(
+        &mut self,
+        planned: Planned<'_>,
+        bar: &Progress,
+        mut signal: ShutdownSignal,
+    ) -> CliResult<Summary> {
+        let Planned { job, names, carrier } = planned;
         let pattern = match self.args.follow && self.args.topics.may_grow(&names) {
             true => Some(self.pattern().await?),
             false => None,
         };
         let stop = Box::pin(async move { drop(signal.requested().await) });
-        let summary = job.execute(ids, pattern, bar, stop).await?;
+        let summary = job.execute(carrier.as_deref(), pattern, bar, stop).await?;
         for (name, count) in names.iter().zip(&summary.counts) {
             if let Some(row) = self.rows.get_mut(name) {
                 row.records += count.records;

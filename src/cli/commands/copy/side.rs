@@ -1,22 +1,31 @@
 //! What `--from` and `--to` name.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use kt_client::props::Properties;
-use kt_copy::Cluster;
+use kt_copy::backup::Place;
+use kt_copy::{Cluster, Source};
 
 use crate::cluster::contexts_file::Contexts;
 use crate::cluster::{Access, Choice, ConnectionOptions};
+use crate::commands::backup::KeyArgs;
 use crate::{CliError, CliResult, Ui};
 
 #[derive(Clone, Debug)]
 pub enum Side {
     Cluster(Cluster),
-    Directory(PathBuf),
+    Backup(Place),
+}
+
+/// A mistyped context must not become a directory, so that needs a slash or a leading dot.
+fn is_backup(name: &str) -> bool {
+    match Place::of(name) {
+        Place::Bucket(_) => true,
+        Place::Directory(_) => !name.contains("://") && (name.contains(['/', '\\']) || name.starts_with('.')),
+    }
 }
 
 impl Side {
-    /// A mistyped context must not become a directory, so that needs a slash or a leading dot.
     pub async fn open(
         ui: &mut Ui,
         name: Option<&str>,
@@ -25,8 +34,8 @@ impl Side {
         access: Access,
     ) -> CliResult<Self> {
         let (context, servers) = match name {
-            Some(name) if !name.contains("://") && (name.contains(['/', '\\']) || name.starts_with('.')) => {
-                return Ok(Self::Directory(name.into()));
+            Some(name) if is_backup(name) => {
+                return Ok(Self::Backup(Place::of(name)));
             }
             Some(name) if name.contains(':') => (None, Some(name)),
             Some(name) => {
@@ -61,10 +70,21 @@ impl Side {
         Ok(Self::Cluster(Cluster { admin, props }))
     }
 
+    pub async fn source(&self, keys: &KeyArgs) -> CliResult<Source> {
+        Ok(match self {
+            Self::Cluster(cluster) => Source::cluster(cluster.clone()),
+            Self::Backup(place) => keys.open(place.clone()).await?.into(),
+        })
+    }
+
+    pub fn is_backup(&self) -> bool {
+        matches!(self, Self::Backup(_))
+    }
+
     pub fn props(&self) -> Option<&Properties> {
         match self {
             Self::Cluster(cluster) => Some(&cluster.props),
-            Self::Directory(_) => None,
+            Self::Backup(_) => None,
         }
     }
 }

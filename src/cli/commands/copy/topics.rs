@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use kt_copy::Source;
+use kt_copy::{SCHEMAS_TOPIC, Source};
 use kt_java::regex::JavaRegex;
 use kt_ops::records::Pattern;
 
+use crate::ui::progress;
 use crate::{CliError, CliResult};
 
 #[derive(Debug, clap::Args)]
@@ -22,7 +23,8 @@ pub struct TopicArgs {
 }
 
 impl TopicArgs {
-    pub async fn choose(&self, source: &Source, is_backup: bool) -> CliResult<Vec<String>> {
+    /// `has_registry` is about the target.
+    pub async fn choose(&self, source: &Source, is_backup: bool, has_registry: bool) -> CliResult<Vec<String>> {
         let mut names = BTreeSet::from_iter(self.topic.iter().cloned());
         let pattern = self
             .include
@@ -33,7 +35,12 @@ impl TopicArgs {
             let regex = JavaRegex::new(pattern).map_err(|why| invalid(why.to_string()))?;
             for name in source.list_topics().await? {
                 if regex.try_matches(&name).map_err(|why| invalid(why.to_string()))? {
-                    names.insert(name);
+                    match has_registry && name == SCHEMAS_TOPIC && !names.contains(&name) {
+                        true => progress::tell(&format!(
+                            "leaving out topic {name}, which would replace the schemas of the target's registry"
+                        )),
+                        false => drop(names.insert(name)),
+                    }
                 }
             }
         }

@@ -107,7 +107,7 @@ async fn plan(
     };
     let offsets = scenario::new_offsets(ui, service, scope).await?;
     if offsets.is_none() {
-        print_error(ui, &scenario::no_plan(&group))?;
+        print_error(ui, &scenario::no_plan(group))?;
     }
     Ok(offsets.filter(|_| !is_empty))
 }

@@ -6,7 +6,7 @@ mod keys;
 #[cfg(test)]
 mod tests;
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
 
 use kt_client::props::Properties;
@@ -18,6 +18,7 @@ use self::keys::Keys;
 use super::hosted::Host;
 use super::names::{Filter, Names};
 use crate::Result;
+use crate::meter::Gauge;
 
 const DEFAULT_POLICY: &str = "org.apache.kafka.connect.mirror.DefaultReplicationPolicy";
 const IDENTITY_POLICY: &str = "org.apache.kafka.connect.mirror.IdentityReplicationPolicy";
@@ -49,6 +50,14 @@ pub(super) struct Internal {
 /// How often something is done. `None` is never.
 pub(super) type Every = Option<Duration>;
 
+/// A flow, between the clusters as the file calls them. `names` may have other aliases.
+#[derive(Clone, Debug)]
+struct Link {
+    from: String,
+    to: String,
+    names: Names,
+}
+
 /// From one cluster to another.
 #[derive(Debug)]
 pub struct Flow {
@@ -57,8 +66,12 @@ pub struct Flow {
     /// The worker, if it is a connector.
     pub(super) host: Option<Host>,
     pub(super) names: Names,
-    /// The other enabled flows of the file that keep names.
-    pub(super) keeping_names: Vec<Names>,
+    /// All enabled flows of the file.
+    links: Vec<Link>,
+    /// Stands for the keys that choose and name its topics. Processes that share a group must have the same.
+    pub(super) choice: u32,
+    #[doc(hidden)]
+    pub gauge: Gauge,
     pub(super) source: Side,
     pub(super) target: Side,
     pub(super) group_id: String,
@@ -111,12 +124,16 @@ impl Config {
                 flows.push(Flow::new(&keys, source, target)?);
             }
         }
-        let keeping_names = flows.iter().filter(|flow| flow.is_enabled && flow.names.keeps_names);
-        let keeping_names = Vec::from_iter(keeping_names.map(|flow| flow.names.clone()));
+        let link = |flow: &Flow| Link {
+            from: flow.source.alias.clone(),
+            to: flow.target.alias.clone(),
+            names: flow.names.clone(),
+        };
+        let links = Vec::from_iter(flows.iter().filter(|flow| flow.is_enabled).map(link));
         flows.retain(|flow| flow.is_enabled || flow.emit_heartbeats.is_some());
-        flows.retain(|flow| targets.is_empty() || targets.contains(&flow.names.target));
+        flows.retain(|flow| targets.is_empty() || targets.contains(&flow.target.alias));
         for flow in &mut flows {
-            flow.keeping_names.clone_from(&keeping_names);
+            flow.links.clone_from(&links);
             flow.target.validate()?;
             if flow.is_enabled {
                 flow.source.validate()?;
@@ -140,7 +157,18 @@ impl Flow {
         // These belong to the target. Only for the storage topics, MirrorMaker 2 prefers a key without a cluster.
         let worker = keys.within([format!("{target}."), String::new()]);
         let storage = keys.within([String::new(), format!("{target}.")]);
-        let names = Self::names(&own, source, target)?;
+        // They rename topics and positions, but not what belongs to the workers: their group and their storage.
+        let aliases = [
+            own.text("source.cluster.alias", source),
+            own.text("target.cluster.alias", target),
+        ];
+        let names = Self::names(&own, &aliases[0], &aliases[1])?;
+        let choice = [
+            own.text("topics", ".*"),
+            own.text("topics.exclude", ""),
+            names.remote("*"),
+        ];
+        let choice = choice.map(|list| BTreeSet::from_iter(config_def::list(&list)));
         let internal = |name: String, key: &str| -> Result<_> {
             let factor_key = format!("{key}.topic.replication.factor");
             Ok(Internal {
@@ -152,7 +180,11 @@ impl Flow {
             })
         };
         let has_syncs_in_target = own.choice("offset-syncs.topic.location", &["source", "target"])? == "target";
-        let syncs = names.offset_syncs(if has_syncs_in_target { source } else { target });
+        let syncs = names.offset_syncs(if has_syncs_in_target {
+            &names.source
+        } else {
+            &names.target
+        });
         let syncs = Internal {
             keeps_history: true,
             ..internal(syncs, "offset-syncs")?
@@ -174,8 +206,9 @@ impl Flow {
         Ok(Self {
             is_enabled: keys.within([prefix]).switch("enabled", false)?,
             host: None,
-            keeping_names: Vec::new(),
-
+            links: Vec::new(),
+            choice: crc32c::crc32c(serde_json::json!(choice).to_string().as_bytes()),
+            gauge: Gauge::default(),
             group_id,
             is_exactly_once: support == "enabled",
             starts_at_end: from.prepare_reading(support == "enabled"),
@@ -216,7 +249,7 @@ impl Flow {
         let separator = own.text("replication.policy.separator", ".");
         // With neither, names stay as they are.
         let is_bare = source.is_empty() && separator.is_empty();
-        if !is_bare && source.contains(&separator) {
+        if !separator.is_empty() && source.contains(&separator) {
             return Err(ApiError::kafka(format!(
                 "the name of cluster '{source}' must not contain replication.policy.separator ('{separator}'), \
                  or records could be copied in circles"
@@ -237,23 +270,26 @@ impl Flow {
         })
     }
 
-    /// Whether flows that keep the name of a topic would bring its records back to the source.
+    /// Whether the file's flows would bring the records of a topic back to the source, for this flow to copy them again. That
+    /// happens if names are kept, or if aliases hide where a topic comes from.
     pub(super) fn is_circular(&self, topic: &str) -> bool {
-        if self.names.has_prefix(topic) {
-            return false;
-        }
-        let mut reached = HashSet::from([&self.names.target]);
-        let onward = |reached: &HashSet<&String>| {
-            let is_next = |flow: &&Names| reached.contains(&flow.source) && !reached.contains(&flow.target);
-            self.keeping_names
+        let mut reached = HashSet::from([&self.target.alias]);
+        let mut open = vec![(&self.target.alias, self.names.remote(topic))];
+        while let Some((cluster, name)) = open.pop() {
+            for link in self
+                .links
                 .iter()
-                .filter(is_next)
-                .find(|flow| flow.copies(topic))
-        };
-        while let Some(flow) = onward(&reached) {
-            reached.insert(&flow.target);
+                .filter(|link| link.from == *cluster && link.names.copies(&name))
+            {
+                let name = link.names.remote(&name);
+                if link.to != self.source.alias {
+                    open.extend(reached.insert(&link.to).then_some((&link.to, name)));
+                } else if self.names.copies(&name) {
+                    return true;
+                }
+            }
         }
-        reached.contains(&self.names.source)
+        false
     }
 
     /// The connector that the positions are stored for.
@@ -283,6 +319,6 @@ impl Flow {
 
 impl std::fmt::Display for Flow {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}->{}", self.names.source, self.names.target)
+        write!(f, "{}->{}", self.source.alias, self.target.alias)
     }
 }

@@ -134,3 +134,24 @@ fn mistakes_are_refused() {
         assert!(e.text().contains(why), "{more}: {e}");
     }
 }
+
+#[test]
+fn aliases_rename_topics_but_not_the_storage_of_workers() {
+    let flow = forward("source.cluster.alias = east\na->b.target.cluster.alias = west");
+    assert_eq!(flow.names.remote("orders"), "east.orders");
+    assert_eq!(flow.checkpoints.name, "east.checkpoints.internal");
+    assert_eq!(flow.syncs.unwrap().name, "mm2-offset-syncs.west.internal");
+    assert_eq!([flow.offsets.name, flow.group_id], ["mm2-offsets.a.internal", "a-mm2"]);
+    let bare = "replication.policy.separator =\n";
+    assert_eq!(forward(bare).names.remote("orders"), "aorders");
+    assert_eq!(
+        forward(&format!("{bare}source.cluster.alias =")).names.remote("orders"),
+        "orders"
+    );
+    for hiding in [bare, "source.cluster.alias = east\n"] {
+        assert!(
+            forward(&format!("{hiding}b->a.enabled = true")).is_circular("orders"),
+            "{hiding}"
+        );
+    }
+}

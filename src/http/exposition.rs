@@ -24,6 +24,14 @@ impl<'a> Family<'a> {
             _ if ["_total", "_sum", "_count"].iter().any(|ending| name.ends_with(ending)) => "untyped",
             _ => "gauge",
         };
+        Self::of_kind(name, help, kind)
+    }
+
+    pub fn counter(name: &'a str, help: &str) -> Self {
+        Self::of_kind(name, help, "counter")
+    }
+
+    fn of_kind(name: &'a str, help: &str, kind: &str) -> Self {
         Self {
             text: format!("# HELP {name} {help}\n# TYPE {name} {kind}\n"),
             name,

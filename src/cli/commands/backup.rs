@@ -1,0 +1,262 @@
+//! `kt backup`: looks after what `kt copy` has written. It needs no cluster.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use chrono::{DateTime, SecondsFormat};
+use kt_client::waits;
+use kt_copy::backup::{Backup, Holding, Keys, Place};
+use kt_java::lang::now_ms;
+use serde_json::{Value, json};
+
+use crate::args::time;
+use crate::ui::progress::Work;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::ui::{OutputArgs, edits};
+use crate::{CliError, CliResult, Ui};
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    #[command(subcommand)]
+    command: Command,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// Show what a backup holds, with its time range and its holes
+    List(Which),
+    /// Read every file, and fail if a restore would lack records
+    ///
+    /// Without --identity, encrypted files are only compared with their checksums.
+    Verify {
+        #[command(flatten)]
+        which: Which,
+        #[command(flatten)]
+        keys: KeyArgs,
+    },
+    /// Delete the files whose records are all older than an age
+    ///
+    /// A compacted topic is only pruned if --topic names it, because an old record may be the current one of its key.
+    Prune {
+        #[command(flatten)]
+        which: Which,
+        /// The age, such as 30d.
+        #[arg(long, value_name = "DURATION", value_parser = time::parse_duration)]
+        older_than: Duration,
+        /// Only show what would be deleted.
+        #[arg(long)]
+        dry_run: bool,
+        /// Do not ask in a terminal.
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+struct Which {
+    /// A directory, or a bucket: s3://BUCKET/PATH, gs://... or az://...
+    #[arg(value_hint = clap::ValueHint::DirPath)]
+    place: String,
+    /// Only this topic. May be repeated.
+    #[arg(long, value_name = "TOPIC", value_delimiter = ',')]
+    topic: Vec<String>,
+}
+
+#[derive(Debug, Default, clap::Args)]
+pub struct KeyArgs {
+    /// A file with the secret key of an encrypted backup, as age-keygen writes it. May be repeated.
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    identity: Vec<PathBuf>,
+}
+
+impl KeyArgs {
+    /// # Errors
+    /// A file has no key, or the place no backup.
+    pub async fn open(&self, place: Place) -> CliResult<Backup> {
+        Ok(Backup::open(place, Keys::read(&self.identity)?).await?)
+    }
+}
+
+pub static HOLDINGS: Shape = Shape {
+    action: "",
+    columns: &[
+        table::text("topic", "name of the topic in the backup"),
+        table::number("partition", "number of the partition"),
+        table::number("start", "its first offset"),
+        table::number("end", "the offset after its last"),
+        table::number("records", "how many it has, null for files of version 1"),
+        table::text("oldest", "the earliest timestamp, null if unknown"),
+        table::text("newest", "the latest one"),
+        table::number("bytes", "the size of its files"),
+        table::list(
+            "holes",
+            "offsets that were lost, are known to be damaged, or were not reached, as `FIRST-LAST`",
+        ),
+        table::text(
+            "complete_at",
+            "all that the source had at this time is accounted for; null if unknown",
+        )
+        .above_if_narrow(),
+        table::list("with", "what went along with the records").above_if_narrow(),
+        table::boolean("encrypted", "whether all its files are").above_if_narrow(),
+    ],
+};
+
+pub static CHECKED: Shape = Shape {
+    action: "",
+    columns: &[
+        table::text("topic", "name of the topic in the backup"),
+        table::number("partition", "number of the partition"),
+        table::number("files", "how many it has"),
+        table::number(
+            "records",
+            "those that can be read, null if they are encrypted and there is no key",
+        ),
+        table::list("damaged", "the files that are missing or not as they were written"),
+    ],
+};
+
+pub static PRUNED: Shape = Shape {
+    action: "",
+    columns: &[
+        table::text("topic", "name of the topic in the backup"),
+        table::number("partition", "number of the partition"),
+        table::number("files", "how many are deleted"),
+        table::number("records", "the records in them"),
+        table::number("bytes", "their size"),
+        table::number("start", "the first offset that is left"),
+    ],
+};
+
+impl Which {
+    async fn open(&self, ui: &mut Ui, keys: &KeyArgs) -> CliResult<Backup> {
+        ui.waiting("opening the backup", keys.open(Place::of(&self.place)))
+            .await
+    }
+
+    fn holdings(&self, backup: &Backup) -> CliResult<Vec<Holding>> {
+        let topics = if self.topic.is_empty() {
+            backup.topics()
+        } else {
+            self.topic.clone()
+        };
+        Ok(backup.holdings(&topics)?)
+    }
+}
+
+/// # Errors
+/// The backup cannot be read or changed, or is not whole.
+pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+    args.output.apply(ui)?;
+    match args.command {
+        Command::List(which) => list(ui, &which).await,
+        Command::Verify { which, keys } => verify(ui, &which, &keys).await,
+        Command::Prune {
+            which,
+            older_than,
+            dry_run,
+            yes,
+        } => prune(ui, which, older_than, dry_run, yes).await,
+    }
+}
+
+fn time_of(ms: Option<i64>) -> Value {
+    json!(
+        ms.and_then(DateTime::from_timestamp_millis)
+            .map(|time| time.to_rfc3339_opts(SecondsFormat::Secs, true))
+    )
+}
+
+async fn list(ui: &mut Ui, which: &Which) -> CliResult {
+    let mut sheet = Sheet::new(&HOLDINGS);
+    for own in which.holdings(&which.open(ui, &KeyArgs::default()).await?)? {
+        sheet.push(vec![
+            json!(*own.partition.topic),
+            json!(own.partition.partition),
+            json!(own.offsets.start),
+            json!(own.offsets.end),
+            json!(own.records),
+            time_of(own.oldest_ms),
+            time_of(own.newest_ms),
+            json!(own.bytes),
+            own.holes
+                .iter()
+                .map(|hole| format!("{}-{}", hole.start, hole.end - 1))
+                .collect(),
+            time_of(own.complete_ms),
+            json!(own.with),
+            json!(own.is_encrypted),
+        ]);
+    }
+    sheet.print(ui)
+}
+
+async fn verify(ui: &mut Ui, which: &Which, keys: &KeyArgs) -> CliResult {
+    let backup = which.open(ui, keys).await?;
+    let holdings = which.holdings(&backup)?;
+    let bar = ui.progress(Work::Items(
+        "files",
+        Some(holdings.iter().map(|own| own.files as u64).sum()),
+    ));
+    let checked = backup
+        .check(holdings.into_iter().map(|own| own.partition).collect(), &bar)
+        .await?;
+    drop(bar);
+    let mut sheet = Sheet::new(&CHECKED);
+    for own in &checked {
+        sheet.push(vec![
+            json!(*own.partition.topic),
+            json!(own.partition.partition),
+            json!(own.files),
+            json!(own.records),
+            json!(own.damaged),
+        ]);
+    }
+    ui.announce(|ui| sheet.print(ui))?;
+    if checked.iter().any(|own| own.records.is_none()) {
+        ui.print_err(
+            "encrypted files were only compared with their checksums; --identity also proves that the key fits",
+        )?;
+    }
+    edits::fail_with(
+        checked.into_iter().flat_map(|own| own.gaps).collect(),
+        "a restore would be incomplete",
+    )
+}
+
+async fn prune(ui: &mut Ui, which: Which, age: Duration, is_dry_run: bool, is_agreed: bool) -> CliResult {
+    let before_ms = now_ms().saturating_sub(i64::try_from(age.as_millis()).unwrap_or(i64::MAX));
+    let backup = which.open(ui, &KeyArgs::default()).await?;
+    let plan = ui
+        .waiting("looking for old files", backup.plan_pruning(which.topic, before_ms))
+        .await?;
+    let mut sheet = Sheet::new(&PRUNED);
+    for own in &plan.partitions {
+        sheet.push(vec![
+            json!(*own.partition.topic),
+            json!(own.partition.partition),
+            json!(own.files.len()),
+            json!(own.records),
+            json!(own.bytes),
+            json!(own.start),
+        ]);
+    }
+    ui.announce(|ui| sheet.print(ui))?;
+    if !plan.spared.is_empty() {
+        let topics = waits::list("topic", &plan.spared);
+        ui.print_err(&format!("leaving out {topics}, whose old records may be the current ones of their keys; --topic prunes them all the same"))?;
+    }
+    if is_dry_run {
+        return ui.print_err("dry run: nothing was changed");
+    }
+    let question = format!(
+        "Delete these records from before {}?",
+        time::describe_time(before_ms, now_ms())
+    );
+    if !(sheet.is_empty() || is_agreed || ui.confirm(&question)?) {
+        return Err(CliError::failed("nothing was changed"));
+    }
+    Ok(ui.waiting("deleting", plan.apply()).await?)
+}

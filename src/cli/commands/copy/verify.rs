@@ -1,0 +1,95 @@
+//! `kt copy --verify`: compares the two sides, and changes neither.
+
+use kt_copy::compare::Comparison;
+use kt_copy::{Options, With};
+use serde_json::json;
+
+use super::{Args, Registries, Side};
+use crate::ui::edits;
+use crate::ui::progress::{self, Work};
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliResult, Ui};
+
+pub static COMPARED: Shape = Shape {
+    action: "--verify",
+    columns: &[
+        table::text("topic", "name of the topic in the source"),
+        table::text("target", "its name in the target"),
+        table::number("equal", "records that both have, in the same order"),
+        table::number("differences", "how many were found; standard error names them"),
+    ],
+};
+
+pub(super) async fn run(
+    ui: &mut Ui,
+    args: &Args,
+    mut options: Options,
+    [from, to]: [&Side; 2],
+    registries: &Registries,
+) -> CliResult {
+    let (source, target) = (from.source(&args.keys).await?, to.source(&args.keys).await?);
+    let names = args
+        .topics
+        .choose(&source, from.is_backup(), registries.is_in_target)
+        .await?;
+    options.names = args.topics.rename(&names, true)?;
+    if !options.selection.filters.is_empty() {
+        options.selection.decoders.extend(registries.decoder()?);
+    }
+    let usual = With {
+        configs: true,
+        groups: true,
+        ..With::default()
+    };
+    let with = match args.with.is_empty() {
+        true => target.offers(&options.names, source.offers(&names, usual)),
+        false => args.with(),
+    };
+    let mut topics = ui
+        .waiting("asking the source", source.survey(&names, with, &progress::tell))
+        .await?
+        .topics;
+    registries.read(&mut topics)?;
+    let carrier = registries.carrier(args, &source, &topics, &options.names)?;
+    let total = topics
+        .iter()
+        .flat_map(|topic| &topic.partitions)
+        .map(|offsets| offsets.end.abs_diff(offsets.start));
+    let bar = ui.progress(Work::Items("records", Some(total.sum())));
+    let comparison = Comparison {
+        source: &source,
+        topics: &topics,
+        target: &target,
+        options: &options,
+        carrier: carrier.as_deref(),
+        watcher: &bar,
+    };
+    let verdicts = comparison.run(with).await?;
+    drop(bar);
+
+    let (mut sheet, mut differences) = (Sheet::new(&COMPARED), Vec::new());
+    for ((name, copy), verdict) in names.iter().zip(&options.names).zip(verdicts) {
+        sheet.push(vec![
+            json!(name),
+            json!(copy),
+            json!(verdict.equal),
+            json!(verdict.differences.len()),
+        ]);
+        differences.extend(verdict.differences);
+    }
+    ui.announce(|ui| sheet.print(ui))?;
+    edits::fail_with(differences, "the target differs from the source")?;
+    let parts = [
+        ("records", true),
+        ("configs", with.configs),
+        ("ACLs", with.acls),
+        ("groups", with.groups),
+        ("schemas", carrier.is_some()),
+    ];
+    let compared = Vec::from_iter(
+        parts
+            .into_iter()
+            .filter_map(|(name, is_compared)| is_compared.then_some(name)),
+    );
+    ui.print_err(&format!("no difference in {}", compared.join(", ")))
+}

@@ -1,0 +1,282 @@
+//! Compresses and encrypts the parts of a file.
+//!
+//! A file is its parts one after another, each a zstd frame or an age file of its own. So a writer can add to a file that it
+//! cannot read.
+
+use std::fmt;
+use std::io::{self, BufReader, Read, Write};
+use std::path::PathBuf;
+use std::str::FromStr;
+use std::sync::Arc;
+
+use age::{DecryptError, Decryptor, Encryptor, Identity, IdentityFile};
+use bytes::{Buf, Bytes, BytesMut};
+use serde::{Deserialize, Serialize};
+
+use crate::error::{Result, about};
+
+/// The first line of an age file. It is too long to occur in encrypted bytes by chance.
+const AGE_START: &[u8] = b"age-encryption.org/v1\n";
+const BLOCK_BYTES: usize = 128 << 10;
+
+/// A public key of age.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Recipient(String);
+
+impl Recipient {
+    #[allow(deprecated, reason = "age-keygen makes X25519 keys unless it is asked for others")]
+    fn key(&self) -> Result<Box<dyn age::Recipient>, &'static str> {
+        if let Ok(key) = self.0.parse::<age::x25519::Recipient>() {
+            return Ok(Box::new(key));
+        }
+        match self.0.parse::<age::pq::Recipient>() {
+            Ok(key) => Ok(Box::new(key)),
+            Err(_) => Err("expected a public key such as age1..., which 'age-keygen -y FILE' prints"),
+        }
+    }
+}
+
+impl FromStr for Recipient {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let recipient = Self(text.trim().to_owned());
+        recipient.key().map(|_| recipient)
+    }
+}
+
+/// How new files are written.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Packing {
+    pub is_compressed: bool,
+    pub recipients: Vec<Recipient>,
+}
+
+/// How a file was written.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Encoding {
+    #[default]
+    Plain,
+    Zstd,
+    Age,
+    ZstdAge,
+}
+
+impl Encoding {
+    pub const ALL: [Self; 4] = [Self::Plain, Self::Zstd, Self::Age, Self::ZstdAge];
+
+    pub fn extension(self) -> &'static str {
+        match self {
+            Self::Plain => "log",
+            Self::Zstd => "log.zst",
+            Self::Age => "log.age",
+            Self::ZstdAge => "log.zst.age",
+        }
+    }
+
+    pub fn is_encrypted(self) -> bool {
+        matches!(self, Self::Age | Self::ZstdAge)
+    }
+}
+
+/// Keeps what is written in blocks, since one buffer that grows would take twice the memory.
+#[derive(Default)]
+struct Chunks(Vec<Bytes>);
+
+impl Write for Chunks {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.push(Bytes::copy_from_slice(bytes));
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl Packing {
+    pub(super) fn encoding(&self) -> Encoding {
+        match (self.is_compressed, self.recipients.is_empty()) {
+            (false, true) => Encoding::Plain,
+            (true, true) => Encoding::Zstd,
+            (false, false) => Encoding::Age,
+            (true, false) => Encoding::ZstdAge,
+        }
+    }
+
+    pub(super) fn pack(&self, mut chunks: Vec<Bytes>) -> io::Result<Vec<Bytes>> {
+        if self.is_compressed {
+            let mut frame = zstd::Encoder::new(Chunks::default(), 1)?;
+            chunks.into_iter().try_for_each(|chunk| frame.write_all(&chunk))?;
+            chunks = frame.finish()?.0;
+        }
+        if !self.recipients.is_empty() {
+            let keys: Result<Vec<_>, _> = self.recipients.iter().map(Recipient::key).collect();
+            let keys = keys.map_err(io::Error::other)?;
+            let encryptor = Encryptor::with_recipients(keys.iter().map(|key| &**key)).map_err(io::Error::other)?;
+            let mut file = encryptor.wrap_output(Chunks::default())?;
+            chunks.into_iter().try_for_each(|chunk| file.write_all(&chunk))?;
+            chunks = file.finish()?.0;
+        }
+        Ok(chunks)
+    }
+}
+
+/// Secret keys of age.
+#[derive(Clone, Default)]
+pub struct Keys(Arc<Vec<Box<dyn Identity + Send + Sync>>>);
+
+impl fmt::Debug for Keys {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} keys", self.0.len())
+    }
+}
+
+impl Keys {
+    /// # Errors
+    /// A file is not one of `age-keygen`.
+    pub fn read(files: &[PathBuf]) -> Result<Self> {
+        const EXPECTED: &str = "expected a file of age-keygen, with a line AGE-SECRET-KEY-...";
+        let mut keys = Vec::new();
+        for path in files {
+            let text = kt_formats::text::read_settings_or_windows_1252(path).map_err(about(path))?;
+            let text = Vec::from_iter(text.lines().map(str::trim)).join("\n");
+            let file =
+                IdentityFile::from_buffer(text.as_bytes()).map_err(|e| about(path)(format!("{e}; {EXPECTED}")))?;
+            let found = file.into_identities().map_err(about(path))?;
+            if found.is_empty() {
+                return Err(about(path)(EXPECTED));
+            }
+            keys.extend(found);
+        }
+        Ok(Self(Arc::new(keys)))
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Calls `each` with the plain bytes of a file, or of each of its parts, until it returns `false`.
+    pub(super) fn unpack(
+        &self,
+        encoding: Encoding,
+        mut file: impl Read,
+        each: &mut dyn FnMut(&mut dyn Read) -> io::Result<bool>,
+    ) -> io::Result<()> {
+        let mut inflate = |part: &mut dyn Read| match encoding {
+            Encoding::Plain | Encoding::Age => each(part),
+            Encoding::Zstd | Encoding::ZstdAge => each(&mut zstd::Decoder::new(part)?),
+        };
+        if !encoding.is_encrypted() {
+            return inflate(&mut file).map(drop);
+        }
+        let mut parts = Parts {
+            file,
+            ahead: BytesMut::new(),
+            certain: 0,
+        };
+        while parts.begin()? {
+            let keys = self.0.iter().map(|key| &**key as &dyn Identity);
+            let opened = Decryptor::new_buffered(BufReader::new(&mut parts)).and_then(|part| part.decrypt(keys));
+            let mut part = opened.map_err(|e| match e {
+                DecryptError::NoMatchingKeys => {
+                    io::Error::other("it is encrypted to another key; name the file with that one by --identity")
+                }
+                other => io::Error::other(other),
+            })?;
+            if !inflate(&mut part)? {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Reads up to the start of the next age file.
+struct Parts<R> {
+    file: R,
+    ahead: BytesMut,
+    /// How many of these bytes are known to belong to the current part.
+    certain: usize,
+}
+
+impl<R: Read> Parts<R> {
+    /// Returns whether the file may have more.
+    fn fill(&mut self) -> io::Result<bool> {
+        let (mut block, wanted) = (Vec::new(), BLOCK_BYTES - self.ahead.len());
+        (&mut self.file).take(wanted as u64).read_to_end(&mut block)?;
+        self.ahead.extend_from_slice(&block);
+        Ok(block.len() == wanted)
+    }
+
+    /// Goes on to the next part, if there is one.
+    fn begin(&mut self) -> io::Result<bool> {
+        self.fill()?;
+        self.certain = self.ahead.len().min(AGE_START.len());
+        Ok(self.certain > 0)
+    }
+}
+
+impl<R: Read> Read for Parts<R> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        if self.certain == 0 {
+            let undecided = if self.fill()? { AGE_START.len() } else { 0 };
+            self.certain = memchr::memmem::find(&self.ahead, AGE_START).unwrap_or(self.ahead.len() - undecided);
+        }
+        let count = self.certain.min(out.len());
+        self.ahead.copy_to_slice(&mut out[..count]);
+        self.certain -= count;
+        Ok(count)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_part_ends_wherever_the_next_one_starts_in_a_block() {
+        for size in (BLOCK_BYTES - 50..BLOCK_BYTES + 30).chain([0, 1]) {
+            let wanted = [size, 3].map(|size| [AGE_START, &vec![b'a'; size]].concat());
+            let file = wanted.concat();
+            let mut parts = Parts {
+                file: &file[..],
+                ahead: BytesMut::new(),
+                certain: 0,
+            };
+            for part in wanted {
+                let mut read = Vec::new();
+                assert!(parts.begin().unwrap());
+                parts.read_to_end(&mut read).unwrap();
+                assert!(read == part, "{size}");
+            }
+            assert!(!parts.begin().unwrap());
+        }
+    }
+
+    #[test]
+    #[allow(deprecated, reason = "age-keygen makes X25519 keys unless it is asked for others")]
+    fn parts_of_each_encoding_are_read_as_one_file() {
+        let secret = age::x25519::Identity::generate();
+        let public: Recipient = secret.to_public().to_string().parse().unwrap();
+        let keys = Keys(Arc::new(vec![Box::new(secret)]));
+        for (is_compressed, count) in [(false, 0), (true, 0), (false, 1), (true, 1)] {
+            let packing = Packing {
+                is_compressed,
+                recipients: vec![public.clone(); count],
+            };
+            let parts = [AGE_START, b"second"];
+            let file = parts
+                .map(|part| packing.pack(vec![part.into()]).unwrap().concat())
+                .concat();
+            let mut plain = Vec::new();
+            keys.unpack(packing.encoding(), &file[..], &mut |part| {
+                part.read_to_end(&mut plain).map(|_| true)
+            })
+            .unwrap();
+            assert_eq!(plain, parts.concat());
+        }
+    }
+}

@@ -1,0 +1,257 @@
+//! Checks a backup before a run adds to it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kt_formats::TopicPartition;
+
+use super::claim::{self, Claim};
+use super::manifest::{Manifest, Partition, Stored};
+use super::packing::{Packing, Recipient};
+use super::read::Damage;
+use super::store::{Place, Revision, Store, aside};
+use super::write::Writer;
+use crate::catalog::Catalog;
+use crate::error::{Result, refused};
+use crate::inventory::{Facts, Inventory, Topic};
+use crate::job::Options;
+use crate::sink::{Earlier, SourcePartition};
+use crate::work::Work;
+
+/// A backup as a target. Where nothing is said, files are packed as in its last run.
+#[derive(Clone, Debug)]
+pub struct Storing {
+    pub place: Place,
+    pub compresses: Option<bool>,
+    pub recipients: Vec<Recipient>,
+    /// The age from which the run prunes its topics.
+    pub keep: Option<Duration>,
+}
+
+/// A backup that has been checked, but not changed.
+#[derive(Debug)]
+pub(crate) struct Prepared {
+    storing: Storing,
+    store: Arc<dyn Store>,
+    manifest: Manifest,
+    revision: Option<Revision>,
+    /// The names in the backup, in the order of the inventory.
+    names: Vec<String>,
+    orphans: Vec<String>,
+    pub damage: Vec<Damage>,
+}
+
+impl Prepared {
+    pub async fn new(storing: Storing, inventory: &Inventory, options: &Options, tell: &dyn Fn(&str)) -> Result<Self> {
+        if options.restarts {
+            return Err(refused("--restart does not delete a backup; choose another directory"));
+        }
+        let fresh = Manifest {
+            origin: inventory.origin.clone(),
+            settings: options.settings.clone(),
+            ..Manifest::default()
+        };
+        let names = options.names.clone();
+        let mut prepared = aside(move || Self::open(storing, fresh, names)).await?;
+        for (topic, name) in inventory.topics.iter().zip(&options.names) {
+            let Some(stored) = prepared.manifest.topics.get(name) else {
+                continue;
+            };
+            if stored.source.name != topic.name {
+                return Err(unfit(
+                    &prepared.storing.place,
+                    &format!("has topic {} under the name {name}", stored.source.name),
+                ));
+            }
+            let mut known = Catalog::of(&stored.source, &stored.facts);
+            if topic.schemas.is_none() && !known.schemas.is_empty() {
+                tell(&format!(
+                    "warning: the backup has schemas of topic {name}, but gets no new ones without --from-registry"
+                ));
+            }
+            known.merge(Catalog::of(topic, &Facts::default()))?;
+        }
+        prepared.choose_packing(tell)?;
+        Ok(prepared)
+    }
+
+    fn open(storing: Storing, fresh: Manifest, names: Vec<String>) -> Result<Self> {
+        let (place, store) = (&storing.place, storing.place.open()?);
+        store.check_writable()?;
+        let (manifest, revision) = match Manifest::read(&*store)? {
+            Some((found, _)) if found.origin != fresh.origin => {
+                return Err(unfit(
+                    place,
+                    &format!("is a backup of cluster {}, not of {}", found.origin, fresh.origin),
+                ));
+            }
+            Some((found, _)) if found.settings != fresh.settings => {
+                return Err(unfit(
+                    place,
+                    &format!("was made with other options: '{}'", found.settings),
+                ));
+            }
+            Some((found, revision)) => (found, Some(revision)),
+            None if store.is_empty()? => (fresh, None),
+            None => return Err(unfit(place, "is neither empty nor a backup")),
+        };
+        let mut prepared = Self {
+            storing,
+            store,
+            manifest,
+            revision,
+            names,
+            orphans: Vec::new(),
+            damage: Vec::new(),
+        };
+        prepared.check_files()?;
+        Ok(prepared)
+    }
+
+    /// Reading all files each night would cost more than the run. So it compares their sizes, and reads the last of each
+    /// partition, whose records the source is most likely to have still.
+    fn check_files(&mut self) -> Result {
+        let listing = self.store.list()?;
+        for name in &self.names {
+            let mut flags = Vec::new();
+            for view in self.manifest.views(name) {
+                let last = view.partition.segments.last().map(|last| last.base_offset);
+                for (segment, offsets) in view.files() {
+                    let file = segment.name(&view.name);
+                    let mut flaw = segment.check_size(listing.get(&file).copied()).err();
+                    if flaw.is_some() || segment.is_damaged || Some(segment.base_offset) == last {
+                        flaw = segment.open(&*self.store, &view.name)?.err();
+                    }
+                    flags.push(flaw.is_some());
+                    if let Some(flaw) = flaw {
+                        self.damage.push(Damage {
+                            partition: view.name.clone(),
+                            offsets,
+                            path: self.store.path(&file),
+                            flaw,
+                        });
+                    }
+                }
+            }
+            let Some(stored) = self.manifest.topics.get_mut(name) else {
+                continue;
+            };
+            for (segment, flag) in stored
+                .partitions
+                .iter_mut()
+                .flat_map(|own| &mut own.segments)
+                .zip(flags)
+            {
+                segment.is_damaged = flag;
+            }
+        }
+        self.orphans = claim::orphans(&self.manifest, listing);
+        Ok(())
+    }
+
+    fn choose_packing(&mut self, tell: &dyn Fn(&str)) -> Result {
+        let Packing {
+            is_compressed,
+            recipients,
+        } = &mut self.manifest.packing;
+        *is_compressed = self.storing.compresses.unwrap_or(*is_compressed);
+        if !self.storing.recipients.is_empty() && self.storing.recipients != *recipients {
+            match (&self.revision, recipients.is_empty()) {
+                (Some(_), true) => tell("warning: the files that the backup has already stay unencrypted"),
+                (Some(_), false) => tell("the files that the backup has already still need the earlier keys"),
+                (None, _) => {}
+            }
+            recipients.clone_from(&self.storing.recipients);
+        }
+        let tried = self.manifest.packing.pack(Vec::new());
+        tried.map(drop).map_err(|e| refused(format!("--encrypt-to: {e}")))
+    }
+
+    pub fn earlier(&self, own: SourcePartition) -> Option<Earlier> {
+        let name = &self.names[own.topic];
+        let view = self.manifest.view(TopicPartition::new(name.as_str(), own.number))?;
+        Some(Earlier {
+            topic_id: self.manifest.topics[name].source.id,
+            next: view.offsets.end,
+            account: view.partition.account.clone(),
+        })
+    }
+
+    pub async fn start(self, topics: &[Topic], facts: &[Facts], work: &Work) -> Result<Writer> {
+        let Self {
+            storing,
+            store,
+            mut manifest,
+            revision,
+            names,
+            orphans,
+            ..
+        } = self;
+        for ((topic, facts), name) in topics.iter().zip(facts).zip(&names) {
+            manifest.topics.entry(name.clone()).or_default().update(topic, facts)?;
+        }
+        for stretch in &work.stretches {
+            let (own, span) = (stretch.partition, &stretch.offsets);
+            let stored = manifest.topics.entry(names[own.topic].clone()).or_default();
+            let (offsets, partition) = (
+                &mut stored.source.partitions[own.number as usize],
+                &mut stored.partitions[own.number as usize],
+            );
+            if partition.segments.is_empty() {
+                offsets.start = span.start;
+            }
+            (offsets.end, partition.goal) = (span.start, span.end);
+            partition.account = work.accounts[&own].clone();
+        }
+        aside(move || {
+            let claim = Claim::take(store, &mut manifest, revision.as_ref())?;
+            // A writer need not have the right to delete. Pruning takes them, too.
+            let _ = claim.delete(&orphans);
+            Ok(Writer::new(claim, manifest, names, storing.keep))
+        })
+        .await
+    }
+}
+
+fn unfit(place: &Place, why: &str) -> crate::Error {
+    refused(format!("{place} {why}; choose another directory"))
+}
+
+impl Stored {
+    /// Takes what the source has now, and keeps what this run was not asked for.
+    fn update(&mut self, topic: &Topic, facts: &Facts) -> Result {
+        let (old, new) = (std::mem::take(&mut self.source), topic.clone());
+        self.source = Topic {
+            partitions: old.partitions,
+            configs: new.configs.or(old.configs),
+            acls: new.acls.or(old.acls),
+            groups: old.groups,
+            schemas: old.schemas,
+            max_message_bytes: new.max_message_bytes.max(old.max_message_bytes),
+            ..new
+        };
+        self.facts.cleanup = facts.cleanup.or(self.facts.cleanup);
+        self.set_groups(topic, facts);
+        let count = topic.partitions.len().max(self.partitions.len());
+        self.source.partitions.resize(count, 0..0);
+        self.partitions.resize(count, Partition::default());
+        match topic.schemas {
+            Some(_) => self.add_schemas(Catalog::of(topic, facts)),
+            None => Ok(()),
+        }
+    }
+
+    pub fn set_groups(&mut self, topic: &Topic, facts: &Facts) {
+        if topic.groups.is_some() {
+            self.source.groups.clone_from(&topic.groups);
+            self.facts.share_groups.clone_from(&facts.share_groups);
+        }
+    }
+
+    pub fn add_schemas(&mut self, new: Catalog) -> Result {
+        let mut all = Catalog::of(&self.source, &self.facts);
+        all.merge(new)?;
+        (self.source.schemas, self.facts.usage) = (Some(all.schemas), all.usage);
+        Ok(())
+    }
+}

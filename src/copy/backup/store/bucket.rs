@@ -1,0 +1,234 @@
+//! A backup in object storage. Each write has a condition, so that neither another writer nor a late request replaces what
+//! it has not seen.
+
+use std::ops::Range;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use object_store::azure::MicrosoftAzureBuilder;
+use object_store::gcp::GoogleCloudStorageBuilder;
+use object_store::path::Path;
+use object_store::prefix::PrefixStore;
+use object_store::{Error as StoreError, ObjectStore, ObjectStoreExt, PutMode, PutPayload, RetryConfig};
+use reqwest::Url;
+
+use super::{Listing, MANIFEST, RUNTIME, Revision, Store, aws_profile};
+use crate::error::{Error, Result, about, refused};
+
+/// As long as a cluster may refuse records.
+const RETRY_LIMIT: Duration = Duration::from_secs(60);
+/// Adding to an object takes reading it and writing it anew.
+const SMALL_BYTES: u64 = 1 << 20;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Cloud {
+    Amazon,
+    Google,
+    Azure,
+}
+
+impl Cloud {
+    pub fn of(url: &str) -> Option<Self> {
+        match url.split_once("://")?.0.to_ascii_lowercase().as_str() {
+            "s3" | "s3a" => Some(Self::Amazon),
+            "gs" => Some(Self::Google),
+            "az" | "azure" | "abfs" | "abfss" => Some(Self::Azure),
+            _ => None,
+        }
+    }
+
+    fn login(self) -> &'static str {
+        match self {
+            Self::Amazon => "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE",
+            Self::Google => "GOOGLE_APPLICATION_CREDENTIALS",
+            Self::Azure => "AZURE_STORAGE_ACCOUNT_NAME and AZURE_STORAGE_ACCOUNT_KEY",
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Bucket {
+    url: String,
+    cloud: Cloud,
+    objects: PrefixStore<Box<dyn ObjectStore>>,
+}
+
+type Answer<T> = std::result::Result<T, StoreError>;
+
+fn if_found<T>(answer: Answer<T>) -> Answer<Option<T>> {
+    match answer {
+        Err(StoreError::NotFound { .. }) => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
+impl Bucket {
+    pub fn open(url: &str) -> Result<Self> {
+        let invalid = || {
+            refused(
+                "the URL of a backup is s3://BUCKET/PATH, gs://BUCKET/PATH or az://CONTAINER/PATH; the server and the login come from the environment",
+            )
+        };
+        let (cloud, parsed) = Cloud::of(url).zip(Url::parse(url).ok()).ok_or_else(invalid)?;
+        let has_more = parsed.password().or(parsed.query()).or(parsed.fragment()).is_some();
+        if has_more || parsed.port().is_some() || !parsed.has_host() {
+            return Err(invalid());
+        }
+        let prefix = Path::from_url_path(parsed.path()).map_err(about(url.as_ref()))?;
+        // It fails if there is one already.
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let retry = RetryConfig {
+            retry_timeout: RETRY_LIMIT,
+            max_retries: 15,
+            ..RetryConfig::default()
+        };
+        let failed = |e: StoreError| refused(format!("{url}: {e}; check {}", cloud.login()));
+        let objects: Box<dyn ObjectStore> = match cloud {
+            Cloud::Amazon => {
+                // Only an endpoint that the user has given can be without TLS.
+                let builder = aws_profile::builder()?.with_allow_http(true);
+                Box::new(builder.with_url(url).with_retry(retry).build().map_err(failed)?)
+            }
+            Cloud::Google => {
+                let builder = GoogleCloudStorageBuilder::from_env();
+                Box::new(builder.with_url(url).with_retry(retry).build().map_err(failed)?)
+            }
+            Cloud::Azure => {
+                let builder = MicrosoftAzureBuilder::from_env().with_allow_http(true);
+                Box::new(builder.with_url(url).with_retry(retry).build().map_err(failed)?)
+            }
+        };
+        Ok(Self {
+            url: url.to_owned(),
+            cloud,
+            objects: PrefixStore::new(objects, prefix),
+        })
+    }
+
+    fn ask<T>(&self, name: &str, request: impl AsyncFnOnce(&Path) -> Answer<T>) -> Result<T> {
+        RUNTIME
+            .handle()
+            .block_on(request(&name.into()))
+            .map_err(|e| self.explain(name, &e))
+    }
+
+    /// `object_store` repeats requests that fail, but not a listing whose answer breaks off.
+    fn ask_for_list<T>(&self, request: impl AsyncFn() -> Answer<T>) -> Result<T> {
+        let began = Instant::now();
+        let ask = || self.ask("", async |_| request().await);
+        ask().or_else(|e| if began.elapsed() < RETRY_LIMIT { ask() } else { Err(e) })
+    }
+
+    fn explain(&self, name: &str, e: &StoreError) -> Error {
+        let mut why = Vec::from_iter(e.to_string().split_whitespace()).join(" ");
+        let causes = std::iter::successors(std::error::Error::source(e), |cause| cause.source());
+        if let Some(cause) = causes.last().filter(|cause| cause.is::<std::io::Error>()) {
+            why += &format!(": {cause}");
+        }
+        if matches!(
+            e,
+            StoreError::PermissionDenied { .. } | StoreError::Unauthenticated { .. }
+        ) {
+            why += &format!("; check your rights, and {}", self.cloud.login());
+        }
+        Error::File {
+            path: self.path(name),
+            why,
+        }
+    }
+
+    fn get(&self, name: &str) -> Result<Option<(Bytes, Revision)>> {
+        self.ask(name, async |path| {
+            let Some(found) = if_found(self.objects.get(path).await)? else {
+                return Ok(None);
+            };
+            let revision = Revision {
+                e_tag: found.meta.e_tag.clone(),
+                version: found.meta.version.clone(),
+            };
+            Ok(Some((found.bytes().await?, revision)))
+        })
+    }
+
+    fn put(&self, name: &str, payload: PutPayload, before: Option<&Revision>) -> Result<Revision> {
+        let (path, mode) = (name.into(), before.cloned().map_or(PutMode::Create, PutMode::Update));
+        let e = match RUNTIME
+            .handle()
+            .block_on(self.objects.put_opts(&path, payload.clone(), mode.into()))
+        {
+            Ok(done) => return Ok(done.into()),
+            Err(e) => e,
+        };
+        let is_conflict = matches!(e, StoreError::AlreadyExists { .. } | StoreError::Precondition { .. });
+        // If only the answer was lost, a repeated request conflicts with its own first attempt.
+        match self.get(name) {
+            Ok(Some((now, revision))) if now.iter().eq(payload.iter().flatten()) => Ok(revision),
+            Ok(_) if is_conflict => Err(self.overtaken()),
+            _ => Err(self.explain(name, &e)),
+        }
+    }
+}
+
+impl Store for Bucket {
+    fn path(&self, name: &str) -> PathBuf {
+        format!("{}/{name}", self.url).into()
+    }
+
+    fn is_empty(&self) -> Result<bool> {
+        // Web consoles make a folder by an empty object.
+        let files = || {
+            self.objects
+                .list(None)
+                .try_filter(|file| std::future::ready(file.size > 0))
+        };
+        Ok(self.ask_for_list(async || files().try_next().await)?.is_none())
+    }
+
+    fn list(&self) -> Result<Listing> {
+        let files = || {
+            self.objects
+                .list(None)
+                .map_ok(|file| (file.location.to_string(), file.size))
+        };
+        self.ask_for_list(async || files().try_collect().await)
+    }
+
+    fn size(&self, name: &str) -> Result<Option<u64>> {
+        let found = self.ask(name, async |path| if_found(self.objects.head(path).await))?;
+        Ok(found.map(|file| file.size))
+    }
+
+    fn read(&self, name: &str, range: Range<u64>) -> Result<Bytes> {
+        self.ask(name, async |path| self.objects.get_range(path, range).await)
+    }
+
+    fn append(&self, name: &str, position: u64, mut chunks: Vec<Bytes>) -> Result {
+        let mut before = None;
+        if position > 0 {
+            let found = self.get(name)?.filter(|(old, _)| old.len() as u64 == position);
+            let (old, revision) = found.ok_or_else(|| self.overtaken())?;
+            chunks.insert(0, old);
+            before = Some(revision);
+        }
+        self.put(name, chunks.into_iter().collect(), before.as_ref()).map(drop)
+    }
+
+    fn append_limit(&self) -> u64 {
+        SMALL_BYTES
+    }
+
+    fn delete(&self, name: &str) -> Result {
+        self.ask(name, async |path| if_found(self.objects.delete(path).await))
+            .map(drop)
+    }
+
+    fn manifest(&self) -> Result<Option<(Bytes, Revision)>> {
+        self.get(MANIFEST)
+    }
+
+    fn replace_manifest(&self, bytes: Bytes, before: Option<&Revision>) -> Result<Revision> {
+        self.put(MANIFEST, bytes.into(), before)
+    }
+}

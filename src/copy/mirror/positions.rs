@@ -1,0 +1,167 @@
+//! Finds where a shift goes on in each of its partitions.
+
+use std::collections::{BTreeMap, HashMap};
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use kt_client::admin::{IsolationLevel, OffsetSpec};
+use kt_ops::storage::{self, Extent};
+
+use super::formats::Position;
+use super::internal;
+use super::shift::{Assigned, Shift};
+use super::trail::{Trail, is_other};
+use super::writer::Progress;
+use crate::account::Epoch;
+use crate::error::{Result, refused};
+use crate::ranges::in_words;
+
+/// A partition without a leader must not hold up the others for longer.
+const EPOCH_LIMIT: Duration = Duration::from_secs(3);
+
+/// The last record of a position in one slot.
+struct Stored {
+    timestamp: Option<i64>,
+    value: Option<Vec<u8>>,
+}
+
+impl Shift<'_> {
+    /// The whole offsets topic. Only the transactions in its own slots are waited for.
+    async fn extents(&self) -> Result<Vec<Extent>> {
+        let all = (0..)
+            .take(self.slot_count)
+            .map(|slot| self.flow.offsets.partition(slot));
+        let (own, others): (Vec<_>, Vec<_>) =
+            all.partition(|slot| self.assigned.iter().any(|of| of.slot == slot.partition));
+        let mut extents = internal::settled_extents(&self.place.target, &own).await?;
+        let ends = storage::offsets(
+            &self.place.target,
+            others,
+            OffsetSpec::Latest,
+            IsolationLevel::ReadCommitted,
+        )
+        .await?;
+        extents.extend(ends.into_iter().map(|(partition, end)| Extent {
+            partition,
+            offsets: 0..end,
+        }));
+        Ok(extents)
+    }
+
+    /// Reads the positions. If their topic has got more partitions, one may be in several, and the newest counts.
+    pub async fn positions(&self) -> Result<Vec<Progress<'_>>> {
+        let mut found: HashMap<&[u8], BTreeMap<i32, Stored>> =
+            self.assigned.iter().map(|of| (&of.key[..], BTreeMap::new())).collect();
+        internal::read(&self.flow.target, self.extents().await?, |record| {
+            if let Some(by_slot) = record.key.and_then(|key| found.get_mut(key)) {
+                by_slot.insert(
+                    record.partition,
+                    Stored {
+                        timestamp: record.timestamp.ms(),
+                        value: record.value.map(<[u8]>::to_vec),
+                    },
+                );
+            }
+            ControlFlow::Continue(())
+        })
+        .await?;
+        let newest = |of: &Assigned<'_>| {
+            found[&of.key[..]]
+                .values()
+                .max_by_key(|stored| stored.timestamp)?
+                .value
+                .clone()
+        };
+        let all = self.assigned.iter().map(|of| self.progress(of, newest(of).as_deref()));
+        let mut all = all.collect::<Result<Vec<_>>>()?;
+        self.rewind_truncated(&mut all).await;
+        Ok(all)
+    }
+
+    fn progress<'b>(&self, of: &'b Assigned<'b>, position: Option<&[u8]>) -> Result<Progress<'b>> {
+        let (flow, partition, ids) = (self.flow, &of.partition, of.topic.ids);
+        let Some(position) = position else {
+            if *of.remote.topic == *crate::SCHEMAS_TOPIC {
+                tracing::warn!(
+                    "{flow}: {partition} would replace the schemas of a registry in the target; if there is one, add it to topics.exclude"
+                );
+            }
+            let is_skipped = flow.starts_at_end && !self.is_new(of);
+            return Ok(Progress::new(of, None, (!is_skipped).then(|| Trail::new(ids, 0))));
+        };
+        let position: Position = serde_json::from_slice(position).map_err(|e| {
+            let topic = &flow.offsets.name;
+            refused(format!(
+                "the position of partition {partition} in topic {topic} is not Connect's JSON: {e}"
+            ))
+        })?;
+        let (next, trail) = (
+            position.offset.saturating_add(1).max(0),
+            position.trail.as_deref().and_then(Trail::parse),
+        );
+        Ok(match trail {
+            Some(trail) if is_other(trail.ids.source, ids.source) => {
+                tracing::warn!(
+                    "{flow}: copying partition {partition} from its start: the topic was deleted and created again"
+                );
+                Progress::new(of, None, Some(Trail::new(ids, 0)))
+            }
+            Some(trail) if is_other(trail.ids.target, ids.target) => {
+                let remote = &of.remote;
+                if next > 0 {
+                    tracing::warn!(
+                        "{flow}: partition {remote} was created again, and lacks the records before offset {next}"
+                    );
+                }
+                Progress::new(of, Some(next), Some(Trail::new(ids, 0)))
+            }
+            trail => {
+                let mut progress = Progress::new(of, Some(next), trail.or(Some(Trail::new(ids, next))));
+                progress.epoch = position
+                    .epoch
+                    .zip(position.epoch_end)
+                    .map(|(number, end)| Epoch { number, end });
+                progress
+            }
+        })
+    }
+
+    /// Whether a partition has come about while the flow was running.
+    fn is_new(&self, of: &Assigned<'_>) -> bool {
+        let first = self.place.first_topics.get().map_or(&[][..], |first| first);
+        let Ok(index) = first.binary_search_by(|topic| topic.name.cmp(&of.topic.name)) else {
+            return true;
+        };
+        is_other(first[index].ids.source, of.topic.ids.source) || of.partition.partition >= first[index].partitions
+    }
+
+    /// Goes back to where a log was truncated while nobody read it. It may have grown past the position since.
+    async fn rewind_truncated(&self, all: &mut [Progress<'_>]) {
+        let flow = self.flow;
+        let asked = Vec::from_iter(
+            all.iter()
+                .filter_map(|own| Some((own.of.partition.clone(), own.epoch?.number))),
+        );
+        let ends = HashMap::<_, _>::from_iter(self.place.source.with_timeout(EPOCH_LIMIT).epoch_ends(&asked).await);
+        for own in all {
+            let partition = &own.of.partition;
+            match (own.epoch, ends.get(partition)) {
+                (Some(read), Some(Ok(Some(end)))) if end.offset < read.end => {
+                    let (offset, lost) = (end.offset, in_words(&(end.offset..read.end)));
+                    flow.gauge.count_errors(1);
+                    tracing::warn!(
+                        "{flow}: partition {partition} was truncated, and has lost {lost}; going on at {offset}"
+                    );
+                    *own = Progress::new(own.of, Some(offset), Some(Trail::new(own.of.topic.ids, offset)));
+                }
+                (_, Some(Err(e))) if e.is_retriable() => {
+                    tracing::warn!(
+                        "{flow}: partition {partition} does not tell whether it was truncated: {}",
+                        e.text()
+                    );
+                }
+                _ => {}
+            }
+        }
+    }
+}

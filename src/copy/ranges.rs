@@ -1,0 +1,89 @@
+//! A set of offsets.
+
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+/// Sorted ranges that do not touch each other.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Ranges(Vec<Range<i64>>);
+
+impl Ranges {
+    pub fn iter(&self) -> impl Iterator<Item = Range<i64>> + use<'_> {
+        self.0.iter().cloned()
+    }
+
+    pub fn insert(&mut self, mut new: Range<i64>) {
+        if new.is_empty() {
+            return;
+        }
+        let first = self.0.partition_point(|range| range.end < new.start);
+        let after = self.0.partition_point(|range| range.start <= new.end);
+        if first < after {
+            new = new.start.min(self.0[first].start)..new.end.max(self.0[after - 1].end);
+        }
+        self.0.splice(first..after, [new]);
+    }
+
+    pub fn contains(&self, offset: i64) -> bool {
+        self.first_absent(offset) != offset
+    }
+
+    /// The first offset from this one on that is not in the set.
+    pub fn first_absent(&self, offset: i64) -> i64 {
+        match self.0.get(self.0.partition_point(|range| range.end <= offset)) {
+            Some(range) if range.start <= offset => range.end,
+            _ => offset,
+        }
+    }
+
+    /// What the set has of a range.
+    pub fn within(&self, bounds: &Range<i64>) -> Self {
+        let parts = self.0.iter().map(|range| overlap(range, bounds));
+        Self(parts.filter(|part| !part.is_empty()).collect())
+    }
+
+    /// What the set lacks of a range.
+    pub fn absent(&self, bounds: &Range<i64>) -> Self {
+        let (mut absent, mut next) = (Self::default(), bounds.start);
+        for range in self.within(bounds).0 {
+            absent.insert(next..range.start);
+            next = range.end;
+        }
+        absent.insert(next..bounds.end);
+        absent
+    }
+}
+
+/// Empty if they have nothing in common.
+pub(crate) fn overlap(a: &Range<i64>, b: &Range<i64>) -> Range<i64> {
+    a.start.max(b.start)..a.end.min(b.end)
+}
+
+/// `offsets 3 to 7`
+pub(crate) fn in_words(offsets: &Range<i64>) -> String {
+    format!("offsets {} to {}", offsets.start, offsets.end - 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_three_ranges_are_the_set_of_their_offsets() {
+        let all = Vec::from_iter((0..7).flat_map(|start| (start..7).map(move |end| start..end)));
+        for (a, b) in all.iter().flat_map(|a| all.iter().map(move |b| (a, b))) {
+            for c in &all {
+                let mut set = Ranges::default();
+                [a, b, c].into_iter().for_each(|range| set.insert(range.clone()));
+                assert!(set.0.is_sorted_by(|a, b| a.end < b.start), "{set:?}");
+                for offset in 0..7 {
+                    let is_in = [a, b, c].iter().any(|range| range.contains(&offset));
+                    assert_eq!(set.contains(offset), is_in);
+                    assert_eq!(set.absent(&(1..5)).contains(offset), !is_in && (1..5).contains(&offset));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,302 @@
+//! Decides which offsets a run reads, and accounts for those that it cannot.
+
+use std::collections::{BTreeMap, HashMap};
+use std::ops::Range;
+
+use kt_client::waits;
+
+use crate::account::{Account, Ids};
+use crate::cluster::Present;
+use crate::error::{Error, Result, refused};
+use crate::job::{Job, Prepared, Start, Task};
+use crate::lineage::{self, Lineage};
+use crate::ranges::{Ranges, in_words};
+use crate::sink::{Earlier, SourcePartition, Stretch};
+use crate::source::Kind;
+
+#[derive(Debug, Default)]
+pub(crate) struct Work {
+    pub stretches: Vec<Stretch>,
+    pub accounts: BTreeMap<SourcePartition, Account>,
+    /// What other copies have brought to the target, or taken from it.
+    pub present: HashMap<SourcePartition, Present>,
+    /// What should be copied and cannot, in a sentence each.
+    pub gaps: Vec<String>,
+    pub is_resumed: bool,
+}
+
+type Earliers = BTreeMap<SourcePartition, Earlier>;
+
+/// How to start over with one topic. `--restart` alone would double all others.
+pub(crate) fn restart_advice(topic: &str) -> String {
+    format!(
+        "the same command with '--topic {topic} --restart' and no other topic copies all that the source has of it, after what the target has"
+    )
+}
+
+impl Job {
+    pub(crate) async fn choose_work(&mut self, tell: &dyn Fn(&str)) -> Result {
+        let chosen = self.task.partitions()?;
+        let mut earliers =
+            Earliers::from_iter(chosen.iter().filter_map(|own| Some((*own, self.target.earlier(*own)?))));
+        self.check_earlier_runs(&mut earliers, tell).await?;
+        let task = &mut self.task;
+        let first = if task.order.sequel.is_some() {
+            Start::First
+        } else {
+            task.order.options.start
+        };
+        // A range only chooses where a topic begins. Its later partitions are read from their start.
+        let resumed = HashMap::<_, _>::from_iter(earliers.iter().map(|(own, earlier)| (own.topic, &earlier.account)));
+        let new = task
+            .topics
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| !resumed.contains_key(index));
+        let new = Vec::from_iter(new.map(|(_, topic)| topic.clone()));
+        let starts = task.source.starts(&new, first, &task.order.options.selection).await?;
+        for own in chosen {
+            let (partition, offsets) = (own.named(&task.topics), own.offsets(&task.topics));
+            let (start, mut account) = match (earliers.get(&own), starts.get(&partition)) {
+                (Some(earlier), _) => (earlier.next, earlier.account.clone()),
+                (None, Some(start)) if *start > offsets.end && matches!(first, Start::Offset(_)) => {
+                    return Err(refused(format!(
+                        "there is no offset {start} in partition {partition}; it ends at {}",
+                        offsets.end
+                    )));
+                }
+                (None, start) => {
+                    let usual = if resumed.contains_key(&own.topic) {
+                        0
+                    } else {
+                        offsets.start
+                    };
+                    (
+                        start.copied().unwrap_or(usual).min(offsets.end),
+                        Account {
+                            began_ms: Some(task.began_ms),
+                            ..Account::default()
+                        },
+                    )
+                }
+            };
+            account.from_ms = match resumed.get(&own.topic) {
+                Some(earlier) if task.order.start_moves => earlier.from_ms,
+                _ => task.order.options.start.time(),
+            };
+            task.add(own, start, account);
+        }
+        task.work.is_resumed = !earliers.is_empty();
+        if task.order.sequel.is_none() {
+            task.tell_history(&earliers, tell);
+        }
+        Ok(())
+    }
+
+    /// Refuses to go on in what is not the same log. Of one that was truncated, a cluster gets the records that have taken
+    /// the place of the lost ones.
+    async fn check_earlier_runs(&mut self, earliers: &mut Earliers, tell: &dyn Fn(&str)) -> Result {
+        earliers
+            .iter()
+            .try_for_each(|(own, earlier)| self.check_topic(*own, earlier))?;
+        let accounts = Vec::from_iter(earliers.iter().map(|(own, earlier)| (*own, earlier.account.clone())));
+        let lineages = lineage::trace(&self.task.source, &self.task.topics, &accounts).await?;
+        let (mut doubtful, mut untraced) = (Vec::new(), Vec::new());
+        for (own, earlier) in earliers {
+            let (partition, offsets) = (own.named(&self.task.topics), own.offsets(&self.task.topics));
+            let has_id = !earlier.topic_id.is_nil();
+            let what = if has_id {
+                "truncated"
+            } else {
+                "truncated, or deleted and created again"
+            };
+            let what = format!("partition {partition} of the source was {what}");
+            // A leader forgets the epochs before the start of its log.
+            if lineages[own] == Lineage::SameBefore(offsets.start) && offsets.start > 0 && !offsets.is_empty() {
+                untraced.push(partition.clone());
+            }
+            match lineages[own] {
+                Lineage::SameBefore(end) if end < earlier.next => self.rewind(*own, earlier, end)?,
+                Lineage::Other => {
+                    return Err(self.unfit(
+                        *own,
+                        &format!("{what}: it has other records than the last run has read"),
+                    ));
+                }
+                Lineage::Unknown if !has_id && (1..offsets.end).contains(&earlier.next) => doubtful.push(partition),
+                Lineage::SameBefore(_) | Lineage::Unknown => {}
+            }
+            if offsets.end < earlier.next {
+                return Err(self.unfit(
+                    *own,
+                    &format!(
+                        "{what}: it ends at {}, but was copied up to {}",
+                        offsets.end, earlier.next
+                    ),
+                ));
+            }
+        }
+        if !untraced.is_empty() {
+            let partitions = waits::list("partition", &untraced);
+            tell(&format!(
+                "warning: the source has changed leaders and deleted records, so a truncation before its start would go unnoticed in {partitions}"
+            ));
+        }
+        if !doubtful.is_empty() {
+            tell(&format!(
+                "warning: the source has no topic ids, and no record that is known from the last run, so a topic that was created \
+                 again would go unnoticed in {}",
+                waits::list("partition", &doubtful)
+            ));
+        }
+        Ok(())
+    }
+
+    fn check_topic(&self, own: SourcePartition, earlier: &Earlier) -> Result {
+        let (topic, order) = (&self.task.topics[own.topic], &self.task.order);
+        let name = &topic.name;
+        if order.sequel.as_ref().is_some_and(|sequel| sequel.is_recreated(name)) || topic.differs_from(earlier.topic_id)
+        {
+            return Err(self.unfit(
+                own,
+                &format!("topic {name} of the source was deleted and created again since the last run"),
+            ));
+        }
+        if earlier.account.ids == Some(Ids::Translated) && !order.translates {
+            return Err(refused(format!(
+                "the last run has translated the schema ids of topic {name}, and this one would mix in those of the source; name \
+                 both registries, and leave out --keep-schema-ids"
+            )));
+        }
+        Ok(())
+    }
+
+    fn rewind(&mut self, own: SourcePartition, earlier: &mut Earlier, mut end: i64) -> Result {
+        let (partition, offsets) = (own.named(&self.task.topics), own.offsets(&self.task.topics));
+        match earlier.account.end().filter(|read| end < *read) {
+            Some(read) => {
+                let what = format!(
+                    "partition {partition} of the source was truncated: it has lost the records at {}",
+                    in_words(&(end..read))
+                );
+                if matches!(self.target, Prepared::Backup(_)) {
+                    return Err(self.unfit(own, &format!("{what}, which the backup has")));
+                }
+                self.task.work.gaps.push(format!(
+                    "{what}; the target keeps them, and gets the new ones after them"
+                ));
+            }
+            // No record was found there, so reading it again cannot double one.
+            None => end = end.max(offsets.start).min(earlier.next),
+        }
+        earlier.next = end;
+        earlier.account.rewind(end);
+        match &mut self.target {
+            Prepared::Cluster(target) => target.history.rewind(own, end),
+            Prepared::Backup(_) => Ok(()),
+        }
+    }
+
+    fn unfit(&self, own: SourcePartition, why: &str) -> Error {
+        let name = &self.task.topics[own.topic].name;
+        match self.target {
+            Prepared::Cluster(_) => refused(format!("{why}; {}", restart_advice(name))),
+            Prepared::Backup(_) => refused(format!(
+                "{why}; choose another directory, or keep both with --rename {name}=NEW"
+            )),
+        }
+    }
+}
+
+impl Task {
+    fn partitions(&self) -> Result<Vec<SourcePartition>> {
+        let wanted = self.order.options.partition;
+        self.topics.iter().try_for_each(|topic| topic.check_partition(wanted))?;
+        Ok(SourcePartition::all(&self.topics)
+            .filter(|own| wanted.is_none_or(|n| n == own.number))
+            .collect())
+    }
+
+    /// What other copies have not brought to the target.
+    fn absent(&self, own: SourcePartition, offsets: &Range<i64>) -> Ranges {
+        self.work
+            .present
+            .get(&own)
+            .map_or(&Ranges::default(), |present| &present.offsets)
+            .absent(offsets)
+    }
+
+    fn add(&mut self, own: SourcePartition, wanted: i64, mut account: Account) {
+        let (partition, offsets) = (own.named(&self.topics), own.offsets(&self.topics));
+        for lost in self.absent(own, &(wanted..offsets.start)).iter() {
+            self.work.gaps.push(format!(
+                "{} of partition {partition} were deleted before they were copied",
+                in_words(&lost)
+            ));
+            account.lost.insert(lost);
+        }
+        if let Kind::Backup(backup) = &self.source.0 {
+            let from = if let Start::Offset(offset) = self.order.options.start {
+                offset
+            } else {
+                0
+            };
+            self.work.gaps.extend(backup.gaps(&partition, from));
+            let stored = backup.account(partition);
+            stored
+                .lost
+                .within(&(from..i64::MAX))
+                .iter()
+                .for_each(|lost| account.lost.insert(lost));
+            account.may_lack_tombstones |= stored.may_lack_tombstones;
+        }
+        let mut start = wanted.max(offsets.start);
+        if let Some(present) = self.work.present.get(&own) {
+            // The last of them is read, so that the next run knows the log by it.
+            start = start.max(present.offsets.first_absent(start).min(offsets.end) - 1);
+        }
+        self.work.accounts.insert(own, account);
+        self.work.stretches.push(Stretch {
+            partition: own,
+            offsets: start..offsets.end,
+        });
+    }
+
+    fn tell_history(&self, earliers: &Earliers, tell: &dyn Fn(&str)) {
+        if self.work.is_resumed {
+            let is_relative = self.order.start_moves || matches!(self.order.options.start, Start::Last(_));
+            let more = if is_relative {
+                ", so that nothing in between is left out"
+            } else {
+                ""
+            };
+            tell(&format!("going on where an earlier run has stopped{more}"));
+        }
+        let mut lost = Vec::new();
+        for (own, earlier) in earliers {
+            for offsets in earlier.account.lost.iter() {
+                let partition = own.named(&self.topics);
+                lost.extend(
+                    self.absent(*own, &offsets)
+                        .iter()
+                        .map(|part| format!("{} of {partition}", in_words(&part))),
+                );
+            }
+        }
+        if !lost.is_empty() {
+            tell(&format!("warning: earlier runs could not copy {}", waits::brief(&lost)));
+        }
+        let doubtful = self
+            .work
+            .accounts
+            .iter()
+            .filter(|(_, account)| account.may_lack_tombstones);
+        let doubtful = Vec::from_iter(doubtful.map(|(own, _)| own.named(&self.topics)));
+        if !doubtful.is_empty() {
+            tell(&format!(
+                "warning: an earlier run may have missed tombstones of {}",
+                waits::list("partition", &doubtful)
+            ));
+        }
+    }
+}
