@@ -48,10 +48,12 @@ fn a_restore_tells_what_the_backup_has_missed() {
 }
 
 #[test]
-fn a_damaged_backup_restores_nothing() {
+fn damage_is_named_and_costs_only_its_file() {
     let sides = Sides::new(&source(), KEEPING);
     let user = &sides.from;
     user.fill(0..300, "");
+    user.succeed("kt copy --to ./good --topic t");
+    user.fill(300..330, "");
     user.succeed("kt copy --to ./good --topic t");
     let last = "bad/t-2/00000000000000000000.log";
     for (damage, why) in [
@@ -61,12 +63,36 @@ fn a_damaged_backup_restores_nothing() {
         ),
         (format!("truncate -s -1 {last}"), "is damaged: it has"),
         (format!("rm {last}"), last),
+    ] {
+        user.succeed(&format!("rm -rf bad && cp -r good bad && {damage}"));
+        user.fail("kt backup verify bad", why);
+        user.fail("kt copy --from ./bad --to there --dry-run", why);
+        user.fail(
+            "kt copy --from ./bad --to there",
+            "that costs offsets 0 to 99 of partition t-2",
+        );
+        assert_eq!(sides.to.records("t").len(), 230);
+        assert_eq!(
+            sides.copy("--from ./good --partition 2"),
+            100,
+            "another copy fills the hole"
+        );
+        sides.to.succeed("kt topics delete t");
+    }
+    user.succeed("rm -rf bad && cp -r good bad && printf X | dd of=bad/t-0/00000000000000000100.log conv=notrunc");
+    for _night in 0..2 {
+        user.fill(0..3, "");
+        user.fail("kt copy --to ./bad --topic t", "its checksum does not match");
+    }
+    assert_eq!(user.rows("kt backup list bad")[0]["holes"][0], "100-109");
+    user.succeed("cp good/t-0/* bad/t-0 && kt copy --to ./bad --topic t && kt backup verify bad");
+    for (damage, why) in [
         (
-            "sed -i 's/\"goal\": 100/\"goal\": 10/' bad/manifest.json".to_owned(),
+            "sed -i 's/\"goal\": 110/\"goal\": 10/' bad/manifest.json".to_owned(),
             "manifest.json is damaged",
         ),
         (
-            "sed -i 's/\"version\": 1/\"version\": 2/' bad/manifest.json".to_owned(),
+            "sed -i 's/\"version\": 2/\"version\": 3/' bad/manifest.json".to_owned(),
             "needs a newer kt",
         ),
         ("rm bad/manifest.json".to_owned(), "is no backup"),
@@ -78,7 +104,7 @@ fn a_damaged_backup_restores_nothing() {
     user.fail("kt copy --to ./bad --topic t", "neither empty nor a backup");
     user.fail("kt copy --to ./good --topic t --last 5", "other options");
     user.succeed("sed -i 's/$/\\r/; 1s/^/\\xef\\xbb\\xbf/' good/manifest.json");
-    assert_eq!(sides.copy("--from ./good"), 300);
+    assert_eq!(sides.copy("--from ./good"), 330);
 }
 
 /// tests/fixtures/backup-1 was written by the first version of the format, and stays as it is.
@@ -89,4 +115,108 @@ fn version_1_is_restored() {
     assert_eq!(sides.copy("--from ./b --with configs,acls,groups"), 3);
     assert_eq!(sides.to.succeed("kt consume t -K :"), "b:2\nc:3\nd:4\n");
     assert_eq!(sides.to.next_keys("t"), "c\n");
+    assert!(sides.from.rows("kt backup list b")[0]["records"].is_null());
+    assert_eq!(sides.from.rows("kt backup verify b")[0]["records"], 3);
+}
+
+#[test]
+fn the_writer_of_an_encrypted_backup_cannot_read_it() {
+    let sides = Sides::new(&source(), KEEPING);
+    let user = &sides.from;
+    let [ann, bob, _] = ["ann", "bob", "eve"].map(|name| user.keygen(name));
+    user.fill(0..3000, "");
+    let plain = user.rows(&format!(
+        "kt copy --to ./b --topic t --compress --encrypt-to {ann} --encrypt-to {bob}"
+    ));
+    let stored: i64 = user
+        .rows("kt backup list b")
+        .iter()
+        .filter_map(|row| row["bytes"].as_i64())
+        .sum();
+    assert!(stored * 2 < plain[0]["bytes"].as_i64().unwrap(), "{stored}");
+    user.fill(3000..3030, "");
+    user.succeed(
+        "kt copy --to ./b --topic t --compress none && ! grep -r mail b && ! grep 'checksum\": [0-9]' b/manifest.json",
+    );
+    user.warn("kt backup verify b", "only compared with their checksums");
+    user.fail("kt copy --from ./b --to there", "is encrypted");
+    user.fail(
+        "kt copy --from ./b --to there --identity eve",
+        "encrypted to another key",
+    );
+    assert!(
+        !user
+            .fail(
+                "kt copy --to ./b --topic t --encrypt-to $(tail -1 ann)",
+                "expected a public key"
+            )
+            .contains("SECRET")
+    );
+    assert_eq!(sides.to.succeed("kt topics list").trim(), "");
+    assert_eq!(user.rows("kt backup verify b --identity ann")[0]["records"], 1010);
+    sides.copy("--from ./b --identity bob");
+    sides.assert_equal("t");
+}
+
+#[test]
+fn pruning_takes_old_files_and_spares_compacted_topics() {
+    let sides = Sides::new(&format!("{KEEPING} --topic t"), KEEPING);
+    let user = &sides.from;
+    user.succeed(
+        r#"kt topics create users --config cleanup.policy=compact &&
+           echo '{"key":"k","value":"v","timestamp":1000}' | kt produce users --input-format jsonl"#,
+    );
+    for days in [40, 20, 10, 0] {
+        user.write_aged(&days.to_string(), days * 86_400);
+    }
+    user.succeed("kt copy --to ./b --topic t,users && touch b/t-0/notes");
+    user.warn(
+        "kt backup prune b --older-than 30d --dry-run",
+        "leaving out topic users",
+    );
+    assert_eq!(user.rows("kt backup prune b --older-than 30d")[0]["records"], 1);
+    user.succeed("kt copy --to ./b --topic t,users --keep 15d");
+    assert_eq!(user.succeed("ls b/t-0 | wc -l"), "3\n");
+    sides.copy("--from ./b");
+    assert_eq!([sides.to.values("t"), sides.to.values("users")], ["10 0", "v"]);
+}
+
+#[test]
+fn a_full_disk_leaves_the_last_state() {
+    let sides = Sides::new(&source(), KEEPING);
+    let user = &sides.from;
+    user.fill(0..30, "");
+    user.succeed("kt copy --to ./b --topic t");
+    user.fill(30..3000, "");
+    user.fail(
+        "trap '' XFSZ; ulimit -f 20; kt copy --to ./b --topic t",
+        "\n0 records were copied",
+    );
+    user.fail("kt copy --from ./b --to there", "cut short");
+    assert_eq!(sides.to.records("t").len(), 30);
+    user.succeed("kt copy --to ./b --topic t && kt copy --from ./b --to there");
+    sides.assert_equal("t");
+}
+
+#[test]
+fn a_broker_serves_a_backup_with_its_offsets_and_never_changes_it() {
+    let sides = Sides::new(&format!("{} --topic emptied", source()), KEEPING);
+    let user = &sides.from;
+    user.make_history();
+    user.succeed("seq 5 | kt produce emptied && kt delete-records emptied --before-offset 5");
+    user.succeed("kt copy --to ./b --include '.*' --with configs,groups --compress && cp -r b before");
+    user.write(
+        "look",
+        "kt broker-ctl retain t > /dev/null; kt consume t --isolation-level read_committed -o jsonl | sort
+         kt get-offsets --topic 't|emptied' --time earliest; kt get-offsets --topic 't|emptied'
+         kt consumer-groups describe g | sort
+         kt console-consumer t --group g --isolation-level read_committed --stop-at-end | sort
+         echo more | kt produce t",
+    );
+    let served = user.succeed("kt dev --from-backup b -- bash -e look");
+    assert!(
+        served == user.succeed("bash -e look") && served.lines().count() > 1540,
+        "{served}"
+    );
+    user.succeed("diff -r b before");
 }

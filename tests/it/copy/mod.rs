@@ -1,9 +1,15 @@
 //! `kt copy` between clusters.
 
+mod accounts;
 mod backup;
+mod bucket;
+#[cfg(feature = "schemas")]
+mod histories;
+mod metrics;
 mod mirror;
 #[cfg(feature = "schemas")]
 mod schemas;
+mod verify;
 
 use crate::support::broker::Broker;
 use crate::support::user::{LIMIT, User};
@@ -17,6 +23,26 @@ struct Sides {
 }
 
 impl Sides {
+    /// Each with a schema registry, whose URLs it returns, too. The target's has a schema already, so ids differ.
+    #[cfg(feature = "schemas")]
+    fn with_registries(from: &str) -> (Self, [String; 2]) {
+        let ports = crate::support::free_ports(2);
+        let urls = [0, 1].map(|n| format!("http://127.0.0.1:{}", ports[n]));
+        let sides = Self::new(
+            &format!("{from} --schema-registry={}", ports[0]),
+            &format!("{KEEPING} --schema-registry={}", ports[1]),
+        );
+        sides.from.write(
+            "other.avsc",
+            r#"{"type":"record","name":"R","fields":[{"name":"age","type":"long"}]}"#,
+        );
+        sides.from.succeed(&format!(
+            "kt schema register other other.avsc --schema-registry {}",
+            urls[1]
+        ));
+        (sides, urls)
+    }
+
     fn new(from: &str, to: &str) -> Self {
         let ((from, a), (to, b)) = (User::with_broker(from), User::with_broker(to));
         from.succeed(&format!("kt context add there --bootstrap-server {}", to.servers));
@@ -47,6 +73,59 @@ impl Sides {
 }
 
 impl User {
+    /// The values of a topic, in one line.
+    fn values(&self, topic: &str) -> String {
+        self.succeed(&format!("kt consume {topic} | xargs")).trim().to_owned()
+    }
+
+    /// Runs a line that succeeds, and has a text in its stderr.
+    #[track_caller]
+    fn warn(&self, line: &str, text: &str) {
+        let done = self.run(line);
+        assert!(
+            done.exit == 0 && done.err().contains(text),
+            "{line}: {} {}",
+            done.exit,
+            done.err()
+        );
+    }
+
+    fn commit(&self, offset: i64) {
+        self.succeed(&format!(
+            "kt consumer-groups reset-offsets g --topic t --to-offset {offset} --execute"
+        ));
+    }
+
+    /// The offsets of group `g`.
+    fn committed(&self) -> Vec<i64> {
+        self.rows("kt consumer-groups describe g")
+            .iter()
+            .filter_map(|row| row["current_offset"].as_i64())
+            .collect()
+    }
+
+    /// Writes a value to `t` with a timestamp so many seconds ago.
+    fn write_aged(&self, value: &str, seconds: i64) {
+        let ms = chrono::Utc::now().timestamp_millis() - seconds * 1000;
+        self.succeed(&format!(
+            r#"echo '{{"value":"{value}","timestamp":{ms}}}' | kt produce t --input-format jsonl"#
+        ));
+    }
+
+    /// Saves a secret key of age, and returns the public one.
+    #[allow(deprecated, reason = "age-keygen makes these")]
+    fn keygen(&self, file: &str) -> String {
+        let key = age::x25519::Identity::generate();
+        self.write(
+            file,
+            format!(
+                "# a key\n{}\n",
+                age::secrecy::ExposeSecret::expose_secret(&key.to_string())
+            ),
+        );
+        key.to_public().to_string()
+    }
+
     /// Writes records with keys, headers, nulls and timestamps of their own to three partitions of `t`.
     fn fill(&self, numbers: std::ops::Range<i32>, options: &str) {
         let record = |n: i32| {

@@ -1,49 +1,161 @@
-//! Copies between clusters with registries of their own.
+//! Copies between clusters with registries of their own: a record travels with the schema that its id meant.
 
 use super::Sides;
-use crate::support::free_ports;
+use crate::support::user::LIMIT;
+use crate::support::wait_until;
+
+const FIRST: &str = "{\"n\":1}\n";
+const SECOND: &str = "{\"n\":2,\"s\":\"x\"}\n";
+
+struct Shop {
+    sides: Sides,
+    from: String,
+    to: String,
+    /// The command that copies `t` between the two registries.
+    copy: String,
+}
+
+impl Shop {
+    fn new() -> Self {
+        let (sides, [from, to]) = Sides::with_registries("--topic t");
+        for (name, more) in [
+            ("1", ""),
+            ("2", r#",{"name":"s","type":"string","default":""}"#),
+            ("unfit", r#",{"name":"s","type":"int"}"#),
+        ] {
+            sides.from.write(
+                &format!("{name}.avsc"),
+                format!(r#"{{"type":"record","name":"R","fields":[{{"name":"n","type":"long"}}{more}]}}"#),
+            );
+        }
+        let copy = format!("kt copy --to there --from-registry {from} --to-registry {to} --topic t");
+        Self { sides, from, to, copy }
+    }
+
+    /// Runs a line whose last command uses the source's registry.
+    fn in_source(&self, line: &str) {
+        self.sides
+            .from
+            .succeed(&format!("{line} --schema-registry {}", self.from));
+    }
+
+    fn in_target(&self, line: &str) -> String {
+        self.sides
+            .from
+            .succeed(&format!("{line} --schema-registry {}", self.to))
+    }
+
+    fn produce(&self, version: usize) {
+        self.in_source(&format!(
+            "printf '{}' | kt produce t --avsc {version}.avsc",
+            [FIRST, SECOND][version - 1]
+        ));
+    }
+
+    fn read(&self, topic: &str) -> String {
+        self.in_target(&format!(
+            "kt consume {topic} -b {} --value-format avro",
+            self.sides.to.servers
+        ))
+    }
+}
 
 #[test]
 fn schema_ids_are_translated_also_through_a_backup() {
-    let ports = free_ports(2);
-    let [from, to] = [0, 1].map(|n| format!("http://127.0.0.1:{}", ports[n]));
-    let sides = Sides::new(
-        &format!("--topic t --schema-registry={}", ports[0]),
-        &format!("--schema-registry={}", ports[1]),
-    );
-    let user = &sides.from;
-    let schema =
-        |more: &str| format!(r#"{{"type":"record","name":"R","fields":[{{"name":"n","type":"long"}}{more}]}}"#);
-    user.write("1.avsc", schema(""));
-    user.write("2.avsc", schema(r#",{"name":"s","type":"string","default":""}"#));
-    user.write("other.avsc", r#""string""#);
+    let shop = Shop::new();
+    let (Shop { from, to, copy, .. }, user) = (&shop, &shop.sides.from);
+    shop.produce(1);
+    shop.produce(2);
+    user.succeed(&format!("{copy} --dry-run"));
+    assert!(!shop.in_target("kt schema list").contains("t-value"));
+    user.warn(&format!("{copy} --include '.*'"), "leaving out topic _schemas");
+    user.fail("kt copy --to there --topic _schemas", "would replace its schemas");
+    user.warn(&format!("{copy} --verify"), "groups, schemas");
+    assert_eq!(shop.read("t"), [FIRST, SECOND].concat());
     user.succeed(&format!(
-        r#"kt schema register other other.avsc --schema-registry {to} &&
-           echo '{{"n":1}}' | kt produce t --avsc 1.avsc --schema-registry {from} &&
-           echo '{{"n":2,"s":"x"}}' | kt produce t --avsc 2.avsc --schema-registry {from}"#
+        "kt copy --to ./b --topic t --rename stored --from-registry {from} --filter value.n=2"
     ));
-    let read = |topic: &str| {
-        sides.to.succeed(&format!(
-            "kt consume {topic} --value-format avro --schema-registry {to}"
-        ))
-    };
-    let both = format!("--from-registry {from} --to-registry {to}");
-    sides.copy(&format!("--topic t {both} --dry-run"));
-    assert!(
-        !user
-            .succeed(&format!("kt schema list --schema-registry {to}"))
-            .contains("t-value")
-    );
-    sides.copy(&format!("--topic t {both}"));
-    assert_eq!(read("t"), "{\"n\":1}\n{\"n\":2,\"s\":\"x\"}\n");
-    user.succeed(&format!(
-        "kt copy --to ./b --topic t --from-registry {from} --filter value.n=2"
-    ));
-    sides.copy(&format!("--from ./b --rename restored --to-registry {to}"));
-    assert_eq!(read("restored"), "{\"n\":2,\"s\":\"x\"}\n");
+    shop.sides
+        .copy(&format!("--from ./b --rename restored --to-registry {to}"));
+    assert_eq!(shop.read("restored"), SECOND);
+
     user.succeed("printf '\\0\\0\\0\\0\\77x\\n' | kt produce t");
-    user.fail(
-        &format!("kt copy --to there --topic t {both}"),
-        "offset 2 of partition t-0: its value has schema id 63",
+    shop.produce(1);
+    for more in ["--dry-run", ""] {
+        user.fail(
+            &format!("{copy} {more}"),
+            "offset 2 of partition t-0: its value has schema id 63",
+        );
+    }
+    user.fail(&format!("{copy} --keep-schema-ids"), "would mix in those of the source");
+    user.succeed(&format!("{copy} --keep-unknown-ids"));
+    assert_eq!(shop.read("t --last 1"), FIRST);
+}
+
+#[test]
+fn old_and_deleted_versions_are_readable_and_never_the_latest() {
+    let shop = Shop::new();
+    let (copy, user) = (&shop.copy, &shop.sides.from);
+    shop.produce(1);
+    shop.produce(2);
+    shop.in_target("kt schema register t-value 2.avsc");
+    user.warn(copy, "keeps its latest version");
+    shop.in_source("kt schema delete t-value --version 1");
+    user.succeed(&format!("{copy} --rename u"));
+    for topic in ["t", "u"] {
+        assert_eq!(shop.read(topic), [FIRST, SECOND].concat());
+        assert!(
+            shop.in_target(&format!("kt schema get {topic}-value"))
+                .contains("default")
+        );
+    }
+    shop.in_source("kt schema config t-value --set NONE");
+    shop.in_source("kt schema register t-value unfit.avsc");
+    user.fail(&format!("{copy} --verify"), "not compatible");
+    for more in ["--dry-run", "--rename v --dry-run", "--rename v"] {
+        user.fail(&format!("{copy} {more}"), "not compatible");
+    }
+}
+
+#[test]
+fn a_subject_named_after_its_record_goes_along_and_numbers_stay_numbers() {
+    let shop = Shop::new();
+    shop.in_source("sed s/long/string/ 1.avsc > text.avsc && kt schema register R text.avsc");
+    // As a Java long, the key is 17,064,290. It is also a valid record of schema 1.
+    shop.sides
+        .from
+        .succeed(r"printf '\0\0\0\0\1\4ab:\0\0\0\0\1\2x\n' | kt produce t -K :");
+    shop.sides
+        .from
+        .warn(&shop.copy, "a key of topic t is a number, or has schema id 1");
+    assert_eq!(shop.read("t"), "{\"n\":\"x\"}\n");
+    assert_eq!(
+        shop.sides.to.run("kt consume t -f %k").stdout,
+        [0, 0, 0, 0, 1, 4, b'a', b'b']
     );
+}
+
+#[test]
+fn a_backup_learns_schemas_as_it_follows_and_forgets_none() {
+    let shop = Shop::new();
+    let (Shop { from, to, .. }, user) = (&shop, &shop.sides.from);
+    let backup = format!("kt copy --to ./b --topic t --from-registry {from}");
+    shop.produce(1);
+    let following = user.start(&format!("{backup} --follow"));
+    wait_until(LIMIT, "it has begun", || user.path("b/manifest.json").exists());
+    shop.produce(2);
+    wait_until(LIMIT, "both are stored", || {
+        user.rows("kt backup list b")[0]["records"] == 2
+    });
+    drop(following);
+    shop.in_source("kt schema delete t-value");
+    shop.in_source("kt schema delete t-value --permanent");
+    user.succeed(&backup);
+    assert_eq!(
+        user.succeed("kt dev --from-backup b -- kt consume t --value-format avro"),
+        [FIRST, SECOND].concat()
+    );
+    shop.sides.copy(&format!("--from ./b --to-registry {to}"));
+    assert_eq!(shop.read("t"), [FIRST, SECOND].concat());
+    user.fail(&backup.replace(from, to), "is another schema than it was");
 }

@@ -60,6 +60,8 @@ impl User {
             .env_clear()
             .env("PATH", format!("{dir}:/usr/bin:/bin"))
             .env("HOME", self.home.path())
+            // A test without a login for S3 must not ask the machine for one.
+            .env("AWS_EC2_METADATA_DISABLED", "true")
             .env("KT_BOOTSTRAP_SERVER", &self.servers);
         command
     }

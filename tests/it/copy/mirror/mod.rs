@@ -2,6 +2,7 @@
 
 mod accidents;
 mod java;
+mod slips;
 
 use super::{KEEPING, Sides, source};
 use crate::support::running::Running;
@@ -50,7 +51,7 @@ impl User {
 }
 
 impl Sides {
-    fn configure(&self, more: &str) {
+    pub(super) fn configure(&self, more: &str) {
         self.from
             .write("mm2.properties", properties(&self.from, &self.to, more));
     }

@@ -1,0 +1,43 @@
+//! `--metrics` of a copy and of a mirror.
+
+use super::{KEEPING, Sides};
+use crate::support::http::ask_with;
+use crate::support::user::LIMIT;
+use crate::support::{free_ports, wait_until};
+
+/// The first sample of a metric that is not about heartbeats.
+fn sample(port: u16, name: &str) -> Option<f64> {
+    let body = ask_with(&format!("127.0.0.1:{port}"), "GET /metrics", "", "")
+        .ok()?
+        .body;
+    let text = String::from_utf8(body).unwrap();
+    let line = text
+        .lines()
+        .find(|line| line.starts_with(&format!("kt_copy_{name}{{")) && !line.contains("heartbeats"))?;
+    line.rsplit(' ').next()?.parse().ok()
+}
+
+#[test]
+fn lag_shows_while_the_target_stalls_and_is_unknown_without_the_source() {
+    for command in ["kt copy --to there --topic t --follow", "kt mirror mm2.properties"] {
+        let (sides, port) = (Sides::new("--topic t", KEEPING), free_ports(1)[0]);
+        let wait_for = |name, value| wait_until(LIMIT, name, || sample(port, name) == Some(value));
+        sides.configure("");
+        sides.from.succeed("seq 5 | kt produce t");
+        let _running = sides.from.start(&format!("{command} --metrics {port}"));
+        wait_for("records_total", 5.0);
+        wait_for("lag_seconds", 0.0);
+        wait_until(LIMIT, "a round is complete", || {
+            sample(port, "last_complete_age_seconds").is_some()
+        });
+        sides.to.succeed("kt broker-ctl fail Produce NOT_ENOUGH_REPLICAS");
+        sides.from.succeed("seq 3 | kt produce t");
+        wait_for("lag_records", 3.0);
+        assert!(sample(port, "lag_seconds") > Some(0.0));
+        sides
+            .from
+            .succeed("kt broker-ctl fail ListOffsets UNKNOWN_SERVER_ERROR");
+        wait_for("source_up", 0.0);
+        assert_eq!(sample(port, "lag_records"), None);
+    }
+}

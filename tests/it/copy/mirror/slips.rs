@@ -1,0 +1,81 @@
+//! Files and topics with which a mirror would lose or multiply records.
+
+use super::{KEEPING, Sides, properties, source, stop};
+
+#[test]
+fn a_dry_run_refuses_what_the_mirror_refuses() {
+    let sides = Sides::new(&source(), "--topic by-hand");
+    let itself = format!(
+        "b.bootstrap.servers = {}\nreplication.policy.class = org.apache.kafka.connect.mirror.IdentityReplicationPolicy",
+        sides.from.servers
+    );
+    for (more, why) in [
+        (&*itself, "a and b are the same cluster"),
+        ("offset.storage.topic = by-hand", "has cleanup.policy=delete"),
+        (
+            "offset.storage.replication.factor = 3",
+            "lower offset.storage.replication.factor",
+        ),
+        ("replication.factor = 3", "lower replication.factor"),
+    ] {
+        sides.configure(more);
+        sides.from.fail("kt mirror mm2.properties --dry-run", why);
+        sides.from.fail("kt mirror mm2.properties", why);
+    }
+}
+
+#[test]
+fn positions_are_found_after_their_topic_has_grown() {
+    let sides = Sides::new(&source(), KEEPING);
+    sides.configure("offset.storage.partitions = 2");
+    for round in 0..4 {
+        sides.from.fill(round * 30..round * 30 + 30, "");
+        let mirror = sides.mirror();
+        sides.wait_until_mirrored();
+        stop(mirror);
+        sides.to.succeed(&format!(
+            "kt topics alter mm2-offsets.a.internal --partitions {}",
+            round + 3
+        ));
+    }
+}
+
+#[test]
+fn two_files_with_other_topics_are_told_how_to_part() {
+    let sides = Sides::new(&format!("{} --topic u:3", source()), KEEPING);
+    let other = |more: &str| {
+        sides.from.write(
+            "other.properties",
+            properties(&sides.from, &sides.to, &format!("topics = u\n{more}")),
+        );
+        sides.from.start("kt mirror other.properties")
+    };
+    sides.configure("topics = t");
+    let (mut first, second) = (sides.mirror(), other(""));
+    first.wait_for("each file its own b.group.id");
+    sides.from.fill(0..30, "");
+    sides.from.succeed("echo there | kt produce u");
+    stop(second);
+    let _second = other("b.group.id = other");
+    sides.wait_until_mirrored();
+    sides.to.wait_for_output("kt consume a.u", "there");
+}
+
+#[test]
+fn a_source_that_was_truncated_and_has_grown_again_is_copied_from_there() {
+    let sides = Sides::new("--nodes 5", "");
+    sides.configure("emit.heartbeats.enabled = false");
+    sides.from.succeed(
+        "kt topics create t --replica-assignment 4:5 --config unclean.leader.election.enable=true --config min.insync.replicas=1 && \
+         seq 2 | kt produce t && kt broker-ctl stop 5 && seq 3 4 | kt produce t",
+    );
+    let mirror = sides.mirror();
+    sides.to.wait_for_output("kt consume a.t", "4");
+    stop(mirror);
+    sides.from.succeed(
+        "kt broker-ctl stop 4 && kt broker-ctl restart 5 && kt broker-ctl wait leader t && seq 5 8 | kt produce t",
+    );
+    let mut mirror = sides.mirror();
+    mirror.wait_for("has lost offsets 2 to 3");
+    sides.to.wait_for_output("kt consume a.t | xargs", "1 2 3 4 5 6 7 8");
+}
