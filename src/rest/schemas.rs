@@ -200,7 +200,7 @@ fn find(client: &Client, wanted: &Wanted) -> Result<(Writer, usize)> {
         id,
     };
     let encoder = Encoder::new(schema, Some(id), None).map_err(|e| invalid(&e))?;
-    let encoder = encoder.validating().map_err(|e| invalid(&e))?;
+    let encoder = encoder.limiting_memory().validating().map_err(|e| invalid(&e))?;
     let weight = (text.text.len() + registered.subject.len()).max(MIN_WEIGHT);
     Ok((Writer { registered, encoder }, weight))
 }

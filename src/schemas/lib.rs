@@ -15,6 +15,8 @@ pub mod avro;
 pub mod client;
 #[cfg(test)]
 mod depth;
+#[cfg(test)]
+mod direct_tests;
 mod fault;
 pub mod framing;
 pub mod json;

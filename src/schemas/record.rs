@@ -237,11 +237,19 @@ pub fn name(schema: &Schema, message: &[usize]) -> Option<String> {
     (!name.is_empty()).then_some(name)
 }
 
+/// Brokers take no larger record by default.
+const LARGE_BYTES: usize = 1 << 20;
+/// A tree of so many values takes up to 75 MiB while it is checked.
+const MAX_TREE_VALUES: usize = 250_000;
+
 /// Writes keys or values.
 #[derive(Debug)]
 pub struct Encoder {
     schema: Schema,
     message: Vec<usize>,
+    /// Where that message is in a Protobuf schema's pool.
+    place: Option<usize>,
+    limits_trees: bool,
     /// What comes before the data.
     prefix: Vec<u8>,
     dialect: Dialect,
@@ -260,6 +268,12 @@ impl Encoder {
             prefix.extend(write_indexes(&message));
         }
         Ok(Self {
+            place: if let Schema::Protobuf(schema) = &schema {
+                schema.message(&message).ok()
+            } else {
+                None
+            },
+            limits_trees: false,
             schema,
             message,
             prefix,
@@ -285,6 +299,33 @@ impl Encoder {
         Ok(self)
     }
 
+    /// For servers: refuses a large record with very many values, if its JSON has to be built in memory.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn limiting_memory(self) -> Self {
+        Self {
+            limits_trees: true,
+            ..self
+        }
+    }
+
+    /// Appends a record without building its JSON in memory. Returns false, and leaves `out` as it was, if the record needs
+    /// [`Encoder::encode`]: to be written, or to learn what is wrong with it.
+    #[doc(hidden)]
+    pub fn encode_directly(&self, json: &str, out: &mut Vec<u8>) -> bool {
+        let start = out.len();
+        out.extend_from_slice(&self.prefix);
+        let written = match (&self.schema, self.place) {
+            (Schema::Avro(schema), _) if !schema.is_bytes() => schema.encode_directly(json, self.dialect, out),
+            (Schema::Protobuf(schema), Some(place)) => schema.encode_directly(place, json, out),
+            _ => None,
+        };
+        if written.is_none() {
+            out.truncate(start);
+        }
+        written.is_some()
+    }
+
     pub fn schema(&self) -> &Schema {
         &self.schema
     }
@@ -292,6 +333,15 @@ impl Encoder {
     /// # Errors
     /// The JSON does not fit the schema.
     pub fn encode(&self, json: &str) -> Result<Vec<u8>, InvalidData> {
+        let mut record = Vec::with_capacity(self.prefix.len() + json.len());
+        if self.encode_directly(json, &mut record) {
+            return Ok(record);
+        }
+        if self.limits_trees && json.len() > LARGE_BYTES && crate::value::has_more_values(json, MAX_TREE_VALUES) {
+            return Err(InvalidData(format!(
+                "it has more than {MAX_TREE_VALUES} values, which is too many to check; split the record"
+            )));
+        }
         let data = match &self.schema {
             Schema::Avro(schema) => schema.encode(json, self.dialect)?,
             Schema::Json(_) => {

@@ -1,6 +1,7 @@
 //! Integers of one to ten bytes: small ones take few.
 
 /// Returns the number, and the bytes after it. `None` if it does not end.
+#[inline]
 pub fn read(bytes: &[u8]) -> Option<(u64, &[u8])> {
     let mut value = 0;
     for (place, byte) in bytes.iter().enumerate().take(10) {
@@ -12,6 +13,7 @@ pub fn read(bytes: &[u8]) -> Option<(u64, &[u8])> {
     None
 }
 
+#[inline]
 pub fn push(bytes: &mut Vec<u8>, mut value: u64) {
     while value >= 0x80 {
         bytes.push(value as u8 | 0x80);

@@ -1,10 +1,11 @@
-//! Records in and out: `kt`'s console tools beside kcat and Kafka's scripts, on one node of Apache Kafka. `just bench`.
+//! Records in and out: `kt`'s console tools beside kcat, kcl and Kafka's scripts, on Apache Kafka and on `kt broker`. `just bench`.
 //!
-//! Prints a table and writes it to target/bench-console.json. Needs Java and Maven. Without kcat, its column is empty.
+//! Prints a table and writes it to target/bench-console.json. Needs Java and Maven. Peers that are not on `PATH` are left out:
+//! `kcat`, `kcl`, and franz-go's benchmark as `franz-bench`.
 //! `KT_BENCH_RECORDS` (3,000,000) is the number of lines.
 
 use std::fs::File;
-use std::io::{BufWriter, Read, Write};
+use std::io::{BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{ChildStdout, Command, Stdio};
 
@@ -24,9 +25,21 @@ const AVRO: &str = r#"{"type":"record","name":"Order","fields":[{"name":"id","ty
 const PROTO: &str = r#"syntax = "proto3";
     message Order { int32 id = 1; string customer = 2; double total = 3; string note = 4; }"#;
 
-/// The command line of `kt`, kcat or Kafka's script, without the servers. Words are separated by spaces. Empty if that
-/// tool cannot do it.
-type Lines<'a> = [&'a str; 3];
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Tool {
+    Kt,
+    Kcat,
+    Kcl,
+    Script,
+}
+use Tool::{Kcat, Kcl, Kt, Script};
+
+/// Command lines without the servers. Words are separated by spaces.
+type Lines<'a> = &'a [(Tool, &'a str)];
+
+fn is_installed(program: &str) -> bool {
+    Command::new(program).arg("-h").output().is_ok()
+}
 
 /// What a command has to do.
 #[derive(Clone, Copy)]
@@ -40,32 +53,33 @@ enum Job<'a> {
 
 struct Bench {
     servers: String,
-    has_kcat: bool,
+    broker: &'static str,
+    tools: Vec<Tool>,
     rows: Vec<Value>,
 }
 
 impl Bench {
-    fn command(&self, tool: usize, line: &str) -> Command {
+    fn command(&self, tool: Tool, line: &str) -> Command {
         let mut words = line.split(' ');
-        let mut command = match tool {
-            0 => Command::new(support::kt()),
-            1 => Command::new("kcat"),
-            _ => kafka::command(),
+        let (mut command, option) = match tool {
+            Kt => (Command::new(support::kt()), "--bootstrap-server"),
+            Kcat => (Command::new("kcat"), "-b"),
+            Kcl => (Command::new("kcl"), "-B"),
+            Script => (kafka::command(), "--bootstrap-server"),
         };
-        if tool == 2 {
+        if tool == Script {
             command.args(["run", support::tools::class_of(words.next().unwrap_or_default())]);
         }
-        let option = if tool == 1 { "-b" } else { "--bootstrap-server" };
         command.args(words).args([option, &self.servers]).stderr(Stdio::null());
         command
     }
 
     fn create(&self, topic: &str, partitions: usize) {
-        let mut create = self.command(0, &format!("topics create {topic} -p {partitions}"));
+        let mut create = self.command(Kt, &format!("topics create {topic} -p {partitions}"));
         Cost::of(create.stdout(Stdio::null()), drop);
     }
 
-    fn once(&self, tool: usize, line: &str, job: Job<'_>) -> Cost {
+    fn once(&self, tool: Tool, line: &str, job: Job<'_>) -> Cost {
         let mut command = self.command(tool, line);
         match job {
             Job::Write(file) => Cost::of(command.stdin(File::open(file).expect("the input")), drop),
@@ -80,21 +94,59 @@ impl Bench {
 
     /// Adds a row with the best of `runs` runs of each tool, in turn. Kafka's script runs once.
     fn measure(&mut self, what: &str, runs: usize, lines: Lines<'_>, job: Job<'_>) {
-        let mut best: [Option<Cost>; 3] = [None; 3];
+        let lines = Vec::from_iter(lines.iter().filter(|(tool, _)| self.tools.contains(tool)));
+        let mut best: Vec<Option<Cost>> = vec![None; lines.len()];
         for run in 0..runs {
-            let is_able = [true, self.has_kcat, run == 0];
-            for tool in (0..3).rev().filter(|&tool| is_able[tool] && !lines[tool].is_empty()) {
-                let cost = self.once(tool, lines[tool], job);
-                best[tool] = best[tool].filter(|best| best.seconds < cost.seconds).or(Some(cost));
+            for (&&(tool, line), best) in lines.iter().zip(&mut best).rev() {
+                if run == 0 || tool != Script {
+                    let cost = self.once(tool, line, job);
+                    *best = best.filter(|best| best.seconds < cost.seconds).or(Some(cost));
+                }
             }
         }
-        let cell = |c: Cost| format!("{:.3} s, {:.1} CPU s, {:.0} MiB", c.seconds, c.cpu_seconds, c.peak_mib);
-        let [kt, kcat, script] = best.map(|cost| cost.map(cell).unwrap_or_default());
-        println!("{what:36} {kt:30} {kcat:30} {script}");
-        let object = |c: Cost| json!({"seconds": c.seconds, "cpu_seconds": c.cpu_seconds, "peak_mib": c.peak_mib});
-        let [kt, kcat, script] = best.map(|cost| cost.map(object));
+        let mut row = json!({"what": what, "broker": self.broker});
+        print!("{:10} {what:38}", self.broker);
+        for (
+            (tool, _),
+            Cost {
+                seconds,
+                cpu_seconds,
+                peak_mib,
+            },
+        ) in lines.iter().zip(best.into_iter().flatten())
+        {
+            let name = format!("{tool:?}").to_lowercase();
+            print!(" | {name} {seconds:.3} s, {cpu_seconds:.2} CPU s, {peak_mib:.0} MiB");
+            row[name] = json!({"seconds": seconds, "cpu_seconds": cpu_seconds, "peak_mib": peak_mib});
+        }
+        println!();
+        self.rows.push(row);
+    }
+
+    /// It reads no input and has no keys, and prints its rate each second. This takes the best of three.
+    fn measure_franz_go(&mut self) {
+        let mut command = Command::new("franz-bench");
+        command.args([
+            "-pprof=",
+            "-static-record",
+            "-topic",
+            "written",
+            "-brokers",
+            &self.servers,
+        ]);
+        let Ok(mut child) = command.stdout(Stdio::piped()).spawn() else {
+            return;
+        };
+        let lines = BufReader::new(child.stdout.take().expect("a pipe"))
+            .lines()
+            .map_while(Result::ok);
+        let thousands = |line: String| line.split_once("; ")?.1.split_once('k')?.0.parse::<f64>().ok();
+        let best = lines.take(3).filter_map(thousands).reduce(f64::max);
+        child.kill().and_then(|()| child.wait()).expect("a child");
+        let (what, rate) = ("franz-go's benchmark", 1000.0 * best.expect("a rate"));
+        println!("{:10} {what:38} | {rate:.0} records/s", self.broker);
         self.rows
-            .push(json!({"what": what, "kt": kt, "kcat": kcat, "script": script}));
+            .push(json!({"what": what, "broker": self.broker, "records_per_second": rate}));
     }
 }
 
@@ -125,41 +177,66 @@ fn orders(count: usize) -> impl Iterator<Item = String> {
     })
 }
 
-fn plain(bench: &mut Bench, count: usize, input: &Path) {
-    let keyed = "--reader-property parse.key=true --reader-property key.separator=:";
-    let script = format!("kafka-console-producer.sh --topic written {keyed}");
+fn write(bench: &mut Bench, what: &str, runs: usize, (topic, codec): (&str, &str), input: &Path) {
+    let kt = format!("produce {topic} -K : -z {codec}");
+    let kcat = format!("-P -t {topic} -K : -z {codec} -X enable.idempotence=true");
+    let kcl = format!(r"produce {topic} -f %k:%v\n -z {codec} --no-config-file");
+    bench.measure(what, runs, &[(Kt, &kt), (Kcat, &kcat), (Kcl, &kcl)], Job::Write(input));
+}
+
+fn written(bench: &mut Bench, input: &Path, one_line: &Path) {
     bench.create("written", 6);
-    bench.create("none", 6);
-    bench.once(0, "produce none -K :", Job::Write(input));
-    let kt = format!("console-producer written {keyed}");
-    let kcat = "-P -t written -K : -X enable.idempotence=true";
-    bench.measure("write", 3, [&kt, kcat, &script], Job::Write(input));
-    let script = format!("kafka-console-consumer.sh --topic none --from-beginning --max-messages {count}");
-    bench.measure(
-        "read as text",
-        3,
-        ["consume none", "-C -t none -e -q", &script],
-        Job::Read(count),
+    bench.create("many", 1000);
+    write(bench, "write", 3, ("written", "none"), input);
+    write(bench, "write, 1,000 partitions", 3, ("many", "none"), input);
+    let one = [
+        (Kt, "produce written"),
+        (Kcat, "-P -t written"),
+        (Kcl, "produce written --no-config-file"),
+        (Script, "kafka-console-producer.sh --topic written"),
+    ];
+    bench.measure("write one line", 9, &one, Job::Write(one_line));
+    let keyed = "--topic written --reader-property parse.key=true --reader-property key.separator=:";
+    let (kt, script) = (
+        format!("console-producer {keyed}"),
+        format!("kafka-console-producer.sh {keyed}"),
     );
+    bench.measure(
+        "write, as the script",
+        3,
+        &[(Kt, &kt), (Script, &script)],
+        Job::Write(input),
+    );
+    bench.measure_franz_go();
+}
+
+fn read(bench: &mut Bench, count: usize, input: &Path) {
+    for codec in ["none", "gzip", "snappy", "lz4", "zstd"] {
+        bench.create(codec, 6);
+        bench.once(Kt, &format!("produce {codec} -K : -z {codec}"), Job::Write(input));
+        let (kt, kcat) = (format!("consume {codec}"), format!("-C -t {codec} -e -q"));
+        let kcl = format!("consume {codec} -n {count} --no-config-file");
+        let script = format!("kafka-console-consumer.sh --topic none --from-beginning --max-messages {count}");
+        let lines = [(Kt, &*kt), (Kcat, &kcat), (Kcl, &kcl), (Script, &script)];
+        if codec == "none" {
+            bench.measure("read as text", 3, &lines, Job::Read(count));
+            bench.measure(
+                "read, to a reader that stalls 2 s",
+                1,
+                &lines[..3],
+                Job::ReadSlowly(count),
+            );
+        } else {
+            write(bench, &format!("write, {codec}"), 1, ("written", codec), input);
+            bench.measure(&format!("read, {codec}"), 1, &lines[..3], Job::Read(count));
+        }
+    }
     bench.measure(
         "read as JSON lines",
         2,
-        ["consume none -o jsonl", "-C -t none -e -q -J", ""],
+        &[(Kt, "consume none -o jsonl"), (Kcat, "-C -t none -e -q -J")],
         Job::Read(count),
     );
-    bench.measure(
-        "read, to a reader that stalls 2 s",
-        1,
-        ["consume none", "-C -t none -e -q", ""],
-        Job::ReadSlowly(count),
-    );
-    for codec in ["gzip", "snappy", "lz4", "zstd"] {
-        bench.create(codec, 6);
-        let (kt, kcat) = (format!("produce {codec} -K : -z {codec}"), format!("{kcat} -z {codec}"));
-        bench.measure(&format!("write, {codec}"), 1, [&kt, &kcat, ""], Job::Write(input));
-        let (kt, kcat) = (format!("consume {codec}"), format!("-C -t {codec} -e -q"));
-        bench.measure(&format!("read, {codec}"), 1, [&kt, &kcat, ""], Job::Read(count));
-    }
 }
 
 fn decoded(bench: &mut Bench, count: usize, input: &Path) {
@@ -170,13 +247,13 @@ fn decoded(bench: &mut Bench, count: usize, input: &Path) {
         bench.measure(
             &format!("write, {format}"),
             1,
-            [&format!("produce {options} -K :"), "", ""],
+            &[(Kt, &format!("produce {options} -K :"))],
             Job::Write(input),
         );
         bench.measure(
             &format!("read, {format}"),
             2,
-            [&format!("consume {options}"), "", ""],
+            &[(Kt, &format!("consume {options}"))],
             Job::Read(count),
         );
     }
@@ -184,18 +261,13 @@ fn decoded(bench: &mut Bench, count: usize, input: &Path) {
 
 fn filtered(bench: &mut Bench, count: usize, input: &Path) {
     bench.create("wide", 1000);
-    bench.measure(
-        "write, 1,000 partitions",
-        1,
-        ["produce wide -K :", "", ""],
-        Job::Write(input),
-    );
+    bench.once(Kt, "produce wide -K :", Job::Write(input));
     for filter in ["key=k7", r#"value~"c007""#, "value.customer=c007"] {
         let line = format!("consume wide --filter {filter}");
         bench.measure(
             &format!("1,000 partitions, {filter}"),
             2,
-            [&line, "", ""],
+            &[(Kt, &line)],
             Job::Read((count + 992) / 1000),
         );
     }
@@ -226,13 +298,16 @@ fn encrypted(bench: &mut Bench, count: usize, input: &Path) {
     bench.measure(
         "write, TLS",
         1,
-        [&format!("produce {ours} -K :"), &kcat, ""],
+        &[(Kt, &format!("produce {ours} -K :")), (Kcat, &kcat)],
         Job::Write(input),
     );
     bench.measure(
         "read, TLS",
         1,
-        [&format!("consume {ours}"), &format!("-C -t kt -e -q {theirs}"), ""],
+        &[
+            (Kt, &format!("consume {ours}")),
+            (Kcat, &format!("-C -t kt -e -q {theirs}")),
+        ],
         Job::Read(count),
     );
 }
@@ -255,24 +330,22 @@ fn main() {
     let kafka = Kafka::start(1, &settings.map(str::to_owned));
     let mut bench = Bench {
         servers: kafka.brokers[0].clone(),
-        has_kcat: Command::new("kcat").arg("-V").output().is_ok(),
+        broker: "Kafka",
+        tools: vec![Kt, Script],
         rows: Vec::new(),
     };
-    println!("{:36} {:30} {:30} Kafka's script", "", "kt", "kcat");
-    plain(&mut bench, count, &input);
-    let one = [
-        "console-producer written",
-        "-P -t written",
-        "kafka-console-producer.sh --topic written",
-    ];
-    bench.measure("write one line", 5, one, Job::Write(&one_line));
+    bench.tools.extend(is_installed("kcat").then_some(Kcat));
+    bench.tools.extend(is_installed("kcl").then_some(Kcl));
+    written(&mut bench, &input, &one_line);
+    read(&mut bench, count, &input);
     decoded(&mut bench, count, &input);
     filtered(&mut bench, count, &input);
     drop(kafka);
+    let broker = Broker::start();
+    (bench.broker, bench.servers) = ("kt broker", broker.bootstrap().to_owned());
+    bench.tools.retain(|tool| *tool != Script);
+    written(&mut bench, &input, &one_line);
+    drop(broker);
     encrypted(&mut bench, count, &input);
-    let path = support::root().join("target/bench-console.json");
-    std::fs::create_dir_all(support::root().join("target"))
-        .and_then(|()| std::fs::write(&path, format!("{:#}", Value::from(bench.rows))))
-        .unwrap_or_else(|e| panic!("{}: {e}", path.display()));
-    println!("written to {}", path.display());
+    support::save_figures("console", bench.rows);
 }

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use kt_formats::wire::messages::create_topics_request::CreatableTopic;
 use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use kt_formats::wire::messages::join_group_request::JoinGroupRequestProtocol;
+use kt_formats::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::sync_group_request::SyncGroupRequestAssignment;
 use kt_formats::wire::messages::*;
@@ -106,6 +107,26 @@ fn topics_in_one_call(bootstrap: &str, count: usize) -> f64 {
     seconds(|| create(bootstrap, topics))
 }
 
+fn have_logs(wire: &mut Wire, topics: &[String]) -> bool {
+    let partition = |p| {
+        ListOffsetsPartition::default()
+            .with_partition_index(i32::try_from(p).expect("few"))
+            .with_timestamp(-1)
+    };
+    topics.iter().all(|name| {
+        let topic = ListOffsetsTopic::default()
+            .with_name(TopicName(text(name)))
+            .with_partitions((0..PARTITIONS_OF_A_TOPIC).map(partition).collect());
+        let request = ListOffsetsRequest::default()
+            .with_replica_id(BrokerId(-1))
+            .with_topics(vec![topic]);
+        wire.call(&request, 6).topics[0]
+            .partitions
+            .iter()
+            .all(|p| p.error_code == 0)
+    })
+}
+
 /// Creates partitions, then describes and fetches all of them.
 fn partitions(bootstrap: &str, count: usize) -> Vec<(&'static str, &'static str, f64)> {
     let names: Vec<String> = (0..count / PARTITIONS_OF_A_TOPIC)
@@ -120,6 +141,7 @@ fn partitions(bootstrap: &str, count: usize) -> Vec<(&'static str, &'static str,
             );
         }
     };
+    let start = Instant::now();
     let mut figures = vec![("partitions created", "s", seconds(create_all))];
     let mut wire = Wire::connect_for(bootstrap, LIMIT);
     let topics = names
@@ -134,6 +156,11 @@ fn partitions(bootstrap: &str, count: usize) -> Vec<(&'static str, &'static str,
             .all(|t| t.error_code == 0 && t.partitions.iter().all(|p| p.error_code == 0))
     };
     while !ready() {}
+    // Kafka answers before it has made the logs, and `kt broker` after.
+    while !have_logs(&mut wire, &names) {
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    figures.push(("partitions created and usable", "s", start.elapsed().as_secs_f64()));
     figures.push(("partitions described", "s", seconds(|| drop(wire.call(&request, 9)))));
     let topic = |name: &String| {
         let partition = |p| {
@@ -371,9 +398,5 @@ fn main() {
         .iter()
         .map(|f| json!({"what": f.name, "unit": f.unit, "half": f.half, "kt": f.whole, "kafka": f.kafka}))
         .collect();
-    let path = support::root().join("target/bench-crowd.json");
-    std::fs::create_dir_all(support::root().join("target"))
-        .and_then(|()| std::fs::write(&path, serde_json::to_string_pretty(&rows).expect("plain values")))
-        .unwrap_or_else(|e| panic!("{}: {e}", path.display()));
-    println!("written to {}", path.display());
+    support::save_figures("crowd", rows);
 }

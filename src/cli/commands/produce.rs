@@ -94,6 +94,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         partition: given.value(opt::PARTITION)?.map(partition).transpose()?,
         headers: given.values(opt::HEADER).map(header).collect::<CliResult<_>>()?,
         forgives_blank_lines: true,
+        prefers_speed: true,
     };
     console_producer::write(ui, &p, fixed).await
 }

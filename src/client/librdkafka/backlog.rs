@@ -19,6 +19,16 @@ impl std::fmt::Debug for Backlog {
 }
 
 impl Backlog {
+    pub(crate) fn new(
+        records: impl Fn() -> usize + Send + Sync + 'static,
+        discard: impl Fn() + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            records: Box::new(records),
+            discard: Box::new(discard),
+        }
+    }
+
     pub(crate) fn of<C: ProducerContext<Partitioner>, P: Producer<C, Partitioner> + Send + Sync + 'static>(
         producer: &Arc<P>,
     ) -> Self {

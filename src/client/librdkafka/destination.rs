@@ -72,7 +72,7 @@ impl Destination {
     }
 }
 
-async fn await_topic(admin: &Admin, topic: &str) -> Result<MetadataResponseTopic, ApiError> {
+pub(crate) async fn await_topic(admin: &Admin, topic: &str) -> Result<MetadataResponseTopic, ApiError> {
     let make = |version| {
         let name = TopicName(StrBytes::from_string(topic.to_string()));
         let requested = MetadataRequestTopic::default().with_name(Some(name));

@@ -9,14 +9,14 @@
 pub mod acked;
 #[doc(hidden)]
 pub mod backlog;
-mod batch_size;
+pub(crate) mod batch_size;
 #[doc(hidden)]
 pub mod bulk;
 mod by_duration;
 #[doc(hidden)]
 pub mod consume;
 mod consumer;
-mod destination;
+pub(crate) mod destination;
 mod local;
 #[doc(hidden)]
 pub mod membership;

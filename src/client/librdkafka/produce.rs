@@ -102,11 +102,7 @@ impl Sending {
         size: usize,
     ) -> Result<(), ApiError> {
         if full_since.elapsed() > self.max_block {
-            let ms = self.max_block.as_millis();
-            return Err(ApiError::with_class(
-                "org.apache.kafka.clients.producer.BufferExhaustedException",
-                format!("Failed to allocate {size} bytes within the configured max blocking time {ms} ms."),
-            ));
+            return Err(buffer_exhausted(size, self.max_block));
         }
         // As in Java, batches stop lingering while the buffer is full.
         // SAFETY: the client is alive.
@@ -319,13 +315,36 @@ impl Producer {
 
     /// The partitions that have not taken a record.
     pub fn failed_partitions(&self) -> Vec<TopicPartition> {
+        if self.has_no_id() {
+            // Which partitions had records by then is a matter of chance.
+            return Vec::new();
+        }
         self.reports.failed_partitions.lock().iter().cloned().collect()
     }
 
     /// Returns the records that failed since the last call, in order of failure.
     pub fn take_failed(&self) -> Vec<FailedRecord> {
         self.resend_refused();
-        std::mem::take(&mut *self.reports.failed.lock())
+        let mut failed = std::mem::take(&mut *self.reports.failed.lock());
+        if !failed.is_empty() && self.has_no_id() {
+            // librdkafka only says that it has dropped them.
+            for record in failed
+                .iter_mut()
+                .filter(|record| record.error.code == ErrorCode::NETWORK_EXCEPTION)
+            {
+                record.error =
+                    crate::producer::Error::NoProducerId(ErrorCode::CLUSTER_AUTHORIZATION_FAILED.into()).into();
+            }
+        }
+        failed
+    }
+
+    /// Whether the cluster has refused it a producer id, after which it sends nothing.
+    fn has_no_id(&self) -> bool {
+        matches!(
+            self.inner.client().fatal_error(),
+            Some((RDKafkaErrorCode::ClusterAuthorizationFailed, _))
+        )
     }
 }
 
@@ -343,15 +362,7 @@ where
     ProducerCallbacks<T>: ProducerContext<Partitioner, DeliveryOpaque = O> + 'static,
 {
     let sending = &producer.context().own.0;
-    let size = record_size::with_headers(record, headers);
-    if let Some(e) = sending.limits.error(size) {
-        return Err(e);
-    }
-    if record.timestamp == Some(0) {
-        let why =
-            "The timestamp 0 cannot be written: librdkafka would replace it with the current time. Use 1 instead.";
-        return Err(ApiError::with_text(ErrorCode::INVALID_TIMESTAMP, why));
-    }
+    let size = checked_size(&sending.limits, record, headers)?;
     if record.partition.is_none() && sending.partitioner.chooses(record.key) {
         let bytes = [record.key, record.value].iter().flatten().map(|b| b.len()).sum();
         sending.partitioner.announce(producer.client(), record.topic, 1, bytes);
@@ -370,6 +381,36 @@ where
         base.headers = Some(all.fold(OwnedHeaders::new_with_capacity(headers.len()), OwnedHeaders::insert));
     }
     queue(producer, base, size)
+}
+
+/// Returns the size of a record as Java estimates it.
+///
+/// # Errors
+/// The record is too large, or has a timestamp that not all of kt's producers can write.
+#[inline]
+pub(crate) fn checked_size(
+    limits: &record_size::Limits,
+    record: &OutgoingRecord<'_>,
+    headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)],
+) -> Result<usize, ApiError> {
+    let size = record_size::with_headers(record, headers);
+    if let Some(e) = limits.error(size) {
+        return Err(e);
+    }
+    if record.timestamp == Some(0) {
+        let why =
+            "The timestamp 0 cannot be written: librdkafka would replace it with the current time. Use 1 instead.";
+        return Err(ApiError::with_text(ErrorCode::INVALID_TIMESTAMP, why));
+    }
+    Ok(size)
+}
+
+pub(crate) fn buffer_exhausted(size: usize, max_block: Duration) -> ApiError {
+    let ms = max_block.as_millis();
+    ApiError::with_class(
+        "org.apache.kafka.clients.producer.BufferExhaustedException",
+        format!("Failed to allocate {size} bytes within the configured max blocking time {ms} ms."),
+    )
 }
 
 /// Hands a record of `size` bytes to librdkafka, blocking while the buffer is full.

@@ -24,11 +24,13 @@ pub fn upper_bound(record: &OutgoingRecord<'_>) -> usize {
 }
 
 /// Like [`upper_bound`], with these headers instead of the record's.
+#[inline]
 pub(crate) fn with_headers(record: &OutgoingRecord<'_>, headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usize {
     let [key, value] = [record.key, record.value].map(|bytes| field(bytes.map(<[u8]>::len)));
     OVERHEAD + key + value + length(headers.len()) + of_headers(headers)
 }
 
+#[inline]
 pub(crate) fn of_headers(headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usize {
     let sizes = headers
         .iter()
@@ -42,10 +44,12 @@ pub fn of_value(bytes: usize) -> usize {
 }
 
 /// Returns the size of a length-prefixed field. The length of null is -1, which takes one byte.
+#[inline]
 fn field(bytes: Option<usize>) -> usize {
     bytes.map_or(1, |n| length(n) + n)
 }
 
+#[inline]
 fn length(n: usize) -> usize {
     varint::size_of_long(i64::try_from(n).unwrap_or(i64::MAX))
 }
@@ -62,6 +66,7 @@ pub fn too_large(size: usize, limit: usize) -> ApiError {
 }
 
 /// Returns the error for a record of `size` bytes if that exceeds `limit`.
+#[inline]
 pub fn size_error(size: usize, limit: usize) -> Option<ApiError> {
     (size > limit).then(|| too_large(size, limit))
 }
@@ -91,6 +96,7 @@ impl Limits {
     }
 
     /// Returns Java's error for a record of `size` bytes if that exceeds `max.request.size` or `buffer.memory`.
+    #[inline]
     pub fn error(&self, size: usize) -> Option<ApiError> {
         let exceeds_buffer = || {
             let text = format!(

@@ -394,28 +394,14 @@ impl Conn {
     }
 
     /// The part of [`Self::call`] that is the same for every API.
-    pub(crate) fn call_encoded<'a>(
-        &'a self,
-        encode: &(dyn Fn(i32, &str) -> Result<BytesMut, FrameError> + '_),
-        timeout: Duration,
-    ) -> impl Future<Output = Result<Bytes, ApiError>> + use<'a> {
-        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
-        let out = encode(id, &self.client_id);
-        async move {
-            let out = out?;
-            self.wait_while_throttled().await;
-            let response = tokio::time::timeout(timeout, self.exchange(id, &out)).await;
-            let response = response.unwrap_or_else(|_| {
-                self.close();
-                let text = format!("no response within {} ms", timeout.as_millis());
-                Err(ApiError::disconnected(text))
-            })?;
-            *self.used_at.lock() = Instant::now();
-            if let Some(time) = throttle_time(&out, &response) {
-                *self.throttled_until.lock() = Some(Instant::now() + time);
-            }
-            Ok(response)
-        }
+    pub(crate) async fn call_encoded(&self, encode: &Encode<'_>, timeout: Duration) -> Result<Bytes, ApiError> {
+        self.wait_while_throttled().await;
+        let response = tokio::time::timeout(timeout, self.exchange(encode)).await;
+        response.unwrap_or_else(|_| {
+            self.close();
+            let text = format!("no response within {} ms", timeout.as_millis());
+            Err(ApiError::disconnected(text))
+        })
     }
 
     /// Returns once the node reads requests again. One that is sent earlier would use up its timeout in the socket.
@@ -426,24 +412,33 @@ impl Conn {
         }
     }
 
-    async fn exchange(&self, id: i32, out: &[u8]) -> Result<Bytes, ApiError> {
+    /// A request is encoded only when it has its turn, so that many of them take no more memory than one.
+    async fn exchange(&self, encode: &Encode<'_>) -> Result<Bytes, ApiError> {
+        let mut writer = self.writer.lock().await;
+        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
+        let out = encode(id, &self.client_id)?;
         let gone = || ApiError::disconnected("the connection was closed before the response came");
         let (sender, receiver) = oneshot::channel();
         match self.pending.lock().as_mut() {
             Some(pending) => pending.insert(id, sender),
             None => return Err(gone()),
         };
-        if let Err(e) = self.write(out).await {
+        let write = async {
+            writer.write_all(&out).await?;
+            writer.flush().await
+        };
+        if let Err(e) = write.await {
             self.close();
             return Err(io_error(&e));
         }
-        receiver.await.map_err(|_| gone())
-    }
-
-    async fn write(&self, out: &[u8]) -> io::Result<()> {
-        let mut writer = self.writer.lock().await;
-        writer.write_all(out).await?;
-        writer.flush().await
+        let api = api_of(&out);
+        drop((writer, out));
+        let response = receiver.await.map_err(|_| gone())?;
+        *self.used_at.lock() = Instant::now();
+        if let Some(time) = api.and_then(|(key, version)| throttle::time(key, version, &response)) {
+            *self.throttled_until.lock() = Some(Instant::now() + time);
+        }
+        Ok(response)
     }
 
     /// Closes the connection. Calls in flight fail.
@@ -454,10 +449,13 @@ impl Conn {
     }
 }
 
-/// The throttle time in the response to a request, which starts with its length, API key and version.
-fn throttle_time(request: &[u8], response: &[u8]) -> Option<Duration> {
+/// Encodes a request with a correlation id and a client id.
+type Encode<'a> = dyn Fn(i32, &str) -> Result<BytesMut, FrameError> + Sync + 'a;
+
+/// A request starts with its length, API key and version.
+fn api_of(request: &[u8]) -> Option<(ApiKey, i16)> {
     let number = |at: usize| Some(i16::from_be_bytes(*request.get(at..)?.first_chunk()?));
-    throttle::time(ApiKey::try_from(number(4)?).ok()?, number(6)?, response)
+    Some((ApiKey::try_from(number(4)?).ok()?, number(6)?))
 }
 
 /// Converts an I/O error. A failed TLS handshake is final, a lost connection can be retried.

@@ -101,7 +101,7 @@ impl Metadata {
     }
 }
 
-fn answer(name: &str, topic: &MetadataResponseTopic) -> Answer {
+pub(crate) fn answer(name: &str, topic: &MetadataResponseTopic) -> Answer {
     match ErrorCode::from(topic.error_code) {
         ErrorCode::NONE if !topic.partitions.is_empty() => {}
         ErrorCode::NONE => return Answer::Pending,

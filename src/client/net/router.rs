@@ -330,7 +330,8 @@ impl Router {
         let timeout = self.config().request_timeout.min(left);
         let changes = is_change(api.key).then_some(&self.changes);
         changes.inspect(|changes| changes.count_request());
-        let response = conn.call_encoded(&|id, client_id| encode(version, id, client_id), timeout);
+        let encode = |id, client_id: &str| encode(version, id, client_id);
+        let response = conn.call_encoded(&encode, timeout);
         let response = response.await.map_err(explain).map_err(Failure::of)?;
         changes.inspect(|changes| changes.count_response());
         Ok((response, version))

@@ -25,18 +25,19 @@ const SHORTEST_AGE: Duration = Duration::from_millis(100);
 const SLOW_CREATION: Duration = Duration::from_secs(3);
 
 /// The partition, of so many, that Java's producer chooses for a key.
+#[inline]
 pub fn partition_of(key: &[u8], count: usize) -> usize {
-    (murmur2::murmur2(key, murmur2::KAFKA_SEED) & 0x7fff_ffff) as usize % count
+    ((murmur2::murmur2(key, murmur2::KAFKA_SEED) & 0x7fff_ffff) % count as u32) as usize
 }
 
 /// A topic that exists.
 #[derive(Clone, Debug)]
 pub struct Destination {
     pub(super) name: Arc<str>,
-    topic: Arc<Topic>,
+    pub(super) topic: Arc<Topic>,
     /// The partition for records without a key. It has a leader if any has.
-    any: i32,
-    ignores_keys: bool,
+    pub(super) any: i32,
+    pub(super) ignores_keys: bool,
 }
 
 impl Destination {
@@ -48,6 +49,7 @@ impl Destination {
     ///
     /// # Errors
     /// There is no such partition.
+    #[inline]
     pub fn choose(&self, wanted: Option<i32>, key: Option<&[u8]>) -> Result<i32, Error> {
         match (wanted, key.filter(|_| !self.ignores_keys)) {
             (Some(partition), _) if (0..self.topic.partitions()).contains(&partition) => Ok(partition),
@@ -127,6 +129,27 @@ impl Destinations {
         Ok(metadata)
     }
 
+    /// Takes an answer that the caller has just got.
+    #[cfg(feature = "librdkafka")]
+    pub(super) fn remember(&self, name: &Arc<str>, answer: Answer) {
+        if let Answer::Exists(topic) = answer {
+            let (topic, at) = (Arc::new(topic), Instant::now());
+            self.0.topics.lock().insert(name.clone(), Seen { topic, at });
+        }
+    }
+
+    /// Asks the cluster again once what is known now has become too old.
+    #[cfg(feature = "librdkafka")]
+    pub(super) fn renew(&self, name: &Arc<str>) -> BoxFuture<'static, ()> {
+        let (known, name) = (self.clone(), name.clone());
+        async move {
+            tokio::time::sleep(known.0.max_age).await;
+            // After an error, the next write asks again and reports it.
+            let _ = known.look_up(&[name], false).await;
+        }
+        .boxed()
+    }
+
     /// Waits up to `patience` until the brokers know a topic. If it `creates`, those with `auto.create.topics.enable`
     /// create it. What is remembered only counts if it has `partition`.
     pub fn find(
@@ -175,7 +198,7 @@ impl Destinations {
         }
     }
 
-    fn destination(&self, name: Arc<str>, topic: Arc<Topic>) -> Destination {
+    pub(super) fn destination(&self, name: Arc<str>, topic: Arc<Topic>) -> Destination {
         let turn = self.0.turn.fetch_add(1, Ordering::Relaxed) % topic.leaders.len();
         let turn = i32::try_from(turn).unwrap_or(0);
         let mut in_turn = (turn..topic.partitions()).chain(0..turn);

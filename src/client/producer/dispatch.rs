@@ -140,17 +140,18 @@ impl Producer {
 
     /// Gives the first batch its numbers.
     fn stamp(&mut self, partition: &TopicPartition) -> Bytes {
-        let stamp = match self.settings.transactional_id() {
-            Some(_) => batch::in_transaction,
-            None => batch::with_producer,
-        };
+        let is_transactional = self.is_transactional();
         let queue = self.queue(partition);
-        let (part, sequence) = (queue.batches[0].part(partition), queue.sequence);
-        let stamped = Bytes::from(match sequence {
-            Some(Sequence { producer, number }) => stamp(&part.bytes, 0, producer.id, producer.epoch, number),
+        let (first, sequence) = (&mut queue.batches[0], queue.sequence);
+        let (producer, number) = match sequence {
+            Some(Sequence { producer, number }) => ((producer.id, producer.epoch), number),
             // A batch of a copy still has the numbers of its source.
-            None => stamp(&part.bytes, 0, -1, -1, -1),
-        });
+            None => ((-1, -1), -1),
+        };
+        // This copies the bytes only if the caller has kept them, too.
+        let bytes = Vec::from(std::mem::take(&mut first.bytes));
+        first.bytes = batch::stamped(bytes, 0, producer, number, is_transactional).into();
+        let (part, stamped) = (first.part(partition), first.bytes.clone());
         queue.attempt().stamped = Some(stamped.clone());
         self.numbered.push(Numbered { part, sequence });
         stamped

@@ -18,6 +18,7 @@
 //! - `outbox` puts records into batches. A copy has batches already, and uses [`Producer::push`].
 //! - `dispatch` sends the first batch of each `queue`, and `answers` acts on what comes back, by the table in `error`.
 //! - `destination` knows the topics and their leaders.
+//! - `stream` takes records one by one, as a console producer does.
 
 mod answers;
 mod destination;
@@ -27,7 +28,8 @@ mod outbox;
 mod queue;
 pub(crate) mod request;
 mod settings;
-
+#[cfg(feature = "librdkafka")]
+pub mod stream;
 mod transaction;
 
 use std::collections::{BTreeSet, HashMap, HashSet};

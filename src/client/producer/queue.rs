@@ -88,6 +88,8 @@ pub(super) struct Attempt {
     /// The last error that may pass.
     pub obstacle: Option<ApiError>,
     pub is_logged: bool,
+    /// How often its leader has refused it for the time being.
+    pub refusals: u32,
 }
 
 #[derive(Debug)]
@@ -138,6 +140,7 @@ impl Queue {
             missing_since: None,
             obstacle: None,
             is_logged: false,
+            refusals: 0,
         })
     }
 

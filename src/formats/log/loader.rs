@@ -67,7 +67,8 @@ pub(super) fn load(
             options.producer_id_expiration_ms,
         ),
     };
-    if loader.epochs.entries().is_empty() {
+    // A new log gets the file with its first epoch. To replace an empty one then would make ext4 write it out at once.
+    if loader.epochs.entries().is_empty() && !listing.segments.is_empty() {
         loader.epochs.write()?;
     }
     loader.open_segments(&listing.segments)?;

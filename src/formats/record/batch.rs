@@ -148,7 +148,10 @@ impl BatchHeader {
     /// Sets `crc` to the checksum of these fields and `body`, the rest of the batch.
     pub fn update_crc(&mut self, body: &[u8]) {
         let head = self.write();
-        self.crc = crc32c::crc32c_append(crc32c::crc32c(&head[ATTRIBUTES_OFFSET..]), body);
+        let mut crc = crc_fast::Digest::new(crc_fast::CrcAlgorithm::Crc32Iscsi);
+        crc.update(&head[ATTRIBUTES_OFFSET..]);
+        crc.update(body);
+        self.crc = crc.finalize() as u32;
     }
 
     /// Returns the size of the whole batch. Only meaningful once `batch_length` was checked.
@@ -216,7 +219,7 @@ impl BatchHeader {
 /// # Panics
 /// `bytes` are shorter than a header.
 pub fn with_producer(bytes: &[u8], base_offset: i64, id: i64, epoch: i16, sequence: i32) -> Vec<u8> {
-    stamped(bytes, base_offset, (id, epoch), sequence, 0)
+    stamped(bytes.to_vec(), base_offset, (id, epoch), sequence, false)
 }
 
 /// Like [`with_producer`], for a batch of a transaction.
@@ -224,12 +227,26 @@ pub fn with_producer(bytes: &[u8], base_offset: i64, id: i64, epoch: i16, sequen
 /// # Panics
 /// `bytes` are shorter than a header.
 pub fn in_transaction(bytes: &[u8], base_offset: i64, id: i64, epoch: i16, sequence: i32) -> Vec<u8> {
-    stamped(bytes, base_offset, (id, epoch), sequence, TRANSACTIONAL_FLAG)
+    stamped(bytes.to_vec(), base_offset, (id, epoch), sequence, true)
 }
 
-fn stamped(bytes: &[u8], base_offset: i64, (id, epoch): (i64, i16), sequence: i32, flags: i16) -> Vec<u8> {
-    let (header, body) = bytes.split_first_chunk().expect("a whole batch");
-    let old = BatchHeader::parse(header);
+/// Either of the two, in place.
+///
+/// # Panics
+/// `bytes` are shorter than a header.
+#[doc(hidden)]
+pub fn stamped(
+    mut bytes: Vec<u8>,
+    base_offset: i64,
+    (id, epoch): (i64, i16),
+    sequence: i32,
+    is_transactional: bool,
+) -> Vec<u8> {
+    let (head, body) = bytes.split_first_chunk_mut().expect("a whole batch");
+    let (old, flags) = (
+        BatchHeader::parse(head),
+        if is_transactional { TRANSACTIONAL_FLAG } else { 0 },
+    );
     let mut header = BatchHeader {
         base_offset,
         partition_leader_epoch: super::NO_PARTITION_LEADER_EPOCH,
@@ -240,7 +257,8 @@ fn stamped(bytes: &[u8], base_offset: i64, (id, epoch): (i64, i16), sequence: i3
         ..old
     };
     header.update_crc(body);
-    [&header.write()[..], body].concat()
+    *head = header.write();
+    bytes
 }
 
 /// Adds to a sequence number, wrapping from `i32::MAX` to 0 (Kafka: `DefaultRecordBatch.incrementSequence`).
@@ -357,7 +375,7 @@ impl<'a> Batch<'a> {
 
     /// Computes the checksum.
     pub fn computed_crc(&self) -> u32 {
-        crc32c::crc32c(&self.bytes[ATTRIBUTES_OFFSET..])
+        crc_fast::crc32_iscsi(&self.bytes[ATTRIBUTES_OFFSET..])
     }
 
     /// Returns whether the checksum matches.

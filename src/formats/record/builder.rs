@@ -58,7 +58,6 @@ pub struct RecordBatchBuilder {
     options: BatchOptions,
     /// The encoded records, preceded by space for the header.
     out: Vec<u8>,
-    record: Vec<u8>,
     count: i32,
     last_offset_delta: i32,
     base_timestamp: Option<i64>,
@@ -71,7 +70,6 @@ impl RecordBatchBuilder {
             base_timestamp: options.delete_horizon_ms,
             options,
             out: vec![0; RECORD_BATCH_OVERHEAD],
-            record: Vec::new(),
             count: 0,
             last_offset_delta: -1,
             max_timestamp: NO_TIMESTAMP,
@@ -80,7 +78,7 @@ impl RecordBatchBuilder {
 
     /// Appends a record without headers at the next offset.
     pub fn append(&mut self, timestamp: i64, key: Option<&[u8]>, value: Option<&[u8]>) {
-        self.append_with_headers(timestamp, key, value, &[]);
+        self.put(self.last_offset_delta + 1, timestamp, (key, value), (0, &[]));
     }
 
     /// Appends a record at the next offset.
@@ -91,17 +89,25 @@ impl RecordBatchBuilder {
         value: Option<&[u8]>,
         headers: &[(&str, Option<&[u8]>)],
     ) {
-        let mut raw = Vec::new();
+        let headers = headers.iter().map(|(name, value)| (name.as_bytes(), *value));
+        self.append_with_any_headers(timestamp, key, value, headers);
+    }
+
+    /// The names of these headers need not be text.
+    #[doc(hidden)]
+    pub fn append_with_any_headers<'h>(
+        &mut self,
+        timestamp: i64,
+        key: Option<&[u8]>,
+        value: Option<&[u8]>,
+        headers: impl ExactSizeIterator<Item = (&'h [u8], Option<&'h [u8]>)>,
+    ) {
+        let (mut raw, count) = (Vec::new(), headers.len());
         for (name, value) in headers {
-            put_nullable(&mut raw, Some(name.as_bytes()));
-            put_nullable(&mut raw, *value);
+            put_nullable(&mut raw, Some(name));
+            put_nullable(&mut raw, value);
         }
-        self.put(
-            self.last_offset_delta + 1,
-            timestamp,
-            (key, value),
-            (headers.len(), &raw),
-        );
+        self.put(self.last_offset_delta + 1, timestamp, (key, value), (count, &raw));
     }
 
     /// Appends a copy of a record, including its headers, at the next offset.
@@ -124,12 +130,8 @@ impl RecordBatchBuilder {
     pub(crate) fn reserve(&mut self, record: &Record<'_>) -> Result<(), RecordError> {
         // The offset and the timestamp may take more bytes than before.
         let bytes = record.size_in_bytes + 32;
-        self.record.clear();
-        let reserved = self
-            .record
+        self.out
             .try_reserve(bytes)
-            .and_then(|()| self.out.try_reserve(bytes));
-        reserved
             .map_err(|_| RecordError::Invalid("The batch is too large to be rebuilt with the memory there is".into()))
     }
 
@@ -149,17 +151,27 @@ impl RecordBatchBuilder {
         self.max_timestamp = self.max_timestamp.max(timestamp);
         self.last_offset_delta = delta;
         self.count += 1;
-        let record = &mut self.record;
-        record.clear();
+        let time = timestamp.wrapping_sub(base);
+        let numbers = varint::size_of_long(time) + varint::size_of(delta) + varint::size_of(n as i32);
+        let size = 1 + numbers + size_of_nullable(key) + size_of_nullable(value) + raw.len();
+        let record = &mut self.out;
+        record.reserve(varint::size_of(size as i32) + size);
+        varint::write(record, size as i32);
         record.push(0);
-        varint::write_long(record, timestamp.wrapping_sub(base));
+        varint::write_long(record, time);
         varint::write(record, delta);
         put_nullable(record, key);
         put_nullable(record, value);
         varint::write(record, n as i32);
         record.extend_from_slice(raw);
-        varint::write(&mut self.out, record.len() as i32);
-        self.out.extend_from_slice(&self.record);
+    }
+
+    /// Makes room for a batch of this size, so that it need not be moved as it grows.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_capacity(mut self, bytes: usize) -> Self {
+        self.out.reserve_exact(bytes.saturating_sub(self.out.len()));
+        self
     }
 
     pub fn record_count(&self) -> i32 {
@@ -233,6 +245,11 @@ impl RecordBatchBuilder {
     }
 }
 
+fn size_of_nullable(bytes: Option<&[u8]>) -> usize {
+    bytes.map_or(1, |bytes| varint::size_of(bytes.len() as i32) + bytes.len())
+}
+
+#[inline]
 fn put_nullable(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
     match bytes {
         Some(bytes) => {

@@ -75,6 +75,7 @@ fn read_unsigned_long(bytes: &mut &[u8], max_bytes: usize) -> Result<u64, Record
 }
 
 /// Appends a plain varint.
+#[inline]
 pub fn write_unsigned(out: &mut Vec<u8>, mut value: u64) {
     while value >= 0x80 {
         out.push(value as u8 | 0x80);
@@ -84,22 +85,26 @@ pub fn write_unsigned(out: &mut Vec<u8>, mut value: u64) {
 }
 
 /// Appends a zig-zag varint of 32 bits.
+#[inline]
 pub fn write(out: &mut Vec<u8>, value: i32) {
     write_unsigned(out, u64::from(((value << 1) ^ (value >> 31)) as u32));
 }
 
 /// Appends a zig-zag varint of 64 bits.
+#[inline]
 pub fn write_long(out: &mut Vec<u8>, value: i64) {
     write_unsigned(out, ((value << 1) ^ (value >> 63)) as u64);
 }
 
 /// Returns the encoded size of `value` in [`write_long`].
+#[inline]
 pub fn size_of_long(value: i64) -> usize {
     let raw = ((value << 1) ^ (value >> 63)) as u64;
     (64 - (raw | 1).leading_zeros() as usize).div_ceil(7)
 }
 
 /// Returns the encoded size of `value` in [`write()`].
+#[inline]
 pub fn size_of(value: i32) -> usize {
     size_of_long(i64::from(value))
 }

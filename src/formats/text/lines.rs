@@ -9,7 +9,7 @@ use encoding_rs::Decoder;
 use super::encoding::{self, MARK};
 use super::{MAX_LINE_BYTES, Problem};
 
-const CHUNK_BYTES: usize = 64 * 1024;
+const CHUNK_BYTES: usize = 256 * 1024;
 
 /// The lines of a file or a pipe, without their ends (`\n`, `\r\n` or `\r`). The last line may lack its end. A line
 /// is returned as soon as it has arrived. Lines are data here, so they may contain zero bytes. An error is the last
@@ -39,6 +39,12 @@ pub struct Block {
 impl Block {
     pub fn lines(&self) -> impl ExactSizeIterator<Item = &str> {
         self.lines.iter().map(|line| &self.text[line.clone()])
+    }
+
+    /// At least that of its lines together.
+    #[doc(hidden)]
+    pub fn size_in_bytes(&self) -> usize {
+        self.text.len()
     }
 
     fn push(&mut self, line: &str) {

@@ -35,6 +35,8 @@ pub struct Schema {
     branches: Vec<String>,
     /// The logical type of each type.
     logical: Vec<Option<Logical>>,
+    /// For each type that is a record, how its fields begin in JSON: `"name":`.
+    keys: Vec<Vec<String>>,
 }
 
 impl Schema {
@@ -65,6 +67,7 @@ impl Schema {
         let branches = types.iter().map(|schema| schema.shape.branch_name()).collect();
         let schema = Self {
             logical: types.iter().map(Logical::of).collect(),
+            keys: types.iter().map(|own| data::keys_of(&own.shape)).collect(),
             types,
             root,
             dependencies,
@@ -123,6 +126,11 @@ impl Schema {
     /// Converts JSON to a record.
     pub fn encode(&self, json: &str, dialect: Dialect) -> Result<Vec<u8>, InvalidData> {
         data::write(self, json, dialect)
+    }
+
+    /// Appends a record without building its JSON in memory. After `None`, `out` has a part of it.
+    pub(crate) fn encode_directly(&self, json: &str, dialect: Dialect, out: &mut Vec<u8>) -> Option<()> {
+        data::write_directly(self, json, dialect, out)
     }
 
     /// Whether a whole record is of the type `bytes`.

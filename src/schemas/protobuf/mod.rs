@@ -141,7 +141,7 @@ impl Schema {
     }
 
     /// The index in the pool of a message that [`Schema::find_message`] found.
-    fn message(&self, indexes: &[usize]) -> Result<usize, InvalidData> {
+    pub(crate) fn message(&self, indexes: &[usize]) -> Result<usize, InvalidData> {
         let candidates = indexes::candidates(&self.file, &self.pool, indexes);
         candidates.first().copied().ok_or_else(|| indexes::no_message(indexes))
     }
@@ -150,6 +150,11 @@ impl Schema {
     pub fn message_name(&self, message: &[usize]) -> Option<&str> {
         let place = self.message(message).ok()?;
         self.pool.messages.get(place).map(|message| message.name.as_str())
+    }
+
+    /// Appends a record of the message at this place in the pool, without building its JSON in memory.
+    pub(crate) fn encode_directly(&self, place: usize, json: &str, out: &mut Vec<u8>) -> Option<()> {
+        data::write_directly(&self.pool, place, json, out)
     }
 
     /// Converts a record, without the bytes before it, to JSON.

@@ -2,13 +2,16 @@
 //!
 //! serde_json turns numbers into floats. Here they keep their text, because the stored schema depends on it.
 
+mod cursor;
 mod number;
 mod reader;
 mod writer;
 
 use std::collections::HashMap;
 
+pub(crate) use cursor::{Cursor, Pieces, insert_varint};
 pub use number::{Number, push_f32, push_f64};
+pub(crate) use reader::has_more_values;
 pub use reader::{Comments, MAX_DEPTH, read, read_exact, read_first};
 pub(crate) use writer::find_byte;
 pub use writer::{Numbers, push_string};

@@ -90,6 +90,10 @@ impl From<f64> for super::Value {
 
 /// Prints a number as Java's `Double.toString` does. Like Jackson, puts quotes around NaN and infinity.
 pub fn push_f64(text: &mut String, number: f64) {
+    // Here neither has an exponent, and the library is several times as fast as `write!`.
+    if (1e-3..1e7).contains(&number.abs()) {
+        return text.push_str(zmij::Buffer::new().format_finite(number));
+    }
     let quote = if number.is_finite() { "" } else { "\"" };
     text.push_str(quote);
     kt_java::number::push(text, number);

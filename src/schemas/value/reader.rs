@@ -35,6 +35,23 @@ pub fn read_first(text: &str) -> Result<Value, InvalidSchema> {
     first.map(|(value, _)| value).map_err(|e| explain(text, &e))
 }
 
+/// Reads a small value inside another, and returns where it ends. `None` for all that a reader of the whole might refuse.
+pub(super) fn read_inner(text: &str, is_exact: bool) -> Option<(Value, usize)> {
+    let rules = Rules {
+        is_exact,
+        max_depth: MAX_DEPTH / 5,
+        max_values: 100_000,
+        ..RULES
+    };
+    json::parse_first(text, rules, &Tree { is_exact }).ok()
+}
+
+/// Whether a text has more values than a limit. It takes no more memory than a tree of that many.
+pub(crate) fn has_more_values(text: &str, max_values: usize) -> bool {
+    let first = json::parse_first(text, Rules { max_values, ..RULES }, &Tree { is_exact: true });
+    first.is_err_and(|e| matches!(e.fault, Fault::TooManyValues))
+}
+
 const RULES: Rules = Rules {
     allows_comments: false,
     is_exact: false,

@@ -93,6 +93,7 @@ impl Value {
 }
 
 /// Like `position`, and tests 16 bytes at a time. The compiler vectorizes that if `is_wanted` has no branches.
+#[inline]
 pub(crate) fn find_byte(text: &str, is_wanted: impl Fn(u8) -> bool) -> Option<usize> {
     let has_none = |part: &&[u8; 16]| !part.iter().fold(false, |any, byte| any | is_wanted(*byte));
     let skipped = 16 * text.as_bytes().as_chunks().0.iter().take_while(has_none).count();

@@ -2,7 +2,6 @@
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::process::Command;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
@@ -10,15 +9,10 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use super::{KEEPING, Sides, source};
-use crate::support::http::ask_with;
-use crate::support::running::Running;
+use crate::support::s3::S3;
 use crate::support::user::{LIMIT, User};
-use crate::support::{free_ports, wait_until};
+use crate::support::wait_until;
 
-const USERS: &str = r#"{"identities": [
-    {"name": "ann", "credentials": [{"accessKey": "ann", "secretKey": "secret"}], "actions": ["Admin"]},
-    {"name": "bob", "credentials": [{"accessKey": "bob", "secretKey": "secret"}], "actions": ["Read", "List"]}
-]}"#;
 const BACKUP: &str = "kt copy --to s3://backups/shop --topic t";
 
 #[derive(Clone, Copy, PartialEq)]
@@ -36,7 +30,7 @@ type Rule = Box<dyn FnMut(&str) -> Fault + Send>;
 
 struct Server {
     rule: Arc<Mutex<Rule>>,
-    _weed: Running,
+    _weed: S3,
 }
 
 /// Passes on one request.
@@ -74,30 +68,8 @@ fn relay(mut client: TcpStream, port: u16, rule: &Mutex<Rule>) -> io::Result<()>
 impl Server {
     /// Gives the user profiles for it.
     fn start(user: &User) -> Self {
-        let (ports, mut command) = (free_ports(8), Command::new("weed"));
-        user.write("weed/users.json", USERS);
-        command.current_dir(user.path("weed")).args(
-            "server -dir=. -ip=127.0.0.1 -s3 -s3.config=users.json -s3.port.iceberg=0 -master.peers=none -master.telemetry=false \
-             -master.volumeSizeLimitMB=16 -volume.max=50 -filer.localSocket=filer.sock -s3.localSocket=s3.sock"
-                .split(' '),
-        );
-        for (part, ports) in ["s3", "filer", "master", "volume"].iter().zip(ports.chunks(2)) {
-            command.args([
-                format!("-{part}.port={}", ports[0]),
-                format!("-{part}.port.grpc={}", ports[1]),
-            ]);
-        }
-        let weed = Running::start(&mut command, "");
-        let status = |port: u16, request| {
-            ask_with(&format!("127.0.0.1:{port}"), request, "", "1")
-                .map(|answer| answer.status)
-                .ok()
-        };
-        wait_until(LIMIT, "the bucket takes a file", || {
-            status(ports[2], "PUT /buckets/backups/other/file") == Some(201)
-        });
-        wait_until(LIMIT, "S3 answers", || status(ports[0], "GET /").is_some());
-
+        let weed = S3::start(&user.path("weed"));
+        let port = weed.port;
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let endpoint = format!("endpoint_url = http://{}", listener.local_addr().unwrap());
         let login = |name| format!("aws_access_key_id = {name}\r\naws_secret_access_key = secret\r\n");
@@ -113,7 +85,7 @@ impl Server {
         let shared = rule.clone();
         thread::spawn(move || {
             for client in listener.incoming().flatten() {
-                let (rule, port) = (shared.clone(), ports[0]);
+                let rule = shared.clone();
                 thread::spawn(move || relay(client, port, &rule));
             }
         });

@@ -6,6 +6,7 @@ mod producing;
 mod ranges;
 mod round_trip;
 mod short_forms;
+mod two_producers;
 
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, ChildStdout, Command, Stdio};

@@ -8,6 +8,7 @@ pub mod nodes;
 pub mod process;
 pub mod rdkafka;
 pub mod running;
+pub mod s3;
 pub mod session;
 pub mod terminal;
 pub mod tools;
@@ -22,6 +23,16 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
+
+/// Writes the rows of a benchmark to target/bench-NAME.json.
+#[allow(dead_code)] // only benchmarks use it
+pub fn save_figures(name: &str, rows: Vec<serde_json::Value>) {
+    let path = root().join(format!("target/bench-{name}.json"));
+    std::fs::create_dir_all(root().join("target"))
+        .and_then(|()| std::fs::write(&path, format!("{:#}", serde_json::Value::from(rows))))
+        .unwrap_or_else(|e| panic!("{}: {e}", path.display()));
+    println!("written to {}", path.display());
+}
 
 /// The `kt` binary under test.
 pub fn kt() -> &'static Path {

@@ -81,6 +81,16 @@ pub mod writer {
             &[]
         }
 
+        pub(crate) fn append(
+            &self,
+            _: kt_ops::records::path::Part,
+            text: &str,
+            out: &mut Vec<u8>,
+        ) -> Result<(), String> {
+            out.extend_from_slice(text.as_bytes());
+            Ok(())
+        }
+
         pub fn takes_json(&self) -> (bool, bool) {
             (false, false)
         }

@@ -8,6 +8,7 @@ use super::properties::{Sources, VALIDATES};
 use super::{Target, proto_files, schema_file};
 use crate::scripts::console_producer::reader::Record;
 use crate::{CliError, CliResult, Parsed};
+use kt_ops::records::path;
 use kt_schemas::client::{Client, Reference, SchemaText};
 use kt_schemas::framing::SchemaId;
 use kt_schemas::record::{self, Dialect, Encoder};
@@ -113,6 +114,24 @@ impl Writer {
             if let (Some(encoder), Some(bytes)) = (encoder, bytes) {
                 *bytes = self.encode(encoder, bytes).map_err(|e| format!("{name}: {e}"))?;
             }
+        }
+        Ok(())
+    }
+
+    /// The same for a key or a value, which it appends.
+    #[inline]
+    pub(crate) fn append(&self, part: path::Part, text: &str, out: &mut Vec<u8>) -> Result<(), String> {
+        let (name, encoder) = match part {
+            path::Part::Key => ("key", &self.key),
+            path::Part::Value => ("value", &self.value),
+        };
+        match encoder {
+            None => out.extend_from_slice(text.as_bytes()),
+            Some(encoder) if encoder.encode_directly(text, out) => {}
+            Some(encoder) => out.extend(
+                self.encode(encoder, text.as_bytes())
+                    .map_err(|e| format!("{name}: {e}"))?,
+            ),
         }
         Ok(())
     }

@@ -2,17 +2,46 @@
 
 use std::fs::File;
 use std::io::Read;
+use std::sync::Arc;
 
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use tokio::sync::mpsc;
 
 use super::options::opt;
+use super::parser::{Parser, Records};
 use crate::{CliError, CliResult, Parsed, Rules};
 use anyhow::Context as _;
 use kt_client::props::Properties;
-use kt_formats::text::{Block, Lines, MAX_LINE_BYTES, Problem};
+use kt_formats::text::{Lines, MAX_LINE_BYTES, Problem};
 
-/// Maximum blocks of lines in the queue.
-const QUEUED_BLOCKS: usize = 4;
+/// How many blocks of lines may wait, and so be parsed side by side.
+const QUEUED_BLOCKS: std::ops::RangeInclusive<usize> = 3..=12;
+
+/// The records of a block, and the number of bytes read so far.
+type Parsing = BoxFuture<'static, CliResult<(Records, u64)>>;
+
+/// The blocks of the input, in their order.
+pub(super) struct Blocks {
+    queue: mpsc::Receiver<Parsing>,
+    first: Option<Parsing>,
+}
+
+impl Blocks {
+    pub fn is_empty(&self) -> bool {
+        self.first.is_none() && self.queue.is_empty()
+    }
+
+    /// Cancel safe.
+    pub async fn next(&mut self) -> Option<CliResult<(Records, u64)>> {
+        if self.first.is_none() {
+            self.first = self.queue.recv().await;
+        }
+        let parsed = self.first.as_mut()?.await;
+        self.first = None;
+        Some(parsed)
+    }
+}
 
 pub(super) struct Input {
     lines: Lines<Box<dyn Read + Send>>,
@@ -44,24 +73,39 @@ impl Input {
     }
 
     /// Reads on a separate thread, because reading from a terminal cannot be interrupted. Sends the lines that have
-    /// arrived together, with the number of bytes read so far, and never holds one back to wait for more.
-    pub fn spawn(mut self) -> mpsc::Receiver<CliResult<(Block, u64)>> {
-        let (sender, receiver) = mpsc::channel(QUEUED_BLOCKS);
+    /// arrived together, and never holds one back to wait for more.
+    pub fn spawn(mut self, parser: Parser) -> Blocks {
+        let threads = if parser.is_plain() {
+            1
+        } else {
+            std::thread::available_parallelism().map_or(1, usize::from)
+        };
+        let (sender, queue) = mpsc::channel(threads.clamp(*QUEUED_BLOCKS.start(), *QUEUED_BLOCKS.end()));
+        let (parser, runtime) = (Arc::new(parser), tokio::runtime::Handle::current());
         std::thread::spawn(move || {
             loop {
+                let (first, parser) = (self.lines.number() + 1, parser.clone());
                 let (block, problem) = self.lines.next_block();
-                let has_lines = block.lines().len() > 0;
+                let (has_lines, bytes_read) = (block.lines().len() > 0, self.lines.bytes_read());
+                let parse = move || Ok((parser.parse(first, &block), bytes_read));
+                let parsing = || match threads {
+                    1 => std::future::ready(parse()).boxed(),
+                    _ => runtime
+                        .spawn_blocking(parse)
+                        .map(|done| done.map_err(std::io::Error::other)?)
+                        .boxed(),
+                };
                 // Sending fails if the command has already ended, which is fine.
-                let is_sent = has_lines && sender.blocking_send(Ok((block, self.lines.bytes_read()))).is_ok();
+                let is_sent = has_lines && sender.blocking_send(parsing()).is_ok();
                 if let Some(problem) = problem {
-                    let _ = sender.blocking_send(Err(self.failed(&problem)));
+                    let _ = sender.blocking_send(std::future::ready(Err(self.failed(&problem))).boxed());
                 }
                 if !is_sent {
                     return;
                 }
             }
         });
-        receiver
+        Blocks { queue, first: None }
     }
 
     fn failed(&self, problem: &Problem) -> CliError {

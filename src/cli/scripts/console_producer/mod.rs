@@ -3,6 +3,7 @@
 //! Options that the script lacks: `--file` with a progress bar, `--input-format jsonl`, which reads the output of
 //! `kt console-consumer -o jsonl` without loss, and those of [`record_format`].
 
+mod engine;
 mod input;
 pub mod lines;
 pub mod options;
@@ -13,6 +14,7 @@ mod sender;
 use std::io::IsTerminal;
 use std::sync::atomic::Ordering;
 
+use self::engine::Engine;
 use self::input::Input;
 pub(crate) use self::parser::Fixed;
 use self::parser::Parser;
@@ -23,6 +25,7 @@ use crate::process::shutdown::{self, ShutdownSignal};
 use crate::records::record_format::{self, Writer};
 use crate::ui::progress::Work;
 use crate::{CliError, CliResult, Parsed, Ui, runs};
+use kt_client::produce::Producer;
 use kt_client::{java_class, waits};
 use options::opt;
 
@@ -67,7 +70,7 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
     let reader_props = options::reader_props_as(ui.rules(), opts)?;
     let reader = LineReader::new(&reader_props)
         .map_err(|e| CliError::failed(format!("org.apache.kafka.common.KafkaException: {e}")))?;
-    let (mut props, _) = options::producer_props(ui, opts)?;
+    let (mut props, target) = options::producer_props(ui, opts)?;
     let atomic = opts.has(opt::ATOMIC);
     if atomic {
         props.set_default(
@@ -85,17 +88,21 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         },
     )?;
     writer.warnings().iter().try_for_each(|line| ui.print_err(line))?;
-    let mut sender = Sender::new(&props, topic, opts.has(opt::SYNC))?;
+    let given = (fixed.prefers_speed && !atomic).then_some(&target.connect.props);
+    let engine = Engine::new(&props, &topic, given).map_err(|e| CliError::failed(e.to_string()))?;
+    let mut sender = Sender::new(engine, &props, topic, opts.has(opt::SYNC));
     let rules = ui.rules();
     sender.reports_line_numbers = json || record_format::options::has_format(opts);
     sender.partition = fixed.partition;
     sender.report_progress(atomic);
-    if rules.has_defaults {
-        sender.producer.spread_keyless();
-    }
-    if atomic {
-        sender.producer.begin_transaction()?;
-        sender.in_transaction = true;
+    if let Some(producer) = sender.producer.librdkafka() {
+        if rules.has_defaults {
+            producer.spread_keyless();
+        }
+        if atomic {
+            producer.begin_transaction()?;
+            sender.in_transaction = true;
+        }
     }
     let input = Input::open(rules, opts, &props)?;
     let prompt = std::io::stdin().is_terminal() && ui.out_is_terminal() && !opts.has(opt::FILE);
@@ -103,7 +110,7 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         opts.has(opt::FILE) || !std::io::stdin().is_terminal(),
         Work::Bytes(input.total_bytes),
     );
-    let mut parser = Parser {
+    let parser = Parser {
         reader,
         writer,
         fixed,
@@ -112,7 +119,7 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         skips_blank_lines: !rules.reads_like_java,
     };
     kt_client::allocator::keep_freed_memory();
-    let mut batches = input.spawn();
+    let mut batches = input.spawn(parser);
     let mut stop = ShutdownSignal::listen()?;
     sender.stop = Some(stop.clone());
     if prompt {
@@ -124,8 +131,11 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         if sender.producer.is_doomed() || (atomic && sender.any_failed) {
             break Ok(());
         }
-        if batches.is_empty() {
-            sender.producer.send_held();
+        match sender.producer.librdkafka() {
+            Some(producer) if batches.is_empty() => producer.send_held(),
+            Some(_) => {}
+            // The answers of brokers arrive on this thread.
+            None => tokio::task::yield_now().await,
         }
         let lines = tokio::select! {
             biased;
@@ -134,7 +144,7 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
                 sender.report_failures(ui)?;
                 continue;
             }
-            lines = batches.recv() => lines,
+            lines = batches.next() => lines,
         };
         let Some(lines) = lines else { break Ok(()) };
         let done = match lines {
@@ -142,7 +152,7 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
                 progress.set(bytes_read);
                 tokio::select! {
                     biased;
-                    done = sender.send_lines(ui, &lines, &mut parser) => done,
+                    done = sender.send_records(ui, &lines) => done,
                     signal = stop.requested() => Err(signal),
                 }
             }
@@ -163,10 +173,14 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
     if atomic {
         sender.end_transaction(ui, end.is_ok())?;
     } else {
-        sender.finish(ui)?;
+        sender.finish(ui).await?;
     }
     let any_failed = sender.any_failed;
-    let reordered = sender.producer.reordered_partitions();
+    let reordered = sender
+        .producer
+        .librdkafka()
+        .map(Producer::reordered_partitions)
+        .unwrap_or_default();
     if stop.is_requested() && (rules.stops_cleanly || any_failed) {
         ui.print_err(&shutdown::summary())?;
     } else if any_failed && atomic {

@@ -1,6 +1,8 @@
 //! Turns lines into records, as the options say.
 
 use kt_client::produce::KeyAndValue;
+use kt_formats::text::Block;
+use kt_ops::records::path::Part;
 
 use super::reader::{Headers, LineReader};
 use crate::records::json_record::{self, JsonRecord};
@@ -15,11 +17,36 @@ pub(crate) struct Fixed {
     pub headers: Headers,
     /// Whether a blank line, which has no key separator, is left out. In Kafka it is an error.
     pub forgives_blank_lines: bool,
+    /// Whether kt's own producer may write the records.
+    pub prefers_speed: bool,
 }
 
 impl Fixed {
     fn forgives(&self, line: &str) -> bool {
         self.forgives_blank_lines && line.trim().is_empty()
+    }
+}
+
+/// The records of some lines, up to the first line that is wrong.
+#[derive(Default)]
+pub(super) struct Records {
+    /// Those that have more than a key and a value. A run has only these, or none.
+    pub whole: Vec<JsonRecord>,
+    /// The keys and values of the others, one after another.
+    bytes: Vec<u8>,
+    lengths: Vec<[Option<u32>; 2]>,
+    /// The number of that line, and why.
+    pub wrong: Option<(u64, String)>,
+}
+
+impl Records {
+    pub fn pairs(&self) -> Vec<KeyAndValue<'_>> {
+        let mut rest = &self.bytes[..];
+        let mut take = |length: Option<u32>| rest.split_off(..length? as usize);
+        self.lengths
+            .iter()
+            .map(|[key, value]| (take(*key), take(*value)))
+            .collect()
     }
 }
 
@@ -36,13 +63,13 @@ pub(super) struct Parser {
 
 impl Parser {
     /// Returns `None` for a line without a record.
-    pub fn read(&mut self, line: &str) -> Result<Option<JsonRecord>, String> {
+    fn read(&self, number: u64, line: &str) -> Result<Option<JsonRecord>, String> {
         let mut parsed = match self.is_json {
             true => match json_record::parse_line(line, self.writer.takes_json())? {
                 Some(parsed) => parsed,
                 None => return Ok(None),
             },
-            false => match self.reader.read(line) {
+            false => match self.reader.read_at(number, line) {
                 Err(_) if self.fixed.forgives(line) => return Ok(None),
                 record => record?.into(),
             },
@@ -65,26 +92,61 @@ impl Parser {
         }
     }
 
-    /// Whether each record is a key and a value as they are in its line, so that [`Parser::split_all`] can read them.
-    pub fn is_plain(&self) -> bool {
-        let has_headers = self.reader.has_headers() || !self.fixed.headers.is_empty();
-        !self.is_json && !has_headers && self.writer.takes_json() == (false, false)
+    fn has_only_pairs(&self) -> bool {
+        !self.is_json && !self.reader.has_headers() && self.fixed.headers.is_empty()
     }
 
-    /// Adds the record of each line, up to the first one that is wrong.
-    pub fn split_all<'a>(
-        &'a mut self,
-        lines: impl Iterator<Item = &'a str>,
-        records: &mut Vec<KeyAndValue<'a>>,
-    ) -> Result<(), String> {
-        let fixed_key = self.fixed.key.as_ref().map(String::as_bytes);
-        for line in lines {
-            let (_, (key, value)) = match self.reader.split(line) {
-                Err(_) if self.fixed.forgives(line) => continue,
-                parts => parts?,
-            };
-            records.push((fixed_key.or(key), value));
+    /// Whether lines are only split, which is not worth another thread.
+    pub fn is_plain(&self) -> bool {
+        self.has_only_pairs() && self.writer.takes_json() == (false, false)
+    }
+
+    /// `first` is the number of the block's first line.
+    pub fn parse(&self, first: u64, block: &Block) -> Records {
+        let (mut records, has_only_pairs) = (Records::default(), self.has_only_pairs());
+        if has_only_pairs {
+            records.bytes.reserve(block.size_in_bytes());
+            records.lengths.reserve(block.lines().len());
         }
+        for (number, line) in (first..).zip(block.lines()) {
+            let added = match has_only_pairs {
+                true => self.add_pair(number, line, &mut records),
+                false => self.read(number, line).map(|record| records.whole.extend(record)),
+            };
+            if let Err(why) = added {
+                records.wrong = Some((number, why));
+                break;
+            }
+        }
+        records
+    }
+
+    fn add_pair(&self, number: u64, line: &str, records: &mut Records) -> Result<(), String> {
+        let parts = match self.reader.split(number, line) {
+            Err(_) if self.fixed.forgives(line) => return Ok(()),
+            parts => parts?,
+        };
+        let (bytes, mut lengths) = (&mut records.bytes, [None; 2]);
+        let start = bytes.len();
+        let sides = [
+            (Part::Key, self.fixed.key.as_deref().or(parts.key)),
+            (Part::Value, parts.value),
+        ];
+        for ((part, text), length) in sides.into_iter().zip(&mut lengths) {
+            let (Some(text), before) = (text, bytes.len()) else {
+                continue;
+            };
+            if let Err(why) = self.writer.append(part, text, bytes) {
+                bytes.truncate(start);
+                return if self.skips_blank_lines && line.trim().is_empty() {
+                    Ok(())
+                } else {
+                    Err(why)
+                };
+            }
+            *length = Some(u32::try_from(bytes.len() - before).map_err(|_| "the record has more than 4 GiB")?);
+        }
+        records.lengths.push(lengths);
         Ok(())
     }
 }

@@ -1,6 +1,5 @@
 //! Parses a line of input into a record (Kafka: `LineMessageReader`).
 
-use kt_client::produce::KeyAndValue;
 use kt_client::props::Properties;
 use kt_java::regex::JavaSplit;
 
@@ -17,6 +16,13 @@ pub struct Record {
     pub partition: Option<i32>,
     /// Milliseconds since 1970, if the input has a timestamp (JSON only).
     pub timestamp: Option<i64>,
+}
+
+/// A line, split. `None` is null.
+pub(super) struct Parts<'a> {
+    headers: Option<&'a str>,
+    pub key: Option<&'a str>,
+    pub value: Option<&'a str>,
 }
 
 /// A configured `LineMessageReader`.
@@ -79,31 +85,36 @@ impl LineReader {
     /// # Errors
     /// A missing separator without `ignore.error`, with Kafka's message.
     pub fn read(&mut self, line: &str) -> Result<Record, String> {
-        let (headers, (key, value)) = self.split(line)?;
+        self.line_number += 1;
+        self.read_at(self.line_number, line)
+    }
+
+    /// For a caller that counts the lines itself.
+    pub(super) fn read_at(&self, number: u64, line: &str) -> Result<Record, String> {
+        let Parts { headers, key, value } = self.split(number, line)?;
         Ok(Record {
-            key: key.map(<[u8]>::to_vec),
-            value: value.map(<[u8]>::to_vec),
-            headers: headers.map_or(Ok(Vec::new()), |headers| self.split_headers(headers))?,
+            key: key.map(Vec::from),
+            value: value.map(Vec::from),
+            headers: headers.map_or(Ok(Vec::new()), |headers| self.split_headers(number, headers))?,
             ..Record::default()
         })
     }
 
     /// Like [`LineReader::read`] without copying. Returns the headers as they are in the line.
-    pub(super) fn split<'a>(&mut self, line: &'a str) -> Result<(Option<&'a str>, KeyAndValue<'a>), String> {
-        self.line_number += 1;
-        let (headers, rest) = self.split_field(
-            self.parse_headers,
-            line,
-            line,
-            &self.headers_delimiter,
-            "headers delimiter",
-        )?;
-        let (key, value) = self.split_field(self.parse_key, line, rest, &self.key_separator, "key separator")?;
-        let bytes = |s: &'a str| self.non_null(s).map(str::as_bytes);
-        Ok((
-            headers.and_then(|h| self.non_null(h)),
-            (key.and_then(bytes), bytes(value)),
-        ))
+    #[inline]
+    pub(super) fn split<'a>(&self, number: u64, line: &'a str) -> Result<Parts<'a>, String> {
+        let missing = |name| format!("No {name} found on line number {number}: '{line}'");
+        let (headers, rest) = self
+            .split_field(self.parse_headers, line, &self.headers_delimiter)
+            .ok_or_else(|| missing("headers delimiter"))?;
+        let (key, value) = self
+            .split_field(self.parse_key, rest, &self.key_separator)
+            .ok_or_else(|| missing("key separator"))?;
+        Ok(Parts {
+            headers: headers.and_then(|headers| self.non_null(headers)),
+            key: key.and_then(|key| self.non_null(key)),
+            value: self.non_null(value),
+        })
     }
 
     pub(super) fn has_headers(&self) -> bool {
@@ -115,30 +126,24 @@ impl LineReader {
         (self.null_marker.as_deref() != Some(s)).then_some(s)
     }
 
-    fn split_field<'a>(
-        &self,
-        enabled: bool,
-        line: &str,
-        rest: &'a str,
-        separator: &str,
-        name: &str,
-    ) -> Result<(Option<&'a str>, &'a str), String> {
+    /// `None` if the separator is missing.
+    #[inline]
+    fn split_field<'a>(&self, enabled: bool, rest: &'a str, separator: &str) -> Option<(Option<&'a str>, &'a str)> {
         if !enabled {
-            return Ok((None, rest));
+            return Some((None, rest));
         }
         // A search for a string has to prepare a table each time.
-        let parts = match separator.as_bytes() {
-            &[byte] => rest.split_once(char::from(byte)),
-            _ => rest.split_once(separator),
+        let found = match separator.as_bytes() {
+            &[byte] => memchr::memchr(byte, rest.as_bytes()),
+            _ => rest.find(separator),
         };
-        match parts {
-            Some((head, tail)) => Ok((Some(head), tail)),
-            None if self.ignore_error => Ok((None, rest)),
-            None => Err(format!("No {name} found on line number {}: '{line}'", self.line_number)),
+        match found {
+            Some(at) => Some((Some(&rest[..at]), &rest[at + separator.len()..])),
+            None => self.ignore_error.then_some((None, rest)),
         }
     }
 
-    fn split_headers(&self, headers: &str) -> Result<Headers, String> {
+    fn split_headers(&self, number: u64, headers: &str) -> Result<Headers, String> {
         let one = |pair: &str| match pair.split_once(&self.headers_key_separator) {
             Some((key, _)) if self.non_null(key).is_none() => Err(format!(
                 "Header keys should not be equal to the null marker '{key}' as they can't be null"
@@ -146,8 +151,7 @@ impl LineReader {
             Some((key, value)) => Ok((key.to_string(), self.non_null(value).map(|v| v.as_bytes().to_vec()))),
             None if self.ignore_error => Ok((pair.to_string(), None)),
             None => Err(format!(
-                "No header key separator found in pair '{pair}' on line number {}",
-                self.line_number
+                "No header key separator found in pair '{pair}' on line number {number}"
             )),
         };
         self.headers_separator

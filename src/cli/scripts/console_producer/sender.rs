@@ -3,20 +3,19 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use kt_client::ApiError;
-use kt_client::produce::{Destination, FailedRecord, OutgoingRecord, Producer};
+use kt_client::produce::{FailedRecord, OutgoingRecord};
 use kt_client::props::Properties;
-use kt_formats::text::Block;
 use kt_formats::wire::ErrorCode;
 
-use super::parser::Parser;
+use super::engine::Engine;
+use super::parser::Records;
 use crate::cluster::log_producer_error;
 use crate::process::shutdown::{self, ShutdownSignal};
-use crate::records::json_record::JsonRecord;
+use crate::records::json_record::{ByteHeaders, JsonRecord};
 use crate::{CliError, CliResult, Ui};
 
 pub(super) struct Sender {
-    pub producer: Producer,
+    pub producer: Engine,
     props: Properties,
     topic: String,
     /// The one for all records, if an option names it.
@@ -25,8 +24,6 @@ pub(super) struct Sender {
     topic_is_known: bool,
     pub any_failed: bool,
     pub in_transaction: bool,
-    /// How many lines were read.
-    lines: u64,
     /// How many records were sent.
     pub sent: Arc<AtomicU64>,
     pub stop: Option<ShutdownSignal>,
@@ -35,10 +32,9 @@ pub(super) struct Sender {
 }
 
 impl Sender {
-    pub fn new(props: &Properties, topic: String, sync: bool) -> CliResult<Self> {
-        let java = |e: ApiError| CliError::failed(e.to_string());
-        Ok(Self {
-            producer: Producer::new(props).map_err(java)?,
+    pub fn new(producer: Engine, props: &Properties, topic: String, sync: bool) -> Self {
+        Self {
+            producer,
             props: props.clone(),
             topic,
             partition: None,
@@ -46,11 +42,10 @@ impl Sender {
             topic_is_known: false,
             any_failed: false,
             in_transaction: false,
-            lines: 0,
             sent: Arc::default(),
             stop: None,
             reports_line_numbers: false,
-        })
+        }
     }
 
     /// Prepares for a signal.
@@ -78,36 +73,56 @@ impl Sender {
         self.is_interrupted() || self.producer.is_doomed()
     }
 
-    pub async fn send_lines(&mut self, ui: &mut Ui, block: &Block, parser: &mut Parser) -> CliResult {
-        let mut lines = block.lines();
-        // The first record finds the topic.
-        while !(self.topic_is_known && !self.sync && parser.is_plain()) {
-            let Some(line) = lines.next().filter(|_| !self.is_over()) else {
-                return self.report_failures(ui);
-            };
-            self.lines += 1;
-            if let Some(record) = parser.read(line).map_err(|e| self.bad_line(&e))? {
-                self.send(ui, &record).await?;
-                self.sent.fetch_add(1, Ordering::Relaxed);
+    pub async fn send_records(&mut self, ui: &mut Ui, records: &Records) -> CliResult {
+        for JsonRecord { record, headers } in &records.whole {
+            if self.is_over() {
+                break;
             }
+            let outgoing = OutgoingRecord {
+                partition: record.partition,
+                key: record.key.as_deref(),
+                value: record.value.as_deref(),
+                timestamp: record.timestamp,
+                ..OutgoingRecord::default()
+            };
+            self.send(ui, outgoing, headers).await?;
+            self.sent.fetch_add(1, Ordering::Relaxed);
         }
-        let mut records = Vec::with_capacity(lines.len());
-        let end = parser.split_all(lines, &mut records);
-        let sent = (self.producer).send_all(&self.topic, self.partition, &records, &|| self.is_over());
-        self.sent.fetch_add(sent as u64, Ordering::Relaxed);
-        self.lines += records.len() as u64 + u64::from(end.is_err());
-        end.map_err(|e| self.bad_line(&e))?;
-        self.report_failures(ui)
+        let (pairs, partition, mut done) = (records.pairs(), self.partition, 0);
+        while let Some(&(key, value)) = pairs.get(done).filter(|_| !self.is_over()) {
+            // The first record finds the topic.
+            let sent = if self.topic_is_known && !self.sync {
+                let is_stopped = || self.stop.as_ref().is_some_and(ShutdownSignal::is_requested);
+                self.producer
+                    .send_some(&self.topic, partition, &pairs[done..], &is_stopped)
+                    .await
+            } else {
+                let record = OutgoingRecord {
+                    partition,
+                    key,
+                    value,
+                    ..OutgoingRecord::default()
+                };
+                self.send(ui, record, &Vec::new()).await?;
+                1
+            };
+            self.sent.fetch_add(sent as u64, Ordering::Relaxed);
+            done += sent;
+        }
+        match records.wrong.as_ref().filter(|_| !self.is_over()) {
+            Some((number, why)) => Err(self.bad_line(*number, why)),
+            None => self.report_failures(ui),
+        }
     }
 
-    fn bad_line(&self, why: &str) -> CliError {
+    fn bad_line(&self, number: u64, why: &str) -> CliError {
         CliError::failed(match self.reports_line_numbers {
-            true => format!("line {}: {}", self.lines, why.replace("line 1 column", "column")),
+            true => format!("line {number}: {}", why.replace("line 1 column", "column")),
             false => format!("org.apache.kafka.common.KafkaException: {why}"),
         })
     }
 
-    async fn send(&mut self, ui: &mut Ui, JsonRecord { record, headers }: &JsonRecord) -> CliResult {
+    async fn send(&mut self, ui: &mut Ui, record: OutgoingRecord<'_>, headers: &ByteHeaders) -> CliResult {
         if !self.in_transaction && self.props.contains_key("transactional.id") {
             // Like Kafka's tool, which never begins a transaction.
             return Err(CliError::failed(format!(
@@ -118,37 +133,30 @@ impl Sender {
             )));
         }
         if !self.topic_is_known {
-            let destination = Destination::find(&self.props, &self.topic).await;
-            if let (Some(partition), Ok(found)) = (self.partition, &destination)
-                && usize::try_from(partition).is_ok_and(|n| n >= found.partitions())
+            let partitions = self.producer.find(&self.props, &self.topic).await;
+            if let (Some(partition), Ok(count)) = (self.partition, &partitions)
+                && usize::try_from(partition).is_ok_and(|n| n >= *count)
             {
-                let (topic, last) = (&self.topic, found.partitions().saturating_sub(1));
+                let (topic, last) = (&self.topic, count.saturating_sub(1));
                 return Err(CliError::failed(format!(
                     "there is no partition {partition} in topic '{topic}'; the last one is {last}"
                 )));
             }
-            if let Err(error) = destination.map(|found| self.producer.keep_order(&self.topic, found)) {
+            if let Err(error) = partitions {
                 let failed = FailedRecord {
                     topic: self.topic.clone(),
-                    key_len: record.key.as_ref().map(Vec::len),
-                    value_len: record.value.as_ref().map(Vec::len),
+                    key_len: record.key.map(<[u8]>::len),
+                    value_len: record.value.map(<[u8]>::len),
                     error,
                 };
                 return self.report(ui, &failed);
             }
             self.topic_is_known = true;
         }
-        let outgoing = OutgoingRecord {
-            topic: &self.topic,
-            partition: record.partition,
-            key: record.key.as_deref(),
-            value: record.value.as_deref(),
-            headers: &[],
-            timestamp: record.timestamp,
-        };
-        self.producer.send_with_headers(outgoing, headers);
+        let topic = &self.topic;
+        self.producer.send(OutgoingRecord { topic, ..record }, headers).await;
         if self.sync {
-            self.producer.flush();
+            self.producer.flush().await;
             self.report_failures(ui)?;
         }
         Ok(())
@@ -167,15 +175,18 @@ impl Sender {
 
     /// Commits if the input `is_whole` and all of it has arrived, and aborts otherwise.
     pub fn end_transaction(&mut self, ui: &mut Ui, is_whole: bool) -> CliResult {
-        self.producer.flush();
+        let Some(producer) = self.producer.librdkafka() else {
+            return Ok(());
+        };
+        producer.flush();
         let is_doomed = self.producer.is_doomed();
         if is_whole && !is_doomed && !self.any_failed && !self.is_interrupted() {
             shutdown::report_progress(|| "the transaction may or may not be committed".to_owned());
-            self.producer.end_transaction(true)?;
+            producer.end_transaction(true)?;
             shutdown::report_progress(|| "the transaction was committed".to_owned());
             return Ok(());
         }
-        let aborted = self.producer.end_transaction(false);
+        let aborted = producer.end_transaction(false);
         if is_doomed {
             self.report_abort(ui)?;
         }
@@ -231,8 +242,8 @@ impl Sender {
     }
 
     /// Sends all buffered records and logs those that fail.
-    pub fn finish(&mut self, ui: &mut Ui) -> CliResult {
-        self.producer.flush();
+    pub async fn finish(&mut self, ui: &mut Ui) -> CliResult {
+        self.producer.flush().await;
         let sync = std::mem::replace(&mut self.sync, false);
         let result = self.report_failures(ui);
         self.sync = sync;

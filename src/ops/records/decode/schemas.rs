@@ -168,7 +168,7 @@ impl SchemaDecoder {
             true => format!("the {name} at offset {}", r.offset),
             false => format!("the {name} at offset {} of {}-{}", r.offset, r.topic, r.partition),
         };
-        let subject = (side.has_topic_subject && !r.topic.is_empty()).then(|| format!("{}-{name}", r.topic));
+        let subject = (side.has_topic_subject && !r.topic.is_empty()).then(|| [r.topic, "-", name].concat());
         let part = Part {
             data,
             header: r

@@ -1,6 +1,7 @@
 //! Conditions on a record's key, value or headers, or on fields of a key or value that is JSON.
 
 mod parse;
+mod sieve;
 #[cfg(test)]
 mod tests;
 
@@ -12,6 +13,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use fancy_regex::Regex;
 use serde_json::value::RawValue;
 
+use self::sieve::Sieve;
 use super::Received;
 use super::path::Part;
 use crate::jq::{Jq, Json};
@@ -65,6 +67,7 @@ struct Fields {
     whole: Jq,
     /// The name of the outermost field and the path inside it, if the other fields need not be built.
     inside: Option<(String, Jq)>,
+    sieve: Option<Box<Sieve>>,
 }
 
 impl Fields {
@@ -92,7 +95,9 @@ impl Field {
         match self {
             Self::Whole(part) => bytes_of(r, *part).is_some(),
             Self::Inside(part, fields) => {
-                bytes_of(r, *part).is_some_and(|json| fields.of(json).any(|field| !field.is_null()))
+                let json =
+                    bytes_of(r, *part).filter(|json| !fields.sieve.as_ref().is_some_and(|sieve| sieve.is_absent(json)));
+                json.is_some_and(|json| fields.of(json).any(|field| !field.is_null()))
             }
             Self::Header(name) => r.headers.iter().any(|(own, _)| own == name),
         }
@@ -131,6 +136,7 @@ impl Filter {
             (Test::Holds(_), _) => test.of_part(r.value),
             (_, Field::Whole(part)) => test.of_part(bytes_of(r, *part)),
             (_, Field::Inside(part, fields)) => match bytes_of(r, *part) {
+                Some(json) if fields.sieve.as_ref().is_some_and(|sieve| sieve.rules_out(json, test)) => Some(false),
                 Some(json) => any(fields.of(json).map(|field| test.of_field(&field))),
                 None => test.of_part(None),
             },

@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use fancy_regex::{Regex, RegexBuilder};
 use kt_java::regex::MAX_REGEX_STEPS;
 
+use super::sieve::Sieve;
 use super::{Condition, Field, Fields, Test};
 use crate::jq::{Jq, Nesting};
 use crate::records::path::{self, Part, Path, Step};
@@ -111,7 +112,11 @@ fn inside(name: &str) -> Result<Field, String> {
     let fields = match (name.parse::<Path>(), as_jq()) {
         (Ok(path), Err(_)) => fields_at(&path.steps)?,
         (Ok(path), Ok(_)) if !rest.contains(OF_JQ) && !rest.contains(" - ") => fields_at(&path.steps)?,
-        (_, Ok(whole)) => Fields { whole, inside: None },
+        (_, Ok(whole)) => Fields {
+            whole,
+            inside: None,
+            sieve: None,
+        },
         (Err(e), Err(_)) => return Err(e.to_string()),
     };
     Ok(Field::Inside(part, fields))
@@ -123,7 +128,11 @@ fn fields_at(steps: &[Step]) -> Result<Fields, String> {
         _ => None,
     };
     let whole = Jq::compile(&path::as_jq(steps))?;
-    Ok(Fields { whole, inside })
+    let sieve = match steps {
+        [.., Step::Field(name)] => Sieve::new(name).map(Box::new),
+        _ => None,
+    };
+    Ok(Fields { whole, inside, sieve })
 }
 
 fn between_quotes(text: &str) -> Option<&str> {

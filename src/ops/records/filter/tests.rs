@@ -159,3 +159,42 @@ fn a_field_that_no_record_had_is_named() {
     ];
     assert_eq!(Vec::from_iter(Filter::unseen_fields(&filters)), expected);
 }
+
+#[test]
+fn the_sieve_changes_no_result() {
+    let values =
+        r#""x" "\u0078" "id" "é" "" 17 17.0 1.7e1 -0 "17" 9007199254740993 true null [17] {"id":"x"} nonsense"#;
+    let records = [
+        r#"{"id":V}"#,
+        r#"{ "id" : V }"#,
+        r#"{"\u0069d":V}"#,
+        r#"{"id":1,"id":V}"#,
+        r#"{"id":V,"id":1}"#,
+        r#"{"a":{"id":V},"id":2}"#,
+        r#"{"a":[{"id":3},{"id":V}]}"#,
+        r#"{"b":"\"id\":1","c":"id","id":V}"#,
+        r#"{"other":V}"#,
+        r#"{"id":V"#,
+    ];
+    let tests = "=x !=x =17 =17.0 =0 =9007199254740992 =true =null !=null = =é =[17] >16 <=17 >a ~^1 !~x";
+    for (path, test) in ["id", "a.id", "a[].id"]
+        .iter()
+        .flat_map(|path| tests.split(' ').map(move |test| (path, test)))
+    {
+        let [sieved, mut plain] = [(); 2].map(|()| Filter::parse(&format!("value.{path}{test}")).unwrap());
+        let Field::Inside(_, fields) = &mut plain.condition.field else {
+            panic!("{path}")
+        };
+        assert!(fields.sieve.take().is_some());
+        for json in records
+            .iter()
+            .flat_map(|record| values.split(' ').map(|value| record.replace('V', value)))
+        {
+            let record = Received {
+                value: Some(json.as_bytes()),
+                ..Received::default()
+            };
+            assert_eq!(sieved.test(&record), plain.test(&record), "{path}{test} {json}");
+        }
+    }
+}

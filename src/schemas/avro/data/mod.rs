@@ -3,6 +3,7 @@
 //! In Avro's own JSON, a value of a union is `{"type": value}` unless it is null, and bytes are a string with a character
 //! for each byte. [`Dialect::Readable`] has no such wrappers, and spells out logical types.
 
+mod direct;
 mod fields;
 mod reader;
 mod resolution;
@@ -15,6 +16,7 @@ use super::Schema;
 use crate::InvalidData;
 use crate::fault::{Fault, Result};
 use crate::record::{Decoded, Dialect};
+pub use direct::{keys_of, write_directly};
 pub use fields::Datum;
 use reader::Reader;
 pub use resolution::Resolution;
@@ -30,13 +32,18 @@ pub fn read(schema: &Schema, record: &[u8], dialect: Dialect) -> std::result::Re
 }
 
 pub fn write(schema: &Schema, json: &str, dialect: Dialect) -> std::result::Result<Vec<u8>, InvalidData> {
-    let syntax = match dialect {
-        Dialect::Confluent => Syntax::Java,
-        Dialect::Exact => Syntax::Exact,
-        Dialect::Readable => Syntax::Readable,
-    };
     let value = dialect.parse(json)?;
-    Ok(writer::write(schema, schema.root, &value, json.len(), syntax)?)
+    Ok(writer::write(schema, schema.root, &value, json.len(), dialect.into())?)
+}
+
+impl From<Dialect> for Syntax {
+    fn from(dialect: Dialect) -> Self {
+        match dialect {
+            Dialect::Confluent => Self::Java,
+            Dialect::Exact => Self::Exact,
+            Dialect::Readable => Self::Readable,
+        }
+    }
 }
 
 fn too_large() -> Fault {

@@ -30,7 +30,7 @@ pub struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     pub fn new(schema: &'a Schema, bytes: &'a [u8], dialect: Dialect) -> Self {
-        Self::with_capacity(schema, bytes, dialect, 2 * bytes.len())
+        Self::with_capacity(schema, bytes, dialect, 2 * bytes.len() + 64)
     }
 
     /// `capacity` is the size that the JSON is expected to have.
@@ -61,7 +61,7 @@ impl<'a> Reader<'a> {
         let schema = self.schema;
         match &schema.types[id].shape {
             Shape::Union(branches) => self.union(branches),
-            Shape::Record(record) => self.record(&record.fields),
+            Shape::Record(record) => self.record(&record.fields, &schema.keys[id]),
             Shape::Array(items) => self.blocks(['[', ']'], |reader| reader.value(*items)),
             Shape::Map(values) => self.blocks(['{', '}'], |reader| reader.value(*values)),
             simple => self.simple(simple, simple, schema.logical[id].filter(|_| self.is_readable)),
@@ -100,8 +100,7 @@ impl<'a> Reader<'a> {
                     (Shape::Float, _) => self.push_float(number as f32),
                     (Shape::Double, _) => self.push_double(number as f64),
                     (_, Some(time)) => push_string(&mut self.json, &time),
-                    // Writing to a string cannot fail.
-                    _ => drop(write!(self.json, "{number}")),
+                    _ => self.json.push_str(itoa::Buffer::new().format(number)),
                 }
             }
             Shape::Float => match (f32::from_le_bytes(self.array()?), shown) {
@@ -132,12 +131,11 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    fn record(&mut self, fields: &[Field]) -> Result<()> {
+    fn record(&mut self, fields: &[Field], keys: &[String]) -> Result<()> {
         let mut before = '{';
-        for field in fields {
+        for (field, key) in fields.iter().zip(keys) {
             self.json.push(before);
-            push_string(&mut self.json, &field.name);
-            self.json.push(':');
+            self.json.push_str(key);
             if let Err(fault) = self.value(field.schema) {
                 return Err(fault.inside(&field.name));
             }
@@ -276,7 +274,7 @@ impl<'a> Reader<'a> {
             String::from_utf8_lossy(bytes)
         });
         // Characters outside the Basic Multilingual Plane begin with a byte from 0xf0 on.
-        if self.is_readable || bytes.iter().max() < Some(&0xf0) {
+        if self.is_readable || bytes.is_ascii() || bytes.iter().max() < Some(&0xf0) {
             push_string(&mut self.json, &text);
         } else {
             self.push_with_surrogate_pairs(&text);

@@ -32,21 +32,14 @@ pub struct Writer<'a> {
     pub(super) record: Vec<u8>,
     /// Whether a default was filled in.
     pub(super) has_defaults: bool,
-    depth: usize,
+    pub(super) depth: usize,
     /// 0 once a limit was reached.
-    values_left: usize,
+    pub(super) values_left: usize,
 }
 
 /// Writes a value of the type `id`. `length` is that of its JSON, in bytes.
 pub fn write(schema: &Schema, id: TypeId, json: &Value, length: usize, syntax: Syntax) -> Result<Vec<u8>> {
-    let mut writer = Writer {
-        schema,
-        syntax,
-        record: Vec::new(),
-        has_defaults: false,
-        depth: 0,
-        values_left: length.saturating_mul(VALUES_PER_BYTE).saturating_add(EXTRA_VALUES),
-    };
+    let mut writer = Writer::new(schema, syntax, length, Vec::new());
     let written = writer.value(id, json);
     match writer.values_left {
         0 => Err(super::too_large()),
@@ -54,7 +47,19 @@ pub fn write(schema: &Schema, id: TypeId, json: &Value, length: usize, syntax: S
     }
 }
 
-impl Writer<'_> {
+impl<'a> Writer<'a> {
+    /// One that appends to `record`. `length` is that of the JSON.
+    pub(super) fn new(schema: &'a Schema, syntax: Syntax, length: usize, record: Vec<u8>) -> Self {
+        Self {
+            schema,
+            syntax,
+            record,
+            has_defaults: false,
+            depth: 0,
+            values_left: length.saturating_mul(VALUES_PER_BYTE).saturating_add(EXTRA_VALUES),
+        }
+    }
+
     /// Adds a value to the record. This function recurses, so it does little itself, to keep its stack frame small.
     pub(super) fn value(&mut self, id: TypeId, json: &Value) -> Result<()> {
         if self.values_left == 0 || self.depth > MAX_DEPTH || self.record.len() > super::MAX_BYTES {
@@ -79,7 +84,7 @@ impl Writer<'_> {
         written
     }
 
-    fn is_standard(&self) -> bool {
+    pub(super) fn is_standard(&self) -> bool {
         matches!(self.syntax, Syntax::Java | Syntax::Exact)
     }
 
@@ -123,7 +128,7 @@ impl Writer<'_> {
         }
     }
 
-    fn default(&mut self, field: &Field) -> Result<()> {
+    pub(super) fn default(&mut self, field: &Field) -> Result<()> {
         let syntax = std::mem::replace(&mut self.syntax, Syntax::Defaults);
         let written = self.value(field.schema, field.default.as_ref().unwrap_or(&Value::Null));
         self.syntax = syntax;
@@ -243,7 +248,7 @@ impl Writer<'_> {
         }
     }
 
-    fn length_prefixed(&mut self, bytes: &[u8]) {
+    pub(super) fn length_prefixed(&mut self, bytes: &[u8]) {
         self.long(bytes.len() as i64);
         self.record.extend_from_slice(bytes);
     }

@@ -171,30 +171,24 @@ impl<'a> Decoder<'a> {
     fn scalar(&mut self, scalar: Scalar, value: Raw<'_>) -> Result<()> {
         let json = &mut self.json;
         let bits = number(value);
-        let _ = match scalar {
-            Scalar::Double => {
-                push_f64(json, f64::from_bits(bits));
-                Ok(())
-            }
-            Scalar::Float => {
-                push_f32(json, f32::from_bits(bits as u32));
-                Ok(())
-            }
-            Scalar::Int32 | Scalar::Sfixed32 => write!(json, "{}", bits as i32),
-            Scalar::Uint32 | Scalar::Fixed32 => write!(json, "{}", bits as u32),
-            Scalar::Sint32 => write!(json, "{}", varint::unzigzag(bits & 0xffff_ffff) as i32),
+        let mut digits = itoa::Buffer::new();
+        match scalar {
+            Scalar::Double => push_f64(json, f64::from_bits(bits)),
+            Scalar::Float => push_f32(json, f32::from_bits(bits as u32)),
+            Scalar::Int32 | Scalar::Sfixed32 => json.push_str(digits.format(bits as i32)),
+            Scalar::Uint32 | Scalar::Fixed32 => json.push_str(digits.format(bits as u32)),
+            Scalar::Sint32 => json.push_str(digits.format(varint::unzigzag(bits & 0xffff_ffff) as i32)),
             // Not every 64-bit integer fits into a JSON number, so these become strings.
-            Scalar::Int64 | Scalar::Sfixed64 => write!(json, "\"{}\"", bits as i64),
-            Scalar::Uint64 | Scalar::Fixed64 => write!(json, "\"{bits}\""),
-            Scalar::Sint64 => write!(json, "\"{}\"", varint::unzigzag(bits)),
-            Scalar::Bool => write!(json, "{}", bits != 0),
-            Scalar::Bytes => write!(json, "\"{}\"", BASE64_STANDARD.encode(content(value))),
-            Scalar::String => {
-                let text = std::str::from_utf8(content(value)).map_err(|_| Fault::new("the text is not UTF-8"))?;
-                push_text(json, text);
-                Ok(())
-            }
-        };
+            Scalar::Int64 | Scalar::Sfixed64 => push_plain(json, digits.format(bits as i64)),
+            Scalar::Uint64 | Scalar::Fixed64 => push_plain(json, digits.format(bits)),
+            Scalar::Sint64 => push_plain(json, digits.format(varint::unzigzag(bits))),
+            Scalar::Bool => json.push_str(if bits == 0 { "false" } else { "true" }),
+            Scalar::Bytes => push_plain(json, &BASE64_STANDARD.encode(content(value))),
+            Scalar::String => push_text(
+                json,
+                std::str::from_utf8(content(value)).map_err(|_| Fault::new("the text is not UTF-8"))?,
+            ),
+        }
         Ok(())
     }
 
@@ -256,6 +250,13 @@ impl<'a> Decoder<'a> {
         }
         Ok(())
     }
+}
+
+/// A string that has nothing to escape.
+fn push_plain(json: &mut String, text: &str) {
+    json.push('"');
+    json.push_str(text);
+    json.push('"');
 }
 
 /// A string with the escape sequences that `JsonFormat` uses: its output can be put into a web page.

@@ -72,7 +72,7 @@ impl Encoder<'_> {
     }
 
     /// For all other types, null is the same as no value.
-    fn takes_null(&self, field: &FieldType) -> bool {
+    pub(super) fn takes_null(&self, field: &FieldType) -> bool {
         match field.kind {
             _ if field.label == Some(Label::Repeated) => false,
             Kind::Message(index) => self.pool.messages[index].well_known == Some(WellKnown::Value),
@@ -81,7 +81,7 @@ impl Encoder<'_> {
         }
     }
 
-    fn field(&self, field: &FieldType, value: &Value, out: &mut Vec<u8>) -> Result<()> {
+    pub(super) fn field(&self, field: &FieldType, value: &Value, out: &mut Vec<u8>) -> Result<()> {
         if field.label != Some(Label::Repeated) {
             let start = out.len();
             let is_default = self.value(field, value, out)?;
@@ -129,7 +129,7 @@ impl Encoder<'_> {
     }
 
     /// Writes a value with its field's number. Returns whether it is the default.
-    fn value(&self, field: &FieldType, value: &Value, out: &mut Vec<u8>) -> Result<bool> {
+    pub(super) fn value(&self, field: &FieldType, value: &Value, out: &mut Vec<u8>) -> Result<bool> {
         let mut bytes = Vec::new();
         let kind = match field.kind {
             Kind::Message(message) if field.is_group => {

@@ -20,7 +20,7 @@ pub fn found<'m, 'r>(
     record: &'r [u8],
     unknown: &mut Unknown<'m>,
 ) -> Result<Vec<(usize, Raw<'r>)>> {
-    let mut found: Vec<(usize, Raw<'_>)> = Vec::new();
+    let mut found: Vec<(usize, Raw<'_>)> = Vec::with_capacity(message.fields.len().min(record.len()));
     let mut reader = Reader(record);
     let mut leave_out = |number| {
         if unknown.len() < MAX_UNKNOWN {
@@ -57,6 +57,9 @@ pub fn found<'m, 'r>(
             _ if std::mem::discriminant(&one) == std::mem::discriminant(&value) => found.push((index, value)),
             _ => leave_out(number),
         }
+    }
+    if message.oneofs.is_empty() && found.is_sorted_by_key(|(index, _)| *index) {
+        return Ok(found);
     }
     // The last member of a oneof replaces the others.
     let members = found

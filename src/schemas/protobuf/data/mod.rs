@@ -5,6 +5,7 @@
 //! - [`scalars`], [`known`]: numbers, bytes, and the messages that have a form of their own in JSON
 
 mod decode;
+mod direct;
 mod encode;
 mod found;
 mod known;
@@ -16,6 +17,7 @@ mod tests;
 mod wire;
 
 pub use decode::Style;
+pub use direct::write_directly;
 
 use super::pool::{Kind, Pool};
 use crate::InvalidData;
@@ -54,7 +56,7 @@ pub fn to_json_without<'a>(
         skipped,
         pool,
         style,
-        json: String::new(),
+        json: String::with_capacity(2 * record.len() + 64),
         unknown: found::Unknown::new(),
     };
     decoder.message(message, record, 0)?;
