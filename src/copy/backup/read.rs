@@ -24,7 +24,7 @@ use crate::source::{Load, Step};
 
 const LOAD_BYTES: usize = 1 << 20;
 /// How many partitions are read at a time, so that the target can write them side by side.
-pub(super) const READERS: usize = 4;
+pub(super) const READERS: usize = 3;
 
 /// A backup as it was when it was opened.
 #[derive(Clone, Debug)]
@@ -171,6 +171,7 @@ impl Backup {
     }
 
     pub(crate) fn read(&self, spans: Vec<Span>) -> Reader {
+        kt_client::allocator::return_freed_memory();
         let (sender, steps) = mpsc::channel(1);
         let (count, waiting) = (spans.len().min(READERS), Arc::new(Mutex::new(VecDeque::from(spans))));
         for _ in 0..count {
