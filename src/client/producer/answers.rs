@@ -138,9 +138,16 @@ impl Producer {
         }
     }
 
-    fn written(&mut self, partition: &TopicPartition, written: Written) -> Next {
+    fn written(&mut self, partition: &TopicPartition, mut written: Written) -> Next {
         let queue = self.queue(partition);
+        let is_repeated = queue.may_be_written() || queue.is_inherited;
         let Some(batch) = queue.pop() else { return Next::GoOn };
+        // For a batch that it already has, a broker names the newest timestamp, even if it has not replaced it.
+        if is_repeated && let Ok(sent) = super::queue::parse(&batch.bytes) {
+            written
+                .log_append_time_ms
+                .take_if(|ms| *ms == sent.header.max_timestamp);
+        }
         let count = i32::try_from(batch.records.len()).unwrap_or(i32::MAX);
         if let Some(sequence) = &mut queue.sequence {
             sequence.number = increment_sequence(sequence.number, count);

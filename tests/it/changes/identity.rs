@@ -92,11 +92,13 @@ fn clusters_with_the_same_id_are_told_apart() {
 
     let copy = |n: usize| format!("kt copy --topic source --to {}", clusters[n].0);
     user.succeed(&format!("seq 5 | kt produce source && {} && {}", copy(0), copy(1)));
-    user.fail(&copy(0), "is not the one that the last run wrote to");
-    assert_eq!(
-        user.succeed(&format!("kt get-offsets --topic source {prod}")),
-        "source:0:5\n"
-    );
+    user.succeed(&format!("seq 2 | kt produce source && {} && {}", copy(0), copy(1)));
+    for cluster in [prod, dev] {
+        assert_eq!(
+            user.succeed(&format!("kt consume source {cluster}")),
+            "1\n2\n3\n4\n5\n1\n2\n"
+        );
+    }
 }
 
 #[test]

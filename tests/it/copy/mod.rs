@@ -297,6 +297,15 @@ fn kills_lost_answers_and_dead_leaders_neither_lose_nor_double_a_record() {
 }
 
 #[test]
+fn the_answer_to_a_repeated_batch_is_no_sign_of_replaced_timestamps() {
+    let sides = Sides::new(&source(), KEEPING);
+    sides.from.fill(0..30, "");
+    sides.to.succeed("kt broker-ctl drop Produce times=1");
+    sides.copy("--topic t");
+    sides.assert_equal("t");
+}
+
+#[test]
 fn a_copy_of_one_topic_leaves_the_open_batch_of_another_alone() {
     let sides = Sides::new(&format!("{} --topic u", source()), KEEPING);
     sides.from.fill(0..30, "");
