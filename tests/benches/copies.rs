@@ -49,6 +49,8 @@ fn measure(records: usize, partitions: usize) -> Vec<Value> {
             ".aws/credentials",
             "[default]\naws_access_key_id = ann\naws_secret_access_key = secret\n",
         );
+        // SeaweedFS holds back uploads for a while after its start.
+        user.succeed("kt copy --topic t --to s3://backups/first --last 10");
     }
     let mut rows = Vec::new();
     for (what, line) in JOBS.iter().filter(|(_, line)| has_s3 || !line.contains("s3:")) {

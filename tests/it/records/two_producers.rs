@@ -125,17 +125,17 @@ fn both_fail_alike() {
         let seen = both(&user, "", topic, options);
         assert_eq!((seen.exit, seen.records.len()), (1, 0), "{topic} {options}");
     }
+}
+
+/// With librdkafka it takes those along that happen to share its batch.
+#[test]
+fn a_record_that_the_topic_refuses_costs_kt_produce_no_other() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed("kt topics create t --config cleanup.policy=compact");
     user.write("input", "a:1\nNULL:2\nb:3\n");
-    assert_eq!(
-        both(
-            &user,
-            "",
-            "--config cleanup.policy=compact",
-            "--command-property linger.ms=5000"
-        )
-        .exit,
-        1
-    );
+    let said = user.fail(&format!("{} < input", PRODUCERS[0]), "failed the validation");
+    assert_eq!(said.matches("a record was not sent").count(), 1);
+    assert_eq!(user.succeed("kt consume t"), "1\n3\n");
 }
 
 #[test]

@@ -26,7 +26,7 @@ impl S3 {
             .expect("a file");
         command.current_dir(dir).args(
             "server -dir=. -ip=127.0.0.1 -s3 -s3.config=users.json -s3.port.iceberg=0 -master.peers=none -master.telemetry=false \
-             -master.volumeSizeLimitMB=16 -volume.max=200 -filer.localSocket=filer.sock -s3.localSocket=s3.sock"
+             -master.volumeSizeLimitMB=1024 -volume.max=50 -filer.localSocket=filer.sock -s3.localSocket=s3.sock"
                 .split(' '),
         );
         for (part, ports) in ["s3", "filer", "master", "volume"].iter().zip(ports.chunks(2)) {
