@@ -236,9 +236,5 @@ fn main() {
             "kt_peak_mib": kt.peak_mib, "kafka_peak_mib": kafka.peak_mib, "kt_cpu_seconds": kt.cpu_seconds, "lines": lines,
         }));
     }
-    let path = support::root().join("target/bench-control.json");
-    std::fs::create_dir_all(support::root().join("target"))
-        .and_then(|()| std::fs::write(&path, serde_json::to_string_pretty(&rows).expect("plain values")))
-        .unwrap_or_else(|e| panic!("{}: {e}", path.display()));
-    println!("written to {}", path.display());
+    support::save_figures("control", rows);
 }
