@@ -150,11 +150,13 @@ impl Prepared {
     }
 
     fn choose_packing(&mut self, tell: &dyn Fn(&str)) -> Result {
+        // There, each byte costs more time than compressing it, and money.
+        let is_new_in_bucket = self.revision.is_none() && matches!(self.storing.place, Place::Bucket(_));
         let Packing {
             is_compressed,
             recipients,
         } = &mut self.manifest.packing;
-        *is_compressed = self.storing.compresses.unwrap_or(*is_compressed);
+        *is_compressed = self.storing.compresses.unwrap_or(*is_compressed || is_new_in_bucket);
         if !self.storing.recipients.is_empty() && self.storing.recipients != *recipients {
             match (&self.revision, recipients.is_empty()) {
                 (Some(_), true) => tell("warning: the files that the backup has already stay unencrypted"),

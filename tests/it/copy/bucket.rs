@@ -1,5 +1,7 @@
 //! Backups in S3, with SeaweedFS as the server, and a proxy before it that misbehaves.
 
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::AtomicBool;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
@@ -119,8 +121,14 @@ fn a_backup_in_a_bucket_outlives_errors_and_slow_answers() {
     ]
     .into_iter()
     .cycle();
-    server.misbehave(move |_| faults.next().unwrap());
-    user.succeed(&format!("{BACKUP} --with groups --compress"));
+    let has_seen_zstd = Arc::new(AtomicBool::new(false));
+    let seen = has_seen_zstd.clone();
+    server.misbehave(move |line| {
+        seen.fetch_or(line.contains(".zst "), Relaxed);
+        faults.next().unwrap()
+    });
+    user.succeed(&format!("{BACKUP} --with groups"));
+    assert!(has_seen_zstd.load(Relaxed), "a bucket gets compressed files by default");
     user.succeed("AWS_PROFILE=reader kt copy --from s3://backups/shop --to there --with groups");
     sides.assert_equal("t");
     assert_eq!(sides.to.next_keys("t"), user.next_keys("t"));

@@ -70,7 +70,7 @@ pub struct Args {
     /// Copy a record as it is if the source has no schema for its id. All other ids are translated.
     #[arg(long, conflicts_with = "keep_schema_ids")]
     keep_unknown_ids: bool,
-    /// Compress the new files of a backup. Later runs do the same.
+    /// Compress the new files of a backup. Later runs do the same. A new backup in a bucket has zstd by default.
     #[arg(long, value_name = "CODEC", value_parser = ["zstd", "none"], num_args = 0..=1, default_missing_value = "zstd")]
     compress: Option<String>,
     /// Encrypt the new files of a backup to this public key of age. Later runs do the same. May be repeated.
