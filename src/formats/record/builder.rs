@@ -77,6 +77,7 @@ impl RecordBatchBuilder {
     }
 
     /// Appends a record without headers at the next offset.
+    #[inline]
     pub fn append(&mut self, timestamp: i64, key: Option<&[u8]>, value: Option<&[u8]>) {
         self.put(self.last_offset_delta + 1, timestamp, (key, value), (0, &[]));
     }
@@ -140,6 +141,7 @@ impl RecordBatchBuilder {
         self.put(delta, record.timestamp, (record.key, record.value), headers);
     }
 
+    #[inline(always)]
     fn put(
         &mut self,
         delta: i32,
@@ -191,6 +193,17 @@ impl RecordBatchBuilder {
 
     /// Encodes the batch with `last_offset_delta` as its end, even if its last record is earlier, for the cleaner.
     pub fn build_ending_at(self, last_offset_delta: i32) -> Bytes {
+        self.encode(last_offset_delta, BatchHeader::update_crc)
+    }
+
+    /// For a producer, which computes the checksum when it gives the batch its numbers.
+    #[doc(hidden)]
+    pub fn build_without_checksum(self) -> Bytes {
+        let last_offset_delta = self.last_offset_delta;
+        self.encode(last_offset_delta, |_, _| ())
+    }
+
+    fn encode(self, last_offset_delta: i32, seal: fn(&mut BatchHeader, &[u8])) -> Bytes {
         let RecordBatchBuilder {
             options,
             out,
@@ -239,7 +252,7 @@ impl RecordBatchBuilder {
         if let Some(time) = options.log_append_time_ms {
             header.set_max_timestamp(TimestampType::LogAppendTime, time);
         }
-        header.update_crc(&bytes[RECORD_BATCH_OVERHEAD..]);
+        seal(&mut header, &bytes[RECORD_BATCH_OVERHEAD..]);
         bytes[..RECORD_BATCH_OVERHEAD].copy_from_slice(&header.write());
         Bytes::from(bytes)
     }

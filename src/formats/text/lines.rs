@@ -41,10 +41,15 @@ impl Block {
         self.lines.iter().map(|line| &self.text[line.clone()])
     }
 
-    /// At least that of its lines together.
+    /// The text that its lines are slices of.
     #[doc(hidden)]
-    pub fn size_in_bytes(&self) -> usize {
-        self.text.len()
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    #[doc(hidden)]
+    pub fn into_text(self) -> String {
+        self.text
     }
 
     fn push(&mut self, line: &str) {
@@ -228,14 +233,16 @@ impl<R: Read> Lines<R> {
             self.reading = detect(&self.chunk[..len])?;
         }
         self.at = 0;
-        self.ready.clear();
         if let Reading::Utf16(decoder) = &mut self.reading {
             let mut text = String::new();
             if !encoding::append_utf16(decoder, &self.chunk[..len], self.has_ended, &mut text) {
                 self.reading = Reading::BrokenUtf16;
             }
             self.ready = text.into_bytes();
+        } else if len == self.chunk.len() && len == self.ready.len() {
+            std::mem::swap(&mut self.ready, &mut self.chunk);
         } else {
+            self.ready.clear();
             self.ready.extend_from_slice(&self.chunk[..len]);
         }
         Ok(true)

@@ -87,7 +87,7 @@ impl Input {
                 let (first, parser) = (self.lines.number() + 1, parser.clone());
                 let (block, problem) = self.lines.next_block();
                 let (has_lines, bytes_read) = (block.lines().len() > 0, self.lines.bytes_read());
-                let parse = move || Ok((parser.parse(first, &block), bytes_read));
+                let parse = move || Ok((parser.parse(first, block), bytes_read));
                 let parsing = || match threads {
                     1 => std::future::ready(parse()).boxed(),
                     _ => runtime

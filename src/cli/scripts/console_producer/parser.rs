@@ -1,5 +1,7 @@
 //! Turns lines into records, as the options say.
 
+use std::ops::Range;
+
 use kt_client::produce::KeyAndValue;
 use kt_formats::text::Block;
 use kt_ops::records::path::Part;
@@ -32,21 +34,17 @@ impl Fixed {
 pub(super) struct Records {
     /// Those that have more than a key and a value. A run has only these, or none.
     pub whole: Vec<JsonRecord>,
-    /// The keys and values of the others, one after another.
+    /// Where the keys and values of the others are in `bytes`.
+    places: Vec<[Option<Range<usize>>; 2]>,
     bytes: Vec<u8>,
-    lengths: Vec<[Option<u32>; 2]>,
     /// The number of that line, and why.
     pub wrong: Option<(u64, String)>,
 }
 
 impl Records {
     pub fn pairs(&self) -> Vec<KeyAndValue<'_>> {
-        let mut rest = &self.bytes[..];
-        let mut take = |length: Option<u32>| rest.split_off(..length? as usize);
-        self.lengths
-            .iter()
-            .map(|[key, value]| (take(*key), take(*value)))
-            .collect()
+        let at = |place: &Option<Range<usize>>| place.clone().map(|place| &self.bytes[place]);
+        self.places.iter().map(|[key, value]| (at(key), at(value))).collect()
     }
 }
 
@@ -102,11 +100,14 @@ impl Parser {
     }
 
     /// `first` is the number of the block's first line.
-    pub fn parse(&self, first: u64, block: &Block) -> Records {
+    pub fn parse(&self, first: u64, block: Block) -> Records {
+        if self.is_plain() && self.fixed.key.is_none() {
+            return self.split_in_place(first, block);
+        }
         let (mut records, has_only_pairs) = (Records::default(), self.has_only_pairs());
         if has_only_pairs {
-            records.bytes.reserve(block.size_in_bytes());
-            records.lengths.reserve(block.lines().len());
+            records.bytes.reserve(block.text().len());
+            records.places.reserve(block.lines().len());
         }
         for (number, line) in (first..).zip(block.lines()) {
             let added = match has_only_pairs {
@@ -121,18 +122,39 @@ impl Parser {
         records
     }
 
+    fn split_in_place(&self, first: u64, block: Block) -> Records {
+        let mut records = Records::default();
+        records.places.reserve(block.lines().len());
+        let place = |part: &str| {
+            let start = part.as_ptr().addr() - block.text().as_ptr().addr();
+            start..start + part.len()
+        };
+        for (number, line) in (first..).zip(block.lines()) {
+            match self.reader.split(number, line) {
+                Ok(parts) => records.places.push([parts.key.map(place), parts.value.map(place)]),
+                Err(_) if self.fixed.forgives(line) => {}
+                Err(why) => {
+                    records.wrong = Some((number, why));
+                    break;
+                }
+            }
+        }
+        records.bytes = block.into_text().into_bytes();
+        records
+    }
+
     fn add_pair(&self, number: u64, line: &str, records: &mut Records) -> Result<(), String> {
         let parts = match self.reader.split(number, line) {
             Err(_) if self.fixed.forgives(line) => return Ok(()),
             parts => parts?,
         };
-        let (bytes, mut lengths) = (&mut records.bytes, [None; 2]);
+        let (bytes, mut places) = (&mut records.bytes, [None, None]);
         let start = bytes.len();
         let sides = [
             (Part::Key, self.fixed.key.as_deref().or(parts.key)),
             (Part::Value, parts.value),
         ];
-        for ((part, text), length) in sides.into_iter().zip(&mut lengths) {
+        for ((part, text), place) in sides.into_iter().zip(&mut places) {
             let (Some(text), before) = (text, bytes.len()) else {
                 continue;
             };
@@ -144,9 +166,9 @@ impl Parser {
                     Err(why)
                 };
             }
-            *length = Some(u32::try_from(bytes.len() - before).map_err(|_| "the record has more than 4 GiB")?);
+            *place = Some(before..bytes.len());
         }
-        records.lengths.push(lengths);
+        records.places.push(places);
         Ok(())
     }
 }

@@ -101,7 +101,7 @@ impl LineReader {
     }
 
     /// Like [`LineReader::read`] without copying. Returns the headers as they are in the line.
-    #[inline]
+    #[inline(always)]
     pub(super) fn split<'a>(&self, number: u64, line: &'a str) -> Result<Parts<'a>, String> {
         let missing = |name| format!("No {name} found on line number {number}: '{line}'");
         let (headers, rest) = self
@@ -127,7 +127,7 @@ impl LineReader {
     }
 
     /// `None` if the separator is missing.
-    #[inline]
+    #[inline(always)]
     fn split_field<'a>(&self, enabled: bool, rest: &'a str, separator: &str) -> Option<(Option<&'a str>, &'a str)> {
         if !enabled {
             return Some((None, rest));

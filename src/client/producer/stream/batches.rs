@@ -126,7 +126,7 @@ impl Batches {
 
     /// The next closed batches, in their order. Cancel safe.
     pub async fn built(&mut self) -> Vec<(i32, Bytes)> {
-        let build = |(partition, open): (i32, RecordBatchBuilder)| (partition, open.build());
+        let build = |(partition, open): (i32, RecordBatchBuilder)| (partition, open.build_without_checksum());
         if self.compression == Compression::None {
             return self.closed.drain(..).map(build).collect();
         }

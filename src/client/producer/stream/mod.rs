@@ -224,13 +224,14 @@ impl Stream {
     }
 
     /// Returns false if the record has failed at once.
+    #[inline(always)]
     fn add(&mut self, record: &OutgoingRecord<'_>, headers: &[Header], now: i64) -> bool {
         self.try_add(record, headers, now)
             .map_err(|e| self.fail((record.key, record.value), e))
             .is_ok()
     }
 
-    #[inline]
+    #[inline(always)]
     fn try_add(&mut self, record: &OutgoingRecord<'_>, headers: &[Header], now: i64) -> Result<(), ApiError> {
         let link = self.link.as_mut().expect("the topic is known");
         let goes_anywhere = record.partition.is_none() && (record.key.is_none() || link.to.ignores_keys);
