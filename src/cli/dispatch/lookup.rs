@@ -6,7 +6,7 @@ use clap::CommandFactory;
 use super::multicall::{SHORT_FORMS, TOOLS, all_scripts};
 use super::native;
 use super::tool::Tool;
-use crate::args::opts::{BOOTSTRAP_SERVER, COMMAND_CONFIG, COMMON, Opt};
+use crate::args::opts::{Arity, BOOTSTRAP_SERVER, COMMAND_CONFIG, COMMON, Opt};
 use crate::args::spelling::closest;
 use crate::{CliError, CliResult};
 
@@ -45,8 +45,18 @@ pub fn find(words: &[String]) -> CliResult<Command> {
     if let Some((found, used)) = tool(&words) {
         // Options may come between the words of a name: `reassign-partitions --context prod plan`.
         let reordered = [&words[..used], &options_last(&words[used..])].concat();
+        // But in `--reassignment-json-file plan`, that is a file.
+        let needs_value = |word: &str| {
+            found
+                .opts
+                .iter()
+                .any(|o| o.arity == Arity::Required && word.strip_prefix("--") == Some(o.name))
+        };
+        let is_word = |name: &String| words.windows(2).any(|pair| pair[1] == *name && !needs_value(&pair[0]));
         return Ok(match tool(&reordered) {
-            Some((longer, more)) if more > used => Command::Tool(longer, reordered[more..].to_vec()),
+            Some((longer, more)) if more > used && is_word(&reordered[used]) => {
+                Command::Tool(longer, reordered[more..].to_vec())
+            }
             _ => Command::Tool(found, words[used..].to_vec()),
         });
     }
@@ -88,8 +98,7 @@ fn options_last(words: &[String]) -> Vec<String> {
         let name = word.trim_start_matches('-');
         let is_named = |o: &&Opt| o.name == name || (name.len() == 1 && o.short == name.chars().next());
         let mut all = COMMON.iter().chain([BOOTSTRAP_SERVER, COMMAND_CONFIG]);
-        all.find(is_named)
-            .is_some_and(|o| o.arity != crate::args::opts::Arity::Flag)
+        all.find(is_named).is_some_and(|o| o.arity != Arity::Flag)
     };
     let mut command = 0;
     while words.get(command).is_some_and(|w| w.starts_with('-')) {
