@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use kt_formats::wire::api::ApiKey;
 
 /// Whether a request of this API may change anything. An API that is not listed here does.
-pub(crate) fn is_change(key: i16) -> bool {
+#[doc(hidden)]
+pub fn is_change(key: i16) -> bool {
     use ApiKey as K;
     !matches!(
         K::try_from(key),

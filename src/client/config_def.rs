@@ -10,6 +10,7 @@ use super::error::ApiError;
 use super::offset_reset::OffsetReset;
 use super::props::Properties;
 use super::{config_providers, java_class};
+use crate::net::route;
 
 pub use kt_java::config_def::split_list as list;
 
@@ -220,6 +221,10 @@ static KEYS: &[Key] = &[
 /// Prefixes of plugin and Kafka keys that are read from the same file but missing from every `ConfigDef`.
 const KNOWN_PREFIXES: [&str; 2] = ["metrics.context.", "config.providers."];
 
+/// The keys that only kt's clients have. They can start programs, so they must come from the user, never over a network.
+#[doc(hidden)]
+pub const OWN_KEYS: [&str; 3] = [route::VIA, route::MAP, crate::oauth::TOKEN_COMMAND];
+
 fn find(name: &str) -> Option<&'static Key> {
     KEYS.binary_search_by(|k| k.name.cmp(name)).ok().map(|i| &KEYS[i])
 }
@@ -245,7 +250,7 @@ pub fn is_password(name: &str) -> bool {
 
 /// Returns the keys unknown to every Kafka client, in file order. Kafka's `logUnused` reports them.
 pub fn unknown_keys(props: &Properties) -> Vec<String> {
-    let known = |k: &str| find(k).is_some() || KNOWN_PREFIXES.iter().any(|p| k.starts_with(p));
+    let known = |k: &str| find(k).is_some() || OWN_KEYS.contains(&k) || KNOWN_PREFIXES.iter().any(|p| k.starts_with(p));
     props
         .iter()
         .map(|(k, _)| k)

@@ -58,6 +58,8 @@ pub mod share;
 mod testing;
 #[cfg(test)]
 mod testing_http;
+#[doc(hidden)]
+pub mod tie;
 pub mod too_old;
 pub mod topic_name;
 pub mod waits;

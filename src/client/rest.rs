@@ -11,6 +11,7 @@ use percent_encoding::percent_decode_str;
 use ureq::http::{Request, Uri};
 use ureq::{Error, Timeout};
 
+use crate::net::route::Route;
 use crate::props::Properties;
 
 const MAX_RESPONSE_BYTES: u64 = 64 << 20;
@@ -64,12 +65,13 @@ impl Server {
         let mut tls = http::tls_for(&url, &setting).map_err(|e| format!("{prefix}ssl.*: {}", e.with_cause()))?;
         let identification = setting("ssl.endpoint.identification.algorithm");
         tls.verify_hostname = identification.is_none_or(|name| !matches!(name.trim(), "" | "none"));
+        let route = Route::of(props).map_err(|e| e.text().to_owned())?;
         let config = http::config_for(&url).http_status_as_error(false).max_redirects(0);
         Ok(Self {
             authorization: basic
                 .map(|login| format!("Basic {login}"))
                 .or_else(|| Some(format!("Bearer {}", token?))),
-            agent: http::agent_as_configured(config.timeout_connect(Some(CONNECT_LIMIT)).build(), tls),
+            agent: http::agent_by(route.for_url(&url), config.timeout_connect(Some(CONNECT_LIMIT)), tls),
             url,
         })
     }

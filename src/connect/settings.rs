@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use kt_client::net::route;
 use kt_client::props::Properties;
 use kt_client::{ApiError, config_def, config_providers, java_class};
 use kt_connect_plugins::catalog::{self, Role};
@@ -218,7 +219,9 @@ impl Settings {
     /// The properties of the worker's own clients.
     pub fn own_client(&self) -> Properties {
         let of_the_group = ["group.id", "session.timeout.ms", "heartbeat.interval.ms"];
-        let is_meant = |name: &str| config_def::is_defined(name) && !of_the_group.contains(&name);
+        let is_meant = |name: &str| {
+            (config_def::is_defined(name) || config_def::OWN_KEYS.contains(&name)) && !of_the_group.contains(&name)
+        };
         let all = self
             .props
             .iter()
@@ -228,10 +231,18 @@ impl Settings {
         props
     }
 
+    /// The way to the worker's cluster and to registries, which all its clients take.
+    pub fn route(&self) -> Props {
+        let mut props = self.props.clone();
+        props.retain(|name, _| route::KEYS.contains(&name.as_str()));
+        props
+    }
+
     /// The clients of a task, as Kafka sets them up: only the admin client inherits the worker's own properties.
     pub fn clients(&self, config: &Props, connector: &str, task: usize) -> Clients {
         let client = |kind: &str, mut props: Properties, id: &str| {
             props.set("bootstrap.servers", &self.props["bootstrap.servers"]);
+            props.override_with(&self.route().into_iter().collect());
             props.set("client.id", format!("connector-{id}-{connector}-{task}"));
             let mut overrides = with_prefix(config, &format!("{kind}.override."));
             // Validation does not look at clients that a connector seldom needs.
@@ -258,6 +269,17 @@ impl Settings {
     pub fn resolve(&self, config: &Props) -> kt_connect_plugins::Result<Props> {
         // The prefix keeps a connector from naming providers of its own.
         const OWN: &str = "connector.";
+        // Whoever reaches the REST API could run any program here.
+        let is_for_files = |name: &&String| {
+            config_def::OWN_KEYS
+                .iter()
+                .any(|own| format!(".{name}").ends_with(&format!(".{own}")))
+        };
+        if let Some(name) = config.keys().find(is_for_files) {
+            return Err(Error::config(format!(
+                "A connector cannot set {name}. Only the worker's own file can."
+            )));
+        }
         let providers = self
             .props
             .iter()
@@ -331,5 +353,28 @@ pub(crate) mod tests {
                 .contains("com.example.Xml is a Java class, which kt cannot run"),
             "{e}"
         );
+    }
+
+    #[test]
+    fn only_the_worker_names_routes_and_commands() {
+        let settings = standalone("kt.via=ssh://b").unwrap();
+        assert_eq!(
+            settings.clients(&Props::new(), "c", 0).producer.get("kt.via"),
+            Some("ssh://b")
+        );
+        for key in [
+            "producer.override.kt.token.command",
+            "source.cluster.kt.via",
+            "value.converter.kt.map",
+            "kt.via",
+        ] {
+            assert!(
+                settings
+                    .resolve(&props(&format!("{key}=x")))
+                    .unwrap_err()
+                    .to_string()
+                    .contains(key)
+            );
+        }
     }
 }

@@ -30,6 +30,14 @@ macro_rules! apis {
                 }
             }
 
+            /// The field tables of the request and of the response.
+            #[doc(hidden)]
+            pub fn schemas(self) -> [crate::schema::Schema; 2] {
+                match self {
+                    $(Self::$api => [$request::SCHEMA, $response::SCHEMA],)*
+                }
+            }
+
             pub const fn request_header_version(self, version: i16) -> i16 {
                 if self.is_flexible(version) { 2 } else { 1 }
             }

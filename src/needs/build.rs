@@ -10,10 +10,13 @@ fn main() {
     let containers = ["podman", "runc", "busybox", "bash-static"]
         .into_iter()
         .all(is_installed);
+    let tunnels = ["sshd", "microsocks", "tinyproxy"].into_iter().all(is_installed);
     for (name, found) in [
         ("JAVA", java),
         ("KERBEROS", java && kerberos),
         ("JQ", ["jq", "curl"].into_iter().all(is_installed)),
+        ("TUNNELS", tunnels && succeeds("dpkg", &["--status", "libnss-wrapper"])),
+        ("KCAT", java && is_installed("kcat")),
         ("S3", is_installed("weed")),
         ("BROWSER", browsers.into_iter().any(is_installed)),
         ("CONTAINERS", containers && succeeds("test", &["-w", "/"])),

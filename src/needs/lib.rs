@@ -30,6 +30,22 @@ pub fn s3(_: TokenStream, test: TokenStream) -> TokenStream {
     ignore_unless(env!("HAS_S3"), "SeaweedFS", test)
 }
 
+/// The test starts a bastion.
+#[proc_macro_attribute]
+pub fn tunnels(_: TokenStream, test: TokenStream) -> TokenStream {
+    ignore_unless(
+        env!("HAS_TUNNELS"),
+        "openssh-server, microsocks, tinyproxy-bin and libnss-wrapper",
+        test,
+    )
+}
+
+/// The test runs kcat, and Apache Kafka.
+#[proc_macro_attribute]
+pub fn kcat(_: TokenStream, test: TokenStream) -> TokenStream {
+    ignore_unless(env!("HAS_KCAT"), "Java, Maven and kcat", test)
+}
+
 /// The test opens a page.
 #[proc_macro_attribute]
 pub fn browser(_: TokenStream, test: TokenStream) -> TokenStream {

@@ -6,15 +6,17 @@
 //!
 //! While the cluster answers, it names the brokers, partitions and coordinators that calls have been waiting for.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
 use std::time::Duration;
 
 use kt_client::config::Address;
 use kt_client::needs;
+use kt_client::net::route::{self, Route};
 use kt_client::probe::{Finding, Refusal, Servers};
 use kt_client::reach::{Observer, Report};
 use kt_client::security::SecurityProtocol;
+use kt_client::view::View;
 use kt_client::waits::Awaited;
 use tokio::sync::Notify;
 use tokio::sync::mpsc::UnboundedReceiver;
@@ -97,6 +99,7 @@ impl Watch {
     /// Returns once the cluster has answered.
     async fn wait_for_cluster(&mut self, servers: &Servers, begin: Instant, tell: Tell<'_>) -> Result<(), GaveUp> {
         let (tell_at, end_at) = (begin + SILENCE, begin + self.limit);
+        let route = self.observer.route();
         // A failure is a reason to ask the servers at once.
         if let Some(Report::Reached) = self.next_before(begin + SILENCE.min(self.limit) / 2).await {
             return Ok(());
@@ -110,14 +113,14 @@ impl Watch {
             };
             let finding = tokio::select! {
                 () = self.wait_until_reached() => return Ok(()),
-                finding = servers.survey(until.min(end_at)) => finding,
+                finding = servers.survey_by(&route, until.min(end_at)) => finding,
             };
             if let Finding::Up(_) = finding {
                 self.observer.reached();
                 return Ok(());
             }
             if finding.is_final() {
-                return Err(give_up(&finding, &told, None));
+                return Err(give_up(&finding, &self.observer.route(), &told, None));
             }
             let again_at = Instant::now() + RETRY_DELAY;
             if told.is_empty() && again_at >= tell_at && tell_at < end_at {
@@ -136,7 +139,7 @@ impl Watch {
                 return Ok(());
             }
             if Instant::now() >= end_at {
-                return Err(give_up(&finding, &told, Some(self.limit)));
+                return Err(give_up(&finding, &self.observer.route(), &told, Some(self.limit)));
             }
         }
     }
@@ -172,7 +175,7 @@ impl Watch {
                 tell(&["no connection to the cluster, still trying".to_owned()]);
             }
             if is_misconfigured && Instant::now() >= end_at {
-                return Err(give_up(&finding, &told, Some(self.limit)));
+                return Err(give_up(&finding, &self.observer.route(), &told, Some(self.limit)));
             }
             let again_at = Instant::now() + SILENCE;
             sleep_until(if is_misconfigured {
@@ -212,7 +215,7 @@ impl Watch {
 
 /// Asks the servers. If none of them answers, also asks the brokers that the clients know.
 async fn survey(observer: &Observer, servers: &Servers) -> Finding {
-    let finding = servers.survey(Instant::now() + SILENCE).await;
+    let finding = servers.survey_by(&observer.route(), Instant::now() + SILENCE).await;
     let mut addresses = observer.known_brokers();
     addresses.retain(|address| !servers.addresses.contains(address));
     if !matches!(finding, Finding::Down(_)) || addresses.is_empty() {
@@ -222,7 +225,7 @@ async fn survey(observer: &Observer, servers: &Servers) -> Finding {
         addresses,
         ..servers.clone()
     };
-    match others.survey(Instant::now() + SILENCE).await {
+    match others.survey_by(&observer.route(), Instant::now() + SILENCE).await {
         up @ Finding::Up(_) => up,
         _ => finding,
     }
@@ -256,7 +259,7 @@ async fn report_waits(observer: &Observer, servers: &Servers, suspicion: &Notify
 }
 
 /// Says what has not been `told` yet, and what to do.
-fn give_up(finding: &Finding, told: &[String], waited: Option<Duration>) -> GaveUp {
+fn give_up(finding: &Finding, route: &Route, told: &[String], waited: Option<Duration>) -> GaveUp {
     let mut lines = finding.lines();
     lines.retain(|line| !told.contains(line));
     let why = match waited {
@@ -266,18 +269,16 @@ fn give_up(finding: &Finding, told: &[String], waited: Option<Duration>) -> Gave
         ),
         None => "cannot connect to the cluster".to_owned(),
     };
-    lines.push(format!("{why}: {}", advice(finding)));
+    lines.push(format!("{why}: {}", advice(finding, route)));
     GaveUp(lines)
 }
 
 /// What the user can do.
-fn advice(finding: &Finding) -> String {
+fn advice(finding: &Finding, route: &Route) -> String {
     const FILE: &str = "in a properties file, and pass it with --command-config";
     let answers = match finding {
         Finding::Up(_) => return String::new(),
-        Finding::BrokersUnreachable { .. } => {
-            return "set advertised.listeners of the brokers to addresses that this machine can reach".to_owned();
-        }
+        Finding::BrokersUnreachable { server, view, .. } => return way_to_brokers(server, view),
         Finding::Down(answers) => answers,
     };
     let Some(answer) = answers.iter().find(|a| a.refusal.is_final()).or(answers.first()) else {
@@ -303,6 +304,7 @@ fn advice(finding: &Finding) -> String {
         }
         Refusal::Tls(_) => "check the ssl.* settings in the client properties".to_owned(),
         Refusal::Login(_) => "check sasl.mechanism and sasl.jaas.config in the client properties".to_owned(),
+        _ if route.diverts(&answer.address) => "check --via and --map, and that the cluster is up".to_owned(),
         Refusal::Refused if is_local(&answer.address) => format!(
             "start a broker with 'kt broker --port {}', or set --bootstrap-server",
             answer.address.port
@@ -310,6 +312,28 @@ fn advice(finding: &Finding) -> String {
         Refusal::InvalidName | Refusal::Unresolved | Refusal::NotKafka => "check --bootstrap-server".to_owned(),
         _ => "check that the cluster is up, or set --bootstrap-server".to_owned(),
     }
+}
+
+/// What to type if a bootstrap server answers, but not the brokers that it names.
+#[doc(hidden)]
+pub fn way_to_brokers(server: &Address, view: &View) -> String {
+    const AT_THE_BROKERS: &str = "set advertised.listeners of the brokers to addresses that this machine can reach";
+    let brokers = Vec::from_iter(view.nodes.values().map(|node| node.address()));
+    // The advice is pasted into a shell.
+    let Some(first) = brokers.first().filter(|first| route::is_plain_host(&first.host)) else {
+        return AT_THE_BROKERS.to_owned();
+    };
+    let ports = HashSet::<u16>::from_iter(brokers.iter().map(|broker| broker.port));
+    let option = if brokers.len() == 1 {
+        format!("add --map '{first}={server}'")
+    } else if let Some(namespace) = route::kubernetes_namespace(&first.host) {
+        format!("use --via kubectl://{namespace} --bootstrap-server {first}")
+    } else if ports.len() == brokers.len() && ports.contains(&server.port) && !server.host.contains(':') {
+        format!("add --map '*={}'", server.host)
+    } else {
+        format!("add --map '{first}=HOST:PORT' and the like for each broker, or --via ssh://HOST")
+    };
+    format!("{option}, or {AT_THE_BROKERS}")
 }
 
 fn is_local(address: &Address) -> bool {

@@ -20,7 +20,10 @@ const JOBS: [(&str, &str); 10] = [
     ("back up to a directory", "copy --topic t --to ./plain"),
     ("the same with zstd", "copy --topic t --to ./packed --compress"),
     ("back up to S3", "copy --topic t --to s3://backups/packed"),
-    ("the same without zstd", "copy --topic t --to s3://backups/plain --compress none"),
+    (
+        "the same without zstd",
+        "copy --topic t --to s3://backups/plain --compress none",
+    ),
     ("verify the directory", "backup verify ./plain"),
     ("restore from it", "copy --from ./plain --rename 'dir.*'"),
     ("restore from S3", "copy --from s3://backups/packed --rename 's3.*'"),

@@ -6,7 +6,7 @@
 //! `older` (the tools on older releases), `releases` (following Kafka's newest one),
 //! `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas),
 //! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `lag`, `interop`
-//! (other clients) and `manual` (the examples of the docs).
+//! (other clients), `reach` (tunnels and `kt proxy`) and `manual` (the examples of the docs).
 
 mod api;
 mod changes;
@@ -25,6 +25,7 @@ mod manual;
 mod older;
 mod ops;
 mod promises;
+mod reach;
 #[cfg(feature = "schemas")]
 mod records;
 mod registry;

@@ -4,7 +4,7 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -16,7 +16,7 @@ use kt_http::{Limits, Refusal, Server};
 use serde_json::{Map, Value, json};
 use tokio::net::TcpListener;
 
-use super::{Command, ControlError, VOCABULARY, run_text, to_json};
+use super::{Command, ControlError, Subject, VOCABULARY, run_text, to_json};
 use crate::cluster::Nodes;
 
 /// Maximum size of a request.
@@ -29,6 +29,18 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Serves commands until the cluster ends.
 pub(crate) async fn start(nodes: &Arc<Nodes>, address: &str) -> io::Result<SocketAddr> {
+    let mut end = nodes.end();
+    serve(Subject::Cluster(Arc::downgrade(nodes)), address, async move {
+        drop(end.wait_for(|end| *end).await)
+    })
+    .await
+}
+
+pub(super) async fn serve(
+    subject: Subject,
+    address: &str,
+    end: impl Future<Output = ()> + Send + 'static,
+) -> io::Result<SocketAddr> {
     let with_address = |e: io::Error| io::Error::new(e.kind(), format!("cannot listen on {address}: {e}"));
     let listener = TcpListener::bind(address).await.map_err(with_address)?;
     let bound = listener.local_addr()?;
@@ -41,13 +53,12 @@ pub(crate) async fn start(nodes: &Arc<Nodes>, address: &str) -> io::Result<Socke
         .limits(limits)
         .one_shot()
         .refusals(|_, why| refused(why));
-    let router = Router::new().fallback(respond).with_state(Arc::downgrade(nodes));
-    let mut end = nodes.end();
-    tokio::spawn(server.serve(router, async move { drop(end.wait_for(|end| *end).await) }));
+    let router = Router::new().fallback(respond).with_state(subject);
+    tokio::spawn(server.serve(router, end));
     Ok(bound)
 }
 
-async fn respond(State(nodes): State<Weak<Nodes>>, request: Request) -> Response {
+async fn respond(State(subject): State<Subject>, request: Request) -> Response {
     let (head, body) = request.into_parts();
     if let Some(refusal) = refusal_of(&head) {
         return refusal;
@@ -56,9 +67,9 @@ async fn respond(State(nodes): State<Weak<Nodes>>, request: Request) -> Response
         Ok(body) => body,
         Err(why) => return refused(why),
     };
-    let Some(nodes) = nodes.upgrade() else {
+    if subject.has_stopped() {
         return error(StatusCode::SERVICE_UNAVAILABLE, "the cluster has stopped");
-    };
+    }
     let result = match (head.method.as_str(), head.uri.to_string().as_str()) {
         ("GET", "/") => {
             let forms = VOCABULARY.iter().map(|(form, what)| ((*form).to_owned(), json!(what)));
@@ -67,11 +78,11 @@ async fn respond(State(nodes): State<Weak<Nodes>>, request: Request) -> Response
         ("GET", path) => {
             let words = path.split('/').skip(1).map(str::to_owned);
             match Command::from_words(std::iter::once("show".to_owned()).chain(words)) {
-                Ok(command) => nodes.run(&command).await,
+                Ok(command) => subject.run(&command).await,
                 Err(e) => return error(StatusCode::NOT_FOUND, &e.to_string()),
             }
         }
-        ("POST", "/") => run_text(&nodes, &String::from_utf8_lossy(&body)).await,
+        ("POST", "/") => run_text(&subject, &String::from_utf8_lossy(&body)).await,
         _ => return error(StatusCode::METHOD_NOT_ALLOWED, "send commands with POST /"),
     };
     let status = match &result {

@@ -1,16 +1,17 @@
 //! Observes, breaks and repairs a running cluster. These all use the same commands, [`Command`]:
 //!
 //! - [`crate::Cluster::run`], in the same process
-//! - `kt broker-ctl`, over a Unix socket in each log directory (`socket`)
+//! - `kt broker-ctl`, over a socket in each log directory (`socket`)
 //! - tests in any language, by HTTP (`http`)
 
 mod answer;
 mod command;
 pub(crate) mod http;
+mod local;
 mod moves;
 mod parse;
+mod proxy;
 mod run;
-#[cfg_attr(windows, path = "no_socket.rs")]
 mod socket;
 mod survey;
 #[cfg(test)]
@@ -30,7 +31,10 @@ pub use answer::{Answer, ClusterState, GroupState, NodeState, PartitionState};
 pub use command::{Command, Condition, Healed, Led, OPTIONS, VOCABULARY, View};
 pub(crate) use socket::{ControlSocket, StandIn};
 pub use socket::{connect, connect_to_stand_in};
+#[doc(hidden)]
+pub use {proxy::ProxyFaults, socket::connect_to_proxy};
 
+use crate::api::faults::ApiFaults;
 use crate::cluster::Nodes;
 use crate::metadata::RequestError;
 
@@ -76,20 +80,40 @@ impl Controls {
     /// The command is malformed or cannot be carried out, or the cluster has stopped.
     #[boxed]
     pub async fn run(&self, command: &str) -> Result<Answer, ControlError> {
+        run_text(&Subject::Cluster(self.0.clone()), command).await
+    }
+}
+
+/// What takes the commands.
+#[derive(Clone, Debug)]
+enum Subject {
+    Cluster(std::sync::Weak<Nodes>),
+    Proxy(Arc<ApiFaults>),
+}
+
+impl Subject {
+    fn has_stopped(&self) -> bool {
+        matches!(self, Self::Cluster(nodes) if nodes.strong_count() == 0)
+    }
+
+    async fn run(&self, command: &Command) -> Result<Answer, ControlError> {
         let stopped = || ControlError::Refused("the cluster has stopped".to_owned());
-        run_text(&self.0.upgrade().ok_or_else(stopped)?, command).await
+        match self {
+            Self::Cluster(nodes) => nodes.upgrade().ok_or_else(stopped)?.run(command).await,
+            Self::Proxy(faults) => proxy::run(faults, command),
+        }
     }
 }
 
 /// Runs a command that came as text: `kill 2`, or `{"command": "kill 2"}`.
-async fn run_text(nodes: &Arc<Nodes>, text: &str) -> Result<Answer, ControlError> {
+async fn run_text(subject: &Subject, text: &str) -> Result<Answer, ControlError> {
     let text = text.trim();
     let object: Option<Value> = serde_json::from_str(text).ok().filter(Value::is_object);
     let line = match &object {
         Some(object) => object["command"].as_str().unwrap_or_default(),
         None => text,
     };
-    nodes.run(&line.parse()?).await
+    subject.run(&line.parse()?).await
 }
 
 /// The answer as JSON, or `{"error": "..."}`.

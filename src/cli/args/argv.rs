@@ -30,6 +30,10 @@ pub fn client_secret_at(option: &str, value: &str) -> Option<usize> {
         "producer-property",
         "producer-props",
     ];
+    if option == "via" {
+        let (login, _) = value.rsplit_once('@')?;
+        return login.match_indices(':').nth(1).map(|(at, _)| at + 1);
+    }
     if !OPTIONS.contains(&option) {
         return None;
     }

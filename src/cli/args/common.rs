@@ -4,9 +4,9 @@ use super::opts::{self, Arity, Opt, OptError, Parsed};
 use crate::Invocation;
 
 /// The options that no tool reads itself.
-const TAKEN: [&Opt; 4] = [opts::CONTEXT, opts::YES, opts::WAIT, opts::JQ];
+const TAKEN: [&Opt; 6] = [opts::CONTEXT, opts::YES, opts::WAIT, opts::JQ, opts::VIA, opts::MAP];
 
-/// Adds `--context`, `--yes`, `--wait` and `--jq` to `common`, if `options` has them.
+/// Adds `--context` and the other options that no tool reads to `common`, if `options` has them.
 pub fn add(common: &mut Parsed, options: &Parsed) {
     for (given, value) in options.given() {
         if let Some(option) = TAKEN.into_iter().find(|o| o.name == given.name) {
@@ -15,7 +15,7 @@ pub fn add(common: &mut Parsed, options: &Parsed) {
     }
 }
 
-/// Removes `--context`, `--yes`, `--wait` and `--jq` from `words`, and parses them.
+/// Removes `--context` and the other options that no tool reads from `words`, and parses them.
 ///
 /// # Errors
 /// A missing value.

@@ -167,6 +167,14 @@ pub const NO_PAGER: &Opt = &Opt::flag("no-pager")
 pub const WAIT: &Opt = &Opt::value("wait", "DURATION")
     .extension()
     .help("How long to wait for a cluster that does not answer, e.g. 60s or 5m (10s by default).");
+pub(crate) const VIA: &Opt = &Opt::value("via", "URL")
+    .extension()
+    .help("Reach the cluster through ssh://USER@HOST, kubectl://NAMESPACE, socks5://HOST:PORT or http://HOST:PORT.");
+pub(crate) const MAP: &Opt = &Opt::value("map", "ADVERTISED=REACHABLE")
+    .extension()
+    .help("Connect to another HOST[:PORT] than a broker advertises. * matches anything. Repeatable.");
+/// These are not abbreviated, so that `--ma` stays `--max-messages`.
+pub(crate) const ROUTE: [&Opt; 2] = [VIA, MAP];
 pub const JQ: &Opt = &Opt::value("jq", "EXPRESSION")
     .extension()
     .help("Pass the JSON output through an expression in jq's language. Strings are printed without quotes.");
@@ -174,7 +182,7 @@ pub const JQ: &Opt = &Opt::value("jq", "EXPRESSION")
 pub const DRY_RUN: &Opt = &Opt::flag("dry-run")
     .extension()
     .help("Show what would change, and change nothing.");
-pub const COMMON: &[Opt] = &[*OUTPUT, *JQ, *CONTEXT, *YES, *WAIT, *NO_PAGER];
+pub const COMMON: &[Opt] = &[*OUTPUT, *JQ, *CONTEXT, *YES, *WAIT, *VIA, *MAP, *NO_PAGER];
 
 /// A tool's options, and the common ones that it does not replace.
 pub fn with_common<'a>(own: impl IntoIterator<Item = &'a Opt>) -> Vec<&'a Opt> {
@@ -365,7 +373,9 @@ fn lookup(opts: &'static [Opt], rules: &Rules, word: &str, name: &str) -> Result
         return Ok(o);
     }
     if rules.has_extensions && name.len() > 1 {
-        let candidates: Vec<_> = visible().filter(|o| o.name.starts_with(name)).collect();
+        let candidates: Vec<_> = visible()
+            .filter(|o| o.name.starts_with(name) && !ROUTE.contains(o))
+            .collect();
         match candidates.as_slice() {
             [one] => return Ok(one),
             [] => {}

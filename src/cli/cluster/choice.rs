@@ -5,9 +5,10 @@ use std::fmt;
 use super::{Access, ConnectionOptions, Target, servers_of};
 use crate::args::opts::{self, Parsed};
 use crate::cluster::contexts_file::Contexts;
-use crate::cluster::{kcat, patience, properties_file, protection};
+use crate::cluster::{kcat, patience, properties_file, protection, route};
 use crate::process::shutdown;
 use crate::{CliError, CliResult, Rules, Ui};
+use kt_client::net::route::Route;
 use kt_client::probe::Servers;
 use kt_client::props::Properties;
 use kt_client::reach::Observer;
@@ -79,8 +80,9 @@ impl Choice {
         mut given: ConnectionOptions<'a>,
     ) -> CliResult<Self> {
         if let Some(pool) = &ui.clusters.pool {
-            pool.options.fill_in(&mut name, &mut given);
+            pool.options.fill_in(&mut name, &mut given)?;
         }
+        given.overrides.override_with(&route::properties(&ui.common)?);
         Self::with_context(ui.rules(), name, given)
     }
 
@@ -254,6 +256,7 @@ impl Choice {
     /// # Errors
     /// The properties are invalid.
     pub fn servers(&self) -> Result<Servers, ApiError> {
+        Route::of(self.props())?;
         Servers::from_connect(&self.connect)
     }
 

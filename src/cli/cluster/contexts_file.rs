@@ -54,7 +54,7 @@ impl Contexts {
             return Some(p.into());
         }
         let base = std::env::var_os("XDG_CONFIG_HOME").map(PathBuf::from);
-        base.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".config")))
+        base.or_else(|| Some(kt_formats::files::home()?.join(".config")))
             .map(|b| b.join("kt/config.toml"))
     }
 

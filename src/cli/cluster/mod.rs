@@ -14,6 +14,7 @@ pub(crate) mod opened;
 pub mod patience;
 pub mod properties_file;
 pub mod protection;
+pub(crate) mod route;
 pub mod workers;
 
 use std::sync::Arc;
@@ -123,6 +124,8 @@ pub struct ServerArgs {
     /// How long to wait for a cluster that does not answer, e.g. 60s or 5m.
     #[arg(long, value_name = "DURATION")]
     wait: Option<String>,
+    #[command(flatten)]
+    route: route::RouteArgs,
 }
 
 impl ServerArgs {
@@ -145,6 +148,7 @@ impl ServerArgs {
         if self.yes {
             ui.common.set(opts::YES, None);
         }
+        self.route.add_to(&mut ui.common);
         Choice::new(ui, self.given())
     }
 
@@ -164,12 +168,16 @@ impl ServerArgs {
     }
 
     /// Lets these stand in for the options that a command of a batch lacks.
-    pub(crate) fn fill_in<'a>(&'a self, context: &mut Option<&'a str>, given: &mut ConnectionOptions<'a>) {
+    pub(crate) fn fill_in<'a>(&'a self, context: &mut Option<&'a str>, given: &mut ConnectionOptions<'a>) -> CliResult {
         // A login must not go to another cluster.
         if context.is_none() && given.servers.is_none() && given.controllers.is_none() {
             (*context, given.servers) = (self.context.as_deref(), self.bootstrap_server.as_deref());
             given.config_file = given.config_file.or(self.command_config.as_deref());
+            for (key, value) in self.route.properties()?.iter() {
+                given.overrides.set_default(key, value);
+            }
         }
+        Ok(())
     }
 
     /// The common options that a command of a batch starts with.

@@ -8,6 +8,7 @@ use crate::process::runtime;
 use crate::{CliError, CliResult};
 use kt_client::admin::Admin;
 use kt_client::config::{Address, ConnectConfig, parse_addresses};
+use kt_client::net::route;
 use kt_client::view::{NodeInfo, View};
 use kt_client::{AdminError, config_def};
 
@@ -17,25 +18,44 @@ use kt_client::{AdminError, config_def};
 /// # Errors
 /// The cluster is protected or does not answer.
 pub fn check(connect: &ConnectConfig) -> CliResult {
-    let contexts = Contexts::load()?.contexts;
-    let protected: Vec<(&String, &Context)> = contexts.iter().filter(|(_, c)| c.protected).collect();
-    if protected.is_empty() {
-        return Ok(());
-    }
-    let refuse_if = |is_same: &dyn Fn(&Context) -> bool| match protected.iter().find(|(_, c)| is_same(c)) {
-        Some((name, _)) => Err(CliError::failed(format!(
+    match protector(connect)? {
+        Some(name) => Err(CliError::failed(format!(
             "context '{name}' is protected and uses this cluster, so nothing was changed; add --yes to allow changes"
         ))),
         None => Ok(()),
+    }
+}
+
+/// The name of a protected context that uses this cluster.
+pub(crate) fn protector(connect: &ConnectConfig) -> CliResult<Option<String>> {
+    let contexts = Contexts::load()?.contexts;
+    let protected: Vec<(&String, &Context)> = contexts.iter().filter(|(_, c)| c.protected).collect();
+    if protected.is_empty() {
+        return Ok(None);
+    }
+    let find = |is_same: &dyn Fn(&Context) -> bool| {
+        protected
+            .iter()
+            .find(|(_, c)| is_same(c))
+            .map(|(name, _)| (*name).clone())
     };
     let given = addresses(servers_of(connect));
-    refuse_if(&|c| share_an_address(&c.addresses(), &given))?;
+    // Behind another tunnel, the same addresses may be another cluster. Then only its id can tell.
+    let has_same_names = |c: &Context| {
+        let has_other_route = c
+            .client_properties()
+            .is_ok_and(|own| !route::is_same(&own, &connect.props));
+        c.cluster_id.is_none() || !has_other_route
+    };
+    if let Some(name) = find(&|c| has_same_names(c) && share_an_address(&c.addresses(), &given)) {
+        return Ok(Some(name));
+    }
     let cluster = identify(connect)?;
     let brokers: Vec<Address> = cluster.nodes.values().map(NodeInfo::address).collect();
-    refuse_if(&|c| {
+    Ok(find(&|c| {
         let same_id = c.cluster_id.is_some() && c.cluster_id == cluster.cluster_id;
-        same_id || share_an_address(&c.addresses(), &brokers)
-    })
+        same_id || (has_same_names(c) && share_an_address(&c.addresses(), &brokers))
+    }))
 }
 
 /// Whether two comma-separated lists of servers have one in common.

@@ -30,6 +30,7 @@ const REFUSED: &[&str] = &[
     "connect-mirror-maker",
     "connect-standalone",
     "mirror",
+    "proxy",
     "rest-proxy",
     "dev",
     "monitor",

@@ -10,6 +10,7 @@ use std::path::Path;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use kt_client::net::route::Route;
 use serde_json::{Value, json};
 
 use crate::cluster::{Access, ServerArgs};
@@ -150,10 +151,17 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
 
 async fn send_to_cluster(ui: &mut Ui, args: &Args, command: &Command) -> CliResult<Value> {
     let access = Access::change_if(!matches!(command, Command::Show(_) | Command::Wait(..)));
-    let mut target = args.server.choose(ui)?.open(ui, access)?;
+    let choice = args.server.choose(ui)?;
+    // Through a tunnel, the addresses are those of another machine.
+    let is_direct = Route::of(choice.props())?.is_direct();
+    // The faults of a proxy change nothing in its cluster, however protected that is.
+    if is_direct && let Some(answer) = send_to_proxy(choice.bootstrap_servers(), command) {
+        return answer;
+    }
+    let mut target = choice.open(ui, access)?;
     // Faults do not affect this client.
     target.connect.props.set("client.id", CLIENT_ID);
-    if let Some(answer) = send_to_stand_in(target.bootstrap_servers(), command) {
+    if is_direct && let Some(answer) = send_to_stand_in(target.bootstrap_servers(), command) {
         return answer;
     }
     let admin = target.admin_without_warnings().await?;
@@ -210,6 +218,15 @@ fn send(dir: &Path, command: &Command) -> CliResult<Value> {
     control::connect(dir)
         .and_then(|socket| exchange(socket, command))
         .map_err(failed)
+}
+
+/// Returns `None` unless one of the servers is a `kt proxy` on this machine.
+fn send_to_proxy(servers: &str, command: &Command) -> Option<CliResult<Value>> {
+    let addresses = parse_addresses(&config_def::list(servers)).ok()?;
+    let socket = addresses
+        .iter()
+        .find_map(|address| control::connect_to_proxy(&address.host, address.port).ok())?;
+    Some(exchange(socket, command).map_err(|e| CliError::failed(format!("the proxy at {servers}: {e}"))))
 }
 
 /// Sends the command to the cluster that has one of the servers as a node that is down. Returns `None` if there is no

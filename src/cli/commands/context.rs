@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use kt_client::net::route::Route;
 use serde_json::json;
 use toml_edit::Table;
 
 use crate::cluster::contexts_file::{self, Contexts};
+use crate::cluster::route::RouteArgs;
 use crate::cluster::{Choice, ConnectionOptions, Source};
 use crate::dispatch::completions;
 use crate::process::runtime;
@@ -21,6 +23,8 @@ use kt_ops::connect::secrets::{HIDDEN, hide_embedded};
 
 /// How long to look for the id of a protected cluster.
 const IDENTIFY_LIMIT: Duration = Duration::from_secs(2);
+/// The same, if a tunnel has to be opened first.
+const TUNNEL_LIMIT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
@@ -76,6 +80,8 @@ pub struct Settings {
     /// allows them again.
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true", value_name = "BOOL")]
     protected: Option<bool>,
+    #[command(flatten)]
+    route: RouteArgs,
 }
 
 pub static CONTEXTS: Shape = Shape {
@@ -198,7 +204,12 @@ impl Settings {
         if let Some(protected) = self.protected {
             contexts_file::set(context, "protected", protected);
         }
-        for property in &self.properties {
+        let route = self.route.properties()?;
+        if !route.is_empty() {
+            context.remove("cluster-id");
+        }
+        let route = Vec::from_iter(route.iter().map(|(key, value)| format!("{key}={value}")));
+        for property in self.properties.iter().chain(&route) {
             let expected = || CliError::usage(format!("--property {property}: expected KEY=VALUE"));
             let (key, value) = property.split_once('=').ok_or_else(expected)?;
             let properties = contexts_file::table(context, "properties");
@@ -228,7 +239,13 @@ fn identify(ui: &mut Ui, name: &str) -> CliResult {
         return Ok(());
     }
     let servers = choice.servers()?;
-    let finding = runtime::block_on(async { servers.survey(tokio::time::Instant::now() + IDENTIFY_LIMIT).await })?;
+    let route = Route::of(choice.props())?;
+    let limit = if route.is_direct() {
+        IDENTIFY_LIMIT
+    } else {
+        TUNNEL_LIMIT
+    };
+    let finding = runtime::block_on(async { servers.survey_by(&route, tokio::time::Instant::now() + limit).await })?;
     let why = match finding {
         Finding::Up(view) | Finding::BrokersUnreachable { view, .. } => match view.cluster_id {
             Some(id) => return contexts_file::set_cluster_id(name, &id),

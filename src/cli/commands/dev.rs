@@ -51,7 +51,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         .command
         .split_first()
         .ok_or_else(|| CliError::usage("no command given after --"))?;
-    let mut command = Command::new(program);
+    let mut command = Command::new(system::find_program(program));
     command
         .args(rest)
         .env(BOOTSTRAP_VARIABLE, &servers)

@@ -1,6 +1,5 @@
 //! `kt install-links DIR`: creates links to this binary, named like Kafka's scripts.
 
-use std::env::consts::EXE_SUFFIX;
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
@@ -23,19 +22,29 @@ pub struct Args {
     output: OutputArgs,
 }
 
+/// Git Bash finds `.sh.exe` by `.sh`, and `.bat` is what Kafka has in `bin\windows`.
+const ENDINGS: &[&str] = if cfg!(windows) {
+    &[".sh.exe", ".exe", ".bat"]
+} else {
+    &[".sh", ""]
+};
+
 pub static LINKS: Shape = Shape {
     action: "",
     columns: &[table::text("link", "path of the link"), table::ERROR],
 };
 
-/// Links every script's name, with and without `.sh`. If a name is taken, creates no links unless `--force` is given.
+/// Links every script's name, with each of its endings. If a name is taken, creates no links unless `--force` is given.
 pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     args.output.apply(ui)?;
     let binary = std::env::current_exe()?;
     std::fs::create_dir_all(&args.dir).with_context(|| args.dir.display().to_string())?;
     let links: Vec<PathBuf> = all_scripts()
-        .flat_map(|t| [format!("{}.sh", t.script), t.script.to_string()])
-        .map(|name| args.dir.join(name + EXE_SUFFIX))
+        .flat_map(|t| {
+            ENDINGS
+                .iter()
+                .map(|ending| args.dir.join(format!("{}{ending}", t.script)))
+        })
         .collect();
     if let Some(taken) = links.iter().find(|l| !args.force && taken(l, &binary)) {
         return Err(CliError::failed(format!(

@@ -19,6 +19,7 @@ pub mod log;
 pub mod monitor;
 pub mod plan_moves;
 pub mod produce;
+pub(crate) mod proxy;
 pub mod ready;
 pub mod rest_proxy;
 #[cfg(feature = "schemas")]

@@ -10,6 +10,7 @@ use kt_ops::lag;
 use super::broker::{LogArgs, StopCondition};
 use super::lag::policy::PolicyArgs;
 use crate::args::time::parse_duration;
+use crate::cluster::route::RouteArgs;
 use crate::cluster::{Choice, ConnectionOptions, Source};
 use crate::{CliError, CliResult, Rules, Ui};
 
@@ -45,6 +46,8 @@ pub struct Args {
     /// Keep an alert for each group that is not OK in this Alertmanager, such as `http://localhost:9093`.
     #[arg(long, value_name = "URL")]
     alertmanager: Option<String>,
+    #[command(flatten)]
+    route: RouteArgs,
     #[command(flatten)]
     policy: PolicyArgs,
     #[command(flatten)]
@@ -101,7 +104,11 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     args.log.install()?;
     let mut stop_condition = StopCondition::new(false)?;
     let (mut clusters, mut address) = (Vec::new(), None);
-    let choose = |context, given| Choice::with_context(Rules::KT, context, given);
+    let route = args.route.properties()?;
+    let choose = |context, mut given: ConnectionOptions<'_>| {
+        given.overrides.override_with(&route);
+        Choice::with_context(Rules::KT, context, given)
+    };
     if let Some(path) = &args.config {
         let config = burrow_config::read(path).map_err(CliError::failed)?;
         if !config.ignored.is_empty() {
@@ -117,7 +124,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
                 overrides: own.props,
                 ..ConnectionOptions::default()
             };
-            let choice = Choice::with_context(Rules::KT, None, given)?;
+            let choice = choose(None, given)?;
             clusters.push(Cluster {
                 interval: own.interval,
                 lag: own.lag,

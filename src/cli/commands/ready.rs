@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use kt_client::net::route::Route;
 use tokio::time::Instant;
 
 use crate::args::time::parse_duration;
@@ -99,9 +100,10 @@ async fn wait_for_brokers(
     const POLL_INTERVAL: Duration = Duration::from_millis(50);
     /// How long the command is silent, and how often it says that something else is wrong.
     const SILENCE: Duration = Duration::from_secs(3);
+    let route = Route::of(&target.connect.props).map_err(|e| e.text().to_owned())?;
     let (mut said, mut said_at) = (String::new(), Instant::now());
     loop {
-        let finding = servers.survey(deadline).await;
+        let finding = servers.survey_by(&route, deadline).await;
         let why = match &finding {
             Finding::Up(view) if view.nodes.len() >= min_brokers => {
                 let brokers: Vec<NodeInfo> = view.nodes.values().cloned().collect();
@@ -111,6 +113,13 @@ async fn wait_for_brokers(
                 }
             }
             Finding::Up(view) => format!("{} of {min_brokers} brokers", view.nodes.len()),
+            Finding::BrokersUnreachable { server, view, .. } => {
+                format!(
+                    "{}; {}",
+                    finding.lines().join("; "),
+                    kt_ops::patience::way_to_brokers(server, view)
+                )
+            }
             _ => finding.lines().join("; "),
         };
         if finding.is_final() || Instant::now() + POLL_INTERVAL >= deadline {

@@ -71,6 +71,8 @@ const EXAMPLES: &[Example] = &[
     ("kt context list", "List the contexts"),
     ("kt context show staging", "Show one, without its passwords"),
     ("kt context remove staging", "Remove it"),
+    ("kt proxy --context NAME --read-only", "Let local programs read a cluster at localhost:9092"),
+    ("kt proxy --port PORT --log", "See what a client sends"),
     ("kt rest-proxy --port PORT", "Serve a cluster over HTTP"),
     ("kt schema-registry --port 8081", "Serve the schemas of a cluster"),
     ("kt schema list", "List the subjects"),
@@ -134,7 +136,7 @@ fn exit_codes(name: &str) -> [&'static str; 2] {
             "The results were compared.",
             "One is worse than --fail-above allows, or cannot be read.",
         ],
-        "broker" | "monitor" | "rest-proxy" | "schema-registry" => {
+        "broker" | "monitor" | "proxy" | "rest-proxy" | "schema-registry" => {
             ["It was stopped by Ctrl-C or SIGTERM.", "It could not start, or failed."]
         }
         "dev" => [
@@ -188,7 +190,10 @@ fn write_page(command: &Command, name: &str, dir: &Path) -> io::Result<()> {
     for (code, meaning) in ["0", "1"].into_iter().zip(exit_codes(name)) {
         more.control("TP", []).text([bold(code)]).text([roman(meaning)]);
     }
-    if !matches!(name, "broker" | "monitor" | "rest-proxy" | "schema-registry" | "dev") {
+    if !matches!(
+        name,
+        "broker" | "monitor" | "proxy" | "rest-proxy" | "schema-registry" | "dev"
+    ) {
         let signals = [roman("Ctrl-C or SIGTERM ended it before it was done.")];
         more.control("TP", []).text([bold("130, 143")]).text(signals);
     }

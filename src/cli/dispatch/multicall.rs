@@ -91,6 +91,8 @@ fn run(argv: &[OsString]) -> u8 {
             .to_string_lossy()
             .into_owned()
     });
+    // A search of PATH may yield `.EXE`.
+    let program = program.map(|name| if cfg!(windows) { name.to_lowercase() } else { name });
     let script = program
         .as_deref()
         .map(|p| p.strip_suffix(EXE_SUFFIX).unwrap_or(p))

@@ -8,7 +8,7 @@ use super::tool::Purpose;
 use super::{completions, generate, manual, multicall};
 use crate::commands::{
     apply, backup, batch, broker, broker_ctl, connect, console, container, context, copy, dev, export, install_links,
-    lag, log, monitor, ready, rest_proxy, sql, status, tour, undo,
+    lag, log, monitor, proxy, ready, rest_proxy, sql, status, tour, undo,
 };
 #[cfg(feature = "schemas")]
 use crate::commands::{schema, schema_registry};
@@ -55,6 +55,11 @@ enum Native {
     /// It has the API v2, and the producing of v3. Everybody whom it admits acts with the proxy's own login to Kafka.
     #[command(after_help = rest_proxy::SETTINGS_HELP)]
     RestProxy(rest_proxy::Args),
+    /// Serve a cluster on local ports, to programs without TLS, a login or a tunnel
+    ///
+    /// Each broker gets a port, and the addresses in all answers lead back here. Whoever reaches these ports acts with the proxy's own
+    /// login. 'kt broker-ctl fail', 'drop' and 'delay' work on the proxy, and affect only its clients.
+    Proxy(proxy::Args),
     /// Check that a cluster is up (exit code 0 or 1)
     Ready {
         #[command(flatten)]
@@ -91,7 +96,7 @@ enum Native {
     /// Every topic is a table. Its columns come from its schemas in the registry, or from a sample of its JSON or CSV values,
     /// and _key, _partition, _offset, _timestamp and _headers are columns, too. Without a statement, this is a prompt.
     ///
-    /// Only a kt that was built with the feature 'sql' runs statements: cargo install --locked --path . --features sql
+    /// Only the packages with 'sql' in their names run statements, or a build with that feature: cargo install --locked --path . --features sql
     #[command(after_help = sql::STATEMENTS_HELP)]
     Sql(sql::Args),
     /// Look at the connectors of any Kafka Connect cluster, and change them
@@ -225,6 +230,7 @@ pub static SHAPES: &[(&str, &Shape)] = &[
     ("lag", &lag::PARTITIONS),
     ("log", &log::ENTRIES),
     ("perf-test compare", &perf_test::compare::COMPARISON),
+    ("proxy", &proxy::ENTRIES),
     ("ready", &ready::READY),
     ("status", &status::STATUS),
     ("undo", &edits::EDITS),
@@ -249,7 +255,7 @@ pub static SHAPES: &[(&str, &Shape)] = &[
 /// What a command is for.
 pub fn purpose(name: &str) -> Purpose {
     match name {
-        "batch" | "context" | "log" | "ready" | "status" | "ui" | "undo" => Purpose::Cluster,
+        "batch" | "context" | "log" | "proxy" | "ready" | "status" | "ui" | "undo" => Purpose::Cluster,
         "backup" | "connect" | "copy" | "sql" => Purpose::Records,
         "lag" | "monitor" => Purpose::Groups,
         "apply" | "export" => Purpose::Topics,
@@ -330,6 +336,7 @@ pub fn run(ui: &mut Ui, words: &[String]) -> CliResult {
         Native::Dev(a) => runtime::block_on_all(dev::run(ui, a))?,
         #[cfg(feature = "schemas")]
         Native::SchemaRegistry(a) => runtime::block_on_all(schema_registry::run(ui, a))?,
+        Native::Proxy(a) => runtime::block_on_all(proxy::run(ui, a))?,
         Native::RestProxy(a) => runtime::block_on_all(rest_proxy::run(ui, a))?,
         Native::Ready { args, output } => {
             output.apply(ui)?;

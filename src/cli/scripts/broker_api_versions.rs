@@ -13,6 +13,7 @@ use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Opt, Tool, Ui, runs};
 use kt_client::admin::{Items, NodeInfo};
 use kt_client::config::Address;
+use kt_client::net::route::Route;
 use kt_client::{AdminError, ClientConfig};
 use kt_formats::wire::api::VersionRange;
 use kt_java::hash::{JavaHash, hash_map_order};
@@ -205,7 +206,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             bootstrap_nodes(&config)
         ))
     };
-    if !is_reachable(&config.bootstrap, timeout).await {
+    if !is_reachable(&Route::of(&config.props)?, &config.bootstrap, timeout).await {
         return Err(failed());
     }
     let found = match admin.api_versions().await {
@@ -259,9 +260,9 @@ pub(super) fn print(ui: &mut Ui, shape: &'static Shape, found: Items<NodeInfo, V
 }
 
 /// Whether any address accepts connections. Like Kafka's tool, tries each once and does not wait for brokers to start.
-async fn is_reachable(addresses: &[Address], timeout: Duration) -> bool {
+async fn is_reachable(route: &Route, addresses: &[Address], timeout: Duration) -> bool {
     for address in addresses {
-        let connecting = tokio::net::TcpStream::connect((address.host.as_str(), address.port));
+        let connecting = route.connect(address);
         if matches!(tokio::time::timeout(timeout, connecting).await, Ok(Ok(_))) {
             return true;
         }

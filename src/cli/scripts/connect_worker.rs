@@ -100,7 +100,8 @@ async fn run(ui: &mut Ui, line: Line, mode: Mode, usage: &str) -> CliResult {
         };
         return crate::process::daemon::start(ui, line.tool, log, words);
     }
-    let props = load(ui, file, WORKER_EXIT)?;
+    let mut props = load(ui, file, WORKER_EXIT)?;
+    props.override_with(&crate::cluster::route::properties(&ui.common)?);
     let connectors = connector_files
         .iter()
         .map(|file| read_connector(ui, file))

@@ -134,7 +134,8 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             });
         }
     };
-    let props = properties_file::load(ui.rules(), &options.file)?;
+    let mut props = properties_file::load(ui.rules(), &options.file)?;
+    props.override_with(&crate::cluster::route::properties(&ui.common)?);
     let config = Config::new(&props, &options.targets).map_err(|e| CliError::Failed {
         message: format!("{}: {}", options.file, e.text()),
         script_exit: CONFIG_EXIT,

@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use serde_json::json;
 
@@ -162,7 +161,7 @@ fn processes() -> io::Result<Vec<Process>> {
     let own = i32::try_from(std::process::id()).unwrap_or(0);
     let mut all = match Path::new("/proc/self/cmdline").exists() {
         true => processes_in_proc()?,
-        false => processes_from_ps()?,
+        false => processes_of_system()?,
     };
     all.retain(|p| p.pid != own);
     all.sort_by_key(|p| p.pid);
@@ -191,8 +190,27 @@ fn processes_in_proc() -> io::Result<Vec<Process>> {
     Ok(all)
 }
 
-fn processes_from_ps() -> io::Result<Vec<Process>> {
-    let output = Command::new("ps").args(["-axww", "-o", "pid=,args="]).output()?;
+#[cfg(windows)]
+fn processes_of_system() -> io::Result<Vec<Process>> {
+    let process = |found: &sysinfo::Process| {
+        let mut args = Vec::from_iter(found.cmd().iter().map(|word| word.to_string_lossy().into_owned()));
+        if let Some(program) = args.first_mut() {
+            *program = program.to_lowercase().trim_end_matches(".exe").replace('\\', "/");
+        }
+        Process {
+            pid: found.pid().as_u32().cast_signed(),
+            args,
+            dir: found.cwd().map(Path::to_owned),
+        }
+    };
+    Ok(sysinfo::System::new_all().processes().values().map(process).collect())
+}
+
+#[cfg(unix)]
+fn processes_of_system() -> io::Result<Vec<Process>> {
+    let output = std::process::Command::new("ps")
+        .args(["-axww", "-o", "pid=,args="])
+        .output()?;
     let process = |line: &str| {
         let mut words = line.split_whitespace().map(String::from);
         let pid = words.next()?.parse().ok()?;

@@ -101,6 +101,7 @@ impl fmt::Debug for Ui {
 impl Ui {
     /// Uses the process's stdout (buffered until [`Ui::flush`]) and stderr.
     pub fn stdio(invocation: Invocation) -> Self {
+        crate::process::system::prepare_terminal();
         let screen = Screen::of_stdout();
         let adapts = invocation.rules().adapts_to_terminal;
         let out = Output::new(Box::new(BufWriter::with_capacity(64 * 1024, Stdout(io::stdout()))));
@@ -231,7 +232,7 @@ impl Ui {
             return Ok(None);
         }
         let file = system::stdout_file()?;
-        Ok(file.metadata()?.is_file().then_some(file))
+        Ok(system::is_on_disk(&file).then_some(file))
     }
 
     /// The stream for everything else. Does not flush stdout.

@@ -114,7 +114,11 @@ impl Admin {
             bootstrap: Bootstrap::Servers(list.join(",")),
             props: Properties::new().observed_by(observer),
         })?;
-        Ok(Self::new(Router::with_settings(config, servers.settings.clone())))
+        Ok(Self::new(Router::with_settings(
+            config,
+            servers.settings.clone(),
+            observer.route(),
+        )))
     }
 
     fn new(router: Router) -> Admin {

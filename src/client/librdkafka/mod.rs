@@ -26,7 +26,6 @@ pub mod produce;
 mod producer;
 #[doc(hidden)]
 pub mod record_size;
-mod relay;
 pub mod statistics;
 pub(super) mod topic;
 mod tunnel;
@@ -53,6 +52,7 @@ use super::props::Properties;
 use crate::net::conn::{ConnSecurity, ConnSettings};
 use crate::net::probe::Servers;
 use crate::net::reach::Observer;
+use crate::net::route::Route;
 use kt_formats::TopicPartition;
 
 pub use consumer::consumer;
@@ -73,7 +73,7 @@ pub struct DataConfig {
     servers: String,
     /// For the [`Observer`].
     reported: Servers,
-    /// `None` for PLAINTEXT.
+    /// `None` for direct connections with PLAINTEXT.
     tunnel: Option<TunnelSettings>,
 }
 
@@ -118,7 +118,13 @@ impl DataConfig {
         T: FromClientConfigAndContext<C>,
     {
         let observer = self.props.observer();
-        observer.started(&self.reported);
+        let route = self
+            .tunnel
+            .as_ref()
+            .map(|tunnel| tunnel.route.clone())
+            .unwrap_or_default();
+        route.prepare(&self.reported.addresses)?;
+        observer.started(&self.reported, &route);
         observer.need(
             self.rdkafka
                 .get("transactional.id")
@@ -127,7 +133,7 @@ impl DataConfig {
         let client = self.rdkafka.create_with_context(context);
         let client = client.map_err(|e| ApiError::kafka(e.to_string()))?;
         if self.tunnel.is_some() {
-            tunnel::attach(native(&client), &self.servers)?;
+            tunnel::attach(native(&client), &self.servers, &route)?;
         }
         Ok(client)
     }
@@ -419,7 +425,8 @@ fn common(props: &Properties, client: Client, default_id: &str) -> Result<DataCo
             security: security.clone(),
         },
     };
-    let tunnel = if security.is_plaintext() {
+    let route = Route::of(props)?;
+    let tunnel = if security.is_plaintext() && route.is_direct() {
         map.set("bootstrap.servers", &servers);
         None
     } else {
@@ -429,6 +436,7 @@ fn common(props: &Properties, client: Client, default_id: &str) -> Result<DataCo
         map.set("socket.nagle.disable", false);
         Some(TunnelSettings {
             security,
+            route,
             client_id,
             setup_timeout,
         })

@@ -1,6 +1,6 @@
-//! TLS and SASL for librdkafka, which itself only opens plain connections.
+//! TLS, SASL and routes for librdkafka, which itself only opens plain connections.
 //!
-//! For a secured cluster, librdkafka's connect callback replaces the new socket with one end of a socket pair. A thread
+//! For a cluster that needs them, librdkafka's connect callback replaces the new socket with one end of a socket pair. A thread
 //! of ours opens the real connection at the other end, with the code that the wire client uses, and relays the bytes.
 
 use std::ffi::{CStr, c_char, c_int, c_void};
@@ -16,11 +16,12 @@ use rdkafka::client::{Client, ClientContext};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-use super::relay::{self, Renewal};
 use super::{CallbackErrors, DataContext, local};
 use crate::config::{Address, parse_address};
 use crate::error::ApiError;
-use crate::net::conn::{ConnSecurity, Handshake, connect_socket, login_server, unreachable};
+use crate::net::conn::{ConnSecurity, Handshake, connect_socket, connect_tcp, unreachable};
+use crate::net::relay::{self, Renewal};
+use crate::net::route::Route;
 
 /// How long the last bytes of a closed client may take to reach the brokers.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -29,6 +30,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug)]
 pub(super) struct TunnelSettings {
     pub security: ConnSecurity,
+    pub route: Route,
     pub client_id: String,
     /// Limits TCP connection, TLS handshake and authentication together, as in librdkafka.
     pub setup_timeout: Duration,
@@ -111,7 +113,7 @@ async fn connect(request: Request, settings: Arc<TunnelSettings>, callback_error
     let opening = open(request.socket, &request.address, &settings);
     let opened = tokio::time::timeout(settings.setup_timeout, opening).await;
     match opened.unwrap_or_else(|_| Err(unreachable(&request.address, "timed out"))) {
-        Ok((handshake, renewal)) => relay::run(local, handshake, renewal).await,
+        Ok((handshake, renewal)) => relay::run(Box::new(local), handshake, renewal).await,
         Err(e) => callback_errors.lock().add_failed_connection(e),
     }
 }
@@ -121,19 +123,11 @@ async fn open(
     address: &Address,
     settings: &TunnelSettings,
 ) -> Result<(Handshake, Option<Renewal>), ApiError> {
-    let tcp = connect_socket(socket, address).await?;
-    let mut handshake = Handshake::start(tcp, address, &settings.security, settings.client_id.clone()).await?;
-    let Some(credentials) = &settings.security.credentials else {
-        return Ok((handshake, None));
+    let tcp = match settings.route.is_direct() {
+        true => connect_socket(socket, address).await?,
+        false => connect_tcp(&settings.route, address, settings.setup_timeout).await?,
     };
-    let server = login_server(address, &handshake.api_versions().await?)?;
-    let renew_at = credentials.log_in_to(&server, &mut handshake).await?;
-    let renewal = renew_at.map(|at| Renewal {
-        at,
-        server,
-        credentials: credentials.clone(),
-    });
-    Ok((handshake, renewal))
+    relay::secure(tcp, address, &settings.security, &settings.client_id).await
 }
 
 /// A client context whose connections can be tunnelled.
@@ -149,7 +143,7 @@ impl Tunnelled for DataContext {
 
 /// Sends all connections of `client` through the tunnel of its context. Must be called before the client knows a
 /// broker: `servers` are added here.
-pub(super) fn attach<C: Tunnelled>(client: &Client<C>, servers: &str) -> Result<(), ApiError> {
+pub(super) fn attach<C: Tunnelled>(client: &Client<C>, servers: &str, route: &Route) -> Result<(), ApiError> {
     let servers = std::ffi::CString::new(servers).map_err(|e| ApiError::config(e.to_string()))?;
     let native = client.native_ptr();
     // SAFETY: the client is alive. `rd_kafka_conf` returns its own configuration, which rdkafka offers no way to change
@@ -157,9 +151,45 @@ pub(super) fn attach<C: Tunnelled>(client: &Client<C>, servers: &str) -> Result<
     unsafe {
         let conf = rdkafka_sys::rd_kafka_conf(native).cast_mut();
         rdkafka_sys::rd_kafka_conf_set_connect_cb(conf, Some(on_connect::<C>));
+        if !route.is_direct() {
+            rd_kafka_conf_set_resolve_cb(conf, on_resolve);
+        }
         rdkafka_sys::rd_kafka_brokers_add(native, servers.as_ptr());
     }
     Ok(())
+}
+
+type Resolve = unsafe extern "C" fn(
+    *const c_char,
+    *const c_char,
+    *const local::AddrInfo,
+    *mut *mut local::AddrInfo,
+    *mut c_void,
+) -> c_int;
+
+// rdkafka-sys has no binding for it.
+unsafe extern "C" {
+    fn rd_kafka_conf_set_resolve_cb(conf: *mut rdkafka_sys::RDKafkaConf, resolve: Resolve);
+}
+
+/// librdkafka connects only to names that resolve. So each gets an address, which the tunnel then ignores.
+unsafe extern "C" fn on_resolve(
+    host: *const c_char,
+    port: *const c_char,
+    hints: *const local::AddrInfo,
+    found: *mut *mut local::AddrInfo,
+    _: *mut c_void,
+) -> c_int {
+    // SAFETY: librdkafka passes the arguments of `getaddrinfo`, or no host and an earlier result to free.
+    unsafe {
+        if host.is_null() {
+            local::freeaddrinfo(*found);
+            return 0;
+        }
+        // Without flags, this also works on a machine that has only IPv6.
+        let hints = local::AddrInfo { ai_flags: 0, ..*hints };
+        local::getaddrinfo(c"127.0.0.1".as_ptr().cast(), port.cast(), &raw const hints, found)
+    }
 }
 
 /// librdkafka's connect callback. Returns 0 or an errno.

@@ -23,6 +23,7 @@ use tokio::time::Instant;
 
 use crate::config::{Address, ClientConfig};
 use crate::error::ApiError;
+use crate::net::route::Route;
 use crate::props::Properties;
 use crate::security::{self, Credentials, Security};
 use kt_formats::wire::frame::{self, FrameError, MAX_RESPONSE_BYTES};
@@ -169,7 +170,6 @@ impl Handshake {
         })
     }
 
-    #[cfg(feature = "librdkafka")]
     pub(crate) fn into_stream(self) -> Box<dyn Stream> {
         self.stream
     }
@@ -276,7 +276,11 @@ impl Conn {
     /// A `DisconnectException` if the node is unreachable or disconnects, or an authentication exception.
     #[boxed]
     pub async fn open(address: &Address, settings: &ConnSettings) -> Result<Conn, ApiError> {
-        let tcp = connect_tcp(address, settings.setup_timeout).await?;
+        Self::open_by(&Route::default(), address, settings).await
+    }
+
+    pub(crate) async fn open_by(route: &Route, address: &Address, settings: &ConnSettings) -> Result<Conn, ApiError> {
+        let tcp = connect_tcp(route, address, settings.setup_timeout).await?;
         Self::from_tcp(tcp, address, settings).await
     }
 
@@ -499,7 +503,12 @@ async fn read_responses(mut read: ReadHalf<Box<dyn Stream>>, pending: PendingReq
 }
 
 /// Tries each address that the name resolves to, in order (`client.dns.lookup=use_all_dns_ips`).
-async fn connect_tcp(address: &Address, timeout: Duration) -> Result<TcpStream, ApiError> {
+pub(crate) async fn connect_tcp(route: &Route, address: &Address, timeout: Duration) -> Result<TcpStream, ApiError> {
+    if route.diverts(address) {
+        let connected = tokio::time::timeout(timeout, route.connect(address)).await;
+        let connected = connected.map_err(|_| unreachable(address, "timed out"))?;
+        return connected.map_err(|e| unreachable(address, &e.to_string()));
+    }
     let resolved = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
     let resolved = resolved.map_err(|e| unreachable(address, &e.to_string()))?;
     let mut last = unreachable(address, "the host name has no IP address");

@@ -7,5 +7,7 @@ mod conn_tests;
 pub mod metadata;
 pub mod probe;
 pub mod reach;
+pub mod relay;
+pub mod route;
 pub mod router;
 pub mod view;

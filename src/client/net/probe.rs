@@ -15,6 +15,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use crate::config::{Address, ClientConfig, ConnectConfig};
 use crate::error::ApiError;
 use crate::net::conn::{Conn, ConnSecurity, ConnSettings, Handshake};
+use crate::net::route::Route;
 use crate::net::view::{NodeInfo, View};
 use crate::security::{Credentials, SecurityProtocol};
 use kt_formats::wire::ErrorCode;
@@ -154,8 +155,15 @@ impl Servers {
     /// Asks all servers at once, until one answers or the time is up.
     #[boxed]
     pub async fn survey(&self, until: Instant) -> Finding {
+        self.survey_by(&Route::default(), until).await
+    }
+
+    /// The same through a tunnel, or with other addresses.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn survey_by(&self, route: &Route, until: Instant) -> Finding {
         let until = until.max(Instant::now() + SHORTEST_SURVEY);
-        let (server, view) = match self.first_answer(&self.addresses, until).await {
+        let (server, view) = match self.first_answer(route, &self.addresses, until).await {
             Ok(found) => found,
             Err(answers) => return Finding::Down(answers),
         };
@@ -165,14 +173,19 @@ impl Servers {
             return Finding::Up(view);
         }
         let until = until.max(Instant::now() + EXPLAIN_LIMIT);
-        match self.first_answer(&brokers, until).await {
+        match self.first_answer(route, &brokers, until).await {
             Ok(_) => Finding::Up(view),
             Err(brokers) => Finding::BrokersUnreachable { server, view, brokers },
         }
     }
 
-    async fn first_answer(&self, addresses: &[Address], until: Instant) -> Result<(Address, View), Vec<FailedProbe>> {
-        let probe = |(i, address)| async move { (i, self.probe(address, until).await) };
+    async fn first_answer(
+        &self,
+        route: &Route,
+        addresses: &[Address],
+        until: Instant,
+    ) -> Result<(Address, View), Vec<FailedProbe>> {
+        let probe = |(i, address)| async move { (i, self.probe(route, address, until).await) };
         let mut asked: FuturesUnordered<_> = addresses.iter().enumerate().map(probe).collect();
         let mut refusals = Vec::new();
         while let Some((i, answer)) = asked.next().await {
@@ -189,9 +202,11 @@ impl Servers {
         Err(refusals.into_iter().map(answer).collect())
     }
 
-    async fn probe(&self, address: &Address, until: Instant) -> Result<View, Refusal> {
+    async fn probe(&self, route: &Route, address: &Address, until: Instant) -> Result<View, Refusal> {
         let silent = |connected| Refusal::Silent { connected };
-        let tcp = timeout_at(until, connect(address)).await.map_err(|_| silent(false))??;
+        let tcp = timeout_at(until, connect(route, address))
+            .await
+            .map_err(|_| silent(false))??;
         let asking = async {
             let conn = Conn::from_tcp(tcp, address, &self.settings)
                 .await
@@ -203,12 +218,12 @@ impl Servers {
             Err(_) => Err(silent(true)),
             Ok(Ok(view)) if view.nodes.is_empty() => Err(Refusal::NoBrokers),
             Ok(Ok(view)) => Ok(view),
-            Ok(Err((error, is_open))) => Err(self.explain(address, &error, is_open).await),
+            Ok(Err((error, is_open))) => Err(self.explain(route, address, &error, is_open).await),
         }
     }
 
     /// Finds the reason for an error. `is_open`: whether the handshakes had succeeded.
-    async fn explain(&self, address: &Address, error: &ApiError, is_open: bool) -> Refusal {
+    async fn explain(&self, route: &Route, address: &Address, error: &ApiError, is_open: bool) -> Refusal {
         let security = &self.settings.security;
         let is_tls = security.tls.is_some();
         if error.code == ErrorCode::ILLEGAL_SASL_STATE {
@@ -227,12 +242,12 @@ impl Servers {
         }
         let expected = async {
             if is_open {
-                let mechanisms = self.mechanisms(address, security.tls.clone()).await?;
+                let mechanisms = self.mechanisms(route, address, security.tls.clone()).await?;
                 (!mechanisms.is_empty()).then_some((is_tls, mechanisms))
             } else if is_tls {
-                Some((false, self.mechanisms(address, None).await?))
+                Some((false, self.mechanisms(route, address, None).await?))
             } else {
-                speaks_tls(address).await.then(|| (true, Vec::new()))
+                speaks_tls(route, address).await.then(|| (true, Vec::new()))
             }
         };
         match timeout(EXPLAIN_LIMIT, expected).await.ok().flatten() {
@@ -244,9 +259,14 @@ impl Servers {
 
     /// Returns the SASL mechanisms of a port: an empty list if it does not use SASL, `None` if it does not speak
     /// Kafka's protocol (over TLS if `tls` is given).
-    async fn mechanisms(&self, address: &Address, tls: Option<Arc<rustls::ClientConfig>>) -> Option<Vec<String>> {
+    async fn mechanisms(
+        &self,
+        route: &Route,
+        address: &Address,
+        tls: Option<Arc<rustls::ClientConfig>>,
+    ) -> Option<Vec<String>> {
         let security = ConnSecurity { tls, credentials: None };
-        let tcp = connect(address).await.ok()?;
+        let tcp = connect(route, address).await.ok()?;
         let handshake = Handshake::start(tcp, address, &security, self.settings.client_id.clone()).await;
         // No port supports a mechanism without a name. The error response lists those that it does support.
         let answer = handshake
@@ -258,9 +278,15 @@ impl Servers {
     }
 }
 
-async fn connect(address: &Address) -> Result<TcpStream, Refusal> {
+async fn connect(route: &Route, address: &Address) -> Result<TcpStream, Refusal> {
     if !is_valid_name(&address.host) {
         return Err(Refusal::InvalidName);
+    }
+    if route.diverts(address) {
+        return route
+            .connect(address)
+            .await
+            .map_err(|e| Refusal::Unreachable(e.to_string()));
     }
     let found = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
     let mut last = Refusal::Unresolved;
@@ -286,10 +312,10 @@ fn is_valid_name(host: &str) -> bool {
 }
 
 /// Whether a port answers a TLS handshake. Trusts no certificate, so the handshake fails once the port sends one.
-async fn speaks_tls(address: &Address) -> bool {
+async fn speaks_tls(route: &Route, address: &Address) -> bool {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let versions = rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
-    let (Ok(builder), Ok(tcp)) = (versions, connect(address).await) else {
+    let (Ok(builder), Ok(tcp)) = (versions, connect(route, address).await) else {
         return false;
     };
     let config = builder.with_root_certificates(rustls::RootCertStore::empty());

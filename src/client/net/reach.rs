@@ -16,6 +16,7 @@ use tokio::sync::mpsc;
 use crate::config::Address;
 use crate::needs::Need;
 use crate::net::probe::Servers;
+use crate::net::route::Route;
 use crate::too_old::Missed;
 use crate::waits::Waits;
 
@@ -43,6 +44,8 @@ pub struct Observer(pub(crate) Arc<Observed>);
 pub(crate) struct Observed {
     listener: OnceLock<mpsc::UnboundedSender<Report>>,
     is_reached: AtomicBool,
+    /// Also keeps the tunnels open from one client of a command to the next.
+    route: OnceLock<Route>,
     brokers: Mutex<Vec<Address>>,
     pub waits: Waits,
     pub needs: Mutex<BTreeSet<Need>>,
@@ -91,7 +94,14 @@ impl Observer {
         }
     }
 
-    pub(crate) fn started(&self, servers: &Servers) {
+    /// That of the first client.
+    #[doc(hidden)]
+    pub fn route(&self) -> Route {
+        self.0.route.get().cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn started(&self, servers: &Servers, route: &Route) {
+        self.0.route.get_or_init(|| route.clone());
         self.report(|| Report::Started(Box::new(servers.clone())));
     }
 

@@ -12,11 +12,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use self::nodes::Nodes;
+#[doc(hidden)]
+pub use self::nodes::first_answer;
 use super::backoff::Backoff;
 use crate::changes::{Changes, is_change};
+use crate::net::route::Route;
 use crate::waits::{self, Wait};
 use bytes::{Bytes, BytesMut};
 use kt_formats::boxed;
+use kt_formats::wire::login::unblock;
 
 use kt_formats::wire::protocol::{Request, VersionRange};
 use tokio::time::Instant;
@@ -98,11 +102,20 @@ impl Router {
     #[boxed]
     pub async fn new(mut config: ClientConfig) -> Result<Self, ApiError> {
         let (settings, observer) = (ConnSettings::new(&config), config.props.observer());
+        let route = Route::of(&config.props)?;
         if let Ok(settings) = &settings {
-            observer.started(&Servers::new(&config, settings.clone()));
+            if !route.is_direct() {
+                let (route, servers) = (route.clone(), config.bootstrap.clone());
+                unblock(move || route.prepare(&servers)).await??;
+            }
+            observer.started(&Servers::new(&config, settings.clone()), &route);
         }
         let (mut resolvable, mut warnings) = (Vec::new(), Vec::new());
         for address in &config.bootstrap {
+            if route.diverts(address) {
+                resolvable.push(address.clone());
+                continue;
+            }
             match tokio::net::lookup_host((address.host.as_str(), address.port))
                 .await
                 .map(|mut all| all.next())
@@ -121,12 +134,12 @@ impl Router {
             let text = "No resolvable bootstrap urls given in bootstrap.servers";
             return Err(ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(ApiError::config(text)));
         }
-        Ok(Self::with_settings(config, settings?))
+        Ok(Self::with_settings(config, settings?, route))
     }
 
-    pub(crate) fn with_settings(config: ClientConfig, settings: ConnSettings) -> Self {
+    pub(crate) fn with_settings(config: ClientConfig, settings: ConnSettings, route: Route) -> Self {
         Self {
-            nodes: Arc::new(Nodes::new(config, settings)),
+            nodes: Arc::new(Nodes::new(config, settings, route)),
             changes: Arc::default(),
             is_read_only: false,
             tries_once: false,

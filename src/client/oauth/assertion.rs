@@ -6,14 +6,13 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use kt_formats::wire::tls;
 use kt_java::lang::now_ms;
 use p256::ecdsa::signature::Signer as _;
-use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
-use rustls::pki_types::PrivateKeyDer;
 use serde_json::{Map, Value, json};
 
 use super::kafka::{required, setting};
 use super::read_text;
 use crate::error::ApiError;
 use crate::props::Properties;
+use crate::security::system::sign_rs256;
 
 /// The value of `client_assertion_type`.
 pub(super) const TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
@@ -126,19 +125,8 @@ impl Signed {
             let signature: p256::ecdsa::Signature = p256::ecdsa::SigningKey::from(key).sign(message);
             return Ok(signature.to_bytes().to_vec());
         }
-        let key = match &key {
-            PrivateKeyDer::Pkcs1(key) => RsaKeyPair::from_der(key.secret_pkcs1_der()),
-            key => RsaKeyPair::from_pkcs8(key.secret_der()),
-        };
-        let key = key.map_err(|_| format!("{PREFIX}algorithm=RS256 needs an RSA key with 2048 to 4096 bits"))?;
-        let mut signature = vec![0; key.public().modulus_len()];
-        let signed = key.sign(
-            &RSA_PKCS1_SHA256,
-            &ring::rand::SystemRandom::new(),
-            message,
-            &mut signature,
-        );
-        signed.map(|()| signature).map_err(|_| "the key cannot sign".to_owned())
+        sign_rs256(&key, message)
+            .ok_or_else(|| format!("{PREFIX}algorithm=RS256 needs an RSA key with 2048 to 4096 bits"))
     }
 }
 

@@ -97,6 +97,18 @@ impl Endpoint {
         }
     }
 
+    /// That of a cloud, which has no settings.
+    pub fn public(url: &str) -> Result<Self, String> {
+        let tls = http::tls_for(url, &|_| None).map_err(|e| e.with_cause())?;
+        let (first, limit) = (Duration::from_millis(100), Duration::from_secs(10));
+        Ok(Self::new(
+            url,
+            tls,
+            [Some(limit); 2],
+            Retries::Doubling { first, limit },
+        ))
+    }
+
     /// Returns the response. Each attempt has a new form, because an issuer may accept an assertion only once.
     pub fn ask(&self, form: impl Fn() -> Result<Form, String>) -> Result<Value, String> {
         let (start, mut failures) = (Instant::now(), 0);

@@ -1,10 +1,45 @@
 //! OAUTHBEARER tokens, from where `sasl.login.callback.handler.class` would get them: Kafka's own handlers (`kafka`),
-//! Strimzi's (`strimzi`), or that of AWS (`security::aws`).
+//! Strimzi's (`strimzi`), or those of AWS (`security::aws`), `google` and `azure`. A `command` takes the place of any.
 
 mod assertion;
+mod azure;
+#[cfg(test)]
+mod cloud_tests;
+mod command;
 mod endpoint;
+mod google;
 mod kafka;
 mod strimzi;
+
+fn claims_of(jwt: &str) -> Option<Value> {
+    let claims = URL_SAFE_NO_PAD
+        .decode(jwt.split('.').nth(1)?.trim_end_matches('='))
+        .ok()?;
+    serde_json::from_slice(&claims).ok()
+}
+
+fn jwt_part(json: &Value) -> String {
+    URL_SAFE_NO_PAD.encode(json.to_string())
+}
+
+/// Reads the JSON of an issuer, or of a cloud's command line. The token need not be a JWT.
+fn token_in(answer: &Value) -> Result<Token, String> {
+    /// For a token that does not say how long it is valid.
+    const ASSUMED_SECONDS: i64 = 60;
+    let value = ["access_token", "accessToken", "token"]
+        .iter()
+        .find_map(|name| answer[name].as_str());
+    let value = value.filter(|value| !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic()));
+    let value = value.ok_or("the answer is neither one token, nor JSON with an access_token")?;
+    let number = |name: &str| answer[name].as_i64().or_else(|| answer[name].as_str()?.parse().ok());
+    let from_now = (now_ms() / 1000).saturating_add(number("expires_in").unwrap_or(ASSUMED_SECONDS));
+    Ok(parse_jwt(value).unwrap_or_else(|_| Token {
+        value: value.to_owned(),
+        principal: String::new(),
+        expires_ms: number("expires_on").unwrap_or(from_now).saturating_mul(1000),
+    }))
+}
+
 #[cfg(test)]
 mod tests;
 
@@ -29,6 +64,9 @@ const KAFKA_HANDLER: &str = "OAuthBearerLoginCallbackHandler";
 const UNSECURED_HANDLER: &str = "OAuthBearerUnsecuredLoginCallbackHandler";
 const STRIMZI_HANDLER: &str = "JaasClientOauthLoginCallbackHandler";
 const AWS_HANDLER: &str = "IAMOAuthBearerLoginCallbackHandler";
+const GOOGLE_HANDLER: &str = "GcpLoginCallbackHandler";
+const AZURE_HANDLER: &str = "KafkaOAuth2AuthenticateCallbackHandler";
+pub(crate) const TOKEN_COMMAND: &str = "kt.token.command";
 
 /// Gets a new token, or says why there is none. May block.
 type Retriever = Box<dyn Fn() -> Result<Token, String> + Send + Sync>;
@@ -81,9 +119,19 @@ impl TokenSource {
 
 impl Source {
     fn new(entry: &JaasEntry, props: &Properties, environment: &Environment) -> Result<Self, ApiError> {
-        let handlers = [KAFKA_HANDLER, UNSECURED_HANDLER, STRIMZI_HANDLER, AWS_HANDLER];
+        let handlers = [
+            KAFKA_HANDLER,
+            UNSECURED_HANDLER,
+            STRIMZI_HANDLER,
+            AWS_HANDLER,
+            GOOGLE_HANDLER,
+            AZURE_HANDLER,
+        ];
         let advice = classes::advice(OAUTHBEARER);
-        let named = classes::known_class(props, "sasl.login.callback.handler.class", &handlers, advice)?;
+        let named = match kafka::setting(props, TOKEN_COMMAND) {
+            Some(_) => Some(TOKEN_COMMAND),
+            None => classes::known_class(props, "sasl.login.callback.handler.class", &handlers, advice)?,
+        };
         let has_claims = entry.options.iter().any(|(key, _)| key.starts_with("unsecuredLogin"));
         let has_endpoint = props.contains_key(kafka::ENDPOINT_URL) && !has_claims;
         let mut iam = None;
@@ -93,6 +141,9 @@ impl Source {
                 explained(strimzi::retriever(entry, environment)?),
                 "oauth.sasl.extension.",
             ),
+            Some(TOKEN_COMMAND) => (command::retriever(props), "extension_"),
+            Some(GOOGLE_HANDLER) => (explained(google::retriever(environment)), "extension_"),
+            Some(AZURE_HANDLER) => (explained(azure::retriever(entry, props, environment)?), "extension_"),
             Some(AWS_HANDLER) => {
                 let iam = iam.insert(Arc::new(aws::Iam::new(entry, props, environment)?)).clone();
                 (Box::new(move || iam.token()), "extension_")
@@ -158,10 +209,7 @@ fn read_text(path: &str) -> Result<String, String> {
 
 /// Reads the principal and expiry of a token. Verifying the signature is up to the broker.
 fn parse_jwt(token: &str) -> Result<Token, String> {
-    let claims = token.split('.').nth(1);
-    let claims = claims.and_then(|claims| URL_SAFE_NO_PAD.decode(claims.trim_end_matches('=')).ok());
-    let claims: Option<Value> = claims.and_then(|claims| serde_json::from_slice(&claims).ok());
-    let claims = claims.ok_or("the token is not a valid JWT")?;
+    let claims = claims_of(token).ok_or("the token is not a valid JWT")?;
     let expires = claims["exp"].as_f64().ok_or("the token has no claim 'exp'")?;
     Ok(Token {
         value: token.to_string(),

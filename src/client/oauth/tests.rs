@@ -10,13 +10,17 @@ use crate::testing_http::{HttpRequest, HttpServer};
 const MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required";
 const SECRET: &str = "clientId=id clientSecret=secret";
 /// For the subject `svc`, until the year 5138.
-const JWT: &str = "e30.eyJzdWIiOiJzdmMiLCJleHAiOjk5OTk5OTk5OTk5fQ.sig";
+pub(super) const JWT: &str = "e30.eyJzdWIiOiJzdmMiLCJleHAiOjk5OTk5OTk5OTk5fQ.sig";
 const BEARER: (&str, &str) = (
     "sasl.oauthbearer.jwt.retriever.class",
     "org.apache.kafka.common.security.oauthbearer.JwtBearerJwtRetriever",
 );
 
-fn source_in(options: &str, props: &[(&str, &str)], variables: &[(&str, &str)]) -> Result<TokenSource, ApiError> {
+pub(super) fn source_in(
+    options: &str,
+    props: &[(&str, &str)],
+    variables: &[(&str, &str)],
+) -> Result<TokenSource, ApiError> {
     let entry = JaasEntry::parse(&format!("{MODULE} {options};")).unwrap();
     TokenSource::shared(&entry, &props.iter().copied().collect(), &Environment::of(variables))
 }
@@ -56,12 +60,12 @@ fn client_of(request: &HttpRequest) -> Option<String> {
     String::from_utf8(STANDARD.decode(encoded).unwrap()).ok()
 }
 
-fn part(jwt: &str, index: usize) -> Value {
+pub(super) fn part(jwt: &str, index: usize) -> Value {
     serde_json::from_slice(&URL_SAFE_NO_PAD.decode(jwt.split('.').nth(index).unwrap()).unwrap()).unwrap()
 }
 
 /// Writes a file as an editor on Windows might.
-fn file(dir: &tempfile::TempDir, name: &str, text: &str) -> String {
+pub(super) fn file(dir: &tempfile::TempDir, name: &str, text: &str) -> String {
     let path = dir.path().join(name);
     std::fs::write(&path, format!("\u{feff}{text}\n").replace('\n', "\r\n")).unwrap();
     path.display().to_string()

@@ -1,10 +1,16 @@
-//! Settings that name Java classes. `kt` does the work of those that come with Kafka, AWS's library and Strimzi's.
+//! Settings that name Java classes. `kt` does the work of those that come with Kafka, Strimzi and the three large clouds.
 
 use crate::error::ApiError;
 use crate::props::Properties;
 
 /// The packages of those classes. Some programs move them into a package of their own.
-const PACKAGES: [&str; 3] = ["org.apache.kafka.", "software.amazon.msk.", "io.strimzi.kafka."];
+const PACKAGES: [&str; 5] = [
+    "org.apache.kafka.",
+    "software.amazon.msk.",
+    "io.strimzi.kafka.",
+    "com.google.cloud.hosted.kafka.",
+    "com.azure.",
+];
 
 /// Returns the name of a class without its package.
 pub(crate) fn simple_name(class: &str) -> &str {
@@ -42,7 +48,7 @@ pub(crate) fn advice(mechanism: &str) -> &'static str {
     match mechanism {
         "OAUTHBEARER" => {
             "Remove it, and set sasl.oauthbearer.token.endpoint.url to the issuer of tokens, or to file:PATH of a token \
-             that another program writes"
+             that another program writes, or kt.token.command to a command that prints one"
         }
         "GSSAPI" => "Remove it, and use Krb5LoginModule with a ticket from kinit or with a keytab",
         "AWS_MSK_IAM" => "Remove it, and use IAMLoginModule with AWS's variables, awsProfileName or awsRoleArn",

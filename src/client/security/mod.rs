@@ -6,6 +6,7 @@ mod environment;
 mod kerberos;
 mod modules;
 pub(crate) mod shared;
+pub(crate) mod system;
 
 use std::sync::Arc;
 

@@ -24,6 +24,9 @@ const MODULES: [(&str, &[&str]); 5] = [
 pub(super) fn find(props: &Properties, mechanism: &str, system: &SystemProperties) -> Result<JaasEntry, ApiError> {
     let entries = match props.get("sasl.jaas.config") {
         Some(config) => vec![JaasEntry::parse(config)?],
+        None if props.contains_key(crate::oauth::TOKEN_COMMAND) => {
+            vec![JaasEntry::parse("OAuthBearerLoginModule required;")?]
+        }
         None => of_file(system)?,
     };
     let mechanisms = |entry: &JaasEntry| {

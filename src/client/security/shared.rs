@@ -24,9 +24,11 @@ pub(crate) fn login<T: Any + Send + Sync>(
     props: &Properties,
     create: impl FnOnce() -> Result<T, ApiError>,
 ) -> Result<Arc<T>, ApiError> {
-    let relevant = props
-        .iter()
-        .filter(|(key, _)| key.starts_with("sasl.") || key.starts_with("bootstrap."));
+    let relevant = props.iter().filter(|(key, _)| {
+        ["sasl.", "bootstrap.", "azure.", "kt.token."]
+            .iter()
+            .any(|start| key.starts_with(start))
+    });
     let mut settings = Settings {
         entry: entry.clone(),
         props: relevant

@@ -62,6 +62,8 @@ impl Codec {
             &task.shared.settings.props
         };
         let plugin = plugin(props, key)?;
+        let mut own = task.shared.settings.route();
+        own.extend(with_prefix(props, &format!("{key}.")));
         let millis = |name| {
             config
                 .number(name)
@@ -71,7 +73,7 @@ impl Codec {
         Ok(Self {
             stage,
             class: plugin.class,
-            converter: plugin.converter(&with_prefix(props, &format!("{key}.")), part)?,
+            converter: plugin.converter(&own, part)?,
             retry_time: millis("errors.retry.timeout"),
             max_delay: millis("errors.retry.delay.max.ms").unwrap_or_default().max(GLANCE),
             orders: task.orders.clone(),

@@ -9,6 +9,22 @@ pub use system::{
     sync_dir, volume_bytes,
 };
 
+pub(crate) use system::{when_closed, write_parts_at};
+
+/// The user's home directory. Windows has its own variable.
+#[doc(hidden)]
+pub fn home() -> Option<std::path::PathBuf> {
+    let mut values = ["HOME", "USERPROFILE"].into_iter().filter_map(std::env::var_os);
+    values.find(|value| !value.is_empty()).map(Into::into)
+}
+
+/// Whether names that differ only in case are one file in this directory, as is usual on macOS and Windows. It has to have
+/// `file`, whose name is in lower case.
+#[doc(hidden)]
+pub fn ignores_case(dir: &std::path::Path, file: &str) -> bool {
+    dir.join(file.to_ascii_uppercase()).exists()
+}
+
 /// Creates a temporary directory that only its owner can enter. It is removed when the result is dropped.
 pub fn temp_dir(prefix: &str) -> std::io::Result<tempfile::TempDir> {
     let mut builder = tempfile::Builder::new();

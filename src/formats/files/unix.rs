@@ -1,6 +1,5 @@
 use std::fs::{DirBuilder, File, Permissions};
 use std::io;
-use std::os::fd::AsRawFd;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
@@ -23,23 +22,36 @@ pub fn read_spare(file: &File, buffer: &mut Vec<u8>, position: u64) -> io::Resul
 ///
 /// # Errors
 /// The file is already locked.
+#[cfg(any(target_os = "linux", target_os = "android"))]
 pub fn lock(file: &File) -> io::Result<()> {
     // Open file description locks conflict with the process locks that Java uses, and with each other in one process.
-    #[cfg(any(target_os = "linux", target_os = "android"))]
-    const COMMAND: libc::c_int = libc::F_OFD_SETLK;
-    #[cfg(not(any(target_os = "linux", target_os = "android")))]
-    const COMMAND: libc::c_int = libc::F_SETLK;
     // SAFETY: `flock` is plain data for which zeros are valid, and the descriptor is open for as long as `file` lives.
     let result = unsafe {
         let mut lock: libc::flock = std::mem::zeroed();
         lock.l_type = libc::F_WRLCK as _;
         lock.l_whence = libc::SEEK_SET as _;
-        libc::fcntl(file.as_raw_fd(), COMMAND, &lock)
+        libc::fcntl(std::os::fd::AsRawFd::as_raw_fd(file), libc::F_OFD_SETLK, &lock)
     };
     match result {
         -1 => Err(io::Error::last_os_error()),
         _ => Ok(()),
     }
+}
+
+/// On macOS and the BSDs, `flock` conflicts with Java's locks, too.
+#[cfg(not(any(target_os = "linux", target_os = "android")))]
+pub fn lock(file: &File) -> io::Result<()> {
+    Ok(file.try_lock()?)
+}
+
+/// Writes the start of these parts, or all of them, at a position. Returns how many bytes that was.
+pub fn write_parts_at(file: &File, parts: &[io::IoSlice<'_>], position: u64) -> io::Result<usize> {
+    Ok(rustix::io::pwritev(file, parts, position)?)
+}
+
+/// Renames a directory, which on Windows has to wait until no file in it is open.
+pub fn when_closed(mut rename: impl FnMut() -> io::Result<()>) -> io::Result<()> {
+    rename()
 }
 
 /// Whether an operation failed because there are too many open files.

@@ -2,12 +2,17 @@
 
 use std::fs::File;
 use std::io;
+use std::os::windows::ffi::OsStrExt;
 use std::os::windows::fs::FileExt;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use windows_sys::Win32::Foundation::{ERROR_ACCESS_DENIED, ERROR_SHARING_VIOLATION};
+use windows_sys::Win32::Storage::FileSystem::GetDiskFreeSpaceExW;
 
 pub const NULL: &str = "NUL";
 
-/// Like Unix's trait, but these calls move the file's own position, which nobody uses.
+/// Like Unix's trait, but these calls move the file's own position, so who reads this way must also write this way.
 pub trait FileAt {
     fn read_at(&self, into: &mut [u8], position: u64) -> io::Result<usize>;
     fn read_exact_at(&self, into: &mut [u8], position: u64) -> io::Result<()>;
@@ -59,8 +64,31 @@ pub fn sync_dir(_: &Path) -> io::Result<()> {
     Ok(())
 }
 
-pub fn volume_bytes(_: &Path) -> Option<(u64, u64)> {
-    None
+pub fn volume_bytes(path: &Path) -> Option<(u64, u64)> {
+    let path = Vec::from_iter(path.as_os_str().encode_wide().chain([0]));
+    let (mut total, mut usable) = (0, 0);
+    // SAFETY: the path ends with a zero, and each result goes to a number, or nowhere.
+    let is_known =
+        unsafe { GetDiskFreeSpaceExW(path.as_ptr(), &raw mut usable, &raw mut total, std::ptr::null_mut()) } != 0;
+    is_known.then_some((total, usable))
+}
+
+pub fn write_parts_at(file: &File, parts: &[io::IoSlice<'_>], position: u64) -> io::Result<usize> {
+    parts.first().map_or(Ok(0), |first| file.seek_write(first, position))
+}
+
+/// A response that is being sent has its files open for a moment, and so has a virus scanner. Nothing tells when they are closed.
+pub fn when_closed(mut rename: impl FnMut() -> io::Result<()>) -> io::Result<()> {
+    let deadline = Instant::now() + Duration::from_secs(2);
+    let is_busy = |code: i32| [ERROR_ACCESS_DENIED, ERROR_SHARING_VIOLATION].contains(&code.cast_unsigned());
+    loop {
+        match rename() {
+            Err(e) if e.raw_os_error().is_some_and(is_busy) && Instant::now() < deadline => {
+                std::thread::sleep(Duration::from_millis(10))
+            }
+            done => return done,
+        }
+    }
 }
 
 /// The directory for temporary files already belongs to the user.

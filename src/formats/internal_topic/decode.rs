@@ -30,6 +30,18 @@ pub fn decode(schema: &Schema, version: i16, bytes: &[u8]) -> Result<Value, Deco
     Ok(decode_message(schema, version, bytes, false)?.0)
 }
 
+/// Like [`decode`], but with only the size of each field of bytes.
+pub fn outline(schema: &Schema, version: i16, bytes: &[u8]) -> Result<Value, DecodeError> {
+    if !schema.versions.contains(version) {
+        return decode(schema, version, bytes);
+    }
+    let format = Format {
+        hides_bytes: true,
+        ..Format::of(schema, version, false)
+    };
+    read_struct(&mut Input { left: bytes }, schema.fields, format)
+}
+
 /// Like [`decode`], but with all fields of the schema. Those that the version lacks and omitted tagged fields have
 /// their defaults. For callers that use the fields, not the JSON text. Also returns the message's length in bytes.
 pub(super) fn decode_filled(schema: &Schema, version: i16, bytes: &[u8]) -> Result<(Value, usize), DecodeError> {
@@ -68,6 +80,7 @@ struct Format {
     fill: bool,
     /// Whether the version is newer than the schema. Nested structs reject it.
     newer: bool,
+    hides_bytes: bool,
 }
 
 impl Format {
@@ -77,6 +90,7 @@ impl Format {
             flexible: schema.is_flexible(version),
             fill,
             newer: false,
+            hides_bytes: false,
         }
     }
 
@@ -236,6 +250,7 @@ fn read_value(input: &mut Input<'_>, field: &Field, kind: &Kind, format: Format)
         },
         Kind::Bytes => match length(input, format.flexible)? {
             None => Value::Null,
+            Some(n) if format.hides_bytes => format!("<{} bytes>", input.take(n)?.len()).into(),
             Some(n) => STANDARD.encode(input.take(n)?).into(),
         },
         Kind::Struct(fields) => read_struct(input, fields, format.nested(field, kind)?)?,

@@ -19,6 +19,8 @@ pub mod remote_log;
 mod tests;
 mod uuid_text;
 
+#[doc(hidden)]
+pub use decode::outline;
 pub use decode::{DecodeError, decode};
 pub use keyed::KeyedError;
 pub use kt_messages::schema::Schema;

@@ -1,6 +1,7 @@
 //! HTTP clients whose TLS is that of [`super::tls`], so that a registry's or an issuer's certificate is checked as a
 //! broker's is. ureq's own TLS would let any trusted certificate issue others.
 
+mod dial;
 mod proxy;
 
 use std::io::{self, Read, Write};
@@ -16,6 +17,9 @@ use ureq::unversioned::transport::{
 };
 use ureq::{Agent, Error};
 
+#[doc(hidden)]
+pub use self::dial::Dial;
+use self::dial::Dialler;
 use self::proxy::ProxyConnector;
 pub use self::proxy::proxy_for;
 use super::system_properties::SystemProperties;
@@ -58,6 +62,23 @@ pub fn agent_as_configured(config: Config, tls: TlsMaterial) -> Agent {
     };
     let connector = ().chain(ProxyConnector).chain(TcpConnector::default()).chain(tls);
     Agent::with_parts(config, connector, DefaultResolver::default())
+}
+
+/// Like [`agent_as_configured`]. With `dial`, that opens the connections, in place of any proxy.
+#[doc(hidden)]
+pub fn agent_by(dial: Option<Arc<dyn Dial>>, config: ConfigBuilder<AgentScope>, tls: TlsMaterial) -> Agent {
+    let Some(dialler) = dial.map(Dialler) else {
+        return agent_as_configured(config.build(), tls);
+    };
+    let tls = TlsConnector {
+        material: tls,
+        config: OnceLock::new(),
+    };
+    Agent::with_parts(
+        config.proxy(None).build(),
+        ().chain(dialler.clone()).chain(tls),
+        dialler,
+    )
 }
 
 #[derive(Debug)]

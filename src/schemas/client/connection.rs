@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use kt_client::net::route::Route;
 use kt_client::props::Properties;
 use ureq::Proxy;
 use ureq::http::{HeaderName, HeaderValue};
@@ -80,6 +81,7 @@ pub(super) struct Connection {
     pub timeouts: [Option<Duration>; 2],
     /// It is used for all URLs, instead of that of the environment.
     pub proxy: Option<Proxy>,
+    pub route: Route,
     pub headers: Vec<(HeaderName, HeaderValue)>,
     pub login: Login,
     pub starts_anywhere: bool,
@@ -102,6 +104,7 @@ impl Connection {
             },
             timeouts: [duration("http.connect.timeout.ms")?, duration("http.read.timeout.ms")?],
             proxy: proxy(props, &mut warnings)?,
+            route: Route::of(props).map_err(|e| ClientError::Settings(e.text().to_owned()))?,
             headers: headers(props, &login)?,
             login,
             starts_anywhere: setting(props, "url.randomize").is_some_and(|value| value.eq_ignore_ascii_case("true")),

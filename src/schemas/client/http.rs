@@ -57,7 +57,11 @@ impl Http {
                 .timeout_recv_response(read)
                 .timeout_recv_body(read)
                 .http_status_as_error(false);
-            agents.push(http::agent_as_configured(config.build(), settings.tls.clone()));
+            agents.push(http::agent_by(
+                connection.route.for_url(url),
+                config,
+                settings.tls.clone(),
+            ));
         }
         let first = match connection.starts_anywhere {
             true => rand::random_range(0..agents.len().max(1)),

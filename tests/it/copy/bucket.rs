@@ -1,10 +1,10 @@
 //! Backups in S3, with SeaweedFS as the server, and a proxy before it that misbehaves.
 
-use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::AtomicBool;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::thread;
 use std::time::Duration;
 

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::{Home, WITH_ACLS, for_all_lines};
+use crate::support::bastion::{Bastion, HOST};
 use crate::support::broker::Broker;
 use crate::support::free_port_range;
 
@@ -29,6 +30,27 @@ fn every_tool_obeys_context_and_wait() {
         let has_waited = printed.contains("after 1s 500ms") || printed.contains("not ready after");
         (!(code == 1 && has_waited && printed.contains(&away))).then_some(printed)
     });
+}
+
+#[kt_needs::tunnels]
+#[test]
+fn every_tool_works_through_a_tunnel() {
+    let (mut bastion, mut home) = (Bastion::start(&WITH_ACLS.join(" ")), Home::new());
+    let via = format!("--via {}", bastion.ssh());
+    home.set("KT_BOOTSTRAP_SERVER", &bastion.user.servers);
+    home.set("PATH", &bastion.user.path("bin").display().to_string());
+    home.variables.extend(bastion.inside());
+    let _registry = home.prepare(3);
+    home.variables.retain(|variable| !bastion.inside().contains(variable));
+    for_all_lines(|line| {
+        let (code, printed) = home.start_with(line.command, &via).finish();
+        (!line.is_done(code, &printed)).then_some(printed)
+    });
+    bastion.wait_until_closed();
+    assert!(
+        home.run("topics list --wait 1s").1.contains(HOST),
+        "it needs the tunnel"
+    );
 }
 
 #[test]

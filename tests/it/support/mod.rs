@@ -1,5 +1,6 @@
 //! Starts brokers, tools and clusters for a test, and stops them when it ends, even if it panics.
 
+pub mod bastion;
 pub mod broker;
 pub mod http;
 pub mod kafka;
@@ -130,4 +131,9 @@ impl Drop for SetOnDrop<'_> {
     fn drop(&mut self) {
         self.0.store(true, Ordering::Relaxed);
     }
+}
+
+/// Whether the binary is `kt.exe` under Wine: see tests/platforms/wine.
+pub fn is_wine() -> bool {
+    std::env::var_os("KT_WINE").is_some()
 }

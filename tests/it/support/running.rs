@@ -74,6 +74,14 @@ impl Running {
         lines
     }
 
+    /// Waits for a line `KEY=VALUE`.
+    pub fn value_of(&mut self, key: &str) -> String {
+        let start = format!("{key}=");
+        let (event, mut lines) = self.until(LIMIT, |line| line.starts_with(&start));
+        assert_eq!(event, Event::Line, "no {key}: {lines:?}");
+        lines.pop().expect("that line").split_off(start.len())
+    }
+
     /// Waits for the end. Returns the exit code and the rest of the output.
     pub fn finish(&mut self) -> (i32, String) {
         match self.until(LIMIT, |_| false) {

@@ -196,6 +196,8 @@ impl Running {
     /// Stops the tool as SIGTERM does, and waits for it.
     pub fn terminate(self) -> Outcome {
         match &self {
+            // Wine turns this into Ctrl-C, and has nothing like SIGTERM.
+            Self::Process(process) if super::is_wine() => process.signal(libc::SIGINT),
             Self::Process(process) => process.signal(libc::SIGTERM),
             Self::InServer(socket) => (&*socket).write_all(b"TERM\n").expect("a tool server that listens"),
         }

@@ -58,7 +58,7 @@ impl User {
             ])
             .current_dir(self.home.path())
             .env_clear()
-            .env("PATH", format!("{dir}:/usr/bin:/bin"))
+            .env("PATH", format!("{dir}:{}:/usr/bin:/bin", self.path("bin").display()))
             .env("HOME", self.home.path())
             // A test without a login for S3 must not ask the machine for one.
             .env("AWS_EC2_METADATA_DISABLED", "true")

@@ -193,6 +193,7 @@ impl Scope<'_> {
         if let Some((_, opt)) = found.iter().find(|(name, _)| name == flag) {
             return Ok(Some(opt));
         }
+        found.retain(|(_, opt)| !crate::args::opts::ROUTE.contains(opt));
         found.sort_by(|a, b| a.0.cmp(&b.0));
         match found.as_slice() {
             [] => Ok(None),

@@ -104,7 +104,13 @@ impl Program {
         }
         let mut connection = Parsed::default();
         for opt in CONNECTION.into_iter().chain(opts::COMMON) {
-            if let Some((opt, values)) = parser.given.iter().rfind(|(o, _)| *o == opt) {
+            let given = Vec::from_iter(parser.given.iter().filter(|(o, _)| *o == opt));
+            let overridden = if opt == opts::MAP {
+                0
+            } else {
+                given.len().saturating_sub(1)
+            };
+            for (opt, values) in &given[overridden..] {
                 connection.set(opt, values.last().cloned());
             }
         }

@@ -13,6 +13,7 @@ pub(crate) use self::changes::Running;
 use self::file::ConnectorArgs;
 pub use self::show::{CONNECTOR, CONNECTORS, MISTAKES, OFFSETS, PLUGINS, SETTINGS};
 use crate::args::opts;
+use crate::cluster::route::RouteArgs;
 use crate::cluster::workers::Connect;
 use crate::cluster::{Choice, ConnectionOptions};
 use crate::process::shutdown;
@@ -39,6 +40,8 @@ pub struct Args {
     /// How long to wait for workers that rebalance or do not answer, e.g. 60s or 5m.
     #[arg(long, value_name = "DURATION", global = true)]
     wait: Option<String>,
+    #[command(flatten)]
+    route: RouteArgs,
     /// Show what would change, and change nothing.
     #[arg(long, global = true)]
     dry_run: bool,
@@ -144,6 +147,7 @@ impl Args {
         }
         let given = ConnectionOptions {
             config_file: self.command_config.as_deref(),
+            overrides: self.route.properties()?,
             ..ConnectionOptions::default()
         };
         let choice = Choice::in_context(ui, self.context.as_deref(), given)?;

@@ -243,6 +243,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         ));
     }
     let current = args.server.choose(ui)?;
+    side::limit_route(ui, [args.from.as_deref(), args.to.as_deref()])?;
     let from = Side::open(
         ui,
         args.from.as_deref(),

@@ -1,6 +1,7 @@
 //! The part of `kt copy` that needs schema registries.
 
 use kt_client::admin::Admin;
+use kt_client::net::route;
 use kt_client::props::Properties;
 use kt_copy::registry::{Courier, Route};
 use kt_copy::{Carrier, Source, Topic};
@@ -54,7 +55,11 @@ impl Registries {
             }
         }
         let [from_url, to_url] = [&source, &target].map(|props| props.as_ref().and_then(|props| props.get(URL)));
-        let is_shared = from.props().is_some() && from_url == to_url;
+        let is_same_way = source
+            .as_ref()
+            .zip(target.as_ref())
+            .is_none_or(|(from, to)| route::is_same(from, to));
+        let is_shared = from.props().is_some() && from_url == to_url && is_same_way;
         let is_target_unknown = to.props().is_some() && target.is_none();
         let goes_along = is_asked_for || !(args.keep_schema_ids || is_shared || is_target_unknown);
         let connect =

@@ -6,6 +6,7 @@ use kt_client::props::Properties;
 use kt_copy::backup::Place;
 use kt_copy::{Cluster, Source};
 
+use crate::args::opts::ROUTE;
 use crate::cluster::contexts_file::Contexts;
 use crate::cluster::{Access, Choice, ConnectionOptions};
 use crate::commands::backup::KeyArgs;
@@ -23,6 +24,21 @@ fn is_backup(name: &str) -> bool {
         Place::Bucket(_) => true,
         Place::Directory(_) => !name.contains("://") && (name.contains(['/', '\\']) || name.starts_with('.')),
     }
+}
+
+/// Of two clusters, `--via` and `--map` are for the one that is not named. Through a tunnel, `--to localhost:9092` would be
+/// the other end's.
+pub fn limit_route(ui: &mut Ui, names: [Option<&str>; 2]) -> CliResult {
+    if names.into_iter().flatten().any(is_backup) {
+        return Ok(());
+    }
+    if names.iter().all(Option::is_some) && ROUTE.iter().any(|option| ui.common.has(option)) {
+        return Err(CliError::usage(
+            "--via and --map could mean either cluster; name theirs with --bootstrap-server in place of --from or --to, or put them in its context",
+        ));
+    }
+    ROUTE.iter().for_each(|option| ui.common.remove(option));
+    Ok(())
 }
 
 impl Side {

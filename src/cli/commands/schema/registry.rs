@@ -1,6 +1,7 @@
 //! Which registry a command talks to.
 
 use crate::cluster::contexts_file::{Context, Contexts};
+use crate::cluster::route::RouteArgs;
 use crate::cluster::{Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Ui};
 use kt_client::props::Properties;
@@ -24,6 +25,8 @@ pub struct RegistryArgs {
     /// Context to use.
     #[arg(long, value_name = "NAME", global = true)]
     context: Option<String>,
+    #[command(flatten)]
+    route: RouteArgs,
     /// Allow changes to the registry of a protected context.
     #[arg(long, global = true)]
     yes: bool,
@@ -38,6 +41,7 @@ impl RegistryArgs {
     pub fn client(&self, ui: &Ui) -> CliResult<Client> {
         let given = ConnectionOptions {
             config_file: self.command_config.as_deref(),
+            overrides: self.route.properties()?,
             ..ConnectionOptions::default()
         };
         let mut props = Choice::in_context(ui, self.context.as_deref(), given)?.props().clone();

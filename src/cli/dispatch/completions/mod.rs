@@ -12,6 +12,7 @@ use clap::builder::PossibleValue;
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate};
 use clap_complete::env::{CompleteEnv, Shells};
 use kt_client::admin::{DescribeClusterOptions, ListGroupsOptions};
+use kt_client::net::route;
 use kt_formats::printable;
 use quoting::Line;
 
@@ -263,7 +264,11 @@ fn candidates(values: Values, prefix: &OsStr) -> Vec<CompletionCandidate> {
 /// Names from the cluster that the command line addresses, or the last known ones if it does not answer at once.
 fn cached(values: Values) -> Option<Vec<String>> {
     let target = target()?;
-    let file = cache_file(values, target.bootstrap_servers());
+    // Behind two tunnels, the same servers are two clusters. A URL's login stays out of the file's name.
+    let ways = route::KEYS
+        .iter()
+        .filter_map(|key| target.connect.props.get(key)?.rsplit('@').next());
+    let file = cache_file(values, &String::from_iter(ways.chain([target.bootstrap_servers()])));
     let read = || {
         let text = std::fs::read_to_string(file.as_ref()?).ok()?;
         Some(text.lines().map(str::to_owned).collect())
@@ -333,6 +338,10 @@ fn target() -> Option<Target> {
     let given = ConnectionOptions {
         servers: value("bootstrap-server"),
         config_file: value("command-config"),
+        overrides: [(route::VIA, "via"), (route::MAP, "map")]
+            .into_iter()
+            .filter_map(|(key, name)| Some((key, value(name)?)))
+            .collect(),
         ..ConnectionOptions::default()
     };
     let choice = Choice::with_context(Rules::KT, value("context"), given).ok()?;
@@ -343,7 +352,7 @@ fn target() -> Option<Target> {
 
 fn cache_file(values: Values, servers: &str) -> Option<PathBuf> {
     let base = std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
-    let base = base.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache")))?;
+    let base = base.or_else(|| Some(kt_formats::files::home()?.join(".cache")))?;
     let cluster: String = servers
         .chars()
         .map(|c| if c.is_ascii_alphanumeric() || c == '.' { c } else { '_' })

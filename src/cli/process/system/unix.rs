@@ -178,15 +178,19 @@ pub fn exit_code(status: ExitStatus) -> u8 {
     u8::try_from(code).unwrap_or(1)
 }
 
-/// Raises the open file limit to the maximum. Each segment has three open files, and shells often allow only 1024.
+/// Raises the open file limit to the maximum. Each segment has three open files, and shells often allow only 1024, or 256 on macOS.
 pub fn raise_open_files_limit() {
     let mut limit = std::mem::MaybeUninit::<libc::rlimit>::zeroed();
     // SAFETY: `limit` has room for one struct, which the first call fills if it returns 0. Both pointers are valid.
     unsafe {
         if libc::getrlimit(libc::RLIMIT_NOFILE, limit.as_mut_ptr()) == 0 {
             let mut limit = limit.assume_init();
+            let before = limit.rlim_cur;
             limit.rlim_cur = limit.rlim_max;
-            libc::setrlimit(libc::RLIMIT_NOFILE, &raw const limit);
+            // macOS reports no maximum, but refuses more than `kern.maxfilesperproc`.
+            while limit.rlim_cur > before && libc::setrlimit(libc::RLIMIT_NOFILE, &raw const limit) != 0 {
+                limit.rlim_cur /= 2;
+            }
         }
     }
 }
@@ -231,4 +235,17 @@ pub fn link(binary: &Path, link: &Path) -> io::Result<()> {
 pub fn private_file(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     options.create(true).write(true).truncate(true).mode(0o600).open(path)
+}
+
+/// Has the terminal obey escape sequences.
+pub fn prepare_terminal() {}
+
+/// What to start for a command that the user has typed.
+pub fn find_program(name: &str) -> std::path::PathBuf {
+    name.into()
+}
+
+/// Whether it is neither a pipe nor a device.
+pub fn is_on_disk(file: &File) -> bool {
+    file.metadata().is_ok_and(|about| about.is_file())
 }

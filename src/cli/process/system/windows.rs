@@ -2,12 +2,16 @@
 
 use std::fs::File;
 use std::io;
-use std::os::windows::io::AsHandle;
+use std::os::windows::io::{AsHandle, AsRawHandle};
 use std::os::windows::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, ExitStatus};
 
+use sysinfo::{Pid, ProcessesToUpdate, System};
 use tokio::signal::windows::{CtrlBreak, CtrlC, CtrlClose, ctrl_break, ctrl_c, ctrl_close};
+use windows_sys::Win32::Foundation::{HANDLE_FLAG_INHERIT, SetHandleInformation};
+use windows_sys::Win32::Storage::FileSystem::{FILE_TYPE_DISK, GetFileType};
+use windows_sys::Win32::System::Threading::{CREATE_NEW_PROCESS_GROUP, DETACHED_PROCESS};
 
 pub type Interrupt = CtrlC;
 pub type Terminate = CtrlBreak;
@@ -39,9 +43,14 @@ impl Hangup {
 
 pub const SIGNALS: &[(&str, i32)] = &[("TERM", libc::SIGTERM)];
 
-/// Always fails: processes can only be ended without a chance to shut down.
-pub fn send_signal(_: i32, _: i32) -> io::Result<()> {
-    Err(io::ErrorKind::Unsupported.into())
+/// A process of another console can only be ended without a chance to shut down. Kafka's script does the same.
+pub fn send_signal(pid: i32, _: i32) -> io::Result<()> {
+    let (pid, mut system) = (Pid::from_u32(pid.cast_unsigned()), System::new());
+    system.refresh_processes(ProcessesToUpdate::Some(&[pid]), false);
+    match system.process(pid).ok_or(io::ErrorKind::NotFound)?.kill() {
+        true => Ok(()),
+        false => Err(io::ErrorKind::PermissionDenied.into()),
+    }
 }
 
 pub fn end_by_signal(signal: i32) -> ! {
@@ -73,12 +82,20 @@ pub fn is_run_by_script() -> bool {
     true
 }
 
-/// Windows has no such request, so the child keeps running if `kt` is killed.
+/// Windows has no such request. `run_job` ties a child once it runs.
 pub fn terminate_with_parent(_: &mut tokio::process::Command) {}
 
 pub fn detach(command: &mut Command) {
-    const CREATE_NEW_PROCESS_GROUP: u32 = 0x200;
-    command.creation_flags(CREATE_NEW_PROCESS_GROUP);
+    // The child would keep our own streams open, and whoever reads them would wait for its end.
+    for stream in [
+        io::stdin().as_raw_handle(),
+        io::stdout().as_raw_handle(),
+        io::stderr().as_raw_handle(),
+    ] {
+        // SAFETY: the call only changes a flag, and fails for a stream that is closed.
+        unsafe { SetHandleInformation(stream, HANDLE_FLAG_INHERIT, 0) };
+    }
+    command.creation_flags(CREATE_NEW_PROCESS_GROUP | DETACHED_PROCESS);
 }
 
 pub fn run_as(command: &mut Command, script: &str) {
@@ -113,7 +130,12 @@ pub fn is_append_mode(_: &File) -> io::Result<bool> {
 
 /// A hard link, because symbolic links need administrator rights.
 pub fn link(binary: &Path, link: &Path) -> io::Result<()> {
+    if link.extension().is_some_and(|extension| extension == "bat") {
+        // It runs the link with its own name, beside it.
+        return std::fs::write(link, "@\"%~dpn0.exe\" %*\r\n@exit /b %errorlevel%\r\n");
+    }
     std::fs::hard_link(binary, link)
+        .map_err(|e| io::Error::new(e.kind(), format!("{e}; links need NTFS, and kt.exe on their own drive")))
 }
 
 /// Files inherit their permissions from the directory.
@@ -123,3 +145,21 @@ pub fn private_file(path: &Path) -> io::Result<File> {
 
 /// A pipe has the size that its creator chose.
 pub fn enlarge_stdout_pipe() {}
+
+pub fn prepare_terminal() {
+    for terminal in [console::Term::stdout(), console::Term::stderr()] {
+        // Asking turns them on.
+        terminal.features().colors_supported();
+    }
+}
+
+/// Windows itself finds only `.exe`, but `npm` and `mvn` are batch files.
+pub fn find_program(name: &str) -> std::path::PathBuf {
+    which::which(name).unwrap_or_else(|_| name.into())
+}
+
+/// The console has no metadata, and those of a pipe call it a file.
+pub fn is_on_disk(file: &File) -> bool {
+    // SAFETY: the handle is open.
+    unsafe { GetFileType(file.as_raw_handle()) == FILE_TYPE_DISK }
+}

@@ -4,4 +4,4 @@
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
 
-pub(super) use system::{NewStream, Stream, replace};
+pub(super) use system::{AddrInfo, NewStream, Stream, freeaddrinfo, getaddrinfo, replace};

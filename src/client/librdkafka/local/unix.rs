@@ -3,6 +3,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::os::fd::AsRawFd;
 
+pub use libc::{addrinfo as AddrInfo, freeaddrinfo, getaddrinfo};
+
 /// A connection that no runtime knows yet.
 pub type NewStream = std::os::unix::net::UnixStream;
 pub type Stream = tokio::net::UnixStream;

@@ -6,6 +6,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::os::windows::io::{BorrowedSocket, RawSocket};
 
 use rustix::io::Errno;
+pub use windows_sys::Win32::Networking::WinSock::{ADDRINFOA as AddrInfo, freeaddrinfo, getaddrinfo};
 
 pub type NewStream = std::net::TcpStream;
 pub type Stream = tokio::net::TcpStream;
@@ -28,6 +29,8 @@ pub fn replace(socket: c_int, target: SocketAddr) -> io::Result<NewStream> {
         // Any process may connect to the listener, so check that this is librdkafka.
         if rustix::net::getsockname(theirs)?.try_into() == Ok(peer) {
             ours.set_nonblocking(true)?;
+            ours.set_nodelay(true)?;
+            rustix::net::sockopt::set_tcp_nodelay(theirs, true)?;
             return Ok(ours);
         }
     }

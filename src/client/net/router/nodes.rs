@@ -17,6 +17,7 @@ use crate::error::ApiError;
 use crate::net::backoff::Backoff;
 use crate::net::conn::{Conn, ConnSettings};
 use crate::net::reach::Observer;
+use crate::net::route::Route;
 use crate::net::view::{NodeInfo, View};
 use kt_formats::wire::ErrorCode;
 
@@ -34,6 +35,7 @@ pub(super) struct Nodes {
     /// `connections.max.idle.ms`
     max_idle: Duration,
     settings: ConnSettings,
+    route: Route,
     slots: Mutex<HashMap<Address, Slot>>,
     view: Mutex<Option<Arc<View>>>,
     /// The nodes in the last metadata, even if it is out of date. They may outlive the bootstrap servers.
@@ -43,7 +45,7 @@ pub(super) struct Nodes {
 }
 
 impl Nodes {
-    pub fn new(config: ClientConfig, settings: ConnSettings) -> Self {
+    pub fn new(config: ClientConfig, settings: ConnSettings, route: Route) -> Self {
         let (slots, view, known, refreshing) = Default::default();
         Self {
             observer: config.props.observer(),
@@ -51,6 +53,7 @@ impl Nodes {
             max_idle: config.max_idle(),
             config,
             settings,
+            route,
             slots,
             view,
             known,
@@ -79,6 +82,10 @@ impl Nodes {
         addresses.extend(self.known.lock().iter().cloned());
         let view = Arc::new(first_answer(addresses, |address| self.ask_metadata(address)).await?);
         let known: Vec<Address> = view.nodes.values().map(NodeInfo::address).collect();
+        // With TLS, a gateway can tell brokers apart by their names.
+        if self.settings.security.tls.is_none() {
+            self.route.check_distinct(&known)?;
+        }
         self.observer.learned(&known);
         *self.known.lock() = known;
         *self.view.lock() = Some(view.clone());
@@ -130,14 +137,14 @@ impl Nodes {
 
     /// Opens a connection that is not shared.
     pub async fn open(&self, address: &Address) -> Result<Conn, ApiError> {
-        let opened = Conn::open(address, &self.settings).await;
+        let opened = Conn::open_by(&self.route, address, &self.settings).await;
         opened.inspect_err(|_| self.observer.failed())
     }
 }
 
 /// Asks the nodes in order until one answers, but does not wait for a silent one. Returns the last error if none
 /// answers, or the first one that retrying cannot fix.
-async fn first_answer<N, T, F>(nodes: impl IntoIterator<Item = N>, ask: impl Fn(N) -> F) -> Result<T, ApiError>
+pub async fn first_answer<N, T, F>(nodes: impl IntoIterator<Item = N>, ask: impl Fn(N) -> F) -> Result<T, ApiError>
 where
     F: Future<Output = Result<T, ApiError>>,
 {

@@ -14,8 +14,8 @@ use reqsign_aws_v4::{
 };
 use reqsign_core::{Context, Error, ProvideCredential, Signer, SigningCredential as _};
 
-use super::system::Shell;
 use crate::error::ApiError;
+use crate::security::system::Shell;
 
 /// Keys without an expiry are read again after this time, because another program may have replaced them.
 const REREAD_AFTER: Duration = Duration::from_secs(60);

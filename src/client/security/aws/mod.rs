@@ -4,7 +4,6 @@
 mod credentials;
 mod presign;
 mod region;
-mod system;
 #[cfg(test)]
 mod tests;
 
@@ -17,6 +16,7 @@ use kt_formats::wire::sasl::SaslError;
 use reqsign_core::time::Timestamp;
 use serde_json::{Map, Value, json};
 
+use super::system;
 use super::{Environment, classes};
 use crate::error::ApiError;
 use crate::props::Properties;

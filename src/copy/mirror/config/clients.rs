@@ -25,10 +25,12 @@ pub(in crate::mirror) struct Side {
 impl Side {
     /// `flow` is a prefix such as `a->b.`, and `end` is `source` or `target`.
     pub(super) fn new(keys: &Keys, flow: &str, end: &str, alias: &str) -> Self {
+        let is_own = |key: &str| config_def::OWN_KEYS.contains(&key);
         let is_shared = |key: &str| {
             ["bootstrap.servers", "security.protocol"].contains(&key)
                 || key.starts_with("ssl.")
                 || key.starts_with("sasl.")
+                || is_own(key)
         };
         let client = |role: &str| {
             // Later ones win.
@@ -44,7 +46,7 @@ impl Side {
             }
             let mut props = keys.all("", is_shared);
             for prefix in prefixes {
-                props.override_with(&keys.all(&prefix, config_def::is_defined));
+                props.override_with(&keys.all(&prefix, |key| config_def::is_defined(key) || is_own(key)));
             }
             props.set_default("client.id", flow.trim_end_matches('.'));
             props

@@ -1,35 +1,77 @@
-//! Relays a connection between librdkafka and a broker, and authenticates again before a session ends (KIP-368).
+//! Relays a connection between a client without TLS and SASL and a broker, and authenticates again before a session ends (KIP-368).
 
 use std::io;
 use std::time::Duration;
 
+use kt_formats::boxed;
 use kt_formats::wire::frame::{self, MAX_RESPONSE_BYTES};
 use kt_formats::wire::login::{SendRequest, Server};
 use kt_formats::wire::protocol::Request;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
+use tokio::net::TcpStream;
 use tokio::time::Instant;
 
-use super::local;
+use crate::config::Address;
 use crate::error::ApiError;
-use crate::net::conn::{Handshake, Stream};
+use crate::net::conn::{ConnSecurity, ConnSettings, Handshake, Stream, connect_tcp, login_server, unreachable};
+use crate::net::route::Route;
 use crate::security::Credentials;
 
 /// Bytes read at once. A TLS record has at most 16 KiB.
 const BUFFER_BYTES: usize = 256 * 1024;
-/// librdkafka's correlation ids count up from 1.
+/// A client's correlation ids are not negative.
 const FIRST_CORRELATION_ID: i32 = i32::MIN;
-/// Limits the time that librdkafka's requests wait for a new authentication.
+/// Limits the time that the client's requests wait for a new authentication.
 const RENEWAL_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A session that ends unless the client authenticates again.
-pub(super) struct Renewal {
+pub(crate) struct Renewal {
     pub at: Instant,
     pub server: Server,
     pub credentials: Credentials,
 }
 
+/// Encrypts and authenticates a connection.
+pub(crate) async fn secure(
+    tcp: TcpStream,
+    address: &Address,
+    security: &ConnSecurity,
+    client_id: &str,
+) -> Result<(Handshake, Option<Renewal>), ApiError> {
+    let mut handshake = Handshake::start(tcp, address, security, client_id.to_owned()).await?;
+    let Some(credentials) = &security.credentials else {
+        return Ok((handshake, None));
+    };
+    let server = login_server(address, &handshake.api_versions().await?)?;
+    let renew_at = credentials.log_in_to(&server, &mut handshake).await?;
+    let renewal = renew_at.map(|at| Renewal {
+        at,
+        server,
+        credentials: credentials.clone(),
+    });
+    Ok((handshake, renewal))
+}
+
+/// Opens a connection for another client's requests, which stays logged in.
+///
+/// # Errors
+/// As for [`crate::conn::Conn::open`].
+#[boxed]
+pub async fn open(route: &Route, address: &Address, settings: &ConnSettings) -> Result<Box<dyn Stream>, ApiError> {
+    let tcp = connect_tcp(route, address, settings.setup_timeout).await?;
+    let securing = secure(tcp, address, &settings.security, &settings.client_id);
+    let secured = tokio::time::timeout(settings.request_timeout, securing).await;
+    let (handshake, renewal) = secured.map_err(|_| unreachable(address, "timed out"))??;
+    if renewal.is_none() {
+        return Ok(handshake.into_stream());
+    }
+    let (near, far) = tokio::io::duplex(BUFFER_BYTES);
+    tokio::spawn(run(Box::new(far), handshake, renewal));
+    Ok(Box::new(near) as Box<dyn Stream>)
+}
+
 /// Relays until either side closes the connection.
-pub(super) async fn run(local: local::Stream, handshake: Handshake, mut renewal: Option<Renewal>) {
+pub(crate) async fn run(local: Box<dyn Stream>, handshake: Handshake, mut renewal: Option<Renewal>) {
     let (mut from_client, mut to_client) = tokio::io::split(local);
     let (mut from_broker, mut to_broker) = tokio::io::split(handshake.into_stream());
     let (mut requests, mut responses) = (Pipe::new(), Pipe::new());
@@ -185,11 +227,11 @@ impl FrameTracker {
     }
 }
 
-/// Sends requests of our own on a connection in use. Brokers answer in order, so responses to librdkafka may come first.
+/// Sends requests of our own on a connection in use. Brokers answer in order, so responses to the client may come first.
 struct Reauthentication<'a> {
     to_broker: &'a mut WriteHalf<Box<dyn Stream>>,
     from_broker: &'a mut ReadHalf<Box<dyn Stream>>,
-    to_client: &'a mut WriteHalf<local::Stream>,
+    to_client: &'a mut WriteHalf<Box<dyn Stream>>,
     responses: &'a mut Pipe,
     next_id: i32,
 }

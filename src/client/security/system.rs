@@ -1,4 +1,4 @@
-//! Gives reqsign the environment, files, programs, HTTP and hashes. All of it blocks: logins have threads of their own.
+//! Gives reqsign and the other logins to clouds the environment, files, programs, HTTP and hashes. All of it blocks: logins have threads of their own.
 
 use std::net::IpAddr;
 use std::process::{Command, Stdio};
@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kt_formats::wire::http as client;
-use kt_formats::wire::tls::TlsMaterial;
+use kt_formats::wire::tls::{self, TlsMaterial};
 use reqsign_core::crypto::CryptoProvider;
 use reqsign_core::{CommandExecute, CommandOutput, Context, Error, FileRead, HttpSend, Result, StaticEnv};
+use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 use ring::{digest, hmac};
+use rustls::pki_types::PrivateKeyDer;
 use ureq::http::{Request, Response};
 
 use crate::security::Environment;
@@ -34,12 +36,13 @@ const KEY_PROPERTIES: [(&str, &str); 3] = [
     ("aws.sessionToken", "AWS_SESSION_TOKEN"),
 ];
 
-/// Outside of AWS, nothing answers at the address of the instance's metadata.
+/// Outside of a cloud, nothing answers at the address of the instance's metadata.
 const LOCAL_CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const GOOGLE_METADATA: &str = "metadata.google.internal";
 const MAX_RESPONSE_BYTES: u64 = 1 << 20;
 
-pub(super) fn context(environment: &Environment) -> Context {
+pub(crate) fn context(environment: &Environment) -> Context {
     let mut envs = environment.variables.clone();
     envs.retain(|_, value| !value.is_empty());
     let keys = KEY_PROPERTIES
@@ -61,6 +64,55 @@ pub(super) fn context(environment: &Environment) -> Context {
         .with_crypto(System)
 }
 
+/// Runs a program to its end. The error has the program's own message.
+pub(crate) fn stdout_of(command: &mut Command) -> std::result::Result<String, String> {
+    let name = command.get_program().display().to_string();
+    let output = command
+        .stdin(Stdio::null())
+        .output()
+        .map_err(|e| format!("cannot run {name}: {e}; is it on PATH?"))?;
+    let text = |bytes| {
+        String::from_utf8_lossy(bytes)
+            .trim_start_matches('\u{feff}')
+            .trim()
+            .to_owned()
+    };
+    match output.status.success() {
+        true => Ok(text(&output.stdout)),
+        false => Err(format!("{name} failed ({}): {}", output.status, text(&output.stderr))),
+    }
+}
+
+/// Asks the metadata service of a machine in a cloud.
+pub(crate) fn ask_machine(url: &str, (header, value): (&str, &str)) -> std::result::Result<String, String> {
+    let request = Request::get(url)
+        .header(header, value)
+        .body(Bytes::new())
+        .map_err(|e| e.to_string())?;
+    let response = pollster::block_on(System.http_send(request)).map_err(|e| e.to_string())?;
+    match response.status() {
+        status if status.is_success() => Ok(String::from_utf8_lossy(response.body()).trim().to_owned()),
+        status => Err(format!("the metadata service answers {status}")),
+    }
+}
+
+/// Returns `None` unless the key is one for RSA with 2048 to 4096 bits.
+pub(crate) fn sign_rs256(key: &PrivateKeyDer<'_>, message: &[u8]) -> Option<Vec<u8>> {
+    let key = match key {
+        PrivateKeyDer::Pkcs1(key) => RsaKeyPair::from_der(key.secret_pkcs1_der()).ok()?,
+        key => RsaKeyPair::from_pkcs8(key.secret_der()).ok()?,
+    };
+    let mut signature = vec![0; key.public().modulus_len()];
+    key.sign(
+        &RSA_PKCS1_SHA256,
+        &ring::rand::SystemRandom::new(),
+        message,
+        &mut signature,
+    )
+    .ok()?;
+    Some(signature)
+}
+
 #[derive(Debug)]
 struct System;
 
@@ -77,14 +129,9 @@ pub(super) struct Shell(pub String);
 
 impl CommandExecute for Shell {
     async fn command_execute(&self, _: &str, _: &[&str]) -> Result<CommandOutput> {
-        let [shell, flag] = if cfg!(windows) {
-            ["cmd.exe", "/C"]
-        } else {
-            ["/bin/sh", "-c"]
-        };
         // Our own input may be records to produce.
-        let output = Command::new(shell).args([flag, &self.0]).stdin(Stdio::null()).output();
-        let output = output.map_err(|e| Error::config_invalid(format!("cannot run {shell}: {e}")))?;
+        let output = crate::tie::shell(&self.0).stdin(Stdio::null()).output();
+        let output = output.map_err(|e| Error::config_invalid(format!("cannot run a shell: {e}")))?;
         Ok(CommandOutput {
             status: output.status.code().unwrap_or(-1),
             stdout: output.stdout,
@@ -101,8 +148,8 @@ impl HttpSend for System {
             .timeout_global(Some(TIMEOUT))
             .http_status_as_error(false)
             .max_redirects(0);
-        // The endpoints of instances and containers have no names, and a proxy would reach its own.
-        if host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok() {
+        // A proxy would reach the endpoints of its own instance or container.
+        if ["localhost", GOOGLE_METADATA].contains(&host) || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok() {
             config = config.proxy(None).timeout_connect(Some(LOCAL_CONNECT_TIMEOUT));
         }
         let tls: TlsMaterial =
@@ -138,6 +185,12 @@ impl CryptoProvider for System {
 
     fn sha256(&self, input: &[u8]) -> Result<[u8; 32]> {
         array(digest::digest(&digest::SHA256, input))
+    }
+
+    fn rsa_pkcs1v15_sha256_sign(&self, pem: &[u8], message: &[u8]) -> Result<Vec<u8>> {
+        let key =
+            tls::private_key(&String::from_utf8_lossy(pem), None).map_err(|e| Error::config_invalid(e.with_cause()))?;
+        sign_rs256(&key, message).ok_or_else(|| Error::config_invalid("the private key is not one for RSA"))
     }
 
     fn hmac_sha1(&self, key: &[u8], input: &[u8]) -> Result<[u8; 20]> {

@@ -1,0 +1,141 @@
+//! `kt.map`: rules such as `kafka-*:9092=localhost:1909*`. The first that matches counts.
+
+use std::io;
+
+use fancy_regex::Regex;
+
+use crate::config::Address;
+
+#[derive(Debug, Default)]
+pub(super) struct Map(Vec<Rule>);
+
+#[derive(Debug)]
+struct Rule {
+    /// Matches `HOST PORT`, with a group for each star.
+    from: Regex,
+    to: Pattern,
+}
+
+#[derive(Debug)]
+struct Pattern {
+    host: String,
+    port: Option<String>,
+}
+
+impl Pattern {
+    fn parse(text: &str) -> Option<Self> {
+        let (host, port) = match text.strip_prefix('[') {
+            Some(rest) => match rest.split_once(']')? {
+                (host, "") => (host, None),
+                (host, port) => (host, Some(port.strip_prefix(':')?)),
+            },
+            None => text
+                .split_once(':')
+                .map_or((text, None), |(host, port)| (host, Some(port))),
+        };
+        let is_port = |port: &str| !port.starts_with('+') && port.replace('*', "0").parse::<u16>().is_ok();
+        let is_valid = super::is_plain_host(&host.replace('*', "x")) && port.is_none_or(is_port);
+        is_valid.then(|| Self {
+            host: host.to_owned(),
+            port: port.map(str::to_owned),
+        })
+    }
+}
+
+impl Rule {
+    fn parse(text: &str) -> Result<Self, String> {
+        let malformed = || {
+            format!("'{text}' is not ADVERTISED=REACHABLE, such as kafka:9092=localhost:29092 or 'kafka-*=localhost'")
+        };
+        let (from, to) = text.split_once('=').ok_or_else(malformed)?;
+        if to.matches('*').count() > from.matches('*').count() {
+            return Err(format!("'{text}' has more stars on the right than on the left"));
+        }
+        let (from, to) = Pattern::parse(from.trim())
+            .zip(Pattern::parse(to.trim()))
+            .ok_or_else(malformed)?;
+        let source = |part: &str| part.replace('.', r"\.").replace('*', "([^ ]*?)");
+        let port = from.port.as_deref().map_or("[0-9]+".to_owned(), source);
+        let from = Regex::new(&format!("(?i)^{} {port}$", source(&from.host))).map_err(|_| malformed())?;
+        Ok(Self { from, to })
+    }
+}
+
+impl Map {
+    pub fn parse(list: &str) -> Result<Self, String> {
+        let rules = list.split(',').map(str::trim).filter(|rule| !rule.is_empty());
+        rules.map(Rule::parse).collect::<Result<_, _>>().map(Self)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn apply(&self, address: &Address) -> io::Result<Address> {
+        let text = format!("{} {}", address.host, address.port);
+        for rule in &self.0 {
+            let Ok(Some(groups)) = rule.from.captures(&text) else {
+                continue;
+            };
+            let mut stars = groups.iter().skip(1).flatten();
+            let mut fill = |pattern: &str| {
+                let mut parts = pattern.split('*');
+                let mut filled = parts.next().unwrap_or_default().to_owned();
+                for (part, star) in parts.zip(&mut stars) {
+                    filled.extend([star.as_str(), part]);
+                }
+                filled
+            };
+            let host = fill(&rule.to.host);
+            let port = match rule.to.port.as_deref().map(fill) {
+                Some(port) => port
+                    .parse()
+                    .map_err(|_| io::Error::other(format!("--map gives it the invalid port '{port}'")))?,
+                None => address.port,
+            };
+            return Ok(Address { host, port });
+        }
+        Ok(address.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::parse_address;
+
+    #[test]
+    fn the_first_rule_that_matches_counts() {
+        let map = Map::parse("a.b:1=c:2, a.b=[::1], Kafka-*.*:9092=localhost:1909*, [fd00::*]:*=host-*:1*").unwrap();
+        let apply = |address| map.apply(&parse_address(address).unwrap()).map(|to| to.to_string());
+        for (from, to) in [
+            ("a.b:1", "c:2"),
+            ("a.b:11", "[::1]:11"),
+            ("axb:1", "axb:1"),
+            ("kafka-2.kafka.svc:9092", "localhost:19092"),
+            ("kafka-2.kafka.svc:9093", "kafka-2.kafka.svc:9093"),
+            ("[fd00::7]:9092", "host-7:19092"),
+        ] {
+            assert_eq!(apply(from).unwrap(), to);
+        }
+        assert!(apply("kafka-10.x:9092").unwrap_err().to_string().contains("'190910'"));
+    }
+
+    #[test]
+    fn malformed_rules_are_named() {
+        for rule in [
+            "a",
+            "a=",
+            "=b",
+            "a:x=b",
+            "a=b:70000",
+            "a=*",
+            "a=b=c",
+            "a b=c",
+            "::1=a",
+            "a=PLAINTEXT://b:1",
+        ] {
+            assert!(Map::parse(rule).unwrap_err().contains(&format!("'{rule}'")));
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! `kt.via`: the kinds of tunnels and proxies, and their URLs.
+
+use std::io;
+use std::sync::{Arc, Weak};
+
+use kt_formats::wire::login::unblock;
+use parking_lot::Mutex;
+use percent_encoding::percent_decode_str;
+use tokio::net::TcpStream;
+use url::Url;
+
+use super::kubectl::Kubectl;
+use super::proxy::{self, Login};
+use super::ssh::Ssh;
+use super::{connect_directly, is_plain_host};
+use crate::config::Address;
+use crate::error::ApiError;
+
+const FORMS: &str = "write ssh://[USER@]HOST[:PORT], socks5://[USER:PASSWORD@]HOST:PORT, http://[USER:PASSWORD@]HOST:PORT, \
+                     kubectl://NAMESPACE[?context=NAME], or none";
+
+#[derive(Debug)]
+pub(super) enum Via {
+    Socks(Address, Option<Login>),
+    Http(Address, Option<Login>),
+    Ssh(Ssh),
+    Kubectl(Kubectl),
+}
+
+/// A command has several clients, and its user should log in to a bastion once.
+static IN_USE: Mutex<Vec<(String, Weak<Via>)>> = Mutex::new(Vec::new());
+
+pub(super) fn address_of(url: &Url, default_port: u16) -> Option<Address> {
+    Some(Address {
+        host: url.host_str()?.trim_matches(['[', ']']).to_owned(),
+        port: url.port_or_known_default().unwrap_or(default_port),
+    })
+}
+
+impl Via {
+    /// The error leaves out the text, which may have a password.
+    pub fn shared(text: &str) -> Result<Arc<Self>, &'static str> {
+        let mut in_use = IN_USE.lock();
+        in_use.retain(|(_, via)| via.strong_count() > 0);
+        if let Some(via) = in_use
+            .iter()
+            .filter(|(own, _)| own == text)
+            .find_map(|(_, via)| via.upgrade())
+        {
+            return Ok(via);
+        }
+        let via = Arc::new(Self::parse(text).ok_or(FORMS)?);
+        in_use.push((text.to_owned(), Arc::downgrade(&via)));
+        Ok(via)
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let url = Url::parse(text)
+            .ok()
+            .filter(|url| matches!(url.path(), "" | "/") && url.fragment().is_none())?;
+        let address = address_of(&url, 1080).filter(|address| is_plain_host(&address.host))?;
+        let decode = |part| percent_decode_str(part).decode_utf8_lossy().into_owned();
+        let user = Some(decode(url.username())).filter(|user| !user.is_empty());
+        let login = user.clone().map(|user| Login {
+            user,
+            password: decode(url.password().unwrap_or_default()),
+        });
+        let is_bare = user.is_none() && url.port().is_none();
+        Some(match (url.scheme(), &Vec::from_iter(url.query_pairs())[..]) {
+            ("socks5" | "socks5h", []) => Self::Socks(address, login),
+            ("http", []) => Self::Http(address, login),
+            ("ssh", []) if url.password().is_none() => Self::Ssh(Ssh::new(user, address.host, url.port())),
+            ("kubectl", []) if is_bare => Self::Kubectl(Kubectl::new(address.host, None)),
+            ("kubectl", [(key, name)]) if is_bare && key == "context" => {
+                Self::Kubectl(Kubectl::new(address.host, Some(name.to_string())))
+            }
+            _ => return None,
+        })
+    }
+
+    /// Where the way to `target` begins. Blocks while a program starts.
+    pub fn entrance(&self, target: &Address) -> io::Result<Address> {
+        let port = match self {
+            Self::Socks(proxy, _) | Self::Http(proxy, _) => return Ok(proxy.clone()),
+            Self::Ssh(ssh) => ssh.port()?,
+            Self::Kubectl(kubectl) => kubectl.port(target)?,
+        };
+        Ok(Address {
+            host: "127.0.0.1".to_owned(),
+            port,
+        })
+    }
+
+    pub async fn connect(self: &Arc<Self>, target: &Address) -> io::Result<TcpStream> {
+        let (via, wanted) = (self.clone(), target.clone());
+        let entrance = unblock(move || via.entrance(&wanted))
+            .await
+            .map_err(|e| io::Error::other(ApiError::from(e).text()))??;
+        let passing = async {
+            let stream = connect_directly(&entrance).await?;
+            match &**self {
+                Self::Socks(_, login) => proxy::socks(stream, login.as_ref(), target).await,
+                Self::Http(_, login) => proxy::http(stream, login.as_ref(), target).await,
+                Self::Ssh(_) => proxy::socks(stream, None, target).await,
+                Self::Kubectl(_) => Ok(stream),
+            }
+        };
+        passing.await.map_err(|e| {
+            io::Error::other(match &**self {
+                Self::Socks(..) | Self::Http(..) => format!("through the proxy {entrance}: {e}"),
+                Self::Ssh(ssh) => ssh.refusal(),
+                Self::Kubectl(_) => format!("through kubectl: {e}"),
+            })
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn urls_have_nothing_that_would_be_ignored_or_taken_for_an_option() {
+        for text in [
+            "ssh://b",
+            "ssh://me%40corp@[::1]:2222",
+            "socks5h://u:p@b",
+            "http://b:3128/",
+            "kubectl://ns?context=arn:aws:eks/a",
+        ] {
+            assert!(Via::parse(text).is_some(), "{text}");
+        }
+        for text in [
+            "b",
+            "me@b",
+            "ssh://",
+            "ssh://-oProxyCommand",
+            "ssh://u:p@b",
+            "ssh://b/x",
+            "socks4://b:1",
+            "kubectl://ns:1",
+            "kubectl://ns?x=1",
+        ] {
+            assert!(Via::parse(text).is_none(), "{text}");
+        }
+        assert!(!format!("{:?}", Via::parse("socks5://ann:secret@b")).contains("secret"));
+    }
+}

@@ -1,0 +1,21 @@
+//! `kt.token.command`: any program that prints a token.
+
+use serde_json::{Value, json};
+
+use super::{Retriever, TOKEN_COMMAND, token_in};
+use crate::props::Properties;
+use crate::security::system::stdout_of;
+use crate::tie;
+
+pub(super) fn retriever(props: &Properties) -> Retriever {
+    let line = props.get(TOKEN_COMMAND).unwrap_or_default().to_owned();
+    let retrieve = move || {
+        let printed = stdout_of(&mut tie::shell(&line))?;
+        match serde_json::from_str(&printed) {
+            Ok(answer @ Value::Object(_)) => token_in(&answer),
+            Ok(token @ Value::String(_)) => token_in(&json!({"token": token})),
+            _ => token_in(&json!({"token": printed})),
+        }
+    };
+    Box::new(move || retrieve().map_err(|why| format!("{TOKEN_COMMAND}: {why}")))
+}

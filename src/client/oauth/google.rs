@@ -1,0 +1,129 @@
+//! Google's Managed Service for Apache Kafka: an access token of the application default credentials, wrapped to look like a JWT.
+
+use std::path::{Path, PathBuf};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use kt_java::lang::now_ms;
+use reqsign_core::ProvideCredential;
+use reqsign_google::{Credential, FileCredentialProvider, ServiceAccountTokenCredentialProvider};
+use serde_json::{Value, json};
+
+use super::endpoint::{Endpoint, Form};
+use super::{Retriever, Token, claims_of, jwt_part, read_text, token_in};
+use crate::security::{Environment, system};
+
+const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
+const ISSUER: &str = "https://oauth2.googleapis.com/token";
+const CREDENTIALS: &str = "GOOGLE_APPLICATION_CREDENTIALS";
+const PRINCIPAL: &str = "GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL";
+
+pub(super) fn retriever(environment: &Environment) -> Retriever {
+    let mut environment = environment.clone();
+    environment.variables.retain(|_, value| !value.is_empty());
+    Box::new(move || {
+        let access = match credentials_file(&environment).map(|path| path.display().to_string()) {
+            Some(path) => of_file(&path, &read_text(&path)?, &environment).map_err(|why| format!("{path}: {why}"))?,
+            None => of_machine(&environment).map_err(|why| {
+                format!("there are no credentials for Google ({why}); set {CREDENTIALS}, or run 'gcloud auth application-default login'")
+            })?,
+        };
+        let principal = environment.variable(PRINCIPAL).map_or(access.principal, str::to_owned);
+        if principal.is_empty() {
+            return Err(format!("the credentials name no account; set {PRINCIPAL}"));
+        }
+        let parts = [
+            jwt_part(&json!({"typ": "JWT", "alg": "GOOG_OAUTH2_TOKEN"})),
+            jwt_part(
+                &json!({"exp": access.expires_ms / 1000, "iat": now_ms() / 1000, "scope": "kafka", "sub": principal}),
+            ),
+            URL_SAFE_NO_PAD.encode(access.value),
+        ];
+        Ok(Token {
+            value: parts.join("."),
+            principal,
+            expires_ms: access.expires_ms,
+        })
+    })
+}
+
+fn credentials_file(environment: &Environment) -> Option<PathBuf> {
+    if let Some(path) = environment.variable(CREDENTIALS) {
+        return Some(path.into());
+    }
+    let gcloud = match environment.variable("CLOUDSDK_CONFIG") {
+        Some(dir) => dir.into(),
+        None if cfg!(windows) => Path::new(environment.variable("APPDATA")?).join("gcloud"),
+        None => Path::new(environment.variable("HOME")?).join(".config/gcloud"),
+    };
+    Some(gcloud.join("application_default_credentials.json")).filter(|path| path.exists())
+}
+
+fn of_file(path: &str, text: &str, environment: &Environment) -> Result<Token, String> {
+    // The parser's message could quote a key.
+    let file: Value = serde_json::from_str(text).map_err(|e| format!("line {} is not valid JSON", e.line()))?;
+    let issuer = file["token_uri"].as_str().unwrap_or(ISSUER);
+    let provider = FileCredentialProvider::new(path).with_scope(SCOPE);
+    match file["type"].as_str() {
+        Some("authorized_user") => of_user(&file, issuer),
+        Some("service_account") => {
+            let exchange = ServiceAccountTokenCredentialProvider::from_provider(provider).with_scope(SCOPE);
+            of_provider(
+                &exchange.with_token_uri(issuer).map_err(|e| e.to_string())?,
+                environment,
+            )
+        }
+        _ => of_provider(&provider, environment),
+    }
+}
+
+fn of_provider(
+    provider: &impl ProvideCredential<Credential = Credential>,
+    environment: &Environment,
+) -> Result<Token, String> {
+    let found =
+        pollster::block_on(provider.provide_credential(&system::context(environment))).map_err(|e| e.to_string())?;
+    let Some(Credential {
+        token: Some(token),
+        signer_email,
+        ..
+    }) = found
+    else {
+        return Err("these credentials yield no token".to_owned());
+    };
+    Ok(Token {
+        value: token.access_token,
+        principal: signer_email.unwrap_or_default(),
+        expires_ms: token.expires_at.ok_or("the token has no time of expiry")?.as_second() * 1000,
+    })
+}
+
+/// Only the ID token says who the user is, and reqsign drops it.
+fn of_user(file: &Value, issuer: &str) -> Result<Token, String> {
+    let answer = Endpoint::public(issuer)?.ask(|| {
+        let mut form = Form::default().with("grant_type", "refresh_token");
+        for name in ["client_id", "client_secret", "refresh_token"] {
+            form = form.with(name, file[name].as_str().ok_or_else(|| format!("{name} is missing"))?);
+        }
+        Ok(form)
+    })?;
+    let claims = answer["id_token"].as_str().and_then(claims_of).unwrap_or_default();
+    let principal = claims["email"].as_str().unwrap_or_default().to_owned();
+    Ok(Token {
+        principal,
+        ..token_in(&answer)?
+    })
+}
+
+fn of_machine(environment: &Environment) -> Result<Token, String> {
+    let host = environment
+        .variable("GCE_METADATA_HOST")
+        .unwrap_or(system::GOOGLE_METADATA);
+    let account = format!("http://{host}/computeMetadata/v1/instance/service-accounts/default");
+    let ask = |what: &str| system::ask_machine(&format!("{account}/{what}"), ("Metadata-Flavor", "Google"));
+    let answer = serde_json::from_str(&ask(&format!("token?scopes={SCOPE}"))?).unwrap_or_default();
+    Ok(Token {
+        principal: ask("email")?,
+        ..token_in(&answer)?
+    })
+}

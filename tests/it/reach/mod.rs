@@ -1,0 +1,4 @@
+//! Clusters that cannot be reached directly.
+
+mod proxy;
+mod tunnels;
