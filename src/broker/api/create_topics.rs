@@ -79,6 +79,7 @@ async fn create(
         }
         let planned = topics::create(image, &config, &new)?;
         cx.node.replicas().check_open_files()?;
+        cx.node.replicas().check_topic_name(image, &new.name)?;
         cx.node.replicas().check_dir_names(&new.name, 0..planned.partitions)?;
         Ok(planned)
     };

@@ -58,7 +58,8 @@ async fn listen(address: SocketAddr, backlog: u32) -> io::Result<TcpListener> {
             SocketAddr::V4(_) => TcpSocket::new_v4()?,
             SocketAddr::V6(_) => TcpSocket::new_v6()?,
         };
-        socket.set_reuseaddr(true)?;
+        // On Windows, this would share the port with whoever listens on it.
+        socket.set_reuseaddr(!cfg!(windows))?;
         match socket.bind(address).and_then(|()| socket.listen(backlog)) {
             Err(e) if e.kind() == io::ErrorKind::AddrInUse && Instant::now() < deadline => {
                 // The kernel does not say when a port becomes free.

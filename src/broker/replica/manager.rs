@@ -582,6 +582,7 @@ impl ReplicaManager {
         let (dir, checkpoints) = (&self.dirs[dir], &self.checkpoints[dir]);
         let path = dir.path.join(tp.to_string());
         let health = &self.health[new_replica.dir];
+        super::placement::check_spelling(&path)?;
         health.retry_after_closing_files(|| rename_if_stray(&path, tp, topic_id))?;
         check_not_foreign(&path, ErrorCode::KAFKA_STORAGE_ERROR)?;
         // A deleted topic of the same name leaves checkpoint entries behind, but no directory.

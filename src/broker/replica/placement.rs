@@ -5,10 +5,12 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use kt_formats::files;
 use uuid::Uuid;
 
 use super::{Partition, ReplicaManager};
 use crate::config::BrokerConfig;
+use crate::metadata::MetadataImage;
 use crate::metadata::RequestError;
 use kt_formats::TopicPartition;
 use kt_formats::log::{PartitionLog, log_dir};
@@ -88,6 +90,33 @@ pub(super) fn check_not_foreign(path: &Path, code: ErrorCode) -> Result<(), Requ
     ))
 }
 
+fn is_device(name: &str) -> bool {
+    matches!(
+        name.to_ascii_lowercase().as_bytes(),
+        b"aux" | b"con" | b"nul" | b"prn" | [b'c', b'o', b'm', b'1'..=b'9'] | [b'l', b'p', b't', b'1'..=b'9']
+    )
+}
+
+/// Refuses a directory that is there under a name in another case. It would be taken for a stray one, and its topic would lose it.
+pub(super) fn check_spelling(path: &Path) -> Result<(), RequestError> {
+    let real = path
+        .exists()
+        .then(|| path.canonicalize().ok())
+        .flatten()
+        .unwrap_or_default();
+    match real.file_name().zip(path.file_name()) {
+        Some((real, wanted)) if real != wanted && real.eq_ignore_ascii_case(wanted) => Err(RequestError::new(
+            ErrorCode::KAFKA_STORAGE_ERROR,
+            format!(
+                "This file system ignores case, and takes {} for {}.",
+                path.display(),
+                real.display()
+            ),
+        )),
+        _ => Ok(()),
+    }
+}
+
 /// Renames a directory to mark it as belonging to no topic (Kafka: stray partitions), and returns the new path.
 pub(super) fn rename_to_stray(path: &Path, tp: &TopicPartition) -> io::Result<PathBuf> {
     let renamed = path.with_file_name(log_dir::stray_dir_name(tp));
@@ -104,6 +133,30 @@ pub(super) fn discard_dir(path: PathBuf, tp: &TopicPartition) {
 }
 
 impl ReplicaManager {
+    /// Refuses a topic whose directories the file system would take for those of another topic, or for a device.
+    pub(crate) fn check_topic_name(&self, image: &MetadataImage, topic: &str) -> Result<(), RequestError> {
+        let refuse = |why: String| {
+            Err(RequestError::new(
+                ErrorCode::INVALID_TOPIC_EXCEPTION,
+                format!("Topic '{topic}' {why}"),
+            ))
+        };
+        if cfg!(windows) && topic.split_once('.').is_some_and(|(start, _)| is_device(start)) {
+            return refuse("begins with the name of a device of Windows.".to_owned());
+        }
+        if self
+            .dirs()
+            .iter()
+            .any(|dir| files::ignores_case(&dir.path, "meta.properties"))
+            && let Some(other) = image.topics.keys().find(|other| other.eq_ignore_ascii_case(topic))
+        {
+            return refuse(format!(
+                "collides with existing topic: {other}, because this file system ignores case."
+            ));
+        }
+        Ok(())
+    }
+
     /// Refuses new partitions whose directories here would be other people's.
     pub(crate) fn check_dir_names(&self, topic: &str, partitions: Range<i32>) -> Result<(), RequestError> {
         for partition in partitions {

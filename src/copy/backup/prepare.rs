@@ -104,8 +104,28 @@ impl Prepared {
             orphans: Vec::new(),
             damage: Vec::new(),
         };
+        prepared.check_names()?;
         prepared.check_files()?;
         Ok(prepared)
+    }
+
+    /// The usual file systems of macOS and Windows ignore case, so two topics could overwrite each other's files.
+    fn check_names(&self) -> Result {
+        if !(cfg!(any(windows, target_os = "macos")) && matches!(self.storing.place, Place::Directory(_))) {
+            return Ok(());
+        }
+        let mut seen = std::collections::HashMap::new();
+        for name in self.manifest.topics.keys().chain(&self.names) {
+            if let Some(other) = seen
+                .insert(name.to_ascii_lowercase(), name)
+                .filter(|other| *other != name)
+            {
+                return Err(refused(format!(
+                    "the topics {other} and {name} differ only in case; on this system, each needs a backup of its own"
+                )));
+            }
+        }
+        Ok(())
     }
 
     /// Reading all files each night would cost more than the run. So it compares their sizes, and reads the last of each

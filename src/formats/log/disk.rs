@@ -82,6 +82,15 @@ pub(super) fn write(mut file: &File, path: &Path, parts: (&[u8], &[u8])) -> io::
     write_with(path, &mut parts, |parts| file.write_vectored(parts))
 }
 
+/// Writes both parts at a position. On Windows, the file's own position moves with each read of another thread.
+pub(super) fn write_at(file: &File, path: &Path, parts: (&[u8], &[u8]), mut position: u64) -> io::Result<()> {
+    write_with(path, &mut [IoSlice::new(parts.0), IoSlice::new(parts.1)], |parts| {
+        let written = crate::files::write_parts_at(file, parts, position)?;
+        position += written as u64;
+        Ok(written)
+    })
+}
+
 /// Creates a file, or empties it.
 pub(super) fn create(path: &Path) -> io::Result<File> {
     allow(path, Change::Create)?;

@@ -291,7 +291,10 @@ impl PartitionLog {
     /// Renames the directory, for example to mark it for deletion. The log remains usable.
     pub fn rename_dir(&mut self, name: &str) -> Result<(), LogError> {
         let to = self.dir.with_file_name(name);
-        disk::rename(&self.dir, &to)?;
+        crate::files::when_closed(|| {
+            self.close_files();
+            disk::rename(&self.dir, &to)
+        })?;
         for segment in self.segments.values_mut() {
             segment.set_dir(&to);
         }

@@ -152,13 +152,12 @@ impl Segment {
         &self.path
     }
 
-    /// Returns the `.log` file, opening it if necessary. It is positioned for appending.
+    /// Returns the `.log` file, opening it if necessary.
     pub(super) fn file(&self) -> io::Result<&Arc<File>> {
         if let Some(file) = self.file.get() {
             return Ok(file);
         }
-        let mut file = OpenOptions::new().read(true).write(true).open(&self.path)?;
-        file.seek(SeekFrom::Start(self.size))?;
+        let file = OpenOptions::new().read(true).write(true).open(&self.path)?;
         Ok(self.file.get_or_init(|| Arc::new(file)))
     }
 
@@ -331,7 +330,7 @@ impl Segment {
         headers: &[BatchHeader],
         interval: u64,
     ) -> Result<(), LogError> {
-        if let Err(e) = disk::write(self.file()?, &self.path, bytes) {
+        if let Err(e) = disk::write_at(self.file()?, &self.path, bytes, self.size) {
             self.set_end(self.size)?;
             return Err(e.into());
         }
@@ -422,9 +421,7 @@ impl Segment {
     /// Truncates the file to `size` bytes, where a batch must end.
     pub(super) fn set_end(&mut self, size: u64) -> io::Result<()> {
         self.tail.clear();
-        let mut file = &**self.file()?;
-        disk::set_length(file, &self.path, size)?;
-        file.seek(SeekFrom::Start(size))?;
+        disk::set_length(self.file()?, &self.path, size)?;
         self.size = size;
         Ok(())
     }

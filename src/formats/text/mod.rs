@@ -129,7 +129,8 @@ pub fn read_settings_or_windows_1252(path: impl AsRef<Path>) -> io::Result<Strin
 /// The file cannot be read, or has more than `limit` bytes ([`io::ErrorKind::FileTooLarge`]).
 pub fn read_bytes(path: impl AsRef<Path>, limit: usize) -> io::Result<Vec<u8>> {
     let file = File::open(path)?;
-    if file.metadata()?.len() > limit as u64 {
+    // Windows' NUL has no metadata.
+    if file.metadata().is_ok_and(|about| about.len() > limit as u64) {
         return Err(Problem::TooLarge { limit }.into());
     }
     read_to_limit(file, limit)
