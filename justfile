@@ -4,10 +4,10 @@
 build:
     cargo build --release
 
-# Build all packages in target/dist, for x86-64 and ARM, then install and run them. Takes half an hour.
-dist:
-    python3 src/dist/dist.py
-    src/image/build target/x86_64-unknown-linux-musl/shipped/kt
+# Build the packages in target/dist, then install and run them. All ten BUILDS take hours; x86_64-linux alone is enough.
+dist *BUILDS:
+    python3 src/dist/dist.py {{BUILDS}}
+    src/image/build target/binaries/x86_64-linux/kt
     cd target/dist && sha256sum kt-image.tar >> SHA256SUMS
     python3 src/dist/test_dist.py
 
@@ -23,6 +23,10 @@ test *ARGS:
 test-kits *KITS:
     cargo build
     src/testing/run {{KITS}}
+
+# Run kt.exe under Wine (system, golden, kits; by default all). Needs Wine, MinGW, CMake and micromamba.
+test-wine *PARTS:
+    tests/platforms/wine {{PARTS}}
 
 # Check formatting and run clippy. Warnings are errors.
 lint:
@@ -55,7 +59,7 @@ golden-replay PICK='' CORNER='kt_on_kt_broker':
 
 # Compare kt with Apache Kafka and kcat: prints tables and writes target/bench*.json. Needs Java and Maven.
 bench:
-    cargo bench --bench ratios --bench console --bench control --bench copies --bench crowd
+    cargo bench --bench ratios --bench console --bench control --bench copies --bench crowd --bench proxy
 
 # Measure many connections, topics, partitions and groups on one broker: a table and target/bench-crowd.json.
 bench-crowd:

@@ -1,4 +1,4 @@
-# Runs .ci/run, which every change must pass.
+# Runs .ci/run, which every change must pass, and what differs on macOS and Windows.
 name: ci
 on:
   push:
@@ -13,7 +13,7 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
       # A newer Rust has new warnings, which would fail changes that did not cause them.
@@ -33,3 +33,27 @@ jobs:
         with:
           python-version: "3.11"
       - run: .ci/run
+
+  systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, macos-15-intel, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - run: git config --global core.autocrlf false
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install 1.95.0 --profile minimal && rustup default 1.95.0
+      - run: cargo build --locked
+      - run: KT_BINARY="$PWD/target/debug/kt" tests/platforms/run
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - name: The examples of the Python kit
+        run: |
+          pip install './src/testing/python[test]'
+          PATH="$PWD/target/debug:$PATH" pytest src/testing/python/tests/test_examples.py

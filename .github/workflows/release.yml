@@ -10,7 +10,47 @@ env:
   KT_DIST_URL: ${{ github.server_url }}/${{ github.repository }}/releases/download/${{ github.ref_name }}
 
 jobs:
+  binaries:
+    strategy:
+      matrix:
+        platform: [x86_64-linux, aarch64-linux, x86_64-macos, aarch64-macos, x86_64-windows]
+        variant: ["", -sql]
+    runs-on: ubuntu-latest
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+      - run: .ci/install g++-mingw-w64-x86-64
+      - run: python3 src/dist/binaries.py ${{ matrix.platform }}${{ matrix.variant }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.platform }}${{ matrix.variant }}
+          path: target/binaries/${{ matrix.platform }}${{ matrix.variant }}
+
+  # Nothing is published before the binaries from Linux have run on their own systems.
+  systems:
+    needs: binaries
+    strategy:
+      matrix:
+        include:
+          - { os: macos-latest, build: aarch64-macos }
+          - { os: macos-15-intel, build: x86_64-macos }
+          - { os: windows-latest, build: x86_64-windows }
+    runs-on: ${{ matrix.os }}
+    permissions:
+      contents: read
+    steps:
+      - run: git config --global core.autocrlf false
+      - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v5
+        with:
+          name: ${{ matrix.build }}
+          path: built
+      - shell: bash
+        run: chmod +x built/* && KT_BINARY="$PWD/built/kt" tests/platforms/run
+
   packages:
+    needs: systems
     runs-on: ubuntu-latest
     permissions:
       contents: write
@@ -19,12 +59,18 @@ jobs:
       - uses: actions/checkout@v5
       - name: The tag is Cargo.toml's version
         run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - uses: actions/download-artifact@v5
+        with:
+          path: target/binaries
       - name: Build, install and run all packages
         run: |
           sudo apt-get update
           sudo apt-get install --yes qemu-user-static busybox-static bash-static
-          python3 src/dist/dist.py
-          src/image/build target/x86_64-unknown-linux-musl/shipped/kt
+          builds=()
+          for binary in target/binaries/*/*; do builds+=("$(basename "${binary%/*}")=$binary"); done
+          python3 src/dist/dist.py "${builds[@]}"
+          chmod +x target/binaries/x86_64-linux/kt
+          src/image/build target/binaries/x86_64-linux/kt
           (cd target/dist && sha256sum kt-image.tar >> SHA256SUMS)
           python3 src/dist/test_dist.py
       - name: Run the image
@@ -46,8 +92,8 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-      - name: Publish the npm package
-        run: npm publish target/dist/kt-kafka-*.tgz
+      - name: Publish the npm packages
+        run: for package in ./target/dist/kt-kafka-*.tgz; do npm publish "$package"; done
 
   # On machines that have never seen kt.
   try:
@@ -78,7 +124,7 @@ jobs:
       - name: Update the formula
         run: |
           mkdir -p Formula
-          curl -fsSL "$KT_DIST_URL/kt.rb" -o Formula/kt.rb
-          git add Formula/kt.rb
+          for name in kt kt-sql; do curl -fsSL "$KT_DIST_URL/$name.rb" -o "Formula/$name.rb"; done
+          git add Formula
           git -c user.name=kt -c user.email=kt@users.noreply.github.com commit -m "kt ${GITHUB_REF_NAME#v}"
           git push

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Builds the static binaries of kt and writes all packages, with their checksums, to target/dist.
+"""Builds the binaries of kt and writes all packages, with their checksums, to target/dist.
 
-dist.py                  builds the binaries first, which takes half an hour
-dist.py ARCH=PATH...     takes binaries that exist; ARCH is x86_64 or aarch64
+dist.py                  builds all ten binaries first, which takes hours
+dist.py BUILD[=PATH]...  only these, or takes binaries that exist: x86_64-linux, aarch64-macos-sql, x86_64-windows and so on
 
+KT_DIST_PROFILE=dev builds without optimization, to try the packages.
 KT_DIST_URL says where users will download the files from. By default, that is target/dist itself.
 """
 
@@ -17,12 +18,12 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import zipfile
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
+from binaries import BUILDS, ROOT, TARGET, TOOLS, Build, add_executable, build_named, compile_binary, install_tools
+
 OUT = TARGET / "dist"
-TOOLS = TARGET / "dist-tools"
 VERSION = re.search(r'^version = "(.+)"', (ROOT / "Cargo.toml").read_text(), re.MULTILINE)[1]
 DESCRIPTION = "Apache Kafka's shell scripts in one binary, and a Kafka broker for tests"
 # Debian has its own names for processors.
@@ -39,7 +40,7 @@ echo "kt-kafka is incomplete: install it again" >&2
 exit 1
 """
 
-# Packages for JavaScript and Go serve all processors, because npm and Go have no way to choose between two packages.
+# The package for Go serves all processors, because Go has no way to choose between two packages.
 CHOOSE = """#!/bin/sh
 # Becomes the binary for this machine.
 program=$(readlink -f "$0")-$(uname -s)-$(uname -m)
@@ -58,44 +59,6 @@ def python(module, *words):
     run(TOOLS / "bin/python", "-m", module, *words)
 
 
-def install_tools():
-    """Zig contains a C compiler and musl's headers for each processor."""
-    run(sys.executable, "-m", "venv", TOOLS)
-    python("pip", "install", "--quiet", "--disable-pip-version-check", "ziglang==0.17.1", "wheel==0.48.0")
-
-
-def compile_binary(arch):
-    def zig(name, words):
-        script = TOOLS / f"bin/{arch}-{name}"
-        # Zig does not know the names that Rust's build scripts use for targets.
-        add_executable(script, f"""#!/bin/sh
-for a; do shift; case $a in --target=*) ;; *) set -- "$@" "$a" ;; esac; done
-exec '{TOOLS}/bin/python' -m ziglang {words} "$@"
-""".encode())
-        return str(script)
-
-    target = f"{arch}-unknown-linux-musl"
-    tools = {
-        "HOST_CC": "cc",
-        "CC": zig("cc", f"cc -target {arch}-linux-musl -fno-sanitize=undefined"),
-        "AR": zig("ar", "ar"),
-        "RANLIB": zig("ranlib", "ranlib"),
-        f"CARGO_TARGET_{target.upper().replace('-', '_')}_LINKER": "rust-lld",
-        # librdkafka also links a shared library, which nobody uses, and lists symbols for it that do not exist.
-        "LDFLAGS": "-Wl,--undefined-version",
-    }
-    run("rustup", "target", "add", target)
-    cargo = ["cargo", "build", "--locked", "--bin", "kt", "--profile", "shipped", "--target", target]
-    run(*cargo, cwd=ROOT, env=os.environ | tools)
-    return TARGET / target / "shipped/kt"
-
-
-def add_executable(path, content):
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_bytes(content)
-    path.chmod(0o755)
-
-
 def tar_gz(files):
     """Returns an archive of {path: (mode, content)} that is the same whenever it is made."""
     archive = io.BytesIO()
@@ -110,16 +73,24 @@ def tar_gz(files):
     return gzip.compress(archive.getvalue(), mtime=0)
 
 
-def write_archive(arch, binary):
+def write_archive(build, binary):
     """The archive is for those who use no package manager."""
-    files = {"kt": (0o755, binary)}
+    files = {f"kt{build.platform.suffix}": (0o755, binary)}
     for path in [*ROOT.glob("man/*"), *ROOT.glob("completions/*"), ROOT / "LICENSE", ROOT / "README.md"]:
         files[str(path.relative_to(ROOT))] = (0o644, path.read_bytes())
     files = {f"kt-{VERSION}/{path}": file for path, file in files.items()}
-    (OUT / f"kt-{arch}-linux.tar.gz").write_bytes(tar_gz(files))
+    name = f"kt{build.variant}-{build.platform.name}"
+    if build.platform.system != "windows":
+        (OUT / f"{name}.tar.gz").write_bytes(tar_gz(files))
+        return
+    with zipfile.ZipFile(OUT / f"{name}.zip", "w") as archive:
+        for path, (_, content) in sorted(files.items()):
+            archive.writestr(zipfile.ZipInfo(path), content, zipfile.ZIP_DEFLATED)
 
 
-def write_deb(arch, binary):
+def write_deb(build, binary):
+    arch, own = build.platform.arch, f"kt-kafka{build.variant}"
+    other = "kt-kafka" if build.has_sql else "kt-kafka-sql"
     files = {"usr/bin/kt": (0o755, binary)}
     for page in ROOT.glob("man/*"):
         files[f"usr/share/man/man1/{page.name}.gz"] = (0o644, gzip.compress(page.read_bytes(), mtime=0))
@@ -127,10 +98,12 @@ def write_deb(arch, binary):
         "completions/kt.bash": "usr/share/bash-completion/completions/kt",
         "completions/_kt": "usr/share/zsh/vendor-completions/_kt",
         "completions/kt.fish": "usr/share/fish/vendor_completions.d/kt.fish",
-        "LICENSE": "usr/share/doc/kt-kafka/copyright",
+        "LICENSE": f"usr/share/doc/{own}/copyright",
     }.items():
         files[path] = (0o644, (ROOT / source).read_bytes())
-    control = f"""Package: kt-kafka
+    control = f"""Package: {own}
+Conflicts: {other}
+Replaces: {other}
 Version: {VERSION}
 Architecture: {DEBIAN[arch]}
 Maintainer: The maintainers of kt <kt@localhost>
@@ -147,7 +120,7 @@ Description: {DESCRIPTION}
     }.items():
         package += f"{name:<16}{0:<12}{0:<6}{0:<6}{100644:<8}{len(content):<10}`\n".encode()
         package += content + b"\n" * (len(content) % 2)
-    (OUT / f"kt-kafka_{VERSION}_{DEBIAN[arch]}.deb").write_bytes(package)
+    (OUT / f"{own}_{VERSION}_{DEBIAN[arch]}.deb").write_bytes(package)
 
 
 def copy_sources(directory, to):
@@ -159,18 +132,20 @@ def copy_sources(directory, to):
         (to / name).write_bytes((ROOT / directory / name).read_bytes())
 
 
-def write_wheel(arch, binary):
+def write_wheel(build, binary):
     """The wheel is src/testing/python with the binary as a command, which starts without Python."""
     with tempfile.TemporaryDirectory() as work:
         work = Path(work)
         copy_sources("src/testing/python", work / "source")
+        project = work / "source/pyproject.toml"
+        project.write_text(project.read_text().replace('name = "kt-kafka"', f'name = "kt-kafka{build.variant}"'))
         python("pip", "wheel", "--quiet", "--no-deps", "--wheel-dir", work, work / "source")
         python("wheel", "unpack", *work.glob("*.whl"), "--dest", work / "unpacked")
         [package] = (work / "unpacked").iterdir()
-        add_executable(package / f"{package.name}.data/scripts/kt", binary)
-        add_executable(package / "kt_kafka/bin/kt", FROM_PYTHON.encode())
-        # A static binary runs with any C library.
-        tags = "\n".join(f"Tag: py3-none-{system}_{arch}" for system in ["manylinux_2_17", "musllinux_1_1"])
+        add_executable(package / f"{package.name}.data/scripts/kt{build.platform.suffix}", binary)
+        if build.platform.system != "windows":
+            add_executable(package / "kt_kafka/bin/kt", FROM_PYTHON.encode())
+        tags = "\n".join(f"Tag: py3-none-{tag}" for tag in build.platform.wheels)
         about = package / f"{package.name}.dist-info/WHEEL"
         text = about.read_text().replace("Root-Is-Purelib: true", "Root-Is-Purelib: false")
         about.write_text(text.replace("Tag: py3-none-any", tags))
@@ -182,15 +157,16 @@ def add_binaries(directory, binaries):
         add_executable(directory / f"kt-Linux-{arch}", binary)
 
 
-def write_npm(binaries):
+def write_npm(name, binaries):
     """The npm package is src/testing/node with the binaries and the command `kt`."""
     with tempfile.TemporaryDirectory() as work:
         work = Path(work)
         copy_sources("src/testing/node", work)
-        add_executable(work / "bin/kt", CHOOSE.encode())
-        add_binaries(work / "bin", binaries)
+        add_executable(work / "bin/kt.mjs", (Path(__file__).parent / "kt.mjs").read_bytes())
+        for build, binary in binaries.items():
+            add_executable(work / f"bin/kt-{build.platform.node}{build.platform.suffix}", binary)
         package = json.loads((work / "package.json").read_text())
-        package["bin"] = {"kt": "bin/kt"}
+        package |= {"name": name, "bin": {"kt": "bin/kt.mjs"}}
         package["files"].append("bin")
         # npm publishes from a workflow only if the package names the workflow's repository.
         if repository := os.environ.get("GITHUB_REPOSITORY"):
@@ -228,30 +204,44 @@ def checksums():
     return {path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in sorted(OUT.iterdir())}
 
 
-def fill_in(template):
+def fill_in(template, variant=""):
     """Writes a file of this directory. @NAME@ stands for a value, or for the checksum of the file NAME."""
     url = os.environ.get("KT_DIST_URL", OUT.as_uri())
     values = {"VERSION": VERSION, "DESCRIPTION": DESCRIPTION, "URL": url, "HOMEPAGE": url.split("/releases/")[0]}
-    text = (Path(__file__).parent / template).read_text()
+    values |= {"CLASS": "KtSql", "OTHER": "kt"} if variant else {"CLASS": "Kt", "OTHER": "kt-sql"}
+    text = (Path(__file__).parent / template).read_text().replace("%VARIANT%", variant)
     for name, value in (values | checksums()).items():
         text = text.replace(f"@{name}@", value)
-    (OUT / template).write_text(text)
+    (OUT / template.replace(".", f"{variant}.")).write_text(text)
+
+
+def binary_of(word: str) -> tuple[Build, bytes]:
+    name, _, path = word.partition("=")
+    build = build_named(name)
+    return build, Path(path or compile_binary(build)).read_bytes()
 
 
 def main(given):
     install_tools()
-    paths = dict(word.split("=", 1) for word in given) or {arch: compile_binary(arch) for arch in DEBIAN}
-    binaries = {arch: Path(path).read_bytes() for arch, path in paths.items()}
+    binaries = dict(map(binary_of, given or [build.name for build in BUILDS]))
     OUT.mkdir(parents=True, exist_ok=True)
     for old in OUT.iterdir():
         old.unlink()
-    for arch, binary in binaries.items():
-        write_archive(arch, binary)
-        write_deb(arch, binary)
-        write_wheel(arch, binary)
-    for write in [write_npm, write_go, write_jar]:
-        write(binaries)
-    for template in ["kt.rb", "install.sh", "start-broker.sh", "gitlab.yml"]:
+    for build, binary in binaries.items():
+        write_archive(build, binary)
+        write_wheel(build, binary)
+        if build.platform.system == "linux":
+            write_deb(build, binary)
+        # Together, they would be more than npm takes.
+        if build.has_sql:
+            write_npm(f"kt-kafka-sql-{build.platform.node}", {build: binary})
+    plain = {build: binary for build, binary in binaries.items() if not build.has_sql}
+    write_npm("kt-kafka", plain)
+    for write in [write_go, write_jar]:
+        write({build.platform.arch: binary for build, binary in plain.items() if build.platform.system == "linux"})
+    for build in binaries:
+        fill_in("kt.json" if build.platform.system == "windows" else "kt.rb", build.variant)
+    for template in ["install.sh", "start-broker.sh", "gitlab.yml"]:
         fill_in(template)
     (OUT / "SHA256SUMS").write_text("".join(f"{digest}  {name}\n" for name, digest in checksums().items()))
 

@@ -1,20 +1,32 @@
-class Kt < Formula
+class @CLASS@ < Formula
   desc "@DESCRIPTION@"
   homepage "@HOMEPAGE@"
   version "@VERSION@"
   license "Apache-2.0"
 
-  depends_on :linux
-
-  on_intel do
-    url "@URL@/kt-x86_64-linux.tar.gz"
-    sha256 "@kt-x86_64-linux.tar.gz@"
+  on_macos do
+    on_arm do
+      url "@URL@/kt%VARIANT%-aarch64-macos.tar.gz"
+      sha256 "@kt%VARIANT%-aarch64-macos.tar.gz@"
+    end
+    on_intel do
+      url "@URL@/kt%VARIANT%-x86_64-macos.tar.gz"
+      sha256 "@kt%VARIANT%-x86_64-macos.tar.gz@"
+    end
   end
 
-  on_arm do
-    url "@URL@/kt-aarch64-linux.tar.gz"
-    sha256 "@kt-aarch64-linux.tar.gz@"
+  on_linux do
+    on_arm do
+      url "@URL@/kt%VARIANT%-aarch64-linux.tar.gz"
+      sha256 "@kt%VARIANT%-aarch64-linux.tar.gz@"
+    end
+    on_intel do
+      url "@URL@/kt%VARIANT%-x86_64-linux.tar.gz"
+      sha256 "@kt%VARIANT%-x86_64-linux.tar.gz@"
+    end
   end
+
+  conflicts_with "@OTHER@", because: "both install kt"
 
   def install
     bin.install "kt"

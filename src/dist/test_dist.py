@@ -5,6 +5,8 @@ for tests are installed as their READMEs say, and run the first example there.
 `just dist` makes the packages. A test is skipped if its package or the package's installer is missing.
 """
 
+import hashlib
+import json
 import os
 import platform
 import shutil
@@ -12,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import zipfile
 from pathlib import Path
 
 from dist import DEBIAN, OUT, ROOT, VERSION
@@ -110,7 +113,7 @@ class Packages(unittest.TestCase):
     def test_npm_installs_the_package(self):
         need("npm")
         output("npm", "install", "--offline", "--prefix", self.place, package(f"kt-kafka-{VERSION}.tgz"))
-        self.try_out(self.place / "node_modules/.bin/kt")
+        self.try_out(shutil.which("node"), self.place / "node_modules/.bin/kt")
         if repository := os.environ.get("GITHUB_REPOSITORY"):
             self.assertIn(f"/{repository}.git", (self.place / "node_modules/kt-kafka/package.json").read_text())
 
@@ -129,6 +132,24 @@ class Packages(unittest.TestCase):
     def test_the_script_installs_the_binary(self):
         output("sh", package("install.sh"), env=os.environ | {"KT_INSTALL_DIR": str(self.place)})
         self.try_out(self.place / "kt")
+
+    def test_each_package_with_sql_answers_a_query(self):
+        wheel = package(f"kt_kafka_sql-{VERSION}-{WHEEL_TAGS}.whl")
+        npm = package(f"kt-kafka-sql-linux-{DEBIAN[ARCH].replace('amd64', 'x64')}-{VERSION}.tgz")
+        output(sys.executable, "-m", "pip", "install", "--no-index", "--target", self.place / "pip", wheel)
+        output("npm", "install", "--offline", "--prefix", self.place, npm)
+        output("dpkg", "--extract", package(f"kt-kafka-sql_{VERSION}_{DEBIAN[ARCH]}.deb"), self.place)
+        output("sh", package("install.sh"), env=os.environ | {"KT_INSTALL_DIR": str(self.place), "KT_SQL": "1"})
+        for path in ["pip/bin/kt", "node_modules/.bin/kt", "usr/bin/kt", "kt"]:
+            kt = self.place / path
+            self.assertEqual(output(kt, "dev", "--", kt, "sql", "select 6 * 7 as n", "-o", "jsonl"), '{"n":42}\n')
+
+    def test_the_manifest_for_scoop_fits_its_archive(self):
+        manifest = json.loads(package("kt.json").read_text())
+        download = manifest["architecture"]["64bit"]
+        archive = OUT / download["url"].rsplit("/", 1)[1]
+        self.assertEqual(download["hash"], hashlib.sha256(archive.read_bytes()).hexdigest())
+        self.assertEqual(zipfile.Path(archive, f"{manifest['extract_dir']}/{manifest['bin']}").read_bytes()[:2], b"MZ")
 
     def test_the_checksums_are_right(self):
         checked = output("sha256sum", "--check", package("SHA256SUMS"), cwd=OUT)

@@ -3,7 +3,7 @@
 const { execFile, spawn } = require("node:child_process");
 const { randomUUID } = require("node:crypto");
 const { closeSync, existsSync, openSync, readFileSync } = require("node:fs");
-const { join } = require("node:path");
+const { delimiter, join } = require("node:path");
 const { promisify } = require("node:util");
 
 /** A running Kafka. index.d.ts describes its properties. */
@@ -128,9 +128,10 @@ async function output(...words) {
 }
 
 function binary() {
-  const own = join(__dirname, "bin", "kt");
-  const onPath = () => process.env.PATH.split(":").map((dir) => join(dir, "kt")).find(existsSync);
-  const found = process.env.KT_BINARY || (existsSync(own) ? own : onPath());
+  const suffix = process.platform === "win32" ? ".exe" : "";
+  const own = [`kt-${process.platform}-${process.arch}${suffix}`, `kt${suffix}`].map((name) => join(__dirname, "bin", name)).find(existsSync);
+  const onPath = () => process.env.PATH.split(delimiter).map((dir) => join(dir, `kt${suffix}`)).find(existsSync);
+  const found = process.env.KT_BINARY || own || onPath();
   if (!found) throw new Error("kt is missing: put it on the PATH, or set KT_BINARY to its path");
   return found;
 }

@@ -8,6 +8,7 @@
 //! - `KT_GOLDEN_RECORD=1 cargo test --test it golden::record -- --ignored` records again (with `KT_GOLDEN`: some
 //!   scenarios).
 //! - `KT_GOLDEN_PENDING=FILE` appends the cases that differ to FILE, in the format of pending.txt.
+//! - `KT_GOLDEN_DIFFERENT=FILE` has more such lines, for another system.
 
 mod mask;
 mod record;
@@ -25,14 +26,14 @@ use std::thread;
 use fancy_regex::Regex;
 
 use crate::support::tools::Tools;
-use crate::support::{is_nightly, kafka};
+use crate::support::{is_nightly, is_wine, kafka};
 use mask::{MaskedOutput, difference};
 use scenario::{Case, Scenario};
 use store::Corner;
 
 /// How many scenarios run in parallel. They spend most of their time waiting, but Java needs a processor.
 fn max_parallel(corner: Corner) -> usize {
-    match corner.needs_java() {
+    match corner.needs_java() || is_wine() {
         true => 8,
         false => 40,
     }
@@ -126,7 +127,7 @@ fn run_all(corner: Corner, filter: &CaseFilter) -> Vec<Verdict> {
         .filter(|s| filter.has(s) && !(corner.kafka_tools && s.only_kt))
         .filter(|s| s.nodes > 0 || !corner.kafka_broker)
         .collect();
-    scenarios.retain(|s| !s.needs_java() || kafka::available());
+    scenarios.retain(|s| !s.needs_java() || (kafka::available() && !is_wine()));
     if corner.is_kafka_alone() && !filter.is_set() && !is_nightly() {
         scenarios = scenarios.into_iter().step_by(SAMPLE).collect();
     }

@@ -57,7 +57,7 @@ class Kafka:
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
-            text=True,
+            encoding="utf-8",
             # Ctrl-C must not end it before the tests have cleaned up.
             start_new_session=True,
         )
@@ -67,7 +67,7 @@ class Kafka:
             raise KafkaError(f"Kafka did not start: {reason.strip()}")
         started = json.loads(line)
         self._control = started["control"]
-        self._log = open(started["log"], errors="replace")
+        self._log = open(started["log"], encoding="utf-8", errors="replace")
         self._log.seek(0, os.SEEK_END)
         self.nodes = nodes
         self.bootstrap_servers: str = started["bootstrap_servers"]
@@ -123,7 +123,7 @@ class Kafka:
 
 
 def _output(*words: str) -> str:
-    done = subprocess.run([_kt(), *words], capture_output=True, text=True)
+    done = subprocess.run([_kt(), *words], capture_output=True, encoding="utf-8")
     if done.returncode:
         raise KafkaError(f"kt {' '.join(words)}: {done.stderr.strip() or done.stdout.strip()}")
     return done.stdout
@@ -131,6 +131,9 @@ def _output(*words: str) -> str:
 
 def _kt() -> str:
     own = Path(__file__).with_name("bin") / "kt"
+    if os.name == "nt":
+        installed = [own.parent / up / "kt.exe" for up in ("../../../../Scripts", "../../../Scripts", "../../bin")]
+        own = next(filter(Path.exists, installed), own)
     found = os.environ.get("KT_BINARY") or (str(own) if own.exists() else shutil.which("kt"))
     if not found:
         raise KafkaError("kt is missing: put it on the PATH, or set KT_BINARY to its path")

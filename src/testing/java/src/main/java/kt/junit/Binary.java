@@ -45,7 +45,7 @@ final class Binary {
         String packaged = unpack();
         if (packaged != null) return packaged;
         for (String dir : System.getenv("PATH").split(File.pathSeparator)) {
-            File found = new File(dir, "kt");
+            File found = new File(dir, File.separatorChar == '/' ? "kt" : "kt.exe");
             if (found.canExecute()) return found.getPath();
         }
         throw new IllegalStateException("kt is missing: put it on the PATH, or set KT_BINARY to its path");
