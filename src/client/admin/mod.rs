@@ -121,6 +121,13 @@ impl Admin {
         )))
     }
 
+    pub(crate) fn with_own_connections(&self) -> Admin {
+        Admin {
+            router: self.router.with_own_connections(),
+            ..self.clone()
+        }
+    }
+
     fn new(router: Router) -> Admin {
         Admin {
             timeout: router.config().api_timeout,

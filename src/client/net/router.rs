@@ -219,6 +219,13 @@ impl Router {
         }
     }
 
+    pub(crate) fn with_own_connections(&self) -> Self {
+        Self {
+            nodes: Arc::new(self.nodes.without_connections()),
+            ..self.clone()
+        }
+    }
+
     pub(crate) fn tries_once(&self) -> bool {
         self.tries_once
     }

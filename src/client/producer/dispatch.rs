@@ -63,7 +63,7 @@ impl Producer {
         self.retry(leaderless);
         for (leader, loads) in loads {
             for load in loads {
-                self.send(leader, load.deliveries);
+                self.send(leader, load);
             }
         }
     }
@@ -169,12 +169,14 @@ impl Producer {
         loads.push(load);
     }
 
-    fn send(&mut self, leader: i32, deliveries: Vec<Delivery>) {
+    fn send(&mut self, leader: i32, Load { deliveries, bytes }: Load) {
+        let lane = self.lanes.as_mut().map(|lanes| lanes.choose(leader, bytes));
         // If the leader is gone, it has to be looked up again.
-        let admin = self.admin.once();
+        let admin = lane.as_deref().unwrap_or(&self.admin).once();
         let transactional_id = self.settings.transactional_id().map(str::to_owned);
         let call = async move {
             let results = request::produce(&admin, transactional_id.as_deref(), leader, &deliveries).await;
+            drop(lane);
             let partitions = deliveries.into_iter().map(|(partition, ..)| partition);
             Answer::Produced(partitions.zip(results).collect())
         };

@@ -24,6 +24,7 @@ mod answers;
 mod destination;
 mod dispatch;
 mod error;
+mod lanes;
 mod outbox;
 mod queue;
 pub(crate) mod request;
@@ -121,6 +122,8 @@ pub enum Progress {
 
 pub struct Producer {
     admin: Admin,
+    /// Without them, it has one connection to each leader.
+    lanes: Option<lanes::Lanes>,
     settings: Settings,
     destinations: Destinations,
     /// For partitions that have no sequence yet.
@@ -160,6 +163,7 @@ impl Producer {
                 id,
                 queues: HashMap::new(),
                 ready: BTreeSet::new(),
+                lanes: None,
                 calls: FuturesUnordered::new(),
                 joined: HashSet::new(),
                 numbered: Vec::new(),

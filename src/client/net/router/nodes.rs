@@ -61,6 +61,14 @@ impl Nodes {
         }
     }
 
+    pub fn without_connections(&self) -> Self {
+        Self {
+            view: Mutex::new(self.cached_view()),
+            known: Mutex::new(self.known.lock().clone()),
+            ..Self::new(self.config.clone(), self.settings.clone(), self.route.clone())
+        }
+    }
+
     pub fn cached_view(&self) -> Option<Arc<View>> {
         self.view.lock().clone()
     }

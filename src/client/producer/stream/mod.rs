@@ -154,6 +154,7 @@ impl Stream {
             .cloned();
         let mut producer = started?;
         producer.settings.retries = *retries;
+        producer.allow_second_connections();
         producer
             .destinations
             .remember(&self.topic, metadata::answer(&self.topic, &found));
