@@ -169,13 +169,14 @@ fn read_file(path: &Path) -> Result<Vec<u8>, ApiError> {
         path
     };
     text::read_bytes(to_read, text::MAX_SETTINGS_BYTES).map_err(|e| match e.kind() {
+        // Windows only denies the access.
+        _ if to_read.is_dir() => ApiError::with_class("java.io.IOException", "Is a directory"),
         std::io::ErrorKind::NotFound => {
             ApiError::with_class("java.nio.file.NoSuchFileException", path.display().to_string())
         }
         std::io::ErrorKind::PermissionDenied => {
             ApiError::with_class("java.nio.file.AccessDeniedException", path.display().to_string())
         }
-        std::io::ErrorKind::IsADirectory => ApiError::with_class("java.io.IOException", "Is a directory"),
         _ => ApiError::with_class("java.io.IOException", format!("{}: {e}", path.display())),
     })
 }

@@ -296,8 +296,9 @@ fn show(ui: &mut Ui, name: Option<&str>) -> CliResult {
         return Err(CliError::failed("no current context; choose one with 'kt context use'"));
     };
     for (key, value) in &mut context.properties {
-        let is_secret =
-            config_def::is_password(key) || kt_client::rest::LOGINS.iter().any(|login| key.ends_with(login));
+        let is_secret = config_def::is_password(key)
+            || key.starts_with("azure.credential.")
+            || kt_client::rest::LOGINS.iter().any(|login| key.ends_with(login));
         *value = if is_secret {
             HIDDEN.to_owned()
         } else {
