@@ -1,5 +1,9 @@
 //! Runs [`kt::cli`] and exits with the code it returns.
 
+// The crate that is loaded first is linked last. One of kt's dependencies links musl, whose `malloc` must come after mimalloc's.
+#[cfg(target_env = "musl")]
+extern crate kt;
+
 use std::process::ExitCode;
 
 #[cfg(target_env = "musl")]
