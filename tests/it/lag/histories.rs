@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use kt::client::admin::{Admin, OffsetAndMetadata};
 use kt::client::{Bootstrap, ConnectConfig};
+use kt::wire::messages::MetadataRequest;
 use kt_formats::TopicPartition;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -16,6 +17,7 @@ use serde_json::Value;
 
 use crate::interop::librdkafka_transactions::{self as transactions, LIMIT};
 use crate::support::user::User;
+use crate::support::wire::Wire;
 use crate::support::{is_nightly, wait_until};
 
 const GROUPS: [&str; 3] = ["g", "h", "i"];
@@ -82,6 +84,20 @@ impl World {
 
     fn create(&mut self, (topic, broker): (&'static str, i32)) {
         self.run(format!("kt topics create {topic} --replica-assignment {broker}"));
+        // A coordinator refuses commits until its own broker has heard of the topic.
+        let id_at = |server: &str| {
+            let topics = Wire::connect(server)
+                .call(&MetadataRequest::default().with_topics(None), 12)
+                .topics;
+            let found = topics
+                .iter()
+                .find(|own| own.name.as_ref().is_some_and(|name| name.as_str() == topic));
+            found.map(|own| own.topic_id)
+        };
+        wait_until(LIMIT, "all brokers know the new topic", || {
+            let ids = Vec::from_iter(self.user.servers.split(',').map(id_at));
+            ids.iter().all(|id| id.is_some() && *id == ids[0])
+        });
         self.logs.insert(topic, Log::default());
     }
 
