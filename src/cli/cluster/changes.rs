@@ -29,7 +29,7 @@ pub fn journal() -> CliResult<Option<Journal>> {
     if let Some(dir) = variable(JOURNAL_VARIABLE) {
         return Ok((dir.as_os_str() != "off").then(|| Journal::at(dir)));
     }
-    let base = variable("XDG_STATE_HOME").or_else(|| Some(kt_formats::files::home()?.join(".local/state")));
+    let base = variable("XDG_STATE_HOME").or_else(|| Some(variable("HOME")?.join(".local/state")));
     match base.or_else(|| variable("LOCALAPPDATA")) {
         Some(base) => Ok(Some(Journal::at(base.join("kt/journal")))),
         None => Err(CliError::failed(format!(

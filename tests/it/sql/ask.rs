@@ -425,7 +425,7 @@ fn flink_gets_what_kt_refuses() {
 fn a_backup_can_be_asked() {
     let (user, _broker) = User::with_broker("--topic t");
     user.succeed(r#"seq 4 | sed 's/.*/{"n":&}/' | kt produce t && kt delete-records t --before-offset 1 && kt copy --topic t --to ./b"#);
-    let asked =
-        user.succeed("kt dev --from-backup ./b -- kt sql 'select sum(n) as n, min(_offset) as start from t' -o jsonl");
-    assert_eq!(asked, "{\"n\":9,\"start\":1}\n");
+    let asked = user
+        .succeed("kt dev --from-backup ./b -- kt sql 'select sum(n) as total, min(_offset) as lowest from t' -o jsonl");
+    assert_eq!(asked, "{\"total\":9,\"lowest\":1}\n");
 }
