@@ -96,7 +96,9 @@ enum Native {
     /// Every topic is a table. Its columns come from its schemas in the registry, or from a sample of its JSON or CSV values,
     /// and _key, _partition, _offset, _timestamp and _headers are columns, too. Without a statement, this is a prompt.
     ///
-    /// Only the packages with 'sql' in their names run statements, or a build with that feature: cargo install --locked --path . --features sql
+    /// Only a kt that was built with the feature 'sql' runs statements: cargo install --locked --path . --features sql
+    ///
+    /// The packages with 'sql' in their names have that feature.
     #[command(after_help = sql::STATEMENTS_HELP)]
     Sql(sql::Args),
     /// Look at the connectors of any Kafka Connect cluster, and change them

@@ -44,7 +44,10 @@ fn google_takes_a_key_a_user_a_federation_or_the_machine() {
             ("GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL", principal),
         ])
     };
-    let key = read_text(&format!("{KEYS}/client.pem")).unwrap();
+    let key = read_text(&format!("{KEYS}/client-encrypted.key")).unwrap();
+    let key = kt_formats::wire::tls::private_key(&key, Some("keysecret")).unwrap();
+    let key = base64::engine::general_purpose::STANDARD.encode(key.secret_der());
+    let key = format!("-----BEGIN PRIVATE KEY-----\n{key}\n-----END PRIVATE KEY-----\n");
     let account = json!({"type": "service_account", "client_email": "app@example.com", "private_key": key, "token_uri": issuer.url()});
     assert_eq!(with(&account, "").unwrap(), "app@example.com");
     assert_eq!(
@@ -121,7 +124,7 @@ fn azure_takes_settings_then_variables_then_the_machine() {
         ask("", &[("AZURE_FEDERATED_TOKEN_FILE", &file(&dir, "jwt", JWT))]).form["client_assertion"],
         JWT
     );
-    for (name, password) in [("client.pem", ""), ("client.p12", "secret")] {
+    for (name, password) in [("client-encrypted.pem", "keysecret"), ("client.p12", "secret")] {
         let path = format!("{KEYS}/{name}");
         let form = ask(
             "",
