@@ -9,7 +9,7 @@ use p256::ecdsa::signature::Signer as _;
 use serde_json::{Map, Value, json};
 
 use super::kafka::{required, setting};
-use super::read_text;
+use super::{jwt_part, read_text};
 use crate::error::ApiError;
 use crate::props::Properties;
 use crate::security::system::sign_rs256;
@@ -95,9 +95,7 @@ impl Signed {
         if self.has_id {
             payload.insert("jti".into(), json!(uuid::Uuid::new_v4().to_string()));
         }
-        let signed = [header, payload]
-            .map(|part| URL_SAFE_NO_PAD.encode(Value::Object(part).to_string()))
-            .join(".");
+        let signed = [header, payload].map(|part| jwt_part(&Value::Object(part))).join(".");
         let signature = self.sign(&read_text(&self.key_file)?, signed.as_bytes());
         let signature = signature.map_err(|why| format!("{}: {why}", self.key_file))?;
         Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
