@@ -4,6 +4,8 @@
 //! messages of the schema's text. Python's counts those of the descriptor, where each map and each group is a message
 //! too. So the two disagree about a nested message that is declared after a map.
 
+use std::sync::Arc;
+
 use super::Schema;
 use super::data::{self, Style};
 use super::pool::{Kind, Pool, joined};
@@ -32,7 +34,15 @@ impl Schema {
         Ok(&self.pool.messages[self.choose(indexes, record)?].name)
     }
 
+    pub(super) fn outermost(&self, indexes: &[usize]) -> Option<usize> {
+        let [index] = indexes else { return None };
+        *self.outermost.get(*index)?
+    }
+
     fn choose(&self, indexes: &[usize], record: &[u8]) -> Result<usize, InvalidData> {
+        if let Some(place) = self.outermost(indexes) {
+            return Ok(place);
+        }
         let candidates = candidates(&self.file, &self.pool, indexes);
         if candidates.len() < 2 {
             return candidates.first().copied().ok_or_else(|| no_message(indexes));
@@ -63,6 +73,14 @@ impl Schema {
             _ => Err(InvalidData(doubt(&fitting) + ", and the record fits each")),
         }
     }
+}
+
+/// Groups in extensions shift the messages of a file, so then the record has to decide.
+pub fn outermost(file: &File, pool: &Pool) -> Arc<[Option<usize>]> {
+    let certain = file.messages.iter().filter(|_| file.extends.is_empty());
+    certain
+        .map(|message| index_of(pool, &joined(file.package(), &message.name)))
+        .collect()
 }
 
 pub fn no_message(indexes: &[usize]) -> InvalidData {

@@ -45,6 +45,8 @@ pub use disk::{Source, Sources};
 pub struct Schema {
     file: Arc<tree::File>,
     pool: Arc<pool::Pool>,
+    /// Where the pool has the messages that a single index names beyond doubt.
+    outermost: Arc<[Option<usize>]>,
     warnings: Arc<warnings::Warnings>,
     /// The outermost fields that the JSON of a record lacks.
     skipped: Arc<[String]>,
@@ -88,6 +90,7 @@ impl Schema {
     ) -> Result<Self, InvalidSchema> {
         let pool = pool::Pool::new(&file, others, resolved)?;
         Ok(Self {
+            outermost: indexes::outermost(&file, &pool),
             file: Arc::new(file),
             pool: Arc::new(pool),
             warnings: Arc::default(),
@@ -142,6 +145,9 @@ impl Schema {
 
     /// The index in the pool of a message that [`Schema::find_message`] found.
     pub(crate) fn message(&self, indexes: &[usize]) -> Result<usize, InvalidData> {
+        if let Some(place) = self.outermost(indexes) {
+            return Ok(place);
+        }
         let candidates = indexes::candidates(&self.file, &self.pool, indexes);
         candidates.first().copied().ok_or_else(|| indexes::no_message(indexes))
     }

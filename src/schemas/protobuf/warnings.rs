@@ -1,6 +1,7 @@
 //! What the JSON of a record does not show, kept until somebody asks.
 
 use std::collections::{HashSet, VecDeque};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::data::Shown;
@@ -9,7 +10,11 @@ use super::data::Shown;
 const MAX_WARNINGS: usize = 20;
 
 #[derive(Debug, Default)]
-pub struct Warnings(Mutex<Given>);
+pub struct Warnings {
+    given: Mutex<Given>,
+    /// Readers ask after each record, which should take no lock.
+    has_any: AtomicBool,
+}
 
 #[derive(Debug, Default)]
 struct Given {
@@ -19,13 +24,14 @@ struct Given {
 
 impl Warnings {
     fn given(&self) -> MutexGuard<'_, Given> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.given.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub fn add(&self, warning: String) {
         let mut given = self.given();
         if given.all.len() < MAX_WARNINGS && given.all.insert(warning.clone()) {
             given.waiting.push_back(warning);
+            self.has_any.store(true, Ordering::Relaxed);
         }
     }
 
@@ -44,6 +50,9 @@ impl Warnings {
     }
 
     pub fn take(&self) -> Option<String> {
+        if !self.has_any.load(Ordering::Relaxed) {
+            return None;
+        }
         self.given().waiting.pop_front()
     }
 }

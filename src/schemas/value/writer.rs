@@ -97,6 +97,9 @@ impl Value {
 pub(crate) fn find_byte(text: &str, is_wanted: impl Fn(u8) -> bool) -> Option<usize> {
     let has_none = |part: &&[u8; 16]| !part.iter().fold(false, |any, byte| any | is_wanted(*byte));
     let skipped = 16 * text.as_bytes().as_chunks().0.iter().take_while(has_none).count();
+    if text.len() - skipped < 16 && text.as_bytes().last_chunk().is_some_and(|end| has_none(&end)) {
+        return None;
+    }
     let found = text.as_bytes()[skipped..].iter().position(|byte| is_wanted(*byte));
     found.map(|at| skipped + at)
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use kt_schemas::Schema;
 use kt_schemas::client::{Client, ClientError};
@@ -10,6 +11,8 @@ use parking_lot::Mutex;
 
 /// How many failed ids are remembered. Binary data can begin like any id.
 const MAX_FAILURES: usize = 100_000;
+/// So many schemas are found without hashing their subject.
+const MAX_FIRST: usize = 32;
 
 /// Why the schema of an id is not at hand.
 #[derive(Debug, Clone)]
@@ -20,10 +23,18 @@ pub enum Missing {
     Failed(String),
 }
 
+#[derive(Debug)]
+struct Known {
+    id: SchemaId,
+    subject: Option<String>,
+    schema: Arc<Schema>,
+}
+
 /// Asks a registry once for each id. If it does not answer, gives up.
 #[derive(Debug)]
 pub(super) struct Lookup {
     client: Result<Client, Missing>,
+    first: Mutex<Vec<Known>>,
     /// By id and subject.
     failures: Mutex<HashMap<(SchemaId, Option<String>), Missing>>,
     unreachable: Mutex<Option<Missing>>,
@@ -33,6 +44,7 @@ impl Lookup {
     pub fn new(client: Result<Client, Missing>) -> Self {
         Self {
             client,
+            first: Mutex::default(),
             failures: Mutex::default(),
             unreachable: Mutex::default(),
         }
@@ -47,7 +59,34 @@ impl Lookup {
         self.failures.lock().len()
     }
 
+    /// Only calls `ask` for a schema that is not among the first ones that were needed.
+    pub fn known_or<E>(
+        &self,
+        id: &SchemaId,
+        subject: Option<&str>,
+        ask: impl FnOnce() -> Result<Arc<Schema>, E>,
+    ) -> Result<Arc<Schema>, E> {
+        let is_meant = |known: &&Known| known.id == *id && known.subject.as_deref() == subject;
+        if let Some(known) = self.first.lock().iter().find(is_meant) {
+            return Ok(known.schema.clone());
+        }
+        let schema = ask()?;
+        let mut first = self.first.lock();
+        if first.len() < MAX_FIRST {
+            first.push(Known {
+                id: id.clone(),
+                subject: subject.map(str::to_owned),
+                schema: schema.clone(),
+            });
+        }
+        Ok(schema)
+    }
+
     pub fn schema(&self, id: &SchemaId, subject: Option<&str>) -> Result<Arc<Schema>, Missing> {
+        self.known_or(id, subject, || self.ask(id, subject))
+    }
+
+    fn ask(&self, id: &SchemaId, subject: Option<&str>) -> Result<Arc<Schema>, Missing> {
         let client = self.client.as_ref().map_err(Missing::clone)?;
         let key = (id.clone(), subject.map(str::to_owned));
         if let Some(missing) = self.failures.lock().get(&key) {
@@ -76,27 +115,39 @@ impl Lookup {
 
 /// What to tell the user. Each kind of warning is given once.
 #[derive(Debug, Default)]
-pub(super) struct Warnings(Mutex<(HashSet<&'static str>, Vec<String>)>);
+pub(super) struct Warnings {
+    given: Mutex<HashSet<&'static str>>,
+    waiting: Mutex<Vec<String>>,
+    /// Readers ask after each record, which should take no lock.
+    has_any: AtomicBool,
+}
 
 impl Warnings {
     pub fn add(&self, kind: &'static str, text: impl FnOnce() -> String) {
-        let (given, waiting) = &mut *self.0.lock();
-        if given.insert(kind) {
-            waiting.push(text());
+        if self.given.lock().insert(kind) {
+            self.push(text());
         }
+    }
+
+    fn push(&self, text: String) {
+        self.waiting.lock().push(text);
+        self.has_any.store(true, Ordering::Relaxed);
     }
 
     /// Adds what a Protobuf schema has to say about the records that were read with it.
     pub fn pass_on(&self, schema: &Schema) {
         if let Schema::Protobuf(schema) = schema {
             while let Some(warning) = schema.take_warning() {
-                self.0.lock().1.push(warning);
+                self.push(warning);
             }
         }
     }
 
     pub fn take(&self) -> Option<String> {
-        let waiting = std::mem::take(&mut self.0.lock().1);
+        if !self.has_any.load(Ordering::Relaxed) {
+            return None;
+        }
+        let waiting = std::mem::take(&mut *self.waiting.lock());
         (!waiting.is_empty()).then(|| waiting.join("\n"))
     }
 }

@@ -36,6 +36,14 @@ pub struct Side {
     pub has_topic_subject: bool,
 }
 
+impl Side {
+    /// Only data that may name a schema needs one.
+    fn subject(&self, names: &Names, r: &Received<'_>, data: &[u8]) -> Option<String> {
+        let may_have_id = data.first() == Some(&0) || !r.headers.is_empty();
+        (may_have_id && self.has_topic_subject && !r.topic.is_empty()).then(|| [r.topic, "-", names.part].concat())
+    }
+}
+
 #[derive(Debug)]
 pub struct Settings {
     pub key: Side,
@@ -168,18 +176,8 @@ impl SchemaDecoder {
             true => format!("the {name} at offset {}", r.offset),
             false => format!("the {name} at offset {} of {}-{}", r.offset, r.topic, r.partition),
         };
-        let subject = (side.has_topic_subject && !r.topic.is_empty()).then(|| [r.topic, "-", name].concat());
-        let part = Part {
-            data,
-            header: r
-                .headers
-                .iter()
-                .rfind(|(name, _)| *name == names.header)
-                .and_then(|(_, v)| *v),
-            subject: subject.as_deref(),
-            lookup: &self.lookup,
-            warnings: &self.warnings,
-        };
+        let subject = side.subject(names, r, data);
+        let part = self.part(names, r, data, subject.as_deref());
         let read = match &side.source {
             Source::File(given) => given.read(part).and_then(|read| {
                 self.warnings.pass_on(&given.schema);
@@ -202,6 +200,20 @@ impl SchemaDecoder {
         }))
     }
 
+    fn part<'a>(&'a self, names: &Names, r: &Received<'a>, data: &'a [u8], subject: Option<&'a str>) -> Part<'a> {
+        Part {
+            data,
+            header: r
+                .headers
+                .iter()
+                .rfind(|(name, _)| *name == names.header)
+                .and_then(|(_, v)| *v),
+            subject,
+            lookup: &self.lookup,
+            warnings: &self.warnings,
+        }
+    }
+
     fn by_registry(&self, part: Part<'_>, kind: SchemaType) -> Result<(record::Decoded, Option<SchemaId>), String> {
         let framed = Framed::read(part.data, part.header).ok_or(match self.settings.is_confluent {
             true => "Unknown magic byte!",
@@ -211,7 +223,9 @@ impl SchemaDecoder {
             }
         })?;
         let registry = self.lookup.client().ok_or("no schema registry is configured")?;
-        let schema = registry.schema_of(&framed.id, part.subject);
+        let schema = self.lookup.known_or(&framed.id, part.subject, || {
+            registry.schema_of(&framed.id, part.subject)
+        });
         let schema = schema.map_err(|e| e.to_string())?;
         if schema.schema_type() != kind {
             return Err(given::other_type(&framed.id, &schema, kind));

@@ -51,44 +51,42 @@ impl<'a> Decoder<'a> {
             return self.well_known(known, message, record, depth);
         }
         self.json.push('{');
-        self.fields(message, record, depth)?;
+        self.fields(index, record, depth)?;
         self.json.push('}');
         Ok(())
     }
 
     /// The fields of a message in the order of their numbers, without the braces.
-    fn fields(&mut self, message: &'a MessageType, record: &[u8], depth: usize) -> Result<()> {
+    fn fields(&mut self, place: usize, record: &[u8], depth: usize) -> Result<()> {
+        let (message, keys) = (&self.pool.messages[place], &self.pool.keys[place]);
         let found = found(message, record, &mut self.unknown)?;
         let mut rest = &found[..];
         for (index, field) in message.fields.iter().enumerate() {
-            let (values, after) = rest.split_at(rest.partition_point(|(found, _)| *found == index));
+            let (values, after) = rest.split_at(rest.iter().take_while(|(found, _)| *found == index).count());
             rest = after;
             if depth == 0 && self.skipped.contains(&field.name) {
                 continue;
             }
-            let is_default = match values {
+            let is_default = || match values {
                 [] => true,
                 [.., (_, last)] => field.label != Some(Label::Repeated) && *last == default_of(field.kind),
             };
             if if field.has_presence {
                 values.is_empty()
             } else {
-                is_default && !self.style.defaults
+                !self.style.defaults && is_default()
             } {
                 continue;
             }
             if !self.json.ends_with('{') {
                 self.json.push(',');
             }
-            push_text(
-                &mut self.json,
-                if self.style.schema_names {
-                    &field.name
-                } else {
-                    &field.json_name
-                },
-            );
-            self.json.push(':');
+            if self.style.schema_names {
+                self.json.push_str(&keys[index]);
+            } else {
+                push_text(&mut self.json, &field.json_name);
+                self.json.push(':');
+            }
             self.field(field, values, depth)
                 .map_err(|fault| fault.inside(&field.name))?;
         }
@@ -239,7 +237,7 @@ impl<'a> Decoder<'a> {
                         self.message(index, text(1), depth + 1)?;
                     }
                     Some(index) if depth < MAX_DEPTH => {
-                        self.fields(&self.pool.messages[index], text(1), depth + 1)?;
+                        self.fields(index, text(1), depth + 1)?;
                     }
                     _ => {
                         let _ = write!(self.json, ",\"value\":\"{}\"", BASE64_STANDARD.encode(text(1)));
@@ -250,6 +248,15 @@ impl<'a> Decoder<'a> {
         }
         Ok(())
     }
+}
+
+pub fn keys_of(message: &MessageType) -> Vec<String> {
+    let key = |field: &FieldType| {
+        let mut key = String::new();
+        push_text(&mut key, &field.name);
+        key + ":"
+    };
+    message.fields.iter().map(key).collect()
 }
 
 /// A string that has nothing to escape.

@@ -16,7 +16,7 @@ mod scalars;
 mod tests;
 mod wire;
 
-pub use decode::Style;
+pub use decode::{Style, keys_of};
 pub use direct::write_directly;
 
 use super::pool::{Kind, Pool};

@@ -16,6 +16,7 @@ pub enum Raw<'a> {
 #[derive(Debug, Clone, Copy)]
 pub struct Reader<'a>(pub &'a [u8]);
 
+#[cold]
 fn cut_off() -> Fault {
     Fault::new("the record ends in the middle of a field")
 }
@@ -25,6 +26,7 @@ impl<'a> Reader<'a> {
         self.0.is_empty()
     }
 
+    #[inline]
     pub fn varint(&mut self) -> Result<u64> {
         let Some((value, rest)) = varint::read(self.0) else {
             return Err(match self.0.len() < 10 {
@@ -48,6 +50,7 @@ impl<'a> Reader<'a> {
         Ok(u64::from_le_bytes(*bytes))
     }
 
+    #[inline]
     fn bytes(&mut self) -> Result<&'a [u8]> {
         let length = usize::try_from(self.varint()?).map_err(|_| cut_off())?;
         let (bytes, rest) = self.0.split_at_checked(length).ok_or_else(cut_off)?;
@@ -56,6 +59,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The next field's number and value.
+    #[inline]
     pub fn field(&mut self) -> Result<(i32, Raw<'a>)> {
         let (number, kind) = self.tag()?;
         let value = match kind {
@@ -66,6 +70,7 @@ impl<'a> Reader<'a> {
         Ok((number, value))
     }
 
+    #[inline]
     fn tag(&mut self) -> Result<(i32, u8)> {
         let tag = self.varint()?;
         match i32::try_from(tag >> 3) {
@@ -74,6 +79,7 @@ impl<'a> Reader<'a> {
         }
     }
 
+    #[inline]
     fn value(&mut self, kind: u8) -> Result<Raw<'a>> {
         Ok(match kind {
             0 => Raw::Varint(self.varint()?),

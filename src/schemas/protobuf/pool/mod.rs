@@ -17,6 +17,8 @@ use crate::InvalidSchema;
 pub struct Pool {
     pub messages: Vec<MessageType>,
     pub enums: Vec<EnumType>,
+    /// For each message, how its fields begin in JSON: `"name":`.
+    pub keys: Vec<Vec<String>>,
     names: HashMap<String, Kind>,
     /// How many messages the schema itself declares. They come first.
     own: usize,
@@ -91,6 +93,7 @@ impl Pool {
                 .fields
                 .dedup_by(|later, first| later.is_extension && later.number == first.number);
         }
+        pool.keys = pool.messages.iter().map(super::data::keys_of).collect();
         Ok(pool)
     }
 
