@@ -113,6 +113,8 @@ exec '{TOOLS}/bin/python' -m ziglang {words} "$@"
     return {
         "HOST_CC": "cc",
         "CC": zig("cc", f"cc -target {platform.arch}-linux-musl -fno-sanitize=undefined"),
+        # librdkafka always builds its library for C++, too.
+        "CXX": zig("c++", f"c++ -target {platform.arch}-linux-musl -fno-sanitize=undefined"),
         "AR": zig("ar", "ar"),
         "RANLIB": zig("ranlib", "ranlib"),
         cargo_variable(platform, "LINKER"): "rust-lld",
