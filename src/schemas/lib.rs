@@ -11,6 +11,8 @@
 #![warn(unused_crate_dependencies)]
 
 pub mod avro;
+#[doc(hidden)]
+pub mod blueprint;
 #[cfg(feature = "client")]
 pub mod client;
 #[cfg(test)]

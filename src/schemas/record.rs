@@ -326,6 +326,18 @@ impl Encoder {
         written.is_some()
     }
 
+    /// What comes before the data.
+    #[doc(hidden)]
+    pub fn prefix(&self) -> &[u8] {
+        &self.prefix
+    }
+
+    /// Where a Protobuf schema declares the message.
+    #[doc(hidden)]
+    pub fn message(&self) -> &[usize] {
+        &self.message
+    }
+
     pub fn schema(&self) -> &Schema {
         &self.schema
     }

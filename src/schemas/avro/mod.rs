@@ -1,6 +1,7 @@
 //! Avro's schemas, as Apache Avro for Java reads, prints and compares them.
 
 mod attributes;
+mod blueprint;
 mod compatibility;
 mod data;
 mod defaults;

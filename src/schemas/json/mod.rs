@@ -1,6 +1,7 @@
 //! JSON Schema, drafts 4 to 2020-12.
 
 mod address;
+mod blueprint;
 mod compatibility;
 mod documents;
 mod files;
@@ -19,7 +20,7 @@ use crate::{Dependency, Direction, InvalidSchema};
 #[cfg(feature = "client")]
 pub(crate) use address::resolve;
 use compatibility::Comparison;
-use documents::Places;
+use documents::{Place, Places};
 pub use files::referenced_files;
 use keywords::Draft;
 use loader::Loader;
@@ -67,6 +68,12 @@ impl Schema {
     }
 
     fn load(&self) -> Result<Subschemas, InvalidSchema> {
+        let (places, root) = self.places()?;
+        Loader::new(&places).load(root)
+    }
+
+    /// Where references lead, and the schema itself.
+    fn places(&self) -> Result<(Places<'_>, Place<'_>), InvalidSchema> {
         let (own, draft) = (documents::id(&self.json).unwrap_or_default(), Draft::of(&self.json)?);
         let mut places = Places::default();
         let root = places.add("", &self.json, draft);
@@ -74,7 +81,7 @@ impl Schema {
             places.add(name, json, draft);
             places.add(&address::resolve(own, name), json, draft);
         }
-        Loader::new(&places).load(root)
+        Ok((places, root))
     }
 
     /// Whether the schema is one of strings, which may be null.

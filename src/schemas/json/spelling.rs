@@ -72,7 +72,7 @@ pub fn address(text: &str) -> String {
     utf8_percent_encode(text, NOT_IN_ADDRESSES).to_string()
 }
 
-fn pattern(text: &str) -> String {
+pub fn pattern(text: &str) -> String {
     let (mut new, mut rest) = (String::new(), text);
     let (mut in_class, mut follows_class) = (false, false);
     while let Some(letter) = rest.chars().next() {

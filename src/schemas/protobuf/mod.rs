@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use crate::{Dependency, Direction, InvalidData, InvalidSchema};
 
+mod blueprint;
 mod compatibility;
 mod data;
 mod descriptor;
