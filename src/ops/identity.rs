@@ -57,7 +57,7 @@ impl Kinship {
 }
 
 /// Metadata of these topics, or of all. It creates none.
-pub(crate) async fn metadata(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result<MetadataResponse, ApiError> {
+pub async fn metadata(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result<MetadataResponse, ApiError> {
     let topic = |name: &String| {
         let name = TopicName(StrBytes::from_string(name.clone()));
         MetadataRequestTopic::default().with_name(Some(name))

@@ -26,6 +26,7 @@ pub use report::{Group, Member, Partition, PartitionLag, Report, Topic};
 #[doc(hidden)]
 pub use sight::Sight;
 pub use survey::metadata;
-pub(crate) use survey::of_topics;
+#[doc(hidden)]
+pub use survey::of_topics;
 pub use tracker::{Options, Tracker};
 pub use verdict::{Commit, Rules, Verdict};

@@ -116,7 +116,8 @@ impl Report {
     }
 
     /// Whether no group is missing, and each has told what it reads.
-    pub(crate) fn knows_all_groups(&self) -> bool {
+    #[doc(hidden)]
+    pub fn knows_all_groups(&self) -> bool {
         !self.sight.lacks_groups && self.failure.is_none() && self.groups.iter().all(|group| group.state.is_some())
     }
 

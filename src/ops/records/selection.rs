@@ -2,6 +2,7 @@
 
 use super::Received;
 use super::filter::Filter;
+use super::path::Part;
 
 /// Turns the bytes of keys, values or headers into text.
 pub trait Decoder: std::fmt::Debug + Send + Sync {
@@ -15,6 +16,23 @@ pub trait Decoder: std::fmt::Debug + Send + Sync {
     fn take_warning(&self) -> Option<String> {
         None
     }
+
+    /// Compares a key or value with its schema. `validates` also applies the rules of a JSON Schema.
+    #[doc(hidden)]
+    fn fit(&self, _record: &Received<'_>, _part: Part, _validates: bool) -> Fit {
+        Fit::NoSchema
+    }
+}
+
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Fit {
+    /// It is null, or names none.
+    NoSchema,
+    Yes,
+    No(String),
+    /// The registry does not answer.
+    Unknown(String),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,6 +57,13 @@ impl Selection {
     /// See [`SelectionError`].
     pub fn apply(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), SelectionError> {
         self.apply_with(&self.decoders, record, then)
+    }
+
+    /// What the first decoder that finds a schema says.
+    #[doc(hidden)]
+    pub fn fit(&self, record: &Received<'_>, part: Part, validates: bool) -> Fit {
+        let mut fits = self.decoders.iter().map(|decoder| decoder.fit(record, part, validates));
+        fits.find(|fit| *fit != Fit::NoSchema).unwrap_or(Fit::NoSchema)
     }
 
     fn apply_with(

@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 
 use super::given::{self, Given, Part};
 use super::lookup::{Lookup, Missing, Warnings};
-use crate::records::{Decoded, Decoder, Received};
+use crate::records::{Decoded, Decoder, Fit, Received, path};
 
 /// Where the schema of a key or value comes from.
 #[derive(Debug)]
@@ -309,6 +309,39 @@ impl Decoder for SchemaDecoder {
     fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
         then(&self.read(record)?.replace_in(record));
         Ok(())
+    }
+
+    fn fit(&self, r: &Received<'_>, which: path::Part, validates: bool) -> Fit {
+        let (side, names, data) = match which {
+            path::Part::Key => (&self.settings.key, &KEY, r.key),
+            path::Part::Value => (&self.settings.value, &VALUE, r.value),
+        };
+        let Some(data) = data else { return Fit::NoSchema };
+        let subject = side.subject(names, r, data);
+        let part = self.part(names, r, data, subject.as_deref());
+        let judge = |schema: &Schema, read: Result<record::Decoded, String>| match read
+            .and_then(|read| self.check(schema, read, validates))
+        {
+            Ok(read) => read.flaw.map_or(Fit::Yes, Fit::No),
+            Err(why) => Fit::No(why),
+        };
+        let framed = match (&side.source, Framed::read(data, part.header)) {
+            (Source::File(given), _) => return judge(&given.schema, given.read(part)),
+            (Source::AsIs, _) | (Source::Auto, None) => return Fit::NoSchema,
+            (Source::Registry(_), None) => return Fit::No("it names no schema".to_owned()),
+            (_, Some(framed)) => framed,
+        };
+        match (self.lookup.schema(&framed.id, part.subject), &side.source) {
+            (Ok(schema), Source::Registry(kind)) if schema.schema_type() != *kind => {
+                Fit::No(given::other_type(&framed.id, &schema, *kind))
+            }
+            (Ok(schema), _) => judge(&schema, given::whole(framed.decode(&schema, Dialect::Exact))),
+            // A key that is a binary number begins like an id.
+            (Err(Missing::Unknown), Source::Auto) if which == path::Part::Key => Fit::NoSchema,
+            (Err(Missing::Unknown), _) => Fit::No(format!("the registry has no schema {}", framed.id)),
+            (Err(Missing::NoRegistry), _) => Fit::Unknown("no schema registry is known".to_owned()),
+            (Err(Missing::Failed(why)), _) => Fit::Unknown(why),
+        }
     }
 
     fn take_warning(&self) -> Option<String> {

@@ -178,6 +178,64 @@ impl Filter {
         failed.unwrap_or(Ok(true))
     }
 
+    /// As it was typed.
+    #[doc(hidden)]
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// `value.total` and `>=10`.
+    #[doc(hidden)]
+    pub fn field_and_condition(&self) -> (&str, &str) {
+        let name = &self.condition.name;
+        (
+            name,
+            self.text.trim_start().strip_prefix(name.as_str()).unwrap_or(&self.text),
+        )
+    }
+
+    /// The key or value whose content it needs decoded.
+    #[doc(hidden)]
+    pub fn decoded_part(&self) -> Option<Part> {
+        match self.condition.field {
+            Field::Inside(part, _) | Field::Whole(part @ Part::Value) => Some(part),
+            Field::Whole(Part::Key) | Field::Header(_) => None,
+        }
+    }
+
+    /// The text that it compares its field with.
+    #[doc(hidden)]
+    pub fn wanted(&self) -> Option<&str> {
+        match &self.condition.test {
+            Test::Equals { texts, .. } => texts.last().map(String::as_str),
+            Test::Compares { text, .. } => Some(text),
+            Test::Matches(regex) => Some(regex.as_str()),
+            Test::Holds(_) => None,
+        }
+    }
+
+    /// What a record has in its field. Nulls are left out.
+    #[doc(hidden)]
+    pub fn found(&self, r: &Received<'_>) -> Vec<String> {
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        match &self.condition.field {
+            Field::Whole(part) => Vec::from_iter(bytes_of(r, *part).map(text)),
+            Field::Inside(part, fields) => {
+                let fields = bytes_of(r, *part).into_iter().flat_map(|json| fields.of(json));
+                fields
+                    .filter(|field| !field.is_null())
+                    .map(|field| text(&text_of(&field)))
+                    .collect()
+            }
+            Field::Header(name) => r
+                .headers
+                .iter()
+                .filter(|(own, _)| own == name)
+                .filter_map(|(_, value)| value.map(text))
+                .collect(),
+        }
+    }
+
     /// A note for each filter whose field was in none of the records so far.
     #[doc(hidden)]
     pub fn unseen_fields(filters: &[Self]) -> impl Iterator<Item = String> {
@@ -216,9 +274,7 @@ impl Test {
         if field.is_null() {
             return self.of_part(None);
         }
-        let mut text = Vec::new();
-        // Writing to a `Vec` cannot fail.
-        let _ = field.write(false, &mut text);
+        let text = text_of(field);
         match self {
             // A double may be written `10.0`.
             Self::Equals { texts, .. } if field.is_number() => Some(
@@ -248,6 +304,13 @@ impl Test {
             Self::Holds(condition) => Some(results(condition, bytes).any(|result| result.is_true())),
         }
     }
+}
+
+fn text_of(field: &Json) -> Vec<u8> {
+    let mut text = Vec::new();
+    // Writing to a `Vec` cannot fail.
+    let _ = field.write(false, &mut text);
+    text
 }
 
 /// JSON with the texts of its strings in place of their escapes: `Köln` for `K\u00f6ln`. `None` if it has no escapes.
