@@ -6,7 +6,7 @@
 //! `older` (the tools on older releases), `releases` (following Kafka's newest one),
 //! `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas),
 //! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `lag`, `interop`
-//! (other clients), `reach` (tunnels and `kt proxy`) and `manual` (the examples of the docs).
+//! (other clients), `pipeline` (expect, datagen, dead letters, analyze), `reach` (tunnels and `kt proxy`) and `manual` (the examples of the docs).
 
 mod api;
 mod changes;
@@ -24,6 +24,8 @@ mod lag;
 mod manual;
 mod older;
 mod ops;
+#[cfg(feature = "schemas")]
+mod pipeline;
 mod promises;
 mod reach;
 #[cfg(feature = "schemas")]

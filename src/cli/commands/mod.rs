@@ -1,5 +1,6 @@
 //! `kt`'s own commands, which clap parses.
 
+pub(crate) mod analyze;
 pub mod apply;
 pub(crate) mod backup;
 pub mod batch;
@@ -11,7 +12,11 @@ pub mod consume;
 pub mod container;
 pub mod context;
 pub mod copy;
+#[cfg(feature = "schemas")]
+pub(crate) mod datagen;
+pub(crate) mod dead_letters;
 pub mod dev;
+pub(crate) mod expect;
 pub mod export;
 pub mod install_links;
 pub mod lag;

@@ -217,6 +217,11 @@ pub static SHORT_FORMS: &[&Tool] = &[
     &commands::consume::TOOL,
     &commands::produce::TOOL,
     &commands::plan_moves::TOOL,
+    &commands::analyze::TOOL,
+    #[cfg(feature = "schemas")]
+    &commands::datagen::TOOL,
+    &commands::dead_letters::TOOL,
+    &commands::expect::TOOL,
 ];
 
 /// What `kt` runs by a table of options.
@@ -321,7 +326,7 @@ fn apply_jq(ui: &mut Ui, tool: &Tool, options: &Parsed, words: &mut Vec<String>)
     }
     options.forbid(opts::JQ, &[scripts::console_consumer::options::opt::FORMAT])?;
     let name = tool.names[0];
-    let prints_records = ["consume", "dump-log"].contains(&name) || name.contains("console-");
+    let prints_records = ["consume", "datagen", "dump-log"].contains(&name) || name.contains("console-");
     let (format, name) = if prints_records {
         (Format::Jsonl, "jsonl")
     } else {

@@ -1,6 +1,7 @@
 //! Records as JSON and with schemas, for the tools that read and write them.
 
 pub mod json_record;
+pub(crate) mod reading;
 pub mod record_format;
 
 #[doc(hidden)]

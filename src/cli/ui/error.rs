@@ -200,10 +200,11 @@ failures!(
     kt_formats::internal_topic::DecodeError,
     kt_formats::log::inspect::InspectError,
     kt_formats::record::RecordError,
-    kt_formats::text::TextError
+    kt_formats::text::TextError,
+    kt_pipeline::Error
 );
 #[cfg(feature = "schemas")]
-failures!(kt_schemas::client::ClientError);
+failures!(kt_schemas::client::ClientError, kt_datagen::Error);
 
 /// Removes the names of Java's and Kafka's exceptions from a text, and the causes that only repeat what it has said.
 pub fn plain(text: &str) -> String {

@@ -42,6 +42,11 @@ pub struct ServiceArgs {
     /// 'kt dev', on any free one.
     #[arg(long, value_name = "PORT", num_args = 0..=1, require_equals = true)]
     ui: Option<Option<u16>>,
+    /// Fill the cluster with a small shop: topics with schemas, traffic, a group that lags, and dead letters. It implies
+    /// --schema-registry.
+    #[cfg(feature = "schemas")]
+    #[arg(long, conflicts_with = "from_backup")]
+    pub(super) demo: bool,
 }
 
 /// Which servers to start, and where.
@@ -51,6 +56,8 @@ pub struct Wanted<'a> {
     rest_proxy: Option<u16>,
     connect: Option<u16>,
     ui: Option<u16>,
+    #[cfg(feature = "schemas")]
+    has_demo: bool,
 }
 
 impl ServiceArgs {
@@ -61,6 +68,8 @@ impl ServiceArgs {
             rest_proxy: self.rest_proxy.map(|given| port(given, rest_proxy::DEFAULT_PORT)),
             connect: self.connect.map(|given| port(given, CONNECT_PORT)),
             ui: self.ui.map(|given| port(given, console::DEFAULT_PORT)),
+            #[cfg(feature = "schemas")]
+            has_demo: self.demo,
         }
     }
 }
@@ -70,6 +79,8 @@ pub struct Services {
     rest_proxy: Option<RestProxy>,
     connect: Option<Worker>,
     console: Option<Console>,
+    #[cfg(feature = "schemas")]
+    demo: Option<kt_datagen::demo::Demo>,
 }
 
 impl Wanted<'_> {
@@ -80,13 +91,20 @@ impl Wanted<'_> {
             rest_proxy: None,
             connect: None,
             console: None,
+            #[cfg(feature = "schemas")]
+            demo: None,
         };
+        let brokers = cluster.bootstrap_servers().split(',').count();
+        #[cfg(feature = "schemas")]
+        if self.has_demo {
+            let started = kt_datagen::demo::Demo::start(&client, brokers).await;
+            services.demo = Some(started.map_err(|e| CliError::failed(format!("--demo: {e}")))?);
+        }
         if let Some(port) = self.rest_proxy {
             let started = RestProxy::start(self.proxy_options(port, client.clone(), config)?).await;
             services.rest_proxy = Some(started.map_err(|e| failed("--rest-proxy", e))?);
         }
         if let Some(port) = self.connect {
-            let brokers = cluster.bootstrap_servers().split(',').count();
             let props = self.worker_props(port, brokers, &client, config);
             let started = Worker::start_with_users(&props, Mode::Distributed, config.security.http_users()).await;
             services.connect = Some(started.map_err(|e| failed("--connect", e))?);
@@ -183,6 +201,8 @@ impl Services {
 
     /// To be called while the cluster still runs: both commit offsets.
     pub async fn stop(self) {
+        #[cfg(feature = "schemas")]
+        drop(self.demo);
         if let Some(console) = self.console {
             console
                 .stop()

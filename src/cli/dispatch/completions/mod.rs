@@ -157,8 +157,8 @@ enum Values {
 
 fn values_of(option: &str) -> Option<Values> {
     Some(match option {
-        "topic" => Values::Topics,
-        "group" => Values::Groups,
+        "topic" | "origin" => Values::Topics,
+        "group" | "caught-up" => Values::Groups,
         "broker" | "broker-list" | "broker-id" | "broker-logger" => Values::Brokers,
         "context" => Values::Contexts,
         "output" => Values::Words(&["kafka", "table", "json", "jsonl", "csv"]),

@@ -35,3 +35,18 @@ pub struct Target<'a> {
     /// The class of the line reader.
     pub class: &'a str,
 }
+
+/// The registry that options, properties or the environment name.
+#[cfg(feature = "schemas")]
+pub(crate) fn known_registry(
+    options: &crate::Parsed,
+    client: &Properties,
+) -> crate::CliResult<Option<kt_schemas::client::Client>> {
+    let sources = properties::Sources {
+        options,
+        client,
+        own: &Properties::new(),
+        is_confluent: false,
+    };
+    sources.known_registry()
+}

@@ -15,6 +15,13 @@ use super::{proto_files, schema_file};
 use crate::scripts::console_consumer::formatter::{FormatError, Received};
 use crate::{CliError, CliResult, Parsed, Ui};
 
+/// What holds unless an option says otherwise.
+#[derive(Clone, Copy)]
+struct Defaults {
+    is_automatic: bool,
+    is_readable: bool,
+}
+
 /// Reads keys and values.
 #[derive(Debug)]
 pub struct Reader(SchemaDecoder);
@@ -25,6 +32,44 @@ impl Reader {
     /// # Errors
     /// Invalid options, or a schema file that cannot be read.
     pub fn new(ui: &Ui, options: &Parsed, client: &Properties, own: &Properties, formatter: &str) -> CliResult<Self> {
+        let is_on_terminal = ui.out_is_for_people();
+        let is_automatic = is_on_terminal && formatter == crate::scripts::console_consumer::options::DEFAULT_FORMATTER;
+        Self::with_defaults(
+            ui,
+            options,
+            client,
+            own,
+            formatter,
+            Defaults {
+                is_automatic,
+                is_readable: is_on_terminal && !ui.wants_data(),
+            },
+        )
+    }
+
+    /// Reads as on a terminal, wherever the output goes.
+    pub(crate) fn as_for_people(ui: &Ui, options: &Parsed, client: &Properties) -> CliResult<Self> {
+        Self::with_defaults(
+            ui,
+            options,
+            client,
+            &Properties::new(),
+            "",
+            Defaults {
+                is_automatic: true,
+                is_readable: true,
+            },
+        )
+    }
+
+    fn with_defaults(
+        ui: &Ui,
+        options: &Parsed,
+        client: &Properties,
+        own: &Properties,
+        formatter: &str,
+        defaults: Defaults,
+    ) -> CliResult<Self> {
         let confluent = options::format_of_formatter(formatter);
         let sources = Sources {
             options,
@@ -33,10 +78,12 @@ impl Reader {
             is_confluent: confluent.is_some(),
         };
         let (choice, framing) = (Choice::parse(options)?, Framing::of(options)?);
-        let is_on_terminal = ui.out_is_for_people();
-        let dialect = sources.dialect(is_on_terminal && !ui.wants_data())?;
-        let is_automatic = is_on_terminal && formatter == crate::scripts::console_consumer::options::DEFAULT_FORMATTER;
-        let mut registry = if is_automatic { sources.known_registry()? } else { None };
+        let dialect = sources.dialect(defaults.is_readable)?;
+        let mut registry = if defaults.is_automatic {
+            sources.known_registry()?
+        } else {
+            None
+        };
         let default = confluent.or(registry.is_some().then_some(Format::Auto));
         let proto_path = proto_files::directories(options);
         let framing = framing.map(|framing| match framing {

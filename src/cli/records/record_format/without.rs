@@ -41,6 +41,10 @@ pub mod reader {
             refuse(options, class).map(|()| Self)
         }
 
+        pub(crate) fn as_for_people(_: &Ui, options: &Parsed, _: &Properties) -> CliResult<Self> {
+            refuse(options, "").map(|()| Self)
+        }
+
         pub fn is_passthrough(&self) -> bool {
             true
         }

@@ -96,6 +96,11 @@ impl Writer {
         &self.warnings
     }
 
+    /// Of keys, and of values.
+    pub(crate) fn into_encoders(self) -> (Option<Encoder>, Option<Encoder>) {
+        (self.key, self.value)
+    }
+
     /// Whether keys and values are JSON that a schema describes.
     pub fn takes_json(&self) -> (bool, bool) {
         (self.key.is_some(), self.value.is_some())

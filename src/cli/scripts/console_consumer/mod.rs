@@ -13,7 +13,7 @@ pub mod options;
 pub(super) mod printer;
 mod read;
 mod safe_text;
-mod source;
+pub(crate) mod source;
 mod template;
 mod terminal;
 

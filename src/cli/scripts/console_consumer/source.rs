@@ -42,18 +42,7 @@ impl Wanted {
     /// An invalid number or time.
     pub fn parse(options: &Parsed, props: Properties, is_new_group: bool, start: Start) -> CliResult<Self> {
         let partition = options.parsed(opt::PARTITION)?;
-        let now = Utc::now();
-        let time = |option: &Opt| {
-            let parse = |text| parse_time(text, now).map_err(|e| CliError::usage(format!("--{option}: {e}")));
-            options.value(option)?.map(parse).transpose()
-        };
-        let times = Times {
-            from: time(opt::FROM_TIME)?,
-            until: time(opt::UNTIL_TIME)?,
-        };
-        if times.from.zip(times.until).is_some_and(|(from, until)| from > until) {
-            return Err(CliError::usage("--from-time is later than --until-time"));
-        }
+        let times = times(options)?;
         let stop_at_end = options.has(opt::STOP_AT_END) || times.until.is_some();
         let offset = match start {
             Start::Offset(offset) => Some(offset),
@@ -69,10 +58,7 @@ impl Wanted {
                 stop_at_end,
             }),
             last: options.parsed(opt::LAST)?,
-            patience: Patience {
-                silent: patience::limit(options, &props)?,
-                offline: patience::given(options)?.unwrap_or(Patience::default().offline),
-            },
+            patience: patience_of(options, &props)?,
             props,
             is_new_group,
         })
@@ -124,6 +110,30 @@ impl Wanted {
         let assignment = Assignment::new(TopicPartition::new(topic.as_str(), partition), start);
         Follower::assigned(settings, vec![assignment], Scope::Assigned, &[])
     }
+}
+
+/// `--from-time` and `--until-time`
+pub fn times(options: &Parsed) -> CliResult<Times> {
+    let now = Utc::now();
+    let time = |option: &Opt| {
+        let parse = |text| parse_time(text, now).map_err(|e| CliError::usage(format!("--{option}: {e}")));
+        options.value(option)?.map(parse).transpose()
+    };
+    let times = Times {
+        from: time(opt::FROM_TIME)?,
+        until: time(opt::UNTIL_TIME)?,
+    };
+    if times.from.zip(times.until).is_some_and(|(from, until)| from > until) {
+        return Err(CliError::usage("--from-time is later than --until-time"));
+    }
+    Ok(times)
+}
+
+pub fn patience_of(options: &Parsed, props: &Properties) -> CliResult<Patience> {
+    Ok(Patience {
+        silent: patience::limit(options, props)?,
+        offline: patience::given(options)?.unwrap_or(Patience::default().offline),
+    })
 }
 
 /// `--topic` or `--include`

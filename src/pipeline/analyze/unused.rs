@@ -1,0 +1,179 @@
+//! The topics that nobody writes or reads, from offsets and groups alone. What is not known is `None`.
+
+use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
+
+use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
+use kt_formats::TopicPartition;
+use kt_ops::lag::{self, Report, Topic};
+use kt_ops::words::{count, size};
+use serde::Serialize;
+
+use crate::Result;
+
+#[derive(Clone, Debug, Serialize)]
+pub struct Unused {
+    pub topic: String,
+    pub state: &'static str,
+    pub is_written: Option<bool>,
+    pub is_read: Option<bool>,
+    pub records: Option<i64>,
+    pub disk_bytes: Option<i64>,
+    pub replicas: usize,
+    pub groups: BTreeSet<String>,
+}
+
+#[derive(Debug)]
+pub struct Survey {
+    /// The most costly first.
+    pub topics: Vec<Unused>,
+    pub looked_at: usize,
+    pub notes: Vec<String>,
+    /// What the cluster did not tell.
+    pub gaps: Vec<String>,
+}
+
+impl Survey {
+    /// What the topics cost that nobody uses at all.
+    pub fn summary(&self) -> String {
+        let unused = Vec::from_iter(self.topics.iter().filter(|topic| topic.state == "unused"));
+        let disk = unused
+            .iter()
+            .map(|topic| topic.disk_bytes)
+            .sum::<Option<i64>>()
+            .map_or("an unknown amount".to_owned(), size);
+        let replicas = count(unused.iter().map(|topic| topic.replicas).sum(), "replica");
+        format!(
+            "neither written nor read: {} of {}, with {replicas} and {disk} of disk",
+            unused.len(),
+            count(self.looked_at, "topic")
+        )
+    }
+}
+
+/// For each partition, the first offset within the time, or -1.
+type Recent = HashMap<TopicPartition, i64>;
+
+/// A topic is written if it has a record that is newer than `idle`. It is read if a group has a member on it, or has
+/// committed such a record. Names that begin with `_` are left out.
+///
+/// # Errors
+/// The cluster does not answer.
+pub async fn survey(admin: &Admin, idle: Duration) -> Result<Survey> {
+    let names = admin.list_topics(false).await?.into_iter().map(|topic| topic.name);
+    let names = BTreeSet::from_iter(names.filter(|name| !name.starts_with('_')));
+    let report = lag::of_topics(admin, names.clone()).await?;
+    let topics = Vec::from_iter(report.topics.iter().filter(|topic| names.contains(&*topic.name)));
+    let since = OffsetSpec::Timestamp(
+        kt_java::lang::now_ms()
+            .saturating_sub_unsigned(idle.as_millis() as u64)
+            .max(0),
+    );
+    let answering = topics
+        .iter()
+        .flat_map(|topic| partitions(topic))
+        .filter(|tp| report.partition(tp).is_some_and(|own| own.end.is_some()));
+    let specs = Vec::from_iter(answering.map(|partition| (partition, since)));
+    let found = admin
+        .list_offsets(&specs, IsolationLevel::ReadUncommitted)
+        .await
+        .into_iter();
+    let recent: Recent = found
+        .filter_map(|(partition, found)| Some((partition, found.ok()?.offset)))
+        .collect();
+    let (sizes, mut readers) = (sizes(admin, &report).await, readers(&report, &recent));
+    let mut all = Vec::new();
+    for topic in &topics {
+        let Readers { groups, are_active } = readers.remove(&*topic.name).unwrap_or_default();
+        let is_written = is_written(topic, &recent);
+        let is_read = (are_active || report.knows_all_groups() && (groups.is_empty() || is_written.is_some()))
+            .then_some(are_active);
+        let state = match (is_written, is_read) {
+            (Some(true), Some(true)) => continue,
+            (Some(false), Some(false)) => "unused",
+            (Some(false), _) => "not written",
+            (_, Some(false)) => "not read",
+            _ => "unknown",
+        };
+        let replicas = topic.partitions.iter().map(|partition| partition.replicas).sum();
+        let disk_bytes = sizes
+            .get(&*topic.name)
+            .filter(|sizes| sizes.len() >= replicas)
+            .map(|sizes| sizes.iter().sum());
+        all.push(Unused {
+            topic: topic.name.to_string(),
+            state,
+            is_written,
+            is_read,
+            records: topic.offsets(),
+            disk_bytes,
+            replicas,
+            groups,
+        });
+    }
+    all.sort_by_key(|own| (own.state != "unused", std::cmp::Reverse(own.disk_bytes)));
+    let mut notes = Vec::from_iter(report.sight.caveat().map(str::to_owned));
+    notes.push(format!(
+        "this looks back {}; readers without a group do not show, so ask before you delete",
+        humantime::format_duration(idle)
+    ));
+    Ok(Survey {
+        topics: all,
+        looked_at: topics.len(),
+        notes,
+        gaps: report.gaps.clone(),
+    })
+}
+
+fn partitions(topic: &Topic) -> impl Iterator<Item = TopicPartition> {
+    (0..topic.partitions.len() as i32).map(|number| TopicPartition::new(topic.name.clone(), number))
+}
+
+fn is_written(topic: &Topic, recent: &Recent) -> Option<bool> {
+    if partitions(topic).any(|partition| recent.get(&partition).is_some_and(|offset| *offset >= 0)) {
+        return Some(true);
+    }
+    // A short retention may have deleted what was written.
+    let is_emptied = topic.offsets()? == 0 && topic.partitions.iter().any(|partition| partition.end > Some(0));
+    (!is_emptied && partitions(topic).all(|partition| recent.contains_key(&partition))).then_some(false)
+}
+
+#[derive(Default)]
+struct Readers {
+    groups: BTreeSet<String>,
+    are_active: bool,
+}
+
+fn readers<'a>(report: &'a Report, recent: &Recent) -> HashMap<&'a str, Readers> {
+    let mut all: HashMap<&str, Readers> = HashMap::new();
+    for group in &report.groups {
+        for own in &group.partitions {
+            let readers = all.entry(&own.partition.topic).or_default();
+            readers.groups.insert(group.name.clone());
+            readers.are_active |= own.member.is_some()
+                || recent
+                    .get(&own.partition)
+                    .is_some_and(|first| (0..own.offset).contains(first));
+        }
+    }
+    all
+}
+
+/// Of the replicas that brokers tell of, by topic.
+async fn sizes(admin: &Admin, report: &Report) -> HashMap<String, Vec<i64>> {
+    let (brokers, mut all) = (
+        Vec::from_iter(report.brokers.iter().map(|broker| broker.id)),
+        HashMap::<String, Vec<i64>>::new(),
+    );
+    for dir in admin
+        .describe_log_dirs(&brokers)
+        .await
+        .into_iter()
+        .flat_map(|(_, dirs)| dirs.unwrap_or_default())
+    {
+        for (partition, replica) in dir.replicas.iter().filter(|(_, replica)| !replica.is_future) {
+            all.entry(partition.topic.to_string()).or_default().push(replica.size);
+        }
+    }
+    all
+}

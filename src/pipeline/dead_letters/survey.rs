@@ -1,0 +1,184 @@
+//! The letters of a topic, in groups of one origin, cause and fate.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashMap};
+
+use kt_ops::words::count;
+use serde_json::{Value, json};
+
+use super::headers::Told;
+use super::ledger::Ledger;
+use super::sorter::{Choice, Fate, Sorter};
+use crate::{Error, Pass, Progress, Result, Source, excerpt, pass};
+
+/// Further causes are counted as one.
+const MAX_GROUPS: usize = 1000;
+
+#[derive(Clone, Debug)]
+pub struct Group {
+    pub origin: Option<String>,
+    pub fate: Fate,
+    pub count: usize,
+    pub first_ms: Option<i64>,
+    pub last_ms: Option<i64>,
+    pub class: Option<String>,
+    /// These are of its first letter.
+    pub message: Option<String>,
+    pub writer: Option<&'static str>,
+    pub partition: i32,
+    pub offset: i64,
+}
+
+impl Group {
+    pub fn row(&self) -> Value {
+        json!({
+            "origin": self.origin,
+            "count": self.count,
+            "state": self.fate.name(),
+            "first_timestamp": self.first_ms,
+            "last_timestamp": self.last_ms,
+            "exception": self.class,
+            "message": self.message,
+            "writer": self.writer,
+            "partition": self.partition,
+            "offset": self.offset,
+        })
+    }
+}
+
+#[derive(Debug)]
+pub struct Survey {
+    /// The largest first.
+    pub groups: Vec<Group>,
+    pub pass: Pass,
+    /// Why it is not known what has been sent.
+    pub ledger_error: Option<Error>,
+    pub(super) source: Source,
+    pub(super) sorter: Sorter,
+}
+
+impl Survey {
+    /// # Errors
+    /// The topic cannot be read.
+    pub async fn take(source: Source, choice: Choice, progress: Progress<'_>) -> Result<Self> {
+        let mut pass = Pass::over(&source).await?;
+        let (ledger, ledger_error) = match Ledger::load(&source, pass.topic_id()).await {
+            Ok(ledger) => (ledger, None),
+            Err(e) => (Ledger::empty(&source.topic, pass.topic_id()), Some(e)),
+        };
+        let (sorter, mut groups) = (Sorter::new(&source, choice, ledger).await?, HashMap::new());
+        let unsent = if ledger_error.is_some() {
+            Fate::Unknown
+        } else {
+            Fate::Waiting
+        };
+        let mut count = |r: &kt_ops::records::Received<'_>| {
+            let Some(mut told) = sorter.choose(r)? else {
+                return Ok(());
+            };
+            let fate = sorter.address(r, &told).err().unwrap_or(unsent);
+            let key = |told: &Told| {
+                (
+                    told.topic.clone(),
+                    fate,
+                    told.class.clone(),
+                    told.message.as_deref().map(gist),
+                )
+            };
+            if groups.len() >= MAX_GROUPS && !groups.contains_key(&key(&told)) {
+                told = Told {
+                    topic: told.topic.filter(|_| fate != Fate::UnknownOrigin),
+                    message: Some("(other causes)".to_owned()),
+                    ..Told::default()
+                };
+            }
+            let (time, shown) = (r.timestamp.ms(), |text: String| {
+                excerpt(text.lines().next().unwrap_or_default(), 300)
+            });
+            let group = groups.entry(key(&told)).or_insert_with(|| Group {
+                origin: told.topic.map(shown),
+                fate,
+                count: 0,
+                first_ms: time,
+                last_ms: time,
+                class: told.class.map(shown),
+                message: told.message.map(shown),
+                writer: told.writer,
+                partition: r.partition,
+                offset: r.offset,
+            });
+            group.count += 1;
+            (group.first_ms, group.last_ms) = (group.first_ms.min(time), group.last_ms.max(time));
+            Ok(())
+        };
+        pass.read(progress, |chunk| pass::visit(chunk, |record| count(&record.received)))
+            .await?;
+        let mut groups = Vec::from_iter(groups.into_values());
+        groups.sort_by_key(|group| {
+            (
+                group.fate == Fate::Resent,
+                Reverse(group.count),
+                group.partition,
+                group.offset,
+            )
+        });
+        Ok(Self {
+            groups,
+            pass,
+            ledger_error,
+            source,
+            sorter,
+        })
+    }
+
+    /// How many letters a resend would send or confirm, by topic.
+    pub fn due(&self) -> BTreeMap<&str, usize> {
+        let mut all = BTreeMap::new();
+        for group in self
+            .groups
+            .iter()
+            .filter(|group| matches!(group.fate, Fate::Waiting | Fate::Unconfirmed))
+        {
+            *all.entry(group.origin.as_deref().unwrap_or_default()).or_default() += group.count;
+        }
+        all
+    }
+
+    /// A sentence for each kind of letter that cannot be sent.
+    pub fn obstacles(&self) -> Vec<String> {
+        let mut by_fate: BTreeMap<Fate, (usize, &Group)> = BTreeMap::new();
+        for group in &self.groups {
+            by_fate.entry(group.fate).or_insert((0, group)).0 += group.count;
+        }
+        let sentence = |(fate, (letters, first)): (Fate, (usize, &Group))| {
+            Some(format!(
+                "{} cannot be sent back, such as offset {} of partition {}: {}",
+                count(letters, "letter"),
+                first.offset,
+                first.partition,
+                fate.obstacle()?
+            ))
+        };
+        by_fate.into_iter().filter_map(sentence).collect()
+    }
+
+    /// What may explain the list.
+    pub fn notes(&self) -> Vec<String> {
+        let selection = &self.sorter.choice.selection;
+        let warnings = selection.decoders.iter().filter_map(|decoder| decoder.take_warning());
+        warnings
+            .chain(kt_ops::records::Filter::unseen_fields(&selection.filters))
+            .chain(self.pass.open_transactions())
+            .collect()
+    }
+}
+
+/// A message without the words that have digits, which mostly name the record.
+fn gist(message: &str) -> String {
+    let words = message.lines().next().unwrap_or_default().split_whitespace().take(40);
+    words
+        .filter(|word| !word.contains(|letter: char| letter.is_ascii_digit()))
+        .flat_map(str::chars)
+        .take(300)
+        .collect()
+}
