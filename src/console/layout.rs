@@ -4,8 +4,10 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use maud::{DOCTYPE, Markup, html};
 
+use crate::Shared;
+use crate::login::Login;
 use crate::page::{Failure, Page};
-use crate::visit::{Params, Visit, root_of};
+use crate::visit::{Params, Visit};
 
 /// The path, the name and the icon of each part of the navigation.
 const SECTIONS: &[(&str, &str, &str)] = &[
@@ -48,7 +50,7 @@ pub fn html(status: StatusCode, page: Markup) -> Response {
         .into_response()
 }
 
-fn document(title: &str, theme: Option<&str>, body: Markup) -> Markup {
+fn document(base: &str, title: &str, theme: Option<&str>, body: Markup) -> Markup {
     html! {
         (DOCTYPE)
         html lang="en" data-theme=[theme] {
@@ -56,9 +58,9 @@ fn document(title: &str, theme: Option<&str>, body: Markup) -> Markup {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 title { (title) " · kt" }
-                link rel="icon" href="/assets/icon.svg";
-                link rel="stylesheet" href="/assets/console.css";
-                script type="module" src="/assets/console.mjs" {}
+                link rel="icon" href={ (base) "/assets/icon.svg" };
+                link rel="stylesheet" href={ (base) "/assets/console.css" };
+                script type="module" src={ (base) "/assets/console.mjs" } {}
             }
             body { (body) }
         }
@@ -66,14 +68,14 @@ fn document(title: &str, theme: Option<&str>, body: Markup) -> Markup {
 }
 
 /// A page that belongs to no cluster.
-pub fn alone(title: &str, body: Markup) -> Markup {
-    let main =
-        html! { main.alone { img src="/assets/icon.svg" alt="kt" width="40" height="40"; h1 { (title) } (body) } };
-    document(title, None, main)
+pub fn alone(shared: &Shared, status: StatusCode, title: &str, body: Markup) -> Response {
+    let base = &shared.site.base;
+    let main = html! { main.alone { img src={ (base) "/assets/icon.svg" } alt="kt" width="40" height="40"; h1 { (title) } (body) } };
+    html(status, document(base, title, None, main))
 }
 
 /// The form leads to the page that was asked for.
-pub fn login(params: &Params, was_wrong: bool) -> Markup {
+pub fn login(shared: &Shared, params: &Params, was_wrong: bool) -> Response {
     let body = html! {
         p { "Open the address that kt printed when it started, or paste the token at its end." }
         @if was_wrong { p.notice.bad role="alert" { "That is not this console's token. Each start has a new one." } }
@@ -83,7 +85,7 @@ pub fn login(params: &Params, was_wrong: bool) -> Markup {
             button.primary { "Open the console" }
         }
     };
-    alone("This console needs its token", body)
+    alone(shared, StatusCode::UNAUTHORIZED, "This console needs its token", body)
 }
 
 impl From<Failure> for Page {
@@ -103,19 +105,31 @@ impl From<Failure> for Page {
     }
 }
 
+pub fn log_out(shared: &Shared) -> Markup {
+    html! {
+        @match &shared.login {
+            Login::Oidc(..) => form method="post" action={ (shared.site.base) "/logout" } { button.quiet { "Log out" } },
+            Login::Proxy(proxy) => { @if let Some(url) = &proxy.logout_url { a.button.quiet href=(url) { "Log out" } } }
+            Login::Token(_) => {}
+        }
+    }
+}
+
 fn sidebar(visit: &Visit, section: &str) -> Markup {
-    let (cluster, all) = (&visit.cluster.given, &visit.shared.clusters);
+    let (cluster, all) = (&visit.cluster.given, visit.shared.clusters_of(&visit.caller));
+    let base = &visit.shared.site.base;
+    let roles = Vec::from_iter(visit.rights.roles().iter().map(|role| role.name.as_str())).join(", ");
     let about = html! { strong { (cluster.name) } small { (cluster.origin.servers) } };
     let shown = SECTIONS
         .iter()
-        .filter(|(path, ..)| *path != "nodes" || cluster.nodes.is_some());
+        .filter(|(path, ..)| (*path != "nodes" || cluster.nodes.is_some()) && visit.may_open(path));
     html! {
         header.side {
-            a.brand href="/" { img src="/assets/icon.svg" alt="" width="26" height="26"; "kt console" }
+            a.brand href={ (base) "/" } { img src={ (base) "/assets/icon.svg" } alt="" width="26" height="26"; "kt console" }
             @if all.len() > 1 {
                 details.cluster {
                     summary { span.unseen { "Cluster: " } (about) }
-                    ul { @for other in all { li { a href={ (root_of(other)) "/overview" } { (other.given.name) } } } }
+                    ul { @for other in all { li { a href={ (visit.shared.root_of(other)) "/overview" } { (other.given.name) } } } }
                 }
             } @else {
                 div.cluster { (about) }
@@ -129,9 +143,11 @@ fn sidebar(visit: &Visit, section: &str) -> Markup {
                 }
             }
             div.foot {
+                @if let Some(name) = visit.caller.name() { div.person { strong { (name) } small { (roles) } } }
                 @if visit.shared.is_read_only { span.badge.warn { "Read-only" } }
                 @else if cluster.is_protected { span.badge.warn { "Protected" } }
                 button.quiet #theme type="button" { "Light or dark" }
+                (log_out(&visit.shared))
             }
         }
     }
@@ -165,5 +181,8 @@ pub fn render(visit: &Visit, section: &str, page: &Page) -> Response {
         div #offline role="status" {}
     };
     let title = format!("{} · {}", page.title, visit.cluster.given.name);
-    html(page.status, document(&title, visit.theme, body))
+    html(
+        page.status,
+        document(&visit.shared.site.base, &title, visit.theme, body),
+    )
 }

@@ -182,6 +182,18 @@ impl From<kt_schemas::client::ClientError> for Failure {
     }
 }
 
+impl From<kt_pipeline::Error> for Failure {
+    fn from(e: kt_pipeline::Error) -> Self {
+        match e {
+            // The page of a broker that is away would read the topic again each second.
+            kt_pipeline::Error::Kafka(e) if !e.is_retriable() || e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {
+                e.into()
+            }
+            other => Self::invalid(other.to_string()),
+        }
+    }
+}
+
 impl From<std::io::Error> for Failure {
     fn from(e: std::io::Error) -> Self {
         Self::new(

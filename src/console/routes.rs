@@ -3,17 +3,24 @@
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{Path, Request, State};
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode, header};
-use axum::middleware::{from_fn_with_state, map_response};
+use axum::middleware::map_response;
 use axum::response::{IntoResponse, Redirect, Response};
-use axum::routing::get;
 use maud::html;
+use percent_encoding::percent_decode_str;
 use serde_json::json;
 
+use crate::login::{Admission, Caller};
 use crate::page::{Answer, Failure, Page};
-use crate::views::{acls, connectors, groups, journal, nodes, overview, reassignments, record, records, topic, topics};
-use crate::visit::{Params, Visit, root_of};
+use crate::team::audit::Event;
+use crate::views::{
+    acls, analysis, connectors, dead_letters, groups, history, journal, nodes, overview, reassignments, record,
+    records, topic, topics,
+};
+use crate::visit::{Params, Visit};
 use crate::{Shared, assets, change, layout, login};
 
 /// Nothing from other hosts, nothing inline, and no frames.
@@ -22,13 +29,39 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
 
 pub fn router(shared: &Arc<Shared>) -> Router {
     Router::new()
-        .route("/", get(first_page))
-        .route("/c/{cluster}/{*page}", get(visit).post(visit))
-        .fallback(async || not_found("There is no such page."))
-        .layer(from_fn_with_state(shared.clone(), login::check))
-        .route("/assets/{name}", get(assets::serve))
+        .fallback(route)
         .layer(map_response(add_headers))
         .with_state(shared.clone())
+}
+
+async fn route(State(shared): State<Arc<Shared>>, request: Request) -> Response {
+    let (head, body) = request.into_parts();
+    if ![Method::GET, Method::HEAD, Method::POST].contains(&head.method) {
+        return StatusCode::METHOD_NOT_ALLOWED.into_response();
+    }
+    // A proxy may have taken the base path off already.
+    let below = head
+        .uri
+        .path()
+        .strip_prefix(&shared.site.base)
+        .filter(|rest| rest.is_empty() || rest.starts_with('/'));
+    let path = below.unwrap_or(head.uri.path());
+    if let Some(name) = path.strip_prefix("/assets/") {
+        return assets::serve(name);
+    }
+    if path == "/health" {
+        return "ok\n".into_response();
+    }
+    let caller = match login::admit(&shared, &head, path).await {
+        Admission::Of(caller) => caller,
+        Admission::Answered(response) => return response,
+    };
+    let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
+    match path.strip_prefix("/c/").and_then(|rest| rest.split_once('/')) {
+        Some((cluster, page)) => visit(shared, caller, &decoded(cluster), decoded(page), &head, body).await,
+        None if path.len() <= 1 => first_page(&shared, &caller).await,
+        None => not_found(&shared, "There is no such page."),
+    }
 }
 
 async fn add_headers(mut response: Response) -> Response {
@@ -38,38 +71,52 @@ async fn add_headers(mut response: Response) -> Response {
         ("referrer-policy", "same-origin"),
         ("cross-origin-resource-policy", "same-origin"),
         ("cache-control", "no-store"),
+        // nginx would hold the events of a search back.
+        ("x-accel-buffering", "no"),
     ] {
         response.headers_mut().insert(name, HeaderValue::from_static(value));
     }
     response
 }
 
-fn not_found(text: &str) -> Response {
-    let body = html! { p { (text) } a.button href="/" { "Go to the overview" } };
-    layout::html(StatusCode::NOT_FOUND, layout::alone("Not found", body))
+fn not_found(shared: &Shared, text: &str) -> Response {
+    let body = html! { p { (text) } a.button href={ (shared.site.base) "/" } { "Go to the overview" } };
+    layout::alone(shared, StatusCode::NOT_FOUND, "Not found", body)
 }
 
-async fn first_page(State(shared): State<Arc<Shared>>) -> Response {
-    match shared.clusters.first() {
-        Some(first) => Redirect::to(&format!("{}/overview", root_of(first))).into_response(),
-        None => not_found("This console has no cluster."),
+async fn first_page(shared: &Shared, caller: &Caller) -> Response {
+    match shared.clusters_of(caller).first() {
+        Some(first) => Redirect::to(&format!("{}/overview", shared.root_of(first))).into_response(),
+        None => no_cluster(shared, caller, None).await,
     }
 }
 
-async fn visit(
-    State(shared): State<Arc<Shared>>,
-    Path((name, page)): Path<(String, String)>,
-    request: Request,
-) -> Response {
+/// A person does not learn which other clusters there are.
+async fn no_cluster(shared: &Shared, caller: &Caller, name: Option<&str>) -> Response {
+    let quoted = name.map(|name| format!(" '{name:.300}'")).unwrap_or_default();
+    let Some(person) = &caller.person else {
+        return not_found(shared, &format!("This console has no cluster{quoted}."));
+    };
+    let why = format!("{} has no role in a cluster{quoted}.", person.name);
+    shared.note_anyway(Event::Refusal, caller, json!({"reason": why})).await;
+    let groups = if person.groups.is_empty() {
+        "none".to_owned()
+    } else {
+        person.groups.join(", ")
+    };
+    let body = html! { p { (why) " Ask whoever runs this console." } p.hint { "Your groups: " (groups) } (layout::log_out(shared)) };
+    layout::alone(shared, StatusCode::FORBIDDEN, "Not allowed", body)
+}
+
+async fn visit(shared: Arc<Shared>, caller: Caller, name: &str, page: String, head: &Parts, body: Body) -> Response {
     let Some(cluster) = shared
-        .clusters
-        .iter()
+        .clusters_of(&caller)
+        .into_iter()
         .find(|cluster| cluster.given.name == name)
         .cloned()
     else {
-        return not_found(&format!("This console has no cluster '{name}'."));
+        return no_cluster(&shared, &caller, Some(name)).await;
     };
-    let (head, body) = request.into_parts();
     let is_post = head.method == Method::POST;
     let form = match is_post {
         true => kt_http::read_body(body).await,
@@ -78,8 +125,10 @@ async fn visit(
     let chosen = login::cookie(&head.headers, "kt_theme");
     let visit = Visit {
         shared: shared.clone(),
+        path: format!("{}/{page}", shared.root_of(&cluster)),
+        rights: shared.rights_in(&cluster, &caller),
+        caller,
         cluster,
-        path: head.uri.path().to_owned(),
         params: Params::parse(form.as_deref().unwrap_or_default()),
         theme: ["light", "dark"].into_iter().find(|theme| Some(*theme) == chosen),
     };
@@ -91,6 +140,9 @@ async fn visit(
             Ok(_) if is_post => post(&visit, &page).await,
             Ok(_) => view(&visit, &page).await,
         };
+        if let Err(failure) = &answer {
+            visit.note_if_refused(&page, failure).await;
+        }
         // A browser cannot ask again for the answer to a form.
         respond(&visit, section(&page), answer, !is_post)
     });
@@ -111,6 +163,7 @@ fn section(page: &str) -> &str {
 }
 
 async fn view(visit: &Visit, page: &str) -> Result<Answer, Failure> {
+    visit.enter(page).await?;
     if ["overview", "topics", "groups", "query", "acls", "reassignments"].contains(&section(page)) {
         visit.cluster.check_presence().await?;
     }
@@ -119,6 +172,11 @@ async fn view(visit: &Visit, page: &str) -> Result<Answer, Failure> {
         "nodes" => nodes::page(visit).await?,
         "topics" => topics::page(visit).await?,
         "topic" => topic::page(visit).await?,
+        "topics/unused" => analysis::unused(visit).await?,
+        "topic/analysis" => analysis::page(visit).await?,
+        "topic/dead-letters" => dead_letters::page(visit).await?,
+        "records/histogram" => return Ok(records::histogram::fragment(visit).await?.into()),
+        "record/history" => history::page(visit).await?,
         "records" => records::page(visit).await?,
         "records/events" => return Ok(records::stream::events(visit).into()),
         "records/export" => return Ok(records::stream::export(visit).await?.into()),
@@ -149,13 +207,29 @@ async fn post(visit: &Visit, page: &str) -> Result<Answer, Failure> {
             "This console was started with --read-only, so nothing was changed.",
         ));
     }
+    visit.enter(page).await?;
+    if let Some(id) = visit.params.exact("edit") {
+        return Ok(change::edit(visit, page, id).await?.into());
+    }
     // Before a plan is used up.
-    if !["nodes", "connectors"].contains(&section(page)) && page != "reassignments/stop" {
-        visit.cluster.check_presence().await?;
+    if !["nodes", "connectors"].contains(&section(page))
+        && page != "reassignments/stop"
+        && let Err(away) = visit.cluster.check_presence().await
+    {
+        return match visit.params.exact("plan") {
+            Some(_) => Err(away),
+            None => Ok(change::form(visit, page, Some(away)).await?.into()),
+        };
     }
     match page {
-        "reassignments/stop" => Ok(change::moves::stop(visit).into()),
-        _ if visit.params.exact("plan").is_some() => change::apply(visit).await,
+        "reassignments/stop" => {
+            visit
+                .shared
+                .note(Event::Change, Some(&visit.caller), visit.details(page))
+                .await?;
+            Ok(change::moves::stop(visit).into())
+        }
+        _ if visit.params.exact("plan").is_some() => change::apply(visit, page).await,
         _ => Ok(change::propose(visit, page).await?.into()),
     }
 }

@@ -9,7 +9,9 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use crate::Shared;
 use crate::cluster::Opened;
 use crate::command::Command;
+use crate::login::Caller;
 use crate::page::Failure;
+use crate::team::rights::{Right, Rights};
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 
@@ -27,6 +29,14 @@ impl Params {
         self.0
             .iter()
             .find(|(key, _)| key == name)
+            .map(|(_, value)| value.as_str())
+    }
+
+    /// Of a field that is repeated.
+    pub fn all(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.0
+            .iter()
+            .filter(move |(key, _)| key == name)
             .map(|(_, value)| value.as_str())
     }
 
@@ -65,6 +75,16 @@ impl Params {
         self
     }
 
+    pub fn keeping(&self, is_kept: impl Fn(&str, &str) -> bool) -> Self {
+        Self(
+            self.0
+                .iter()
+                .filter(|(name, value)| is_kept(name, value))
+                .cloned()
+                .collect(),
+        )
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = &(String, String)> {
         self.0.iter()
     }
@@ -82,6 +102,9 @@ impl Params {
 pub struct Visit {
     pub shared: Arc<Shared>,
     pub cluster: Arc<Opened>,
+    pub caller: Caller,
+    /// In this cluster.
+    pub rights: Rights,
     pub path: String,
     /// From the query, or from the form that was posted. Names are never a part of the path, because they may be `..`.
     pub params: Params,
@@ -89,8 +112,26 @@ pub struct Visit {
     pub theme: Option<&'static str>,
 }
 
-pub fn root_of(cluster: &Opened) -> String {
-    format!("/c/{}", utf8_percent_encode(&cluster.given.name, ESCAPED))
+impl Shared {
+    pub fn root_of(&self, cluster: &Opened) -> String {
+        format!(
+            "{}/c/{}",
+            self.site.base,
+            utf8_percent_encode(&cluster.given.name, ESCAPED)
+        )
+    }
+
+    pub fn rights_in(&self, cluster: &Opened, caller: &Caller) -> Rights {
+        Rights::of(caller.person.as_ref(), &self.roles, &cluster.given.name)
+    }
+
+    /// Those that somebody has a role in.
+    pub fn clusters_of(&self, caller: &Caller) -> Vec<&Arc<Opened>> {
+        self.clusters
+            .iter()
+            .filter(|cluster| self.rights_in(cluster, caller).allow_somewhere(Right::Look))
+            .collect()
+    }
 }
 
 impl Visit {
@@ -99,7 +140,7 @@ impl Visit {
         let params = params
             .iter()
             .fold(Params::default(), |all, (name, value)| all.with(name, value));
-        format!("{}/{page}{}", root_of(&self.cluster), params.query())
+        format!("{}/{page}{}", self.shared.root_of(&self.cluster), params.query())
     }
 
     pub fn topic_url(&self, topic: &str) -> String {
@@ -127,5 +168,10 @@ impl Visit {
     /// The command, for this cluster.
     pub fn here(&self, command: Command) -> Command {
         command.at(&self.cluster.given.origin)
+    }
+
+    /// The same visitor with other fields.
+    pub fn asking(&self, params: Params) -> Self {
+        Self { params, ..self.clone() }
     }
 }

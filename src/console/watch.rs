@@ -15,6 +15,7 @@ use tokio::time::{Instant, timeout};
 use crate::cluster::{Opened, QUESTION_LIMIT};
 use crate::jobs::Jobs;
 use crate::page::reason;
+use crate::team::rights::{Right, Rights};
 
 const INTERVAL: Duration = Duration::from_secs(2);
 /// Once no page has been asked for in this time.
@@ -61,14 +62,15 @@ pub struct Watch {
 
 impl Watch {
     /// What is known, once it `is_enough` or a page has waited long enough.
-    pub async fn seen(&self, is_enough: impl Fn(&Seen) -> bool) -> Seen {
+    pub async fn seen(&self, rights: &Rights, is_enough: impl Fn(&Seen) -> bool) -> Seen {
         let was_idle = self.is_idle();
         *self.visited.lock() = Some(Instant::now());
         if was_idle && self.seen.borrow().round.is_some() {
             self.refresh(PAGE_WAIT).await;
         }
         let _ = timeout(PAGE_WAIT, self.seen.subscribe().wait_for(is_enough)).await;
-        self.seen.borrow().clone()
+        let seen = self.seen.borrow().clone();
+        seen.within(rights)
     }
 
     /// Waits for a round that begins from now on.
@@ -189,6 +191,48 @@ impl Seen {
         };
         (self.report, self.rates, self.round) = (Some(Arc::new(report)), Arc::new(rates), Some(began));
         point
+    }
+
+    /// Without the topics and groups that somebody may not look at, and without the history. The status stays whole.
+    pub fn within(self, rights: &Rights) -> Self {
+        let Some(all) = self.report.as_deref().filter(|_| !rights.allow_everywhere(Right::Look)) else {
+            return self;
+        };
+        let is_shown = |name: &str| rights.allow(Right::Look, name);
+        let incomplete = || "a broker has not told everything".to_owned();
+        let report = Report {
+            topics: all
+                .topics
+                .iter()
+                .filter(|topic| is_shown(&topic.name))
+                .cloned()
+                .collect(),
+            groups: all
+                .groups
+                .iter()
+                .filter(|group| is_shown(&group.name))
+                .cloned()
+                .collect(),
+            gaps: Vec::from_iter(all.gaps.first().map(|_| incomplete())),
+            brokers: all.brokers.clone(),
+            cluster_id: all.cluster_id.clone(),
+            failure: None,
+            ..*all
+        };
+        Self {
+            rates: Arc::new(
+                all.topics
+                    .iter()
+                    .zip(&*self.rates)
+                    .filter(|(topic, _)| is_shown(&topic.name))
+                    .map(|(_, rate)| *rate)
+                    .collect(),
+            ),
+            report: Some(Arc::new(report)),
+            history: Arc::default(),
+            troubles: self.troubles.map(|trouble| trouble.map(|_| incomplete())),
+            ..self
+        }
     }
 
     /// The report, once it has offsets and groups.

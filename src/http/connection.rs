@@ -27,9 +27,15 @@ use crate::{Limits, Refusal, User};
 
 type Refuse = dyn Fn(&HeaderMap, Refusal) -> Response + Send + Sync;
 
+/// Where a request comes from. It is among its extensions.
+#[derive(Clone, Copy, Debug)]
+pub struct Peer(pub SocketAddr);
+
 /// What all connections of a server have in common.
 pub(crate) struct Rules {
     pub guard: HttpGuard,
+    /// `HOST[:PORT]` of the proxies in front.
+    pub fronts: Vec<String>,
     pub tls: Option<TlsAcceptor>,
     pub users: Vec<User>,
     /// The value of `WWW-Authenticate`.
@@ -104,8 +110,9 @@ impl Rules {
         &self,
         router: &TowerToHyperService<Router>,
         peer: SocketAddr,
-        request: Request<Incoming>,
+        mut request: Request<Incoming>,
     ) -> Result<Response, Infallible> {
+        request.extensions_mut().insert(Peer(peer));
         let (method, uri) = (request.method().clone(), request.uri().clone());
         let response = match self.check(request.headers()) {
             Ok(()) => {
@@ -130,7 +137,29 @@ impl Rules {
 
     fn check(&self, headers: &HeaderMap) -> Result<(), Refusal> {
         let bytes = |name: HeaderName| headers.get(name).map(HeaderValue::as_bytes);
-        let checked = self.guard.check(bytes(header::HOST), bytes(header::ORIGIN));
+        // A proxy may pass on its own Host, that without its port, or this server's.
+        let is_front = |authority: &[u8]| {
+            self.fronts
+                .iter()
+                .any(|front| front.as_bytes().eq_ignore_ascii_case(authority))
+        };
+        let is_front_host = |host: &[u8]| {
+            self.fronts
+                .iter()
+                .filter_map(|front| front.rsplit_once(':'))
+                .any(|(own, _)| own.as_bytes().eq_ignore_ascii_case(host))
+        };
+        let host = bytes(header::HOST).filter(|host| !is_front(host) && !is_front_host(host));
+        let origin = bytes(header::ORIGIN).filter(|origin| {
+            !origin
+                .strip_prefix(b"https://")
+                .or(origin.strip_prefix(b"http://"))
+                .is_some_and(is_front)
+        });
+        let checked = self
+            .guard
+            .check(host, origin)
+            .or_else(|_| self.guard.check(bytes(header::HOST), bytes(header::ORIGIN)));
         checked.map_err(Refusal::Forbidden)?;
         let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
         match admits(&self.users, authorization) {

@@ -16,6 +16,7 @@ mod connection;
 #[doc(hidden)]
 pub mod exposition;
 mod limits;
+mod protection;
 mod refusal;
 mod server;
 #[cfg(test)]
@@ -23,7 +24,11 @@ mod tests;
 mod users;
 
 pub use body::read_body;
+#[doc(hidden)]
+pub use connection::Peer;
 pub use limits::Limits;
+#[doc(hidden)]
+pub use protection::Protection;
 pub use refusal::Refusal;
 pub use server::Server;
 pub use users::User;

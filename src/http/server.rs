@@ -44,6 +44,7 @@ impl Server {
     pub fn new(listener: TcpListener, host: &str) -> io::Result<Self> {
         let rules = Rules {
             guard: HttpGuard::new(host, listener.local_addr()?.ip()),
+            fronts: Vec::new(),
             tls: None,
             users: Vec::new(),
             challenge: None,
@@ -53,6 +54,13 @@ impl Server {
             refuse: Box::new(|_, refusal| refusal.into_response()),
         };
         Ok(Self { listener, rules })
+    }
+
+    /// Takes the requests of pages that browsers have from these proxies, each `HOST[:PORT]` as in the address bar.
+    #[doc(hidden)]
+    pub fn behind(mut self, fronts: Vec<String>) -> Self {
+        self.rules.fronts = fronts;
+        self
     }
 
     /// Answers over HTTPS, if there is a configuration.

@@ -24,6 +24,8 @@ use tokio::task::JoinSet;
 
 #[doc(hidden)]
 pub use alerts::Receivers;
+#[doc(hidden)]
+pub use kt_http::Protection;
 use watched::Watched;
 pub use webhook::Webhook;
 
@@ -59,7 +61,7 @@ impl Monitor {
             webhook,
             ..Receivers::default()
         };
-        Self::start_with(host, port, clusters, Arc::default(), receivers).await
+        Self::start_with(host, port, clusters, Arc::default(), receivers, Protection::default()).await
     }
 
     /// Like [`Monitor::start`], with filters and thresholds for all clusters.
@@ -74,10 +76,13 @@ impl Monitor {
         clusters: Vec<Cluster>,
         policy: Arc<lag::Policy>,
         receivers: Receivers,
+        protection: Protection,
     ) -> io::Result<Self> {
         let listener = TcpListener::bind((host, port)).await?;
         let (address, mut tasks) = (listener.local_addr()?, JoinSet::new());
-        let server = kt_http::Server::new(listener, host)?;
+        let server = kt_http::Server::new(listener, host)?
+            .tls(protection.tls)
+            .logins("monitor", protection.users);
         let mut all = Vec::new();
         for cluster in clusters {
             let watched = Arc::new(Watched::of(&cluster));

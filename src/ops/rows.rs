@@ -116,6 +116,14 @@ pub fn entry(entry: &Entry) -> Value {
     })
 }
 
+/// An entry, and who has made it.
+#[doc(hidden)]
+pub fn recorded(recorded: &crate::journal::Recorded) -> Value {
+    let mut row = entry(&recorded.entry);
+    row["user"] = json!(recorded.user);
+    row
+}
+
 pub fn acl(AclBinding { pattern, entry }: &AclBinding) -> Value {
     json!({
         "resource_type": pattern.resource_type.name(),

@@ -1,6 +1,7 @@
 //! The subjects of a schema registry. Calls block.
 
 use kt_schemas::client::{Client, ClientError, Setting, Version};
+use kt_schemas::framing::SchemaId;
 use kt_schemas::record::{Dialect, Encoder};
 
 /// The latest version of each subject.
@@ -59,4 +60,13 @@ pub fn encoder(registry: &Client, subject: &str) -> Result<Encoder, ClientError>
         .with_dialect(Dialect::Readable)
         .validating()
         .map_err(|e| invalid(e.0))
+}
+
+/// The version of a subject that has the schema with this id or GUID, if the registry tells.
+#[doc(hidden)]
+pub fn version_of(registry: &Client, subject: &str, id: &str) -> Option<Version> {
+    let id = id.parse().map_or_else(|_| SchemaId::Guid(id.to_owned()), SchemaId::Id);
+    registry
+        .look_up(subject, &registry.text_of(&id, Some(subject)).ok()?, false)
+        .ok()
 }

@@ -53,7 +53,7 @@ fn excerpt(text: &str, length: usize) -> String {
 }
 
 /// The id of a registry's schema that bytes begin with.
-fn schema_id(bytes: &[u8]) -> Option<u32> {
+pub fn schema_id(bytes: &[u8]) -> Option<u32> {
     let [0, id @ ..] = *bytes.first_chunk::<5>()? else {
         return None;
     };

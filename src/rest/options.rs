@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, ConnectConfig};
-use kt_formats::wire::tls::{ClientAuth, TlsMaterial, server_config};
-use kt_http::User;
+use kt_http::{Protection, User};
 use rustls::ServerConfig;
 
 /// The prefix of the proxy's settings, which are among those of its Kafka client.
@@ -76,25 +75,25 @@ impl ProxyOptions {
             poll_time: Duration::from_millis(number("consumer.request.timeout.ms", 1000)?.into()),
             answer_bytes: number("consumer.request.max.bytes", 8 << 20)? as usize,
         };
-        let users = own.remove("basic.auth.user.info").as_deref().map(users).transpose()?;
         let advertised_url = own.remove("advertised.listeners");
         // A misspelled setting must not leave the proxy open.
-        let known = ["ssl.keystore.", "ssl.key.password", "producer.", "consumer."];
+        let known = ["producer.", "consumer."];
         if let Some((key, _)) = own
             .iter()
-            .find(|(key, _)| !known.iter().any(|start| key.starts_with(start)))
+            .find(|(key, _)| !Protection::has_setting(key) && !known.iter().any(|start| key.starts_with(start)))
         {
             return Err(ApiError::config(format!(
                 "{PREFIX}{key} is no setting of the REST proxy; 'kt rest-proxy --help' lists them"
             )));
         }
-        let has_tls = own.iter().any(|(key, _)| key.starts_with("ssl."));
+        let Protection { tls, users } =
+            Protection::read(&Vec::from_iter(own.iter()), PREFIX).map_err(ApiError::config)?;
         Ok(Self {
             host: "127.0.0.1".to_owned(),
             port: 0,
             advertised_url: advertised_url.map(|url| url.trim().trim_end_matches('/').to_owned()),
-            tls: has_tls.then(|| tls(&own)).transpose()?,
-            users: users.unwrap_or_default(),
+            tls,
+            users,
             limits,
             connect,
         })
@@ -122,23 +121,6 @@ fn below(props: &Properties, prefix: &str) -> Properties {
         .iter()
         .filter_map(|(key, value)| Some((key.strip_prefix(prefix)?, value)));
     stripped.collect()
-}
-
-fn tls(props: &Properties) -> Result<Arc<ServerConfig>, ApiError> {
-    let identity = TlsMaterial::read(&|name| props.get(name))?.identity;
-    let identity = identity.ok_or_else(|| ApiError::config(format!("HTTPS needs {PREFIX}ssl.keystore.location")))?;
-    Ok(server_config(identity, &ClientAuth::None)?)
-}
-
-/// Reads `NAME:PASSWORD,...`. Errors do not quote it.
-fn users(list: &str) -> Result<Vec<User>, ApiError> {
-    let user = |entry: &str| {
-        let (name, password) = entry.trim().split_once(':')?;
-        let (name, password) = (name.to_owned(), password.to_owned());
-        Some(User { name, password })
-    };
-    let all: Option<Vec<User>> = list.split(',').map(user).collect();
-    all.ok_or_else(|| ApiError::config(format!("{PREFIX}basic.auth.user.info must be NAME:PASSWORD,...")))
 }
 
 #[cfg(test)]

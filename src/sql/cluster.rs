@@ -1,6 +1,6 @@
 //! The clients of a session. Nothing connects before a statement needs it.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
@@ -12,12 +12,19 @@ use tokio::sync::OnceCell;
 use crate::error::{Error, Result};
 use crate::run::Run;
 
+/// Which topics exist for a session.
+pub trait Access: std::fmt::Debug + Send + Sync {
+    fn may_read(&self, topic: &str) -> bool;
+}
+
 #[derive(Debug)]
 pub struct Cluster {
     /// Those of a consumer, with `bootstrap.servers`.
     pub props: Properties,
     /// Gets each record first.
     pub mask: Option<Arc<dyn Decoder>>,
+    /// Without it, all topics may be read.
+    pub access: OnceLock<Arc<dyn Access>>,
     registry: Option<Arc<Client>>,
     admin: OnceCell<Admin>,
 }
@@ -33,6 +40,7 @@ impl Cluster {
             registry: registry.transpose()?.map(Arc::new),
             props,
             mask,
+            access: OnceLock::new(),
             admin: OnceCell::new(),
         }))
     }
@@ -52,6 +60,10 @@ impl Cluster {
         self.registry.as_ref().ok_or_else(none)
     }
 
+    fn may_read(&self, topic: &str) -> bool {
+        self.access.get().is_none_or(|access| access.may_read(topic))
+    }
+
     pub async fn topics(&self) -> Result<Vec<String>> {
         let mut names = Vec::from_iter(
             self.admin()
@@ -61,6 +73,7 @@ impl Cluster {
                 .into_iter()
                 .map(|topic| topic.name),
         );
+        names.retain(|name| self.may_read(name));
         names.sort();
         Ok(names)
     }
@@ -85,6 +98,9 @@ impl Cluster {
         from_ms: Option<i64>,
         is_wanted: impl Fn(i32) -> bool,
     ) -> Result<(Partitions, Vec<Span>, Vec<kt_ops::records::Gap>)> {
+        if !self.may_read(topic) {
+            return Err(Error::Other(format!("there is no topic {topic} that you may read")));
+        }
         let mut partitions = Partitions::with(self.admin().await?, &self.props, topic, Patience::default()).await?;
         partitions.retain(is_wanted);
         let (spans, gaps) = scan::extents(

@@ -33,6 +33,8 @@ mod syntax;
 mod topic;
 mod types;
 
+#[doc(hidden)]
+pub use cluster::Access;
 pub use error::Error;
 pub use rows::{Heading, Page, Rows};
 pub use run::Progress;

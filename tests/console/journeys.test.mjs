@@ -5,8 +5,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
-import axe from "axe-core";
-import { commandsFor, home, launch, start } from "./support.mjs";
+import { auditPage, commandsFor, home, launch, start } from "./support.mjs";
 
 const HTML = `<img src=x onerror=alert(1)><script>alert("2")</script>'&amp;`;
 let browser, broker, kt, page;
@@ -64,19 +63,7 @@ async function apply() {
   await link("Continue").click();
 }
 
-/** No violations in the light on a desktop, nor in the dark on a phone, where the page must not be wider than the screen. */
-async function audit(name) {
-  await page.waitForLoadState();
-  await page.evaluate(axe.source);
-  for (const [colorScheme, width] of [["dark", 390], ["light", 1280]]) {
-    await page.emulateMedia({ colorScheme });
-    await page.setViewportSize({ width, height: 800 });
-    const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
-    assert.deepEqual(violations.map(({ id, nodes }) => `${name}, ${colorScheme}: ${id}: ${nodes[0].html}`), []);
-    assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= width, `${name} is too wide for ${width}`);
-    if (process.env.SHOTS) await page.screenshot({ path: join(process.env.SHOTS, `${name}-${width}.png`) });
-  }
-}
+const audit = (name) => auditPage(page, name);
 
 test("the overview, by keyboard", async () => {
   await says("All is well");
@@ -187,6 +174,56 @@ test("records are searched, continued, exported, followed, produced and sent aga
   await says("Live: 2 records");
 });
 
+test("a row opens in place, and gives columns, filters and the history of its key", async () => {
+  kt("topics create users");
+  const hourAgo = Date.now() - 3_600_000;
+  const versions = [["ann", '{"city":"Oslo","age":30}'], ["bob", '{"city":"Rome","age":40}'], ["ann", '{"city":"Bern","age":30}'], ["bob", null]];
+  kt("produce users --input-format jsonl", versions.map(([key, value], n) => `${JSON.stringify({ key, value, timestamp: hourAgo + n * 600_000 })}\n`).join(""));
+  await page.goto(new URL("records?topic=users", page.url()).href);
+  await row("Records", "Tombstone").waitFor();
+  await page.locator('datalist option[value^="value.city"]').first().waitFor({ state: "attached" });
+  for (const [name, offer] of [[/city/, "Show as a column"], [/age/, "Only this value"]]) {
+    await row("Records", "Bern").getByRole("button").click();
+    await page.getByRole("group", { name: "Value" }).getByRole("button", { name }).click();
+    await audit("open row");
+    await link(offer).click();
+    await table("Records").getByRole("columnheader", { name: "value.city" }).waitFor();
+  }
+  await says("2 records, and there are no more");
+  assert.equal(new URL(page.url()).searchParams.get("column"), "value.city");
+
+  const bars = await page.getByRole("img", { name: "4 offsets" }).boundingBox();
+  await page.mouse.move(bars.x + bars.width / 2, bars.y + 9);
+  await page.mouse.down();
+  await page.mouse.move(bars.x + bars.width - 2, bars.y + 9);
+  await page.mouse.up();
+  await says("1 record, and there are no more");
+  await row("Records", "Bern").getByRole("button").click();
+  await link("History of this key").click();
+  await page.getByRole("deletion").filter({ hasText: "Oslo" }).waitFor();
+  await page.getByRole("insertion").filter({ hasText: "Bern" }).waitFor();
+  await audit("history");
+
+  await page.goto(new URL("../records?topic=users&key_as=hex", page.url()).href);
+  await row("Records", "616e6e").first().waitFor();
+  await link("Analysis").click();
+  await row("Findings", "Tombstones").waitFor();
+  await audit("analysis");
+});
+
+test("dead letters are listed and sent back", async () => {
+  kt("topics create users.dlq");
+  kt("produce users.dlq -H __connect.errors.topic=users -H __connect.errors.exception.message=Timeout", "lost\n");
+  await page.goto(new URL("/c/embedded/topic?topic=users.dlq", page.url()).href);
+  await link("Dead letters").click();
+  await row("Dead letters", "Timeout").waitFor();
+  await audit("dead letters");
+  await button("Send these back").click();
+  await apply();
+  assert.equal(kt("consume users --filter value=lost"), "lost\n");
+  await go("Topics");
+});
+
 test("large and binary values", async () => {
   kt("topics create blobs --config max.message.bytes=20000000");
   const lines = [{ value: "x".repeat(10 << 20) }, { value_base64: "AP8Q" }].map((record) => JSON.stringify(record) + "\n");
@@ -232,11 +269,31 @@ test("schemas have a diff, and decode and encode records", async () => {
 
   kt("topics create people");
   await page.goto(new URL("records/produce?topic=people", page.url()).href);
+  await button("Fill in an example of a value").click();
+  assert.equal(typeof JSON.parse(await field("Value").inputValue()).name, "string");
+  await fill({ Value: '{"name":7}' });
+  await button("Show the plan").click();
+  await says("That does not fit people-value");
+  assert.equal(await field("Value").inputValue(), '{"name":7}');
+  await audit("produce");
   await fill({ Value: '{"name":"Ada","age":36}' });
-  await page.getByRole("checkbox", { name: "Encode the value" }).check();
   await button("Show the plan").click();
   await apply();
-  await row("Records", 'schema 2{"name":"Ada","age":36}').waitFor();
+  await row("Records", /schema 2.*"Ada".*36/).getByRole("button").click();
+  await says("version 2");
+
+  await page.goto(new URL("subject?subject=people-value", page.url()).href);
+  await link("New version").click();
+  const withCity = (more) => JSON.stringify({ type: "record", name: "Person", fields: [...fields, { name: "city", type: "string", ...more }] });
+  await fill({ Schema: withCity({}) });
+  await button("Show the plan").click();
+  await says("It is not compatible");
+  await fill({ Schema: withCity({ default: "" }) });
+  await button("Show the plan").click();
+  await says("The registry finds it compatible");
+  await audit("register");
+  await apply();
+  assert.match(kt("schema get people-value"), /city/);
 });
 
 test("a topic is asked with SQL", async (t) => {

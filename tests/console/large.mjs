@@ -1,6 +1,9 @@
 // Measures `kt ui` in front of a `kt broker` with 9,000 topics, 39,000 partitions and 2,200 groups. Needs Linux.
 
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
 import { commandsFor, launch, start } from "./support.mjs";
 
 const numbers = (count) => Array.from({ length: count }, (_, n) => n);
@@ -46,7 +49,24 @@ for (const n of numbers(60)) {
   await page.waitForTimeout(500);
 }
 console.log(`the browser's longest task over 50 ms: ${await page.evaluate(() => window.longestTask)} ms`);
-console.log(readFileSync(`/proc/${own.child.pid}/status`, "utf8").match(/VmHWM.*/)[0]);
+const peak = () => readFileSync(`/proc/${own.child.pid}/status`, "utf8").match(/VmHWM.*/)[0];
+console.log(peak());
+
+/** Resolves once the tail has begun, to a promise of its record "last". */
+async function tail() {
+  const headers = { authorization: `Bearer ${address.searchParams.get("token")}` };
+  const { body } = await fetch(`${address.origin}/c/cluster/records/events?topic=topic-1&order=live`, { headers });
+  const events = createInterface({ input: Readable.fromWeb(body) }).on("error", () => {});
+  await once(events, "line");
+  return { end: new Promise((resolve) => events.on("line", (line) => line.includes("<code>last<") && resolve())) };
+}
+const tails = await Promise.all(numbers(50).map(tail));
+const load = "perf-test producer --topic topic-1 --num-records 100000 --record-size 1000 --throughput 5000 --bootstrap-server";
+await once((await start([...load.split(" "), broker["bootstrap.servers"]])).child, "exit");
+const marking = setInterval(() => kt("produce topic-1", "last\n"), 1000);
+await Promise.all(tails.map(({ end }) => end));
+clearInterval(marking);
+console.log(`with 50 tails of 5 MB/s, ${peak()}`);
 broker.child.kill("SIGSTOP");
 const began = performance.now();
 await open("topics")();

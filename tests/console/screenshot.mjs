@@ -1,23 +1,31 @@
-// Writes docs/console.png: an embedded cluster in which a node has just been killed.
+// Writes docs/console.png: the records of the demo, with one of them open. With SHOTS=DIR, also each page in light and dark.
 
 import { join } from "node:path";
-import { commandsFor, launch, start } from "./support.mjs";
+import { launch, start } from "./support.mjs";
 
-const broker = await start("broker --port 0 --nodes 3 --until-eof --ui=0 --topic orders:4:3 --topic payments:2:2".split(" "), "ui.url");
-const kt = commandsFor(broker);
-for (const [topic, count] of [["orders", 48_213], ["payments", 9_407]]) {
-  kt(`produce ${topic} -K :`, Array.from({ length: count }, (_, n) => `customer-${n % 997}:{"id":${n}}\n`).join(""));
-}
+const PAGES = [
+  "overview", "nodes", "topics", "topics/unused", "topics/create", "topic?topic=orders", "records?topic=clicks",
+  "record?topic=orders&partition=0&offset=3", "record/history?topic=clicks&partition=0&offset=3", "records/produce?topic=orders",
+  "topic/analysis?topic=clicks", "topic/dead-letters?topic=orders.dlq", "groups", "group?group=billing", "query?sql=select+*+from+orders+limit+20",
+  "schemas", "subject?subject=orders-value", "schemas/register?subject=orders-value", "connectors", "acls", "reassignments", "journal",
+];
+
+const broker = await start("broker --port 0 --nodes 3 --until-eof --ui=0 --schema-registry=0 --demo".split(" "), "ui.url");
 const browser = await launch();
-const page = await browser.newPage({ viewport: { width: 1280, height: 690 } });
+const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
+const open = (path) => page.goto(new URL(`/c/embedded/${path}`, broker["ui.url"]).href, { waitUntil: path === "nodes" ? "load" : "networkidle" });
 await page.goto(broker["ui.url"]);
-await page.getByRole("link", { name: "Nodes" }).click();
-await page.getByRole("button", { name: "Kill node 2" }).click();
-await page.getByRole("button", { name: "Apply" }).click();
-await page.getByRole("button", { name: "Restart node 2" }).blur();
-await page.getByRole("cell", { name: "Leader", exact: true }).nth(5).waitFor();
-await page.getByText("Controller", { exact: true }).waitFor();
-await page.mouse.move(0, 0);
+await open("records?topic=orders&column=value.status");
+await page.getByRole("table", { name: "Records" }).getByRole("button").nth(1).click();
+await page.getByRole("group", { name: "Value" }).getByRole("button", { name: "status" }).click();
+await page.evaluate(() => scrollTo(0, 0));
 await page.screenshot({ path: join(process.env.ROOT, "docs/console.png") });
+for (const path of process.env.SHOTS ? PAGES.toReversed() : []) {
+  await open(path);
+  for (const colorScheme of ["light", "dark"]) {
+    await page.emulateMedia({ colorScheme });
+    await page.screenshot({ path: join(process.env.SHOTS, `${path.split("?")[0].replace("/", "-")}-${colorScheme}.png`) });
+  }
+}
 await browser.close();
 await broker.stop();

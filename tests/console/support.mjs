@@ -1,11 +1,13 @@
 // Starts kt and Chromium for the journeys, the screenshot and the measurement.
 
+import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import axe from "axe-core";
 import { chromium } from "playwright-core";
 
 export const home = mkdtempSync(join(tmpdir(), "kt-console-"));
@@ -43,4 +45,18 @@ export function commandsFor(broker) {
 export function launch() {
   const args = ["--disable-gpu", "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
   return chromium.launch({ executablePath: process.env.CHROMIUM, args });
+}
+
+/** No violations in the light on a desktop, nor in the dark on a phone, where the page must not be wider than the screen. */
+export async function auditPage(page, name) {
+  await page.waitForLoadState();
+  await page.evaluate(axe.source);
+  for (const [colorScheme, width] of [["dark", 390], ["light", 1280]]) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 800 });
+    const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
+    assert.deepEqual(violations.map(({ id, nodes }) => `${name}, ${colorScheme}: ${id}: ${nodes[0].html}`), []);
+    assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= width, `${name} is too wide for ${width}`);
+    if (process.env.SHOTS) await page.screenshot({ path: join(process.env.SHOTS, `${name}-${width}.png`) });
+  }
 }

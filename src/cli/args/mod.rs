@@ -6,6 +6,7 @@ pub mod common;
 pub(crate) mod escapes;
 pub mod extensions;
 pub mod help;
+pub(crate) mod http;
 pub mod key_values;
 pub mod opts;
 pub mod spelling;

@@ -6,9 +6,9 @@ use futures_util::future::BoxFuture;
 use kt_broker::control::Controls;
 use kt_client::props::Properties;
 use kt_client::{Bootstrap, ConnectConfig};
-use kt_console::{Cluster, Console, Host, Nodes, Options};
+use kt_console::{Cluster, Config, Console, Host, Nodes, Options};
 use kt_ops::connect::Workers;
-use kt_ops::journal::Origin;
+use kt_ops::journal::{Journal, Origin};
 
 use super::broker::{LogArgs, StopCondition};
 use crate::cluster::contexts_file::Contexts;
@@ -23,9 +23,12 @@ pub struct Args {
     /// The port to listen on, or 0 for any free port.
     #[arg(long, default_value_t = DEFAULT_PORT)]
     port: u16,
-    /// The address to listen on. The console speaks plain HTTP, so others should reach it through a proxy with TLS.
+    /// The address to listen on. To share the console, use --config.
     #[arg(long, default_value = "127.0.0.1")]
     host: String,
+    /// Run as a service for a team. This TOML file has the address, TLS, clusters, a login, roles and an audit log.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["port", "host", "bootstrap_server", "command_config", "context", "via", "map"])]
+    config: Option<std::path::PathBuf>,
     /// Refuse all changes.
     #[arg(long, conflicts_with = "yes")]
     read_only: bool,
@@ -158,6 +161,55 @@ fn clusters(ui: &mut Ui, server: &ServerArgs) -> CliResult<Vec<Cluster>> {
     }
 }
 
+async fn start_for_one(ui: &mut Ui, args: &Args) -> CliResult<Console> {
+    let options = Options {
+        host: args.host.clone(),
+        port: args.port,
+        clusters: clusters(ui, &args.server)?,
+        is_read_only: args.read_only,
+        journal: changes::journal().or_else(|e| ui.print_err(&format!("warning: {e}")).map(|()| None))?,
+    };
+    let started = Console::start(options).await;
+    started.map_err(|e| CliError::failed(format!("{e}; choose another port with --port")))
+}
+
+/// Only the file names clusters: the environment and the current context do not count.
+async fn start_for_team(ui: &mut Ui, args: &Args, path: &std::path::Path) -> CliResult<Console> {
+    let (config, contexts) = (
+        Config::read(path).map_err(|e| CliError::failed(e.to_string()))?,
+        Contexts::load()?,
+    );
+    let mut clusters = Vec::new();
+    for named in &config.clusters {
+        let given = ConnectionOptions {
+            servers: named.servers.as_deref(),
+            config_file: named.command_config.as_deref(),
+            ..ConnectionOptions::default()
+        };
+        let found =
+            Choice::with_context(Rules::KT, named.context.as_deref(), given).and_then(|choice| match choice.source() {
+                Source::CommandLine | Source::Context(_) => cluster(&choice, &contexts, args.server.has_yes()),
+                Source::Variable(_) | Source::Default => Err(CliError::failed("the cluster needs bootstrap_servers")),
+            });
+        clusters.push(Cluster {
+            name: named.name.clone(),
+            ..found.map_err(|e| CliError::failed(named.line.error(e.plain_text()).to_string()))?
+        });
+    }
+    let options = Options {
+        host: config.host.clone(),
+        port: config.port,
+        clusters,
+        is_read_only: args.read_only,
+        journal: Some(Journal::at(config.state_dir.join("journal"))),
+    };
+    let console = Console::start_with(options, config)
+        .await
+        .map_err(|e| CliError::failed(e.to_string()))?;
+    writeln!(ui.out(), "ui.port={}", console.port())?;
+    Ok(console)
+}
+
 /// Runs the console until SIGINT or SIGTERM.
 ///
 /// # Errors
@@ -166,18 +218,17 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     system::raise_open_files_limit();
     args.log.install()?;
     let mut stop_condition = StopCondition::new(false)?;
-    let options = Options {
-        host: args.host,
-        port: args.port,
-        clusters: clusters(ui, &args.server)?,
-        is_read_only: args.read_only,
-        journal: changes::journal().or_else(|e| ui.print_err(&format!("warning: {e}")).map(|()| None))?,
+    let console = match &args.config {
+        Some(path) => start_for_team(ui, &args, path).await?,
+        None => start_for_one(ui, &args).await?,
     };
-    let started = Console::start(options).await;
-    let console = started.map_err(|e| CliError::failed(format!("{e}; choose another port with --port")))?;
     writeln!(ui.out(), "ui.url={}", console.url())?;
     ui.flush()?;
-    if !args.no_open && ui.out_is_terminal() && open::that_detached(console.url_for_one_visit()).is_err() {
+    if !args.no_open
+        && args.config.is_none()
+        && ui.out_is_terminal()
+        && open::that_detached(console.url_for_one_visit()).is_err()
+    {
         ui.print_err("no browser could be opened; open the address yourself")?;
     }
     stop_condition.wait().await;

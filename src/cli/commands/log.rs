@@ -33,6 +33,7 @@ pub static ENTRIES: Shape = Shape {
         ),
         table::number("changes", "how many things it changed"),
         table::text("summary", "the first of them").below_if_narrow(),
+        table::text("user", "who made it: a login of this machine, or of a team's console").above_if_narrow(),
     ],
 };
 
@@ -60,8 +61,8 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     }
     let mut damaged = Vec::new();
     let ids = journal.ids()?.into_iter().rev();
-    let entries = ids.filter_map(|id| journal.entry(id).map_err(|e| damaged.push(e.to_string())).ok()?);
+    let entries = ids.filter_map(|id| journal.recorded(id).map_err(|e| damaged.push(e.to_string())).ok()?);
     let entries = entries.take(args.last.unwrap_or(usize::MAX));
-    Sheet::of(&ENTRIES, entries.map(|entry| rows::entry(&entry))).print(ui)?;
+    Sheet::of(&ENTRIES, entries.map(|entry| rows::recorded(&entry))).print(ui)?;
     edits::fail_with(damaged, "these changes are missing in the list")
 }

@@ -4,11 +4,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kt_monitor::{Cluster, Monitor, Receivers, Webhook, burrow_config};
+use kt_monitor::{Cluster, Monitor, Protection, Receivers, Webhook, burrow_config};
 use kt_ops::lag;
 
 use super::broker::{LogArgs, StopCondition};
 use super::lag::policy::PolicyArgs;
+use crate::args::http::HttpArgs;
 use crate::args::time::parse_duration;
 use crate::cluster::route::RouteArgs;
 use crate::cluster::{Choice, ConnectionOptions, Source};
@@ -34,6 +35,8 @@ pub struct Args {
     /// The address to listen on. By default 127.0.0.1.
     #[arg(long)]
     host: Option<String>,
+    #[command(flatten)]
+    http: HttpArgs,
     /// The time between two rounds. By default 10s.
     #[arg(long, value_name = "DURATION", value_parser = parse_interval)]
     interval: Option<Duration>,
@@ -157,15 +160,18 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         .for_each(|cluster| cluster.interval = args.interval.unwrap_or(cluster.interval));
     let (policy, receivers) = (args.policy.policy()?, receivers(&args)?);
     let (host, port) = address.unwrap_or_else(|| ("127.0.0.1".to_owned(), kt_monitor::DEFAULT_PORT));
+    let protection = args.http.protection()?;
+    let scheme = if protection.tls.is_some() { "https" } else { "http" };
     let monitor = start(
         args.host.as_deref().unwrap_or(&host),
         args.port.unwrap_or(port),
         clusters,
         policy,
         receivers,
+        protection,
     )
     .await?;
-    writeln!(ui.out(), "metrics={}", metrics_url(&monitor))?;
+    writeln!(ui.out(), "metrics={scheme}://{}/metrics", monitor.address())?;
     ui.flush()?;
     stop_condition.wait().await;
     Ok(())
@@ -177,8 +183,9 @@ pub(super) async fn start(
     clusters: Vec<Cluster>,
     policy: Arc<lag::Policy>,
     receivers: Receivers,
+    protection: Protection,
 ) -> CliResult<Monitor> {
-    let started = Monitor::start_with(host, port, clusters, policy, receivers).await;
+    let started = Monitor::start_with(host, port, clusters, policy, receivers, protection).await;
     started.map_err(|e| {
         CliError::failed(format!(
             "cannot serve metrics on {host}:{port}: {e}; choose another port"

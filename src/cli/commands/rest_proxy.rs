@@ -6,6 +6,7 @@ use super::broker::{LogArgs, StopCondition};
 #[cfg(feature = "schemas")]
 use super::schema::registry;
 use crate::args::argv;
+use crate::args::http::HttpArgs;
 use crate::args::opts::WAIT;
 use crate::cluster::{Access, ServerArgs};
 use crate::process::system;
@@ -40,6 +41,8 @@ pub struct Args {
     #[arg(long, value_name = "URL")]
     schema_registry: Option<String>,
     #[command(flatten)]
+    http: HttpArgs,
+    #[command(flatten)]
     server: ServerArgs,
     #[command(flatten)]
     log: LogArgs,
@@ -60,6 +63,9 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     }
     let mut options = ProxyOptions::new(choice.open(ui, Access::Change)?.connect)?;
     (options.host, options.port) = (args.host, args.port);
+    let protection = args.http.protection()?;
+    options.tls = protection.tls.or(options.tls);
+    options.users.extend(protection.users);
     #[cfg(feature = "schemas")]
     if let Some(url) = args
         .schema_registry

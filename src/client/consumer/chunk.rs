@@ -37,6 +37,8 @@ pub struct Chunk {
     /// Exclusive.
     pub(super) end: i64,
     pub(super) times: Times,
+    /// Sorted. Empty unless they were revealed.
+    pub(super) aborted: Vec<std::ops::Range<i64>>,
 }
 
 impl Chunk {
@@ -81,6 +83,12 @@ impl Chunk {
         self.times = times;
     }
 
+    /// Lets a reader of committed records also visit the aborted ones, which [`Record::is_aborted`] tells apart.
+    #[doc(hidden)]
+    pub fn reveal_aborted(&mut self) {
+        self.aborted.extend(self.fetched.reveal_aborted());
+    }
+
     /// The batches that hold its records, as they are. They may hold more, also from other times.
     ///
     /// # Errors
@@ -96,7 +104,18 @@ impl Chunk {
     /// A batch is corrupt. The records before it have been visited.
     pub fn visit(&self, each: &mut dyn FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
         let (partition, mut spare) = (self.partition(), Vec::new());
-        self.walk(|raw| Record::reusing(&mut spare, partition, raw, &mut *each))
+        if self.aborted.is_empty() {
+            return self.walk(|raw| Record::reusing(&mut spare, partition, raw, &mut *each));
+        }
+        self.walk(|raw| {
+            let batch = self
+                .aborted
+                .get(self.aborted.partition_point(|offsets| offsets.end <= raw.offset));
+            Record::of(partition, raw, |mut record| {
+                record.is_aborted = batch.is_some_and(|offsets| offsets.contains(&raw.offset));
+                each(&record)
+            })
+        })
     }
 
     /// Like [`Chunk::visit`], with the records as they are in their batches.

@@ -223,6 +223,7 @@ impl Follower {
                 incarnation: position.incarnation,
                 end: position.end.unwrap_or(i64::MAX),
                 times: Times::ALL,
+                aborted: Vec::new(),
             }));
         }
     }

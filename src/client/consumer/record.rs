@@ -63,6 +63,7 @@ pub struct Record<'a> {
     pub received: Received<'a>,
     /// Empty if all names are UTF-8.
     header_names: Vec<&'a [u8]>,
+    pub(super) is_aborted: bool,
 }
 
 pub(super) type HeaderList<'a> = Vec<(&'a str, Option<&'a [u8]>)>;
@@ -73,6 +74,7 @@ impl<'a> From<Received<'a>> for Record<'a> {
         Self {
             received,
             header_names: Vec::new(),
+            is_aborted: false,
         }
     }
 }
@@ -143,7 +145,17 @@ impl<'a> Record<'a> {
             headers: headers.collect(),
             ..received
         };
-        then(Record { received, header_names })
+        then(Record {
+            received,
+            header_names,
+            is_aborted: false,
+        })
+    }
+
+    /// Only known in a chunk that has revealed such records.
+    #[doc(hidden)]
+    pub fn is_aborted(&self) -> bool {
+        self.is_aborted
     }
 
     /// The bytes of a header's name. Empty if there is no such header.

@@ -1,6 +1,9 @@
 // What every page has: the theme, the copy button, and the keys.
 
+import { keepDrafts } from "./forms.mjs";
+import { showHistogram } from "./histogram.mjs";
 import { keepFresh } from "./live.mjs";
+import { browseRecords } from "./record.mjs";
 import { search } from "./search.mjs";
 
 function switchTheme() {
@@ -10,24 +13,33 @@ function switchTheme() {
   document.cookie = `kt_theme=${root.dataset.theme}; Path=/; Max-Age=31536000; SameSite=Lax`;
 }
 
-/** @param {Element} button */
-async function copyCommand(button) {
-  const code = button.previousElementSibling;
-  if (!code) return;
+/**
+ * Copies the JSON string in a button's attribute, or else the text before the button.
+ * @param {Element} button
+ */
+async function copy(button) {
+  const given = button.getAttribute("data-copy");
+  const text = given ? JSON.parse(given) : (button.previousElementSibling?.textContent ?? "");
   try {
-    await navigator.clipboard.writeText(code.textContent ?? "");
-    button.textContent = "Copied";
-    setTimeout(() => (button.textContent = "Copy"), 1500);
+    await navigator.clipboard.writeText(text);
   } catch {
-    // Only HTTPS and localhost have the clipboard.
-    getSelection()?.selectAllChildren(code);
+    // Only HTTPS and localhost have that.
+    const field = Object.assign(document.createElement("textarea"), { className: "unseen", value: text });
+    button.after(field);
+    field.select();
+    const isCopied = document.execCommand("copy");
+    field.remove();
+    if (!isCopied) return;
   }
+  const label = button.textContent;
+  button.textContent = "Copied";
+  if (label !== "Copied") setTimeout(() => (button.textContent = label), 1500);
 }
 
 document.addEventListener("click", ({ target }) => {
   if (!(target instanceof Element)) return;
   if (target.id === "theme") switchTheme();
-  if (target.hasAttribute("data-copy")) void copyCommand(target);
+  if (target.hasAttribute("data-copy")) void copy(target);
 });
 
 document.addEventListener("keydown", (event) => {
@@ -60,5 +72,9 @@ document.addEventListener("formdata", (event) => {
 const current = document.querySelector(".side [aria-current]");
 if (current instanceof HTMLElement) current.parentElement?.scrollTo(current.offsetLeft - 120, 0);
 keepFresh();
+keepDrafts();
+browseRecords();
+const histogram = document.getElementById("histogram");
+if (histogram) void showHistogram(histogram);
 const results = document.getElementById("results");
 if (results) search(results);

@@ -9,6 +9,7 @@
  * @property {number} skipped
  * @property {string | null} rest
  * @property {string[]} notes
+ * @property {string[]} fields
  * @property {string | null} error
  * @property {boolean} done
  */
@@ -21,6 +22,17 @@ const MAX_LIVE_ROWS = 500;
  * @param {string} many
  */
 const count = (n, one, many) => `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
+
+/**
+ * Lets the search box complete these names.
+ * @param {string[]} fields
+ */
+function offer(fields) {
+  const list = document.querySelector("datalist");
+  const known = new Set([...(list?.options ?? [])].map(({ value }) => value));
+  const unknown = fields.map((field) => `${field}=`).filter((text) => !known.has(text));
+  list?.append(...unknown.map((text) => new Option(text, text)));
+}
 
 /** @param {HTMLElement} results */
 export function search(results) {
@@ -83,6 +95,7 @@ export function search(results) {
     } else {
       rows.insertAdjacentHTML("beforeend", update.rows.join(""));
     }
+    offer(update.fields);
     found += update.rows.length;
     skipped += update.skipped;
     read += update.read;
@@ -109,6 +122,8 @@ export function search(results) {
   };
 
   button.addEventListener("click", () => (source ? stop() : start()));
+  // New rows would push the open one away.
+  results.addEventListener("opened", () => isLive && stop());
   // A browser has only six connections for a server, so hidden tabs give theirs back.
   let wasRunning = false;
   document.addEventListener("visibilitychange", () => {

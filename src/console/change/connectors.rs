@@ -17,17 +17,31 @@ fn url(visit: &Visit, name: &str) -> String {
 
 /// A form that comes back with an error has lost its secrets.
 pub(super) fn form(visit: &Visit, exists: bool) -> Result<Form, Failure> {
-    let entered = pairs(visit, "settings").unwrap_or_default().into_iter().collect();
-    let shown = workers(visit)?
-        .secrets([&entered])
-        .map(|secrets| secrets.shown_config(&entered))
-        .unwrap_or_default();
-    let open = shown
+    let lines = Vec::from_iter(
+        visit
+            .params
+            .exact("settings")
+            .unwrap_or_default()
+            .lines()
+            .filter(|line| !line.trim().is_empty()),
+    );
+    let good = Vec::from_iter(
+        lines
+            .iter()
+            .filter_map(|line| line.split_once('='))
+            .map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned())),
+    );
+    let entered = good.iter().cloned().collect();
+    // Without the workers, secrets are known by their names and shapes.
+    let mut secrets = workers(visit)?.secrets([&entered]).unwrap_or_default();
+    secrets.add(&entered, []);
+    let shown = secrets.shown_config(&entered);
+    let open = good
         .iter()
-        .filter(|(key, value)| entered.get(*key) == Some(value) && !is_secret_key(key));
+        .filter(|(key, value)| shown.get(key) == Some(value) && !is_secret_key(key));
     let text = String::from_iter(open.map(|(key, value)| format!("{key}={value}\n")));
-    let secrets = if text.lines().count() < entered.len() {
-        " Enter the secrets again."
+    let secrets = if text.lines().count() < lines.len() {
+        " Enter the secrets again, and any line without =."
     } else {
         ""
     };

@@ -2,36 +2,39 @@
 
 mod acls;
 mod connectors;
+mod dead_letters;
+mod encoding;
 mod groups;
+mod kept;
 pub mod moves;
 mod nodes;
 mod records;
+#[cfg(feature = "schemas")]
+mod schemas;
 mod topics;
 mod undo;
 mod work;
 
-use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect};
 use kt_client::waits::brief;
-use kt_ops::plan::{Edit, Outcome};
+use kt_ops::plan::{Edit, Outcome, wording};
 use maud::{Markup, html};
-use parking_lot::Mutex;
+use serde_json::json;
 
 use crate::command::Command;
-use crate::login::random_text;
 use crate::page::{Answer, Failure, Page, reason};
 use crate::parts::{self, Tone, edits::edits};
-use crate::visit::{Visit, root_of};
+use crate::team::audit::Event;
+use crate::team::rights::Right;
+use crate::visit::Visit;
+pub use kept::Proposals;
 use work::Work;
 
-/// How many plans wait for a decision, and for how long.
-const MAX_PLANS: usize = 16;
-const PLAN_LIFE: Duration = Duration::from_secs(15 * 60);
-/// Of how many applied plans the ids are remembered.
-const MAX_TAKEN: usize = 1000;
+/// How long the cluster may take for a change.
+pub const TIME_LIMIT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Default)]
 struct Proposal {
@@ -49,68 +52,31 @@ struct Proposal {
 }
 
 #[derive(Debug)]
-struct Kept {
-    id: String,
-    cluster: String,
-    since: Instant,
-    proposal: Proposal,
-}
-
-#[derive(Debug, Default)]
-pub struct Proposals {
-    /// The newest first.
-    waiting: Mutex<VecDeque<Kept>>,
-    /// The ids of the plans that were last taken to be applied.
-    taken: Mutex<VecDeque<String>>,
-}
-
-impl Proposals {
-    fn keep(&self, visit: &Visit, proposal: Proposal) -> String {
-        let (mut all, id) = (self.waiting.lock(), random_text());
-        all.truncate(MAX_PLANS - 1);
-        all.push_front(Kept {
-            id: id.clone(),
-            cluster: root_of(&visit.cluster),
-            since: Instant::now(),
-            proposal,
-        });
-        id
-    }
-
-    /// A plan is applied once at most.
-    fn take(&self, visit: &Visit, id: &str) -> Result<Proposal, Failure> {
-        let (mut all, mut taken) = (self.waiting.lock(), self.taken.lock());
-        all.retain(|kept| kept.since.elapsed() < PLAN_LIFE);
-        let place = all
-            .iter()
-            .position(|kept| kept.id == id && kept.cluster == root_of(&visit.cluster));
-        if let Some(kept) = place.and_then(|place| all.remove(place)) {
-            taken.truncate(MAX_TAKEN - 1);
-            taken.push_front(kept.id);
-            return Ok(kept.proposal);
-        }
-        Err(Failure::invalid(match taken.iter().any(|other| other == id) {
-            true => "This plan has been applied already, or was refused. Nothing more was changed.".to_owned(),
-            false => format!(
-                "This plan is no longer kept, so nothing was changed. The console keeps the latest {MAX_PLANS} plans \
-                 for 15 minutes. Make a new plan."
-            ),
-        }))
-    }
-}
-
-#[derive(Debug)]
 struct Form {
     title: String,
     fields: Markup,
     back: String,
 }
 
+/// The pages that [`fields`] knows.
+const FORMS: [&str; 8] = [
+    "topics/create",
+    "topic/change",
+    "records/produce",
+    "schemas/register",
+    "group/reset",
+    "acls/add",
+    "connectors/create",
+    "connector/change",
+];
+
 async fn fields(visit: &Visit, page: &str) -> Result<Option<Form>, Failure> {
     Ok(Some(match page {
         "topics/create" => topics::create_form(visit),
         "topic/change" => topics::change_form(visit).await?,
         "records/produce" => records::form(visit)?,
+        #[cfg(feature = "schemas")]
+        "schemas/register" => schemas::form(visit)?,
         "group/reset" => groups::reset_form(visit)?,
         "acls/add" => acls::form(visit),
         "connectors/create" | "connector/change" => connectors::form(visit, page == "connector/change")?,
@@ -125,6 +91,9 @@ async fn proposal(visit: &Visit, page: &str) -> Result<Proposal, Failure> {
         "topic/delete" => topics::delete(visit),
         "records/produce" => records::produce(visit).await,
         "record/send" => records::send_again(visit).await,
+        "topic/resend" => dead_letters::propose(visit).await,
+        #[cfg(feature = "schemas")]
+        "schemas/register" => schemas::propose(visit),
         "group/reset" => groups::reset(visit).await,
         "group/delete" => groups::delete(visit),
         "acls/add" => acls::add(visit),
@@ -145,6 +114,9 @@ pub async fn form(visit: &Visit, page: &str, failure: Option<Failure>) -> Result
     };
     if !visit.offers_changes() {
         return Err(Failure::forbidden("This console was started with --read-only."));
+    }
+    if let Some(failure) = &failure {
+        visit.note_if_refused(page, failure).await;
     }
     let body = html! {
         @if let Some(failure) = &failure { (parts::notice(Tone::Bad, &failure.text)) }
@@ -189,10 +161,21 @@ pub async fn propose(visit: &Visit, page: &str) -> Result<Page, Failure> {
         proposal.details.clone(),
     );
     let destroyed = Vec::from_iter(outcomes.iter().map(|outcome| &outcome.edit).filter_map(Edit::destroys));
-    let losses = proposal.work.losses.clone();
+    let mut losses = proposal.work.losses.clone();
+    for loss in losses
+        .iter_mut()
+        .filter(|_| !visit.rights.allow_everywhere(Right::Look))
+    {
+        loss.readers.retain(|group| visit.rights.allow(Right::Look, group));
+        loss.are_readers_known = false;
+    }
     let is_idle = outcomes.is_empty() && proposal.work.undoes.is_none();
     let refusal = proposal.work.check_protection(visit).err();
-    let id = (!is_idle && refusal.is_none()).then(|| visit.shared.proposals.keep(visit, proposal));
+    if let Some(refusal) = &refusal {
+        visit.note_if_refused(page, refusal).await;
+    }
+    let lines = outcomes.iter().map(|outcome| wording::line(&outcome.edit)).collect();
+    let id = visit.shared.proposals.keep(visit, proposal, lines);
     let body = html! {
         p.lead { "This is the plan. Nothing has changed yet." }
         (details)
@@ -201,19 +184,57 @@ pub async fn propose(visit: &Visit, page: &str) -> Result<Page, Failure> {
         @if !destroyed.is_empty() { (parts::notice(Tone::Warn, format!("An undo cannot bring back {}.", brief(&destroyed)))) }
         @if let Some(refusal) = &refusal { (parts::notice(Tone::Bad, &refusal.text)) }
         div.actions {
-            @if let Some(id) = &id {
-                (parts::form::button(visit, page, &[("plan", id)], if destroyed.is_empty() { "primary" } else { "danger solid" }, html! { "Apply" }))
+            @if !is_idle && refusal.is_none() {
+                (parts::form::button(visit, page, &[("plan", &id)], if destroyed.is_empty() { "primary" } else { "danger solid" }, html! { "Apply" }))
             }
+            @if FORMS.contains(&page) { (parts::form::button(visit, page, &[("edit", &id)], "", html! { "Edit" })) }
             a.button.quiet href=(back) { "Cancel" }
         }
     };
     Ok(Page::new(title, body).command(command))
 }
 
-pub async fn apply(visit: &Visit) -> Result<Answer, Failure> {
-    let mut proposal = visit.shared.proposals.take(visit, visit.params.required("plan")?)?;
+/// Goes back from a plan to its form.
+pub async fn edit(visit: &Visit, page: &str, id: &str) -> Result<Page, Failure> {
+    form(&visit.asking(visit.shared.proposals.entered(visit, id)?), page, None).await
+}
+
+/// Notes a change before and after it is made.
+async fn carry_out(
+    visit: &Visit,
+    page: &str,
+    proposal: &mut Proposal,
+    lines: &[String],
+) -> Result<work::Done, Failure> {
+    const MAX_NOTED: usize = 200;
     proposal.work.check_protection(visit)?;
-    let done = proposal.work.apply(visit, proposal.name).await?;
+    let (mut before, mut after) = (visit.details(page), visit.details(page));
+    (before["changes"], before["count"]) = (json!(lines[..lines.len().min(MAX_NOTED)]), json!(lines.len()));
+    visit.shared.note(Event::Change, Some(&visit.caller), before).await?;
+    let done = proposal.work.apply(visit, proposal.name).await;
+    let errors = done
+        .as_ref()
+        .map_or_else(|failure| vec![failure.text.clone()], |done| refusals(&done.outcomes));
+    (after["errors"], after["entry"]) = (
+        json!(errors[..errors.len().min(MAX_NOTED)]),
+        json!(done.as_ref().ok().and_then(|done| done.entry)),
+    );
+    visit.shared.note_anyway(Event::Outcome, &visit.caller, after).await;
+    done
+}
+
+pub async fn apply(visit: &Visit, page: &str) -> Result<Answer, Failure> {
+    let kept::Kept {
+        mut proposal,
+        entered,
+        lines,
+        ..
+    } = visit.shared.proposals.take(visit, visit.params.required("plan")?)?;
+    let visit = &visit.asking(entered);
+    let done = match carry_out(visit, page, &mut proposal, &lines).await {
+        Ok(done) => done,
+        Err(failure) => return Ok(form(visit, page, Some(failure)).await?.into()),
+    };
     if let Some(page) = done.watch_at {
         return Ok(Redirect::to(&visit.url(page, &[])).into_response().into());
     }

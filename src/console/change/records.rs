@@ -5,10 +5,10 @@ use kt_ops::plan::send::{SendRecord, choose_partition};
 use maud::{Markup, html};
 use serde_json::json;
 
-use super::{Form, Proposal, Work, pairs};
+use super::{Form, Proposal, Work, encoding, pairs};
 use crate::command::Command;
 use crate::page::Failure;
-use crate::parts::{self, bytes, form};
+use crate::parts::{self, Tone, bytes, form};
 use crate::views::record;
 use crate::visit::Visit;
 
@@ -17,13 +17,10 @@ pub(super) fn form(visit: &Visit) -> Result<Form, Failure> {
     let fields = html! {
         (form::hidden(visit, &["topic"]))
         (form::text(visit, "key", "Key", "Empty for none."))
+        (encoding::choice(visit, topic, "key"))
         (form::area("value", "Value", "", visit.params.exact("value")))
+        (encoding::choice(visit, topic, "value"))
         (form::check(visit, "tombstone", "Send a tombstone in place of the value"))
-        @if visit.cluster.given.connect.props.contains_key("schema.registry.url") {
-            @for part in ["key", "value"] {
-                (form::check(visit, &format!("{part}_schema"), &format!("Encode the {part}, which is JSON, with the latest schema of {topic}-{part}")))
-            }
-        }
         (form::area("headers", "Headers", "One NAME=VALUE in each line.", visit.params.exact("headers")))
         (form::text(visit, "partition", "Partition", "Empty to choose it by the key, as Java's producer does."))
     };
@@ -34,42 +31,13 @@ pub(super) fn form(visit: &Visit) -> Result<Form, Failure> {
     })
 }
 
-/// The bytes of the key or the value, and the format of its schema if it has one.
-fn encode(
-    visit: &Visit,
-    topic: &str,
-    part: &str,
-    text: Option<&str>,
-) -> Result<(Option<Vec<u8>>, Option<&'static str>), Failure> {
-    let Some(text) = text.filter(|_| visit.params.get(&format!("{part}_schema")).is_some()) else {
-        return Ok((text.map(Into::into), None));
-    };
-    #[cfg(feature = "schemas")]
-    if let Some(registry) = visit.cluster.registry()? {
-        use kt_schemas::SchemaType;
-        let subject = format!("{topic}-{part}");
-        let encoder = kt_ops::subjects::encoder(&registry, &subject)?;
-        let misfit = |e| Failure::invalid(format!("The {part} does not fit {subject}: {e}"));
-        let format = match encoder.schema().schema_type() {
-            SchemaType::Avro => "avro",
-            SchemaType::Protobuf => "protobuf",
-            SchemaType::Json => "json-schema",
-        };
-        return Ok((Some(encoder.encode_line(text).map_err(misfit)?), Some(format)));
-    }
-    Err(Failure::invalid(format!(
-        "No schema registry is known, so {} bytes cannot be encoded for {topic}.",
-        text.len()
-    )))
-}
-
-fn preview(record: &SendRecord, key: Option<&[u8]>, value: Option<&[u8]>) -> Markup {
+fn preview(headers: &[(&str, Option<&[u8]>)], key: Option<&[u8]>, value: Option<&[u8]>) -> Markup {
     let row =
         |name: &str, bytes| html! { tr { th.wrap scope="row" { (name) } td.wrap { code { (bytes::brief(bytes)) } } } };
     let rows = html! {
         (row("Key", key))
         (row("Value", value))
-        @for (name, value) in &record.headers { (row(&format!("Header {name}"), value.as_deref())) }
+        @for (name, value) in headers { (row(&format!("Header {name}"), *value)) }
     };
     html! { (parts::table("Record", &["Part", "Content"], rows)) p.hint { "A record cannot be taken back." } }
 }
@@ -83,8 +51,8 @@ pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {
         .is_none()
         .then(|| params.exact("value").unwrap_or_default().replace("\r\n", "\n"));
     let ((sent_key, key_format), (sent_value, value_format)) = (
-        encode(visit, topic, "key", key)?,
-        encode(visit, topic, "value", value.as_deref())?,
+        encoding::encode(visit, topic, "key", key).await?,
+        encoding::encode(visit, topic, "value", value.as_deref()).await?,
     );
     let partition = choose_partition(
         &visit.cluster.admin().await?,
@@ -113,6 +81,18 @@ pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {
         "avro-json",
         [key_format, value_format].contains(&Some("avro")).then_some("readable"),
     );
+    let shown = Vec::from_iter(
+        headers
+            .iter()
+            .map(|(name, value)| (name.as_str(), Some(value.as_bytes()))),
+    );
+    let details = html! {
+        @for (part, format) in [("key", key_format), ("value", value_format)] {
+            @if format.is_some() { (parts::notice(Tone::Good, format!("The {part} fits the latest schema of {topic}-{part}, and is encoded with it."))) }
+            @else if encoding::is_plain(visit, part) { (parts::notice(Tone::Warn, format!("The {part} is sent as text. Consumers that expect a schema fail on it."))) }
+        }
+        (preview(&shown, key.map(str::as_bytes), value.as_deref().map(str::as_bytes)))
+    };
     let headers = headers
         .into_iter()
         .map(|(name, value)| (name, Some(value.into())))
@@ -127,7 +107,7 @@ pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {
         title: format!("Produce to {topic}"),
         command: visit.here(command),
         name: "produce",
-        details: preview(&record, key.map(str::as_bytes), value.as_deref().map(str::as_bytes)),
+        details,
         work: Work::of(record),
         back: visit.url("records", &[("topic", &topic)]),
         onward: None,
@@ -153,7 +133,7 @@ pub(super) async fn send_again(visit: &Visit) -> Result<Proposal, Failure> {
                 .map(|(name, value)| ((*name).to_owned(), value.map(Into::into)))
                 .collect(),
         };
-        let details = preview(&record, decoded.key, decoded.value);
+        let details = preview(&decoded.headers, decoded.key, decoded.value);
         (is_exact.then_some(record), details)
     })
     .await?;

@@ -1,7 +1,6 @@
 //! What a plan consists of, and how it is tried and carried out.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use kt_client::waits::brief;
 use kt_ops::connect::{Step, Workers};
@@ -18,9 +17,6 @@ use super::nodes::Fault;
 use crate::page::Failure;
 use crate::visit::Visit;
 
-/// How long the cluster may take for a change.
-const LIMIT: Duration = Duration::from_secs(30);
-
 #[derive(Debug, Default)]
 pub struct Work {
     pub plans: Option<Plans>,
@@ -30,6 +26,9 @@ pub struct Work {
     pub pace: Pace,
     pub undoes: Option<Entry>,
     pub fault: Option<Fault>,
+    pub resending: Option<Box<super::dead_letters::Resending>>,
+    #[cfg(feature = "schemas")]
+    pub registration: Option<super::schemas::Registration>,
     /// The records that it deletes, as the plan has shown them.
     pub losses: Vec<Loss>,
 }
@@ -55,7 +54,16 @@ impl Work {
     }
 
     fn changes_brokers(&self) -> bool {
-        self.plans.is_some() || !self.course.is_empty()
+        self.plans.is_some() || !self.course.is_empty() || self.errand().is_some()
+    }
+
+    /// The edit of what is no plan. A registry counts as a part of its cluster.
+    fn errand(&self) -> Option<&Edit> {
+        #[cfg(feature = "schemas")]
+        if let Some(registration) = &self.registration {
+            return Some(&registration.edit);
+        }
+        self.resending.as_ref().map(|resending| &resending.edit)
     }
 
     pub fn check_protection(&self, visit: &Visit) -> Result<(), Failure> {
@@ -90,6 +98,7 @@ impl Work {
             self.losses = losses::of(&admin, &plans.edits()).await;
         }
         all.extend(self.course.edits().into_iter().map(planned));
+        all.extend(self.errand().cloned().map(planned));
         all.extend(self.fault.iter().map(|fault| planned(fault.edit.clone())));
         Ok(all)
     }
@@ -125,7 +134,7 @@ impl Work {
             .transpose()?;
         let warnings = Arc::new(Mutex::new(Vec::new()));
         let gate = self.gate(visit, command, warnings.clone())?;
-        let mut admin = visit.cluster.admin().await?.with_timeout(LIMIT);
+        let mut admin = visit.cluster.admin().await?.with_timeout(super::TIME_LIMIT);
         if let Some(gate) = &gate {
             admin = gate.guard(&admin);
             if self.changes_brokers() {
@@ -144,6 +153,13 @@ impl Work {
         .await?;
         if let Some(fault) = &self.fault {
             outcomes.push(fault.apply(visit, gate.as_deref()).await?);
+        }
+        if let Some(resending) = self.resending.take() {
+            outcomes.extend(resending.apply(gate.as_deref()).await);
+        }
+        #[cfg(feature = "schemas")]
+        if let Some(registration) = &self.registration {
+            outcomes.push(registration.apply(gate.as_deref())?);
         }
         let is_well = |outcomes: &[Outcome]| !stages::has_failed(outcomes);
         let ending = Ending {
@@ -195,7 +211,10 @@ impl Work {
                 .lock()
                 .extend(line.strip_prefix("warning: ").map(str::to_owned))
         };
-        Ok(Some(Gate::journal(Draft::new(journal.clone(), origin), tell)))
+        Ok(Some(Gate::journal(
+            Draft::new(journal.clone(), origin).by(visit.caller.name().map(str::to_owned)),
+            tell,
+        )))
     }
 }
 

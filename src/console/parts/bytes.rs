@@ -1,5 +1,7 @@
 //! Keys and values as text. What is not text is shown as hex.
 
+use super::json::Node;
+
 use std::fmt::Write;
 
 use kt_formats::printable;
@@ -8,11 +10,11 @@ use maud::{Markup, html};
 
 /// How much a row shows, how much a page, and how much of binary data.
 const ROW_BYTES: usize = 240;
-const PAGE_BYTES: usize = 64 << 10;
+pub const PAGE_BYTES: usize = 64 << 10;
 const DUMP_BYTES: usize = 4 << 10;
 
 /// The start, if it is UTF-8 without control characters other than white space. It does not end within a character.
-fn text(bytes: &[u8], limit: usize) -> Option<&str> {
+pub fn text(bytes: &[u8], limit: usize) -> Option<&str> {
     let start = &bytes[..bytes.len().min(limit)];
     let text = match std::str::from_utf8(start) {
         Err(e) if e.error_len().is_none() && start.len() < bytes.len() => {
@@ -24,7 +26,7 @@ fn text(bytes: &[u8], limit: usize) -> Option<&str> {
         .filter(|text| !text.chars().any(|c| c.is_ascii_control() && !"\t\r\n".contains(c)))
 }
 
-fn hex(bytes: &[u8]) -> String {
+pub fn hex(bytes: &[u8]) -> String {
     Vec::from_iter(bytes.iter().map(|byte| format!("{byte:02x}"))).join(" ")
 }
 
@@ -52,6 +54,23 @@ pub fn brief(bytes: Option<&[u8]>) -> Markup {
             }
         }
     }
+}
+
+/// Like [`brief`], with JSON in colour.
+pub fn coloured(bytes: Option<&[u8]>) -> Markup {
+    let Some(json) = bytes
+        .filter(|bytes| bytes.len() <= PAGE_BYTES)
+        .and_then(Node::of_container)
+    else {
+        return brief(bytes);
+    };
+    let mut room = ROW_BYTES;
+    html! { (json.line(&mut room)) @if room == 0 { "…" } }
+}
+
+/// JSON with a line for each value, and other text as it is. It ends with a line break.
+pub fn spread(text: &str) -> String {
+    indented(text).unwrap_or_else(|| text.trim_end().to_owned()) + "\n"
 }
 
 /// JSON is indented, and a long text cut.

@@ -64,7 +64,7 @@ pub fn hidden(visit: &Visit, names: &[&str]) -> Markup {
     html! { @for (name, value) in kept { input type="hidden" name=(name) value=(value); } }
 }
 
-/// A button that posts these fields to a page, if the console takes changes.
+/// A button that posts these fields to a page, if the console takes this change from this visitor.
 pub fn button(
     visit: &Visit,
     page: &str,
@@ -73,7 +73,7 @@ pub fn button(
     text: Markup,
 ) -> Markup {
     html! {
-        @if visit.offers_changes() {
+        @if visit.offers_changes() && visit.may_open(&visit.url(page, fields)) {
             form method="post" action=(visit.url(page, &[])) {
                 @for (name, value) in fields { input type="hidden" name=(name) value=(value.to_string()); }
                 button class=(class) { (text) }
@@ -82,7 +82,7 @@ pub fn button(
     }
 }
 
-/// A link to a form, if the console takes changes.
+/// A link to a form, if the console takes this change from this visitor.
 pub fn link(visit: &Visit, url: String, class: &str, text: &str) -> Markup {
-    html! { @if visit.offers_changes() { a class={ "button " (class) } href=(url) { (text) } } }
+    html! { @if visit.offers_changes() && visit.may_open(&url) { a class={ "button " (class) } href=(url) { (text) } } }
 }

@@ -2,8 +2,10 @@
 
 pub mod bytes;
 pub mod chart;
+pub mod diff;
 pub mod edits;
 pub mod form;
+pub mod json;
 pub mod list;
 pub mod replicas;
 

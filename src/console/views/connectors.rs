@@ -9,6 +9,7 @@ use crate::command::Command;
 use crate::page::{Failure, Page};
 use crate::parts::list::{self, Column};
 use crate::parts::{self, Tone, form, known, section};
+use crate::team::rights::Right;
 use crate::visit::Visit;
 
 pub fn command(visit: &Visit, workers: &Workers, command: Command) -> Command {
@@ -40,7 +41,8 @@ pub fn list(visit: &Visit) -> Result<Page, Failure> {
             parts::empty("This cluster has no Connect workers", advice),
         ));
     };
-    let (all, matches) = (workers.connectors()?, list::matcher(visit));
+    let (mut all, matches) = (workers.connectors()?, list::matcher(visit));
+    all.retain(|one| visit.rights.allow(Right::Look, &one.name));
     let columns: [Column<&Connector>; 5] = [
         ("Name", Some(|a, b| a.name.cmp(&b.name))),
         (

@@ -92,7 +92,7 @@ pub async fn one(visit: &Visit) -> Result<Page, Failure> {
     if seen.whole().is_some_and(|report| report.group(name).is_none()) {
         // It may be newer than the last round.
         visit.cluster.watch.refresh(QUESTION_LIMIT).await;
-        seen = visit.cluster.watch.seen(|_| true).await;
+        seen = visit.cluster.watch.seen(&visit.rights, |_| true).await;
     }
     let page = |body| {
         Page::new(title(name), body)

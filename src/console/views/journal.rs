@@ -70,24 +70,27 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
         .rev()
         .filter_map(|id| journal.recorded(id).map_err(|e| damaged.push(e)).ok()?);
     let (mut all, mut json) = (Vec::new(), Vec::new());
-    for Recorded { mut entry, .. } in entries.filter(&belongs) {
-        json.push(rows::entry(&entry));
+    for recorded in entries.filter(&belongs) {
+        json.push(rows::recorded(&recorded));
+        let Recorded { mut entry, user, .. } = recorded;
         let count = entry.edits.len();
         // All of them together may be large.
         entry.edits = entry.edits.drain(..1).collect();
-        all.push((entry, count));
+        all.push((entry, count, user));
     }
-    let columns: [Column<(Entry, usize)>; 5] = [
+    let columns: [Column<(Entry, usize, Option<String>)>; 6] = [
         ("Change", None),
         ("Time (UTC)", None),
+        ("By", None),
         ("Command", None),
         ("Status", None),
         ("Summary", None),
     ];
-    let cells = |(entry, count): &(Entry, usize)| {
+    let cells = |(entry, count, user): &(Entry, usize, Option<String>)| {
         html! {
             th scope="row" { a href=(visit.url("entry", &[("id", &entry.id)])) { "Change " (entry.id) } }
             td.time { (parts::time(Some(entry.time_ms))) }
+            td { (parts::known(user.as_ref())) }
             td { (entry.command()) }
             td { (status(entry.status)) }
             td.wrap.long { code { (wording::line(&entry.edits[0])) } @if *count > 1 { span.dim { " and " (parts::amount(count - 1)) " more" } } }
@@ -107,13 +110,13 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
 }
 
 pub async fn one(visit: &Visit) -> Result<Page, Failure> {
-    let entry = recorded(visit).await?.entry;
+    let Recorded { entry, user, .. } = recorded(visit).await?;
     let outcomes = Vec::from_iter(entry.edits.iter().map(|edit| Outcome {
         edit: edit.clone(),
         error: None,
     }));
     let body = html! {
-        p.lead { (status(entry.status)) " " code { (entry.command()) } " at " (parts::time(Some(entry.time_ms))) " UTC" }
+        p.lead { (status(entry.status)) " " code { (entry.command()) } " at " (parts::time(Some(entry.time_ms))) " UTC" @if let Some(user) = user { " by " (user) } }
         (parts::edits::edits("Changes", &outcomes))
     };
     let may_come_back = entry.status != Status::Undone && entry.edits.iter().any(|edit| edit.loss().is_none());

@@ -1,8 +1,11 @@
 //! The pages that only show. Each names the command that prints the same.
 
 pub mod acls;
+pub mod analysis;
 pub mod connectors;
+pub mod dead_letters;
 pub mod groups;
+pub mod history;
 pub mod journal;
 pub mod nodes;
 pub mod overview;
@@ -28,7 +31,7 @@ async fn seen(visit: &Visit, is_enough: impl Fn(&Seen) -> bool) -> Result<Seen, 
     if visit.wants_json() {
         watch.refresh(Duration::from_secs(30)).await;
     }
-    let seen = watch.seen(is_enough).await;
+    let seen = watch.seen(&visit.rights, is_enough).await;
     match visit.wants_json() && seen.round < Some(asked) {
         true => Err(Failure::away(
             "The cluster does not answer",

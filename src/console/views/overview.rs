@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kt_ops::lag::{Report, Verdict};
-use kt_ops::status::report::{as_json, problems};
+use kt_ops::status::report::{Subjects, as_json, problems, problems_with_subjects};
 use kt_ops::status::{self, Status};
 use maud::{Markup, html};
 
@@ -11,32 +11,35 @@ use crate::command::Command;
 use crate::page::{Failure, Page};
 use crate::parts::chart::chart;
 use crate::parts::{self, Tone, amount, badge, known, number, section, size};
+use crate::team::rights::Right;
 use crate::visit::Visit;
 use crate::watch::Point;
 
 pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let command = visit.here(Command::new("status"));
     if visit.wants_json() {
+        visit.need_everywhere(Right::Look)?;
         let status = whole_status(visit).await?;
         return Ok(Page::new("Overview", html! {}).json(visit, || as_json(&status, &problems(&status))));
     }
     let seen = super::seen(visit, |seen| seen.status.is_some()).await?;
     let report = seen.report.as_deref();
+    let is_whole = visit.rights.allow_everywhere(Right::Look);
     let series = |pick: fn(&Point) -> Option<f64>| Vec::from_iter(seen.history.iter().map(|p| (p.time_ms, pick(p))));
     let partitions = report.map(|r| r.topics.iter().map(|topic| topic.partitions.len()).sum());
     let body = html! {
         (parts::caveats(&seen))
-        @match &seen.status { Some(status) => (health(status)), None => (parts::loading("Asking the brokers")) }
+        @match &seen.status { Some(status) => (health(visit, status, seen.whole())), None => (parts::loading("Asking the brokers")) }
         (parts::figures(&[
             ("Brokers", known(report.map(|r| amount(r.brokers.len())))),
             ("Topics", known(report.map(|r| amount(r.topics.len())))),
             ("Partitions", known(partitions.map(amount))),
             ("Groups", known(seen.whole().map(|r| amount(r.groups.len())))),
         ]))
-        div.charts {
+        @if is_whole { div.charts {
             (chart("Records written", &series(|p| p.traffic), parts::rate))
             (chart("Lag of all groups", &series(|p| p.lag), |lag| number(lag.map(|lag| lag as i64))))
-        }
+        } }
         @if let Some((status, report)) = seen.status.as_deref().zip(report) { (brokers(status, report)) }
         @if let Some(report) = seen.whole() { (behind(visit, report)) }
     };
@@ -59,18 +62,87 @@ async fn whole_status(visit: &Visit) -> Result<Status, Failure> {
     })
 }
 
-fn health(status: &Status) -> Markup {
-    let problems = problems(status);
+/// A problem, with the names and the addresses of what it is about.
+struct Trouble {
+    what: String,
+    next: String,
+    links: Vec<(String, String)>,
+}
+
+fn troubles(visit: &Visit, status: &Status, report: Option<&Report>) -> Vec<Trouble> {
+    let (is_whole, mut all) = (visit.rights.allow_everywhere(Right::Look), Vec::new());
+    let is_shown = |name: &str| visit.rights.allow(Right::Look, name);
+    for (mut problem, subjects) in problems_with_subjects(status) {
+        let mut links = match subjects {
+            Subjects::Cluster => Vec::new(),
+            Subjects::Brokers(ids) => ids
+                .iter()
+                .map(|id| (format!("Broker {id}"), format!("#broker-{id}")))
+                .collect(),
+            Subjects::Connector(name) => {
+                Vec::from_iter(is_shown(&name).then(|| (name.clone(), visit.url("connector", &[("connector", &name)]))))
+            }
+            Subjects::Partitions(mut partitions) => {
+                // The names come after the colon.
+                problem
+                    .what
+                    .truncate(problem.what.find(':').filter(|_| !is_whole).unwrap_or(usize::MAX));
+                partitions.dedup_by(|one, other| one.topic == other.topic);
+                partitions
+                    .iter()
+                    .filter(|own| is_shown(&own.topic))
+                    .map(|own| (own.topic.to_string(), visit.topic_url(&own.topic)))
+                    .collect()
+            }
+        };
+        links.dedup();
+        all.extend((is_whole || !links.is_empty()).then_some(Trouble {
+            what: problem.what,
+            next: problem.next,
+            links,
+        }));
+    }
+    let failing = report
+        .into_iter()
+        .flat_map(Report::by_urgency)
+        .filter(|group| group.verdict() == Verdict::Err && !group.members.is_empty());
+    let links = Vec::from_iter(failing.map(|group| (group.name.clone(), visit.group_url(&group.name))));
+    if !links.is_empty() {
+        all.push(Trouble {
+            what: format!(
+                "{} with members, but in error",
+                kt_ops::words::count(links.len(), "group")
+            ),
+            next: "kt lag".to_owned(),
+            links,
+        });
+    }
+    all
+}
+
+fn health(visit: &Visit, status: &Status, report: Option<&Report>) -> Markup {
+    const MAX_LINKS: usize = 8;
+    let troubles = troubles(visit, status, report);
     html! {
-        section.health.sick[!problems.is_empty()] aria-label="Health" {
-            @if problems.is_empty() {
+        section.health.sick[!troubles.is_empty()] aria-label="Health" {
+            @if troubles.is_empty() && visit.rights.allow_everywhere(Right::Look) {
                 p.title { "All is well" }
                 p { "Every partition has a leader, and every replica is in sync." }
+            } @else if troubles.is_empty() {
+                p.title { "No problem is known" }
+                p { "This is about the brokers, and what your roles may look at." }
             } @else {
-                p.title { (kt_ops::words::count(problems.len(), "problem")) }
+                p.title { (kt_ops::words::count(troubles.len(), "problem")) }
                 ul {
-                    @for problem in &problems {
-                        li { p { (problem.what) } p.hint { @if problem.next.starts_with("kt ") { code { (problem.next) } } @else { (problem.next) } } }
+                    @for Trouble { what, next, links } in &troubles {
+                        li {
+                            p { (what) }
+                            div.chips {
+                                @for (name, url) in links.iter().take(MAX_LINKS) { a.chip href=(url) { (name) } }
+                                @if links.len() > MAX_LINKS { span.hint { "and " (amount(links.len() - MAX_LINKS)) " more" } }
+                            }
+                            p.hint { @if next.starts_with("kt ") { code { (next) } } @else { (next) } }
+                        }
                     }
                 }
             }
@@ -98,7 +170,7 @@ fn brokers(status: &Status, report: &Report) -> Markup {
         @for (id, led) in &leaders {
             @let broker = status.brokers.iter().find(|broker| broker.id == *id);
             @let disks = Vec::from_iter(status.disks.all.iter().filter(|disk| disk.broker == *id));
-            tr {
+            tr id={ "broker-" (id) } {
                 th scope="row" { (id) }
                 td {
                     @if broker.is_none() { (badge(Tone::Bad, "Down")) }

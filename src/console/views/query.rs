@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use kt_ops::connect::stored::HideSecrets;
+use kt_ops::records::{Decoder, Received, Selection};
 use kt_ops::words::count;
 use kt_sql::{Answer, Heading, Options, Session};
 use maud::{Markup, html};
@@ -12,6 +13,7 @@ use parking_lot::Mutex;
 use crate::command::Command;
 use crate::page::{Failure, Page};
 use crate::parts::{self, Tone, bytes, form};
+use crate::team::rights::{Right, Rights};
 use crate::visit::Visit;
 
 const MAX_ROWS: usize = 1000;
@@ -28,6 +30,35 @@ struct Found {
     json: Vec<String>,
     has_more: bool,
     warnings: Vec<String>,
+}
+
+/// What a query sees. A topic with masks comes as masked JSON, whatever its format.
+#[derive(Debug)]
+struct Sight {
+    rights: Rights,
+    as_on_pages: Selection,
+}
+
+impl kt_sql::Access for Sight {
+    fn may_read(&self, topic: &str) -> bool {
+        self.rights.allow(Right::Read, topic)
+    }
+}
+
+impl Decoder for Sight {
+    fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
+        if self.rights.masks(record.topic).is_empty() {
+            return HideSecrets.decode(record, then);
+        }
+        let decoded = self.as_on_pages.apply(record, &mut |masked| {
+            let mut masked = masked.clone();
+            masked.headers.retain(|(name, _)| {
+                ![kt_schemas::framing::KEY_HEADER, kt_schemas::framing::VALUE_HEADER].contains(name)
+            });
+            then(&masked);
+        });
+        decoded.map_err(|_| "it cannot be decoded".to_owned())
+    }
 }
 
 impl From<kt_sql::Error> for Failure {
@@ -106,15 +137,23 @@ async fn ask(visit: &Visit, sql: &str) -> Result<Found, Failure> {
     let (mut props, told) = (visit.cluster.consumer_props(), Arc::new(Mutex::new(Vec::new())));
     props.set_default("fetch.max.bytes", "4194304");
     let warnings = told.clone();
+    let sight = Arc::new(Sight {
+        rights: visit.rights.clone(),
+        as_on_pages: Selection {
+            decoders: super::records::decoders::of(visit)?,
+            filters: Vec::new(),
+        },
+    });
     let mut session = Session::new(Options {
         memory_bytes: MEMORY_BYTES,
         skips_bad: visit.params.get("skip_bad").is_some(),
         uses_files: false,
-        mask: Some(Arc::new(HideSecrets)),
+        mask: Some(sight.clone()),
         ..Options::new(props, move |line| {
             warnings.lock().push(line.trim_start_matches("warning: ").to_owned())
         })
     })?;
+    session.restrict(sight);
     let mut found = Found::default();
     if let Answer::Rows(mut rows) = session.run(statement).await? {
         found.headings = rows.headings().to_vec();

@@ -5,15 +5,20 @@ use std::ops::ControlFlow;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use kt_ops::connect::stored::HideSecrets;
-use kt_ops::records::{Decoded, Event, Reader, Received, Record, scan};
+use kt_ops::records::path::Part;
+use kt_ops::records::{Event, Reader, Received, Record, scan};
 use maud::{Markup, html};
 
 use super::records::json_line;
 use super::records::query::Query;
 use crate::command::Command;
 use crate::page::{Failure, Page};
-use crate::parts::{self, Tone, bytes, form, section};
+use crate::parts::json::{self, Node};
+use crate::parts::{self, Tone, bytes, form};
 use crate::visit::Visit;
+
+/// A larger key or value is shown as text.
+const MAX_TREE_BYTES: usize = 256 << 10;
 
 /// Reads the record that the visit names, and calls `then` with it as it is and decoded. Also returns what the decoders
 /// have to say.
@@ -26,6 +31,8 @@ pub async fn read<T>(
         .partition
         .zip(query.offset)
         .ok_or_else(|| Failure::invalid("A record has a partition and an offset."))?;
+    // In a topic that was created again, the offset is that of another record.
+    let time_ms = visit.params.number::<i64>("at")?;
     let mut opened = query.open(visit).await?;
     opened
         .spans
@@ -41,16 +48,23 @@ pub async fn read<T>(
             None => reader.next().await?,
         };
         match event {
-            Event::Records(chunk) => scan::matches(&chunk, (&opened.selection, query.times), &mut |raw, decoded| {
-                found = Some(then(raw, decoded));
-                ControlFlow::Break(())
-            })?,
+            Event::Records(mut chunk) => {
+                if query.has_aborted {
+                    chunk.reveal_aborted();
+                }
+                scan::matches(&chunk, (&opened.selection, query.times), &mut |raw, decoded| {
+                    found = time_ms
+                        .is_none_or(|ms| raw.received.timestamp.ms() == Some(ms))
+                        .then(|| then(raw, decoded));
+                    ControlFlow::Break(())
+                })?;
+            }
             Event::Missing(gap) => return Err(Failure::away("The record cannot be read", gap.to_string())),
             Event::End => break,
         }
     }
     let missing = format!(
-        "Partition {}-{partition} has no record at offset {offset}. It may have been deleted or compacted \
+        "Partition {}-{partition} has no such record at offset {offset}. It may have been deleted or compacted \
          away, or be of a transaction that is not committed.",
         query.topic
     );
@@ -58,6 +72,39 @@ pub async fn read<T>(
         found.ok_or_else(|| Failure::missing(missing))?,
         opened.warnings().collect(),
     ))
+}
+
+/// The address of a page about a record, with the decoders of this one.
+pub fn address(visit: &Visit, page: &str, raw: &Record<'_>) -> String {
+    let r = &raw.received;
+    let mut params = visit
+        .params
+        .keeping(|name, _| name.ends_with("_as"))
+        .with("topic", r.topic)
+        .with("partition", r.partition)
+        .with("offset", r.offset);
+    if let Some(ms) = r.timestamp.ms() {
+        params = params.with("at", ms);
+    }
+    if raw.is_aborted() {
+        params = params.with("aborted", "show");
+    }
+    visit.url(page, &[]) + &params.query()
+}
+
+pub fn marks(raw: &Record<'_>) -> Markup {
+    html! {
+        @if raw.is_aborted() { (parts::badge(Tone::Bad, "Aborted")) " " }
+        @if raw.received.value.is_none() { (parts::badge(Tone::Warn, "Tombstone")) " " }
+    }
+}
+
+pub fn is_masked(visit: &Visit, topic: &str, part: Part) -> bool {
+    visit
+        .rights
+        .masks(topic)
+        .iter()
+        .any(|field| field.path_in(part).is_some())
 }
 
 /// The command that prints the record.
@@ -78,7 +125,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         )
         .below("Topics", visit.url("topics", &[]))
         .below(r.topic, visit.url("records", &place[..1]))
-        .actions(form::button(visit, "record/send", &place, "", html! { "Send again" }));
+        .actions(html! { @if !raw.is_aborted() { (form::button(visit, "record/send", &place, "", html! { "Send again" })) } });
         Page {
             json: visit.wants_json().then(json),
             has_json: true,
@@ -90,35 +137,75 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     Ok(Page { body, ..page }.command(command(visit)?))
 }
 
+/// A row of the list opens to this, too.
 fn body(visit: &Visit, raw: &Record<'_>, r: &Received<'_>) -> Markup {
-    let part = |title: &str, sent: Option<&[u8]>, shown: Option<&[u8]>, decoded: Decoded<'_>| {
-        let name = title.to_lowercase();
-        let url = visit.url("record/download", &[]) + &visit.params.clone().with("part", &name).query();
-        let body = html! {
-            @match sent.zip(shown) {
-                None => p.dim { "null" },
-                Some((sent, shown)) => {
-                    (bytes::whole(title, shown))
-                    p.hint {
-                        @if let Some(id) = decoded.schema { "Decoded with schema " (id.to_string()) ". " }
-                        a href=(url) download { "Download the " (name) " (" (bytes::length(sent)) ")" }
+    let headers = html! {
+        @for (n, (name, value)) in r.headers.iter().enumerate() {
+            @let text = value.and_then(|value| bytes::text(value, usize::MAX)).filter(|text| !text.is_empty());
+            @let quoted = text.map(|text| serde_json::json!(text).to_string());
+            tr {
+                th.wrap scope="row" { (json::field(&format!("header.{name}"), quoted.as_deref(), bytes::brief(Some(raw.header_name(n))))) }
+                td.wrap {
+                    @match (text, value) {
+                        (Some(text), _) => code.lines { (kt_formats::printable::text(text)) },
+                        (None, Some(data @ [_, ..])) => code { span.tag { "hex" } (bytes::hex(data)) },
+                        (None, _) => code { (bytes::brief(*value)) },
                     }
                 }
             }
-        };
-        section(title, body)
-    };
-    let headers = html! {
-        @for (n, (_, value)) in r.headers.iter().enumerate() {
-            tr { th.wrap scope="row" { code { (bytes::brief(Some(raw.header_name(n)))) } } td.wrap { code { (bytes::brief(*value)) } } }
         }
     };
     html! {
-        p.lead { "Written at " (parts::time(r.timestamp.ms())) " UTC" }
-        (part("Key", raw.received.key, r.key, r.key_decoded))
-        (part("Value", raw.received.value, r.value, r.value_decoded))
-        @if !r.headers.is_empty() { (section("Headers", parts::table("Headers", &["Name", "Value"], headers))) }
+        div.record data-list=(visit.url("records", &[("topic", &r.topic)])) {
+            div.about {
+                p.lead { (marks(raw)) "Written at " (parts::time(r.timestamp.ms())) " UTC" }
+                @if r.key.is_some() && !is_masked(visit, r.topic, Part::Key) { a.button href=(address(visit, "record/history", raw)) { "History of this key" } }
+            }
+            (part(visit, raw, r, Part::Key))
+            (part(visit, raw, r, Part::Value))
+            @if !r.headers.is_empty() { (parts::section("Headers", parts::table("Headers", &["Name", "Value"], headers))) }
+        }
     }
+}
+
+fn part(visit: &Visit, raw: &Record<'_>, r: &Received<'_>, which: Part) -> Markup {
+    let (title, name, sent, shown, decoded) = match which {
+        Part::Key => ("Key", "key", raw.received.key, r.key, r.key_decoded),
+        Part::Value => ("Value", "value", raw.received.value, r.value, r.value_decoded),
+    };
+    let Some((sent, shown)) = sent.zip(shown) else {
+        return parts::section(title, html! { p.dim { "null" } });
+    };
+    let whole = bytes::text(shown, MAX_TREE_BYTES).filter(|text| text.len() == shown.len());
+    html! {
+        section {
+            div.about {
+                h2 { (title) }
+                @if let Some(id) = decoded.schema { span.hint { (schema(visit, &format!("{}-{name}", r.topic), &id.to_string())) } }
+                @if is_masked(visit, r.topic, which) { span.hint { "Masked for your roles" } } @else {
+                    a.hint href={ (address(visit, "record/download", raw)) "&part=" (name) } download { "Download the " (name) " (" (bytes::length(sent)) ")" }
+                }
+                @if let Some(text) = whole { button.quiet type="button" data-copy=(serde_json::json!(text).to_string()) { "Copy the " (name) } }
+            }
+            @match whole.and(Node::of_container(&shown[..shown.len().min(MAX_TREE_BYTES)])) {
+                Some(json) => div.block.tree tabindex="0" role="group" aria-label=(title) { (json.tree(name, None)) },
+                None => (bytes::whole(title, shown)),
+            }
+        }
+    }
+}
+
+/// With its version, if it is one of the topic's subject.
+#[cfg_attr(not(feature = "schemas"), allow(unused_variables))]
+fn schema(visit: &Visit, subject: &str, id: &str) -> Markup {
+    #[cfg(feature = "schemas")]
+    if let Ok(Some(registry)) = visit.cluster.registry()
+        && let Some(found) = kt_ops::subjects::version_of(&registry, subject, id)
+    {
+        let url = visit.url("subject", &[("subject", &subject), ("version", &found.version)]);
+        return html! { a href=(url) { (subject) ", version " (found.version) } ", " (found.schema.kind) " schema " (id) };
+    }
+    html! { "Decoded with schema " (id) }
 }
 
 /// The bytes as they are in the log.
@@ -130,6 +217,11 @@ pub async fn download(visit: &Visit) -> Result<Response, Failure> {
     };
     let (response, _) = read(visit, |raw, _| {
         let r = &raw.received;
+        if is_masked(visit, r.topic, if part == "key" { Part::Key } else { Part::Value }) {
+            return Err(Failure::forbidden(
+                "These bytes have fields that are masked for your roles.",
+            ));
+        }
         if part == "value" && HideSecrets::value(r).is_some() {
             return Err(Failure::forbidden(
                 "This is the config of a connector, and it has secrets.",

@@ -3,16 +3,17 @@
 use kt_ops::rows;
 use kt_ops::subjects::{self, Subject};
 use kt_schemas::client::{Client, Version};
-use maud::{Markup, html};
-use similar::{ChangeTag, TextDiff};
+use maud::html;
 
 use crate::command::Command;
 use crate::page::{Failure, Page};
+use crate::parts::diff::diff;
 use crate::parts::list::{self, Column};
 use crate::parts::{self, bytes, form, known, section};
+use crate::team::rights::Right;
 use crate::visit::Visit;
 
-fn command(visit: &Visit, registry: &Client, command: Command) -> Command {
+pub fn command(visit: &Visit, registry: &Client, command: Command) -> Command {
     command.at_service(&visit.cluster.given.origin, "schema-registry", registry.url())
 }
 
@@ -24,7 +25,8 @@ pub fn list(visit: &Visit) -> Result<Page, Failure> {
             parts::empty("This cluster has no schema registry", advice),
         ));
     };
-    let (all, matches) = (subjects::list(&registry)?, list::matcher(visit));
+    let (mut all, matches) = (subjects::list(&registry)?, list::matcher(visit));
+    all.retain(|latest| visit.rights.allow_subject(Right::Look, &latest.subject));
     let columns: [Column<&Version>; 4] = [
         ("Subject", Some(|a, b| a.subject.cmp(&b.subject))),
         ("Type", None),
@@ -49,6 +51,12 @@ pub fn list(visit: &Visit) -> Result<Page, Failure> {
         (list::table(visit, ("Subjects", nothing), &columns, shown, cells))
     };
     Ok(Page::new("Schemas", body)
+        .actions(form::link(
+            visit,
+            visit.url("schemas/register", &[]),
+            "primary",
+            "Register a schema",
+        ))
         .command(command(visit, &registry, Command::new("schema list")))
         .json(visit, || all.iter().map(rows::subject).collect()))
 }
@@ -77,6 +85,7 @@ pub fn one(visit: &Visit) -> Result<Page, Failure> {
             }
         }
     };
+    let equal = || parts::empty("The texts are equal", "Only references or metadata may differ.");
     let references = html! {
         @for r in &shown.schema.references {
             tr {
@@ -101,13 +110,19 @@ pub fn one(visit: &Visit) -> Result<Page, Failure> {
                 button { "Compare" }
             }
         }
-        @if let Some(other) = &other { (section(&format!("Changes from version {} to {}", other.version, shown.version), diff(other, &shown))) }
-        (section("Schema", html! { pre.block tabindex="0" role="group" aria-label="Schema" { code { (text(&shown)) } } }))
+        @if let Some(other) = &other { (section(&format!("Changes from version {} to {}", other.version, shown.version), diff("Changes", &other.schema.text, &shown.schema.text).unwrap_or_else(equal))) }
+        (section("Schema", html! { pre.block tabindex="0" role="group" aria-label="Schema" { code { (bytes::spread(&shown.schema.text)) } } }))
         @if !shown.schema.references.is_empty() {
             (section("References", parts::table("References", &["Name", "Subject", "#Version"], references)))
         }
     };
     Ok(Page::new(subject, body)
+        .actions(form::link(
+            visit,
+            visit.url("schemas/register", &[("subject", &subject)]),
+            "",
+            "New version",
+        ))
         .below("Schemas", visit.url("schemas", &[]))
         .command(command(
             visit,
@@ -119,34 +134,4 @@ pub fn one(visit: &Visit) -> Result<Page, Failure> {
         .json(visit, || {
             vec![rows::schema(Some(&shown), shown.id, &shown.schema)].into()
         }))
-}
-
-fn text(version: &Version) -> String {
-    let text = &version.schema.text;
-    bytes::indented(text).unwrap_or_else(|| text.trim_end().to_owned()) + "\n"
-}
-
-fn diff(old: &Version, new: &Version) -> Markup {
-    let (old, new) = (text(old), text(new));
-    let diff = TextDiff::configure()
-        .timeout(std::time::Duration::from_secs(1))
-        .diff_lines(&old, &new);
-    let hunks = diff.grouped_ops(4);
-    if hunks.is_empty() {
-        return parts::empty("The texts are equal", "Only references or metadata may differ.");
-    }
-    html! {
-        pre.block.diff tabindex="0" role="group" aria-label="Changes" {
-            @for (n, hunk) in hunks.iter().enumerate() {
-                @if n > 0 { span.dim { "  …\n" } }
-                @for change in hunk.iter().flat_map(|op| diff.iter_changes(op)) {
-                    @match change.tag() {
-                        ChangeTag::Delete => del { "- " (change.value()) },
-                        ChangeTag::Insert => ins { "+ " (change.value()) },
-                        ChangeTag::Equal => span { "  " (change.value()) },
-                    }
-                }
-            }
-        }
-    }
 }

@@ -12,14 +12,22 @@ use crate::command::Command;
 use crate::page::{Failure, Page, reason};
 use crate::parts::replicas::{self, Replicas};
 use crate::parts::{self, Tone, amount, form, known, list, number, section};
+use crate::team::rights::Right;
 use crate::visit::Visit;
 
 /// Links between a topic's own pages.
 pub fn tabs(visit: &Visit, topic: &str, current: &str) -> Markup {
+    let all = [
+        ("topic", "Partitions and configs"),
+        ("records", "Records"),
+        ("topic/analysis", "Analysis"),
+        ("topic/dead-letters", "Dead letters"),
+    ];
     html! {
         nav.tabs aria-label="This topic" {
-            @for (page, text) in [("topic", "Partitions and configs"), ("records", "Records")] {
-                a href=(visit.url(page, &[("topic", &topic)])) aria-current=[(page == current).then_some("page")] { (text) }
+            @for (page, text) in all {
+                @let url = visit.url(page, &[("topic", &topic)]);
+                @if visit.may_open(&url) { a href=(url) aria-current=[(page == current).then_some("page")] { (text) } }
             }
         }
     }
@@ -31,7 +39,11 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     if let Some(e) = errors.first().filter(|_| visit.wants_json()) {
         return Err(e.clone().into());
     }
-    let seen = visit.cluster.watch.seen(|seen| seen.round.is_some()).await;
+    let seen = visit
+        .cluster
+        .watch
+        .seen(&visit.rights, |seen| seen.round.is_some())
+        .await;
     let place = seen
         .whole()
         .and_then(|report| report.topics.iter().position(|topic| *topic.name == *name));
@@ -131,6 +143,9 @@ fn consumers(visit: &Visit, report: &Report, topic: &str) -> Markup {
             .any(|tp| *tp.topic == *topic)
     };
     let groups = Vec::from_iter(report.groups.iter().filter(reads));
+    if groups.is_empty() && !visit.rights.allow_everywhere(Right::Look) {
+        return parts::empty("None of yours", "No group that you may look at reads this topic.");
+    }
     if groups.is_empty() {
         return parts::empty("Nobody", "No group reads this topic or has offsets in it.");
     }

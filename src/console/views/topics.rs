@@ -47,13 +47,14 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         .iter()
         .enumerate()
         .filter(|(_, t)| (with_internal || !t.name.starts_with("__")) && matches(&t.name));
-    let rows = Vec::from_iter(shown.map(|(n, topic)| Row {
+    let mut rows = Vec::from_iter(shown.map(|(n, topic)| Row {
         topic,
         offsets: topic.offsets(),
         bytes: seen.sizes.get(&*topic.name).copied(),
         rate: seen.rates.get(n).copied().flatten(),
         groups: seen.round.map(|_| readers.get(&*topic.name).copied().unwrap_or(0)),
     }));
+    rows.sort_by_key(|row| row.topic.name.starts_with('_'));
     let columns: [Column<Row<'_>>; 8] = [
         ("Name", Some(|a, b| a.topic.name.cmp(&b.topic.name))),
         ("Health", Some(|a, b| b.trouble().cmp(&a.trouble()))),
@@ -80,13 +81,12 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         (list::table(visit, ("Topics", nothing), &columns, rows, |row| cells(visit, row)))
         p.hint { (ABOUT_RECORDS) }
     };
+    let actions = html! {
+        @if visit.may_open("topics/unused") { a.button href=(visit.url("topics/unused", &[])) { "Unused topics" } }
+        (form::link(visit, visit.url("topics/create", &[]), "primary", "Create a topic"))
+    };
     Ok(Page::new("Topics", body)
-        .actions(form::link(
-            visit,
-            visit.url("topics/create", &[]),
-            "primary",
-            "Create a topic",
-        ))
+        .actions(actions)
         .command(visit.here(Command::new("topics list")))
         .json(visit, || {
             topics.iter().map(|topic| json!({"topic": &*topic.name})).collect()

@@ -104,7 +104,8 @@ impl std::fmt::Debug for Secrets {
 }
 
 impl Secrets {
-    pub(super) fn add(&mut self, config: &Config, declared: impl IntoIterator<Item = String>) {
+    /// Learns the secrets of `config`, and the keys that a plugin has `declared` as passwords.
+    pub fn add(&mut self, config: &Config, declared: impl IntoIterator<Item = String>) {
         self.declared.extend(declared);
         for (key, value) in config {
             if self.is_whole(key, value) {

@@ -15,6 +15,7 @@ pub struct Draft {
     /// Or why there is none. `None` once that has been told.
     journal: Option<Result<Journal, String>>,
     origin: Origin,
+    user: Option<String>,
     /// What has been seen since the last line.
     identity: Option<Identity>,
     is_identified: bool,
@@ -29,11 +30,24 @@ impl Draft {
         Self {
             journal: Some(Ok(journal)),
             origin,
+            user: ["USER", "USERNAME", "LOGNAME"]
+                .into_iter()
+                .find_map(|name| std::env::var(name).ok()),
             identity: None,
             is_identified: false,
             file: None,
             has_changed: false,
             is_in_step: false,
+        }
+    }
+
+    /// Names who makes the change, if that is not the owner of the process.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn by(self, user: Option<String>) -> Self {
+        Self {
+            user: user.or(self.user),
+            ..self
         }
     }
 
@@ -131,6 +145,7 @@ impl Draft {
                         version: VERSION,
                         time_ms,
                         origin,
+                        user: self.user.clone(),
                     },
                 )?;
                 open

@@ -55,6 +55,8 @@ enum Line {
         version: u32,
         time_ms: i64,
         origin: Origin,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        user: Option<String>,
     },
     /// What is about to be sent.
     Step {
@@ -71,9 +73,7 @@ enum Line {
         seen: Option<Identity>,
     },
     /// Added by `kt undo`.
-    Mark {
-        status: Status,
-    },
+    Mark { status: Status },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -246,6 +246,7 @@ fn append(file: &mut File, line: &Line) -> io::Result<()> {
 
 fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
     let mut identity: Option<Identity> = None;
+    let mut user = None;
     let mut see = |seen: Option<Identity>| {
         if let Some(seen) = seen {
             identity.get_or_insert_default().update(seen);
@@ -258,7 +259,8 @@ fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
                 version: VERSION,
                 time_ms,
                 origin,
-            }) => start = Some((time_ms, origin)),
+                user: name,
+            }) => (start, user) = (Some((time_ms, origin)), name),
             Ok(Line::Start { version, .. }) => return Err(format!("it has format {version}; use a later kt")),
             Ok(Line::Step { edits: step, seen }) => {
                 see(seen);
@@ -293,5 +295,5 @@ fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
         edits,
         status,
     });
-    Ok(entry.map(|entry| Recorded { entry, identity }))
+    Ok(entry.map(|entry| Recorded { entry, identity, user }))
 }

@@ -14,6 +14,8 @@ pub struct Recorded {
     pub entry: Entry,
     /// `None` in entries of release c29ec881, and in those that are not about brokers.
     pub identity: Option<Identity>,
+    /// Who has made it, if that was noted.
+    pub user: Option<String>,
 }
 
 /// In a sentence each.

@@ -28,6 +28,8 @@ pub mod decode;
 mod filter;
 pub mod json;
 pub mod last;
+#[doc(hidden)]
+pub mod members;
 mod partitions;
 #[doc(hidden)]
 pub mod path;

@@ -72,6 +72,7 @@ pub struct Search<T> {
     step_size: i64,
     reading: Option<(Reader, HashMap<TopicPartition, Step<T>>)>,
     read_in_step: i64,
+    has_aborted: bool,
 }
 
 impl<T> Search<T> {
@@ -93,7 +94,15 @@ impl<T> Search<T> {
             step_size: room as i64,
             reading: None,
             read_in_step: 0,
+            has_aborted: false,
         }
+    }
+
+    /// Also finds the records of aborted transactions.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_aborted(self, has_aborted: bool) -> Self {
+        Self { has_aborted, ..self }
     }
 
     /// The offsets that may hold matches which have not been returned.
@@ -137,7 +146,10 @@ impl<T> Search<T> {
         };
         match reader.next().await? {
             Event::Missing(gap) => return Ok(Found::Missing(gap)),
-            Event::Records(chunk) => {
+            Event::Records(mut chunk) => {
+                if self.has_aborted {
+                    chunk.reveal_aborted();
+                }
                 self.read_in_step += chunk.offsets().end - chunk.offsets().start;
                 if let Some(step) = steps.get_mut(chunk.partition()) {
                     step.add(&chunk, (selection, self.times), (self.order, self.room), keep)?;

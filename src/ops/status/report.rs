@@ -1,7 +1,7 @@
 //! What is wrong with a cluster, and its status as JSON.
 
 use kt_client::waits::{self, brief};
-use kt_formats::printable;
+use kt_formats::{TopicPartition, printable};
 use serde_json::json;
 
 use super::Status;
@@ -19,29 +19,58 @@ pub struct Problem {
 
 /// Returns what is wrong, the worst first.
 pub fn problems(status: &Status) -> Vec<Problem> {
+    problems_with_subjects(status)
+        .into_iter()
+        .map(|(problem, _)| problem)
+        .collect()
+}
+
+/// What a problem is about.
+#[doc(hidden)]
+#[derive(Debug, PartialEq, Eq)]
+pub enum Subjects {
+    Cluster,
+    Brokers(Vec<i32>),
+    Partitions(Vec<TopicPartition>),
+    Connector(String),
+}
+
+/// Those of users' topics come first.
+fn by_interest(partitions: &[TopicPartition]) -> Vec<TopicPartition> {
+    let mut all = partitions.to_vec();
+    all.sort_by_key(|partition| partition.topic.starts_with('_'));
+    all
+}
+
+#[doc(hidden)]
+pub fn problems_with_subjects(status: &Status) -> Vec<(Problem, Subjects)> {
     let mut all = Vec::new();
-    let mut add = |is_wrong: bool, what: String, next: &str| {
+    let mut add = |is_wrong: bool, what: String, next: &str, subjects: Subjects| {
         if is_wrong {
             let next = next.to_owned();
-            all.push(Problem { what, next });
+            all.push((Problem { what, next }, subjects));
         }
     };
     let s = status;
+    let (offline, behind) = (by_interest(&s.offline), by_interest(&s.under_replicated));
     add(
         s.quorum == Quorum::Lost,
         "the controllers have no quorum: no leader is elected and nothing can be changed".to_owned(),
         "start a majority of the controllers; until then, what follows may be out of date",
+        Subjects::Cluster,
     );
     add(
         s.quorum == Quorum::Unknown && s.controller.is_none() && !s.brokers.is_empty(),
         "there is no active controller".to_owned(),
         "check that the brokers can reach ZooKeeper or the controllers",
+        Subjects::Cluster,
     );
     for (node, why) in &s.silent_brokers {
         add(
             true,
             format!("{} does not answer: {why}", waits::broker(node)),
             "start the broker, or check that this machine can reach its advertised address",
+            Subjects::Brokers(vec![node.id]),
         );
     }
     for disk in &s.disks.all {
@@ -49,11 +78,13 @@ pub fn problems(status: &Status) -> Vec<Problem> {
             disk.is_offline,
             format!("log directory {} of broker {} is offline", disk.log_dir, disk.broker),
             "free or repair the disk, and restart the broker; its log says what failed",
+            Subjects::Brokers(vec![disk.broker]),
         );
         add(
             disk.is_nearly_full(),
             format!("the disk is nearly full: {}", disk_text(disk)),
             "lower retention.ms or retention.bytes of the largest topics, or move partitions with kt reassign-partitions",
+            Subjects::Brokers(vec![disk.broker]),
         );
     }
     add(
@@ -61,9 +92,10 @@ pub fn problems(status: &Status) -> Vec<Problem> {
         format!(
             "{} without a leader: {}",
             count(s.offline.len(), "partition"),
-            brief(&s.offline)
+            brief(&offline)
         ),
         "kt topics --describe --unavailable-partitions",
+        Subjects::Partitions(offline),
     );
     add(
         !s.missing_brokers.is_empty(),
@@ -73,19 +105,22 @@ pub fn problems(status: &Status) -> Vec<Problem> {
             brief(&s.missing_brokers)
         ),
         "start the broker, or move its partitions with kt reassign-partitions",
+        Subjects::Brokers(s.missing_brokers.clone()),
     );
     if let Quorum::Led { silent, .. } = &s.quorum {
         add(
             !silent.is_empty(),
             format!("{} down: {}", count(silent.len(), "controller"), brief(silent)),
             "kt metadata-quorum describe --replication",
+            Subjects::Brokers(silent.clone()),
         );
     }
-    let (n, list) = (s.under_replicated.len(), brief(&s.under_replicated));
+    let (n, list) = (s.under_replicated.len(), brief(&behind));
     add(
         n > 0,
         format!("{} with replicas that are not in sync: {list}", count(n, "partition")),
         "kt topics --describe --under-replicated-partitions",
+        Subjects::Partitions(behind),
     );
     add(
         !s.hanging.is_empty(),
@@ -95,6 +130,7 @@ pub fn problems(status: &Status) -> Vec<Problem> {
             brief(&s.hanging)
         ),
         "kt transactions find-hanging --broker-id ID",
+        Subjects::Cluster,
     );
     let throttles: Vec<String> = s
         .throttles
@@ -105,12 +141,18 @@ pub fn problems(status: &Status) -> Vec<Problem> {
         !throttles.is_empty() && s.moving.is_empty(),
         format!("replication is throttled, but nothing is moving: {}", brief(&throttles)),
         "kt configs --alter --broker ID --delete-config NAME",
+        Subjects::Brokers(s.throttles.iter().filter_map(|(id, _)| id.parse().ok()).collect()),
     );
     for connector in connectors(s) {
         if let Some(failure) = connector.status.failure() {
             let (name, word) = (printable::line(&connector.name), shell_word(&connector.name));
             let next = format!("remove the cause, then: kt connect restart {word} --failed");
-            add(true, format!("connector {name} has failed: {failure}"), &next);
+            add(
+                true,
+                format!("connector {name} has failed: {failure}"),
+                &next,
+                Subjects::Connector(connector.name.clone()),
+            );
         }
     }
     if let Some(Err(e)) = s.connect.as_ref().map(|connect| &connect.connectors) {
@@ -118,6 +160,7 @@ pub fn problems(status: &Status) -> Vec<Problem> {
             true,
             format!("connectors: not known: {e}"),
             "check the workers, or wait longer with --wait",
+            Subjects::Cluster,
         );
     }
     for (part, e) in s.unknown.iter().filter(|(_, e)| !e.is_authorization()) {
@@ -125,6 +168,7 @@ pub fn problems(status: &Status) -> Vec<Problem> {
             true,
             format!("{part}: not fully known: {}", waits::obstacle(e)),
             "ask again when the cluster has recovered, or wait longer with --wait",
+            Subjects::Cluster,
         );
     }
     all
@@ -161,7 +205,7 @@ pub fn disk_text(disk: &Disk) -> String {
 }
 
 pub fn as_json(s: &Status, problems: &[Problem]) -> serde_json::Value {
-    let names = |all: &[kt_formats::TopicPartition]| all.iter().map(ToString::to_string).collect::<Vec<_>>();
+    let names = |all: &[TopicPartition]| all.iter().map(ToString::to_string).collect::<Vec<_>>();
     let brokers = s
         .brokers
         .iter()

@@ -106,7 +106,6 @@ impl Analysis {
     /// Asks a registry which versions the schemas are. That blocks.
     #[cfg(feature = "schemas")]
     pub fn name_versions(&mut self, registry: &kt_schemas::client::Client) {
-        use kt_schemas::framing::SchemaId;
         for used in self
             .schemas
             .iter_mut()
@@ -114,14 +113,7 @@ impl Analysis {
             .filter(|_| self.undecodable_records.is_some())
         {
             let subject = format!("{}-{}", self.topic, used.part);
-            let id = used
-                .id
-                .parse()
-                .map_or_else(|_| SchemaId::Guid(used.id.clone()), SchemaId::Id);
-            let found = registry
-                .text_of(&id, Some(&subject))
-                .and_then(|text| registry.look_up(&subject, &text, false));
-            used.version = found.ok().map(|found| found.version);
+            used.version = kt_ops::subjects::version_of(registry, &subject, &used.id).map(|found| found.version);
         }
     }
 

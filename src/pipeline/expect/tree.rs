@@ -3,6 +3,7 @@
 use std::fmt;
 
 use indexmap::IndexMap;
+use kt_ops::records::members::Members;
 use kt_ops::records::path::Step;
 use serde_json::value::RawValue;
 
@@ -49,7 +50,7 @@ impl Tree {
                     .collect::<Option<_>>()?,
             ),
             b'{' => {
-                let Fields(fields) = serde_json::from_str(json).ok()?;
+                let Members(fields) = serde_json::from_str(json).ok()?;
                 Self::Object(
                     fields
                         .into_iter()
@@ -196,30 +197,6 @@ impl fmt::Display for Tree {
                 Vec::from_iter(fields.iter().map(|(name, field)| format!("{}:{field}", quoted(name)))).join(",")
             ),
         }
-    }
-}
-
-/// The fields of an object, in their order.
-struct Fields<'a>(Vec<(String, &'a RawValue)>);
-
-impl<'a> serde::Deserialize<'a> for Fields<'a> {
-    fn deserialize<D: serde::Deserializer<'a>>(json: D) -> Result<Self, D::Error> {
-        json.deserialize_map(Self(Vec::new()))
-    }
-}
-
-impl<'a> serde::de::Visitor<'a> for Fields<'a> {
-    type Value = Self;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_map<A: serde::de::MapAccess<'a>>(mut self, mut fields: A) -> Result<Self, A::Error> {
-        while let Some(field) = fields.next_entry()? {
-            self.0.push(field);
-        }
-        Ok(self)
     }
 }
 

@@ -136,6 +136,12 @@ impl Session {
         })
     }
 
+    /// Hides topics for good.
+    #[doc(hidden)]
+    pub fn restrict(&self, access: Arc<dyn crate::Access>) {
+        self.cluster.access.get_or_init(|| access);
+    }
+
     /// That of the statement that runs, or whose rows are being read.
     pub fn progress(&self) -> Progress {
         self.progress.clone()
@@ -210,7 +216,9 @@ impl Session {
             refuse!("'{value}' is no value of {key}");
         }
         self.options.props.set(key, value);
+        let access = self.cluster.access.get().cloned();
         self.cluster = Cluster::new(self.options.props.clone(), self.options.mask.clone())?;
+        access.into_iter().for_each(|access| self.restrict(access));
         Ok(())
     }
 

@@ -46,12 +46,17 @@ pub async fn layout(cluster: &Arc<Cluster>, run: &Arc<Run>, topic: &str, wanted:
         gaps.iter().try_for_each(|gap| run.missing(gap))?;
     }
     let tallies = Mutex::new([wanted.key, wanted.value].map(Tally::new));
-    let add = |record: &Received<'_>| {
+    let count = |record: &Received<'_>| {
         tallies
             .lock()
             .iter_mut()
             .zip([Side::Key, Side::Value])
             .for_each(|(tally, side)| tally.add(side, record))
+    };
+    // What a mask refuses is reported when it is read.
+    let add = |record: &Received<'_>| match &cluster.mask {
+        Some(mask) => drop(mask.decode(record, &mut |masked| count(masked))),
+        None => count(record),
     };
     match wanted.records {
         None => read(run, partitions, spans, usize::MAX, &add).await?,

@@ -7,6 +7,8 @@ mod query;
 mod records;
 mod same;
 mod stale;
+mod team;
+mod team_config;
 
 use fancy_regex::Regex;
 use serde_json::Value;

@@ -24,5 +24,13 @@ pub async fn serve(client_config: &str, (host, port): (&str, u16)) -> CliResult<
         interval: INTERVAL,
         lag: kt_ops::lag::Options::default(),
     };
-    monitor::start(host, port, vec![cluster], Default::default(), Default::default()).await
+    monitor::start(
+        host,
+        port,
+        vec![cluster],
+        Default::default(),
+        Default::default(),
+        Default::default(),
+    )
+    .await
 }

@@ -247,6 +247,25 @@ impl Fetched {
         }
     }
 
+    /// From now on, the records of aborted transactions are visited, too. Returns their offsets.
+    pub(crate) fn reveal_aborted(&mut self) -> Vec<std::ops::Range<i64>> {
+        let (mut filter, mut rest, mut all) = (
+            Filter::new(self.aborted.take().as_deref()),
+            &self.records[..],
+            Vec::new(),
+        );
+        while let Ok(Some(bytes)) = next_batch(&mut rest) {
+            if !is_legacy(bytes)
+                && let Ok(batch) = parse(bytes)
+                && filter.accepts(&batch) == Ok(false)
+                && !batch.header.is_control()
+            {
+                all.push(batch.header.base_offset..batch.header.next_offset());
+            }
+        }
+        all
+    }
+
     /// The batches that belong to transactions, up to the first that is damaged.
     pub(crate) fn transaction_parts(&self) -> Vec<TransactionPart> {
         let (mut rest, mut parts) = (&self.records[..], Vec::new());

@@ -1,5 +1,8 @@
 //! The search for records. The page has the form, and its script gets the rows as events.
 
+pub mod decoders;
+mod filters;
+pub mod histogram;
 pub mod query;
 pub mod stream;
 
@@ -7,7 +10,7 @@ use std::cell::Cell;
 
 use kt_ops::records::search::{Found, Order};
 use kt_ops::records::{Gap, Received, Record, json};
-use maud::html;
+use maud::{Markup, html};
 use tokio::sync::OwnedSemaphorePermit;
 
 use crate::cluster::QUESTION_LIMIT;
@@ -16,8 +19,10 @@ use crate::parts::{self, Tone, form};
 use crate::visit::Visit;
 use query::Query;
 
-/// Searches, tails and exports at a time. Each has a thread and buffers.
+/// Searches, exports and analyses at a time. Each has a thread and buffers.
 pub const MAX_SEARCHES: usize = 8;
+/// Their buffers are smaller.
+pub const MAX_TAILS: usize = 100;
 /// The JSON of a page is made in memory. Matches that wait to be merged count, too.
 const MAX_JSON_BYTES: usize = 32 << 20;
 
@@ -33,6 +38,98 @@ pub async fn turn(visit: &Visit) -> Result<OwnedSemaphorePermit, Failure> {
     turn.ok().and_then(Result::ok).ok_or_else(busy)
 }
 
+fn turn_to_tail(visit: &Visit) -> Result<OwnedSemaphorePermit, Failure> {
+    let busy = |_| {
+        Failure::away(
+            "The console is busy",
+            format!("{MAX_TAILS} live searches are running. Stop one of them."),
+        )
+    };
+    visit.shared.tails.clone().try_acquire_owned().map_err(busy)
+}
+
+/// The fields that are folded away, each with what its chip says. Those without a field of their own come last.
+const NARROWING: [(&str, &str); 11] = [
+    ("key", "key"),
+    ("from", "from"),
+    ("until", "until"),
+    ("partition", "partition"),
+    ("offset", "from offset"),
+    ("limit", "limit"),
+    ("key_as", "keys as"),
+    ("value_as", "values as"),
+    ("aborted", "aborted:"),
+    ("where", "only"),
+    ("column", "column"),
+];
+
+fn search_form(visit: &Visit, is_open: bool) -> Markup {
+    let orders = [("newest", "Newest first"), ("oldest", "Oldest first"), ("live", "Live")];
+    let formats = decoders::FORMATS.map(|(name, text, _)| (name, text));
+    html! {
+        form.finder role="search" aria-label="Records" {
+            div.bar {
+                input name="filter" value=[visit.params.exact("filter")] aria-label="Filter" list="fields" autocomplete="off"
+                    placeholder="Search for a word, or filter: value.total>=10" spellcheck="false" aria-keyshortcuts="/";
+                datalist #fields {}
+                (form::select(visit, "order", "Order", &orders))
+                button.primary { "Search" }
+            }
+            (form::hidden(visit, &["topic", "where", "column"]))
+            details open[is_open] {
+                summary { "Key, time, partition and decoders" }
+                div.more {
+                    (form::short(visit, "key", "Key", "any"))
+                    (form::short(visit, "from", "From time", "e.g. 2h ago"))
+                    (form::short(visit, "until", "Until time", "now"))
+                    (form::short(visit, "partition", "Partition", "all"))
+                    (form::short(visit, "offset", "From offset", "first"))
+                    (form::short(visit, "limit", "Limit", "50"))
+                    (form::select(visit, "key_as", "Read keys as", &formats))
+                    (form::select(visit, "value_as", "Read values as", &formats))
+                    (form::select(visit, "aborted", "Aborted records", &[("", "Mark"), ("hide", "Hide")]))
+                }
+            }
+            div.chips {
+                @for (field, label) in NARROWING {
+                    @for value in visit.params.all(field).filter(|value| !value.is_empty()) {
+                        a.chip.removable href=(visit.params.keeping(|name, own| (name, own) != (field, value)).query()) {
+                            span.unseen { "Remove " } (label) " " code { (value) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn results(visit: &Visit, query: &Query) -> Markup {
+    let mut headings = vec!["Time (UTC)", "#Partition", "#Offset", "Key"];
+    headings.extend(visit.params.all("column").chain(["Value"]));
+    let events = visit
+        .params
+        .clone()
+        .with("aborted", visit.params.get("aborted").unwrap_or("show"));
+    html! {
+        @if let Some(doubt) = filters::doubt(visit) { (parts::notice(Tone::Warn, doubt)) }
+        @if !query.is_live { div #histogram data-source={ (visit.url("records/histogram", &[])) (visit.params.query()) } {} }
+        div #results data-events={ (visit.url("records/events", &[])) (events.query()) } data-live[query.is_live] {
+            div.progress {
+                progress aria-label="Searched" {}
+                p role="status" {
+                    "Reading"
+                    span.late { ", but the script has not started. Behind a proxy, name its address in public_url or KT_ALLOWED_HOSTS." }
+                }
+                button type="button" { "Stop" }
+            }
+            div.notices {}
+            (parts::table("Records", &headings, html! {}))
+            div.nothing hidden { (parts::empty("No records", "The topic has none that fit this search.")) }
+            noscript { (parts::notice(Tone::Warn, "The search needs JavaScript.")) }
+        }
+    }
+}
+
 pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let (topic, query) = (visit.params.required("topic")?, Query::of(visit));
     if visit.wants_json() {
@@ -42,34 +139,12 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         });
     }
     let address = |page: &str| visit.url(page, &[]) + &visit.params.query();
-    let orders = [("newest", "Newest first"), ("oldest", "Oldest first"), ("live", "Live")];
     let body = html! {
         (super::topic::tabs(visit, topic, "records"))
-        form.search role="search" aria-label="Records" {
-            (form::hidden(visit, &["topic"]))
-            div.wide { (form::short(visit, "filter", "Filter", "a word, or value.total>=10")) }
-            (form::short(visit, "key", "Key", "any"))
-            (form::short(visit, "from", "From time", "e.g. 2h ago"))
-            (form::short(visit, "until", "Until time", "now"))
-            (form::short(visit, "partition", "Partition", "all"))
-            (form::short(visit, "offset", "From offset", "first"))
-            (form::select(visit, "order", "Order", &orders))
-            (form::short(visit, "limit", "Limit", "50"))
-            button.primary { "Search" }
-        }
+        (search_form(visit, query.is_err()))
         @match &query {
             Err(failure) => (parts::notice(Tone::Bad, &failure.text)),
-            Ok(query) => div #results data-events=(address("records/events")) data-live[query.is_live] {
-                div.progress {
-                    progress aria-label="Searched" {}
-                    p role="status" { "Reading" }
-                    button type="button" { "Stop" }
-                }
-                div.notices {}
-                (parts::table("Records", &["Time (UTC)", "#Partition", "#Offset", "Key", "Value"], html! {}))
-                div.nothing hidden { (parts::empty("No records", "The topic has none that fit this search.")) }
-                noscript { (parts::notice(Tone::Warn, "The search needs JavaScript.")) }
-            },
+            Ok(query) => (results(visit, query)),
         }
     };
     let actions = html! {
@@ -99,7 +174,7 @@ async fn as_json(visit: &Visit, query: &Query) -> Result<String, Failure> {
     let mut opened = query.open(visit).await?;
     let missing = |gap: Gap| Failure::away("Records are missing", gap.to_string());
     opened.gaps.pop().map_or(Ok(()), |gap| Err(missing(gap)))?;
-    let (mut search, mut lines, bytes) = (opened.search(query), Vec::new(), Cell::new(0));
+    let (mut search, mut lines, bytes) = (opened.search(query).with_aborted(false), Vec::new(), Cell::new(0));
     let keep = |raw: &Record<'_>, decoded: &Received<'_>| {
         let line = (bytes.get() <= MAX_JSON_BYTES).then(|| json_line(raw, decoded))?;
         bytes.set(bytes.get() + line.len());
@@ -114,7 +189,7 @@ async fn as_json(visit: &Visit, query: &Query) -> Result<String, Failure> {
             Found::End => break,
         }
     }
-    if let Some(warning) = opened.warnings().next() {
+    if let Some(warning) = opened.decoding_failure() {
         return Err(Failure::away("Records cannot be decoded", warning));
     }
     if query.order == Order::NewestFirst {

@@ -2,12 +2,13 @@
 
 use kt_client::net::metadata::is_other_topic;
 use kt_formats::TopicPartition;
-use kt_ops::connect::stored::HideSecrets;
+use kt_ops::records::decode::LOOK_ALIKES;
 use kt_ops::records::search::{Order, Search};
 use kt_ops::records::{Filter, Gap, Partitions, Patience, Selection, Span, Times, Topics, scan};
 use tokio::sync::OwnedSemaphorePermit;
 use uuid::Uuid;
 
+use super::{decoders, filters};
 use crate::cluster::QUESTION_LIMIT;
 use crate::command::Command;
 use crate::page::Failure;
@@ -22,6 +23,9 @@ pub struct Query {
     pub offset: Option<i64>,
     pub times: Times,
     filters: Vec<String>,
+    /// Each finds the field that it is named after.
+    pub columns: Vec<Filter>,
+    pub has_aborted: bool,
     pub order: Order,
     pub is_live: bool,
     /// Counts matches.
@@ -42,30 +46,6 @@ pub struct Opened {
     pub note: Option<String>,
     pub selection: Selection,
     _turn: OwnedSemaphorePermit,
-}
-
-/// A text without an operator is looked for in the values.
-fn as_filter(text: &str) -> String {
-    if text.contains(['=', '~'])
-        || text.starts_with(['.', '('])
-        || (text.contains(['<', '>']) && Filter::parse(text).is_ok())
-    {
-        return text.to_owned();
-    }
-    format!("value~{}", as_regex(text))
-}
-
-fn as_regex(text: &str) -> String {
-    let escape = |c: char| r"\.+*?()|[]{}^$".contains(c).then_some('\\');
-    text.chars().flat_map(|c| escape(c).into_iter().chain([c])).collect()
-}
-
-/// A filter for exactly this key. After `=`, blanks, quotes and `null` would have a meaning.
-fn key_filter(key: &str) -> String {
-    match key != "null" && key.chars().all(|c| c.is_alphanumeric() || "-_.:@/".contains(c)) {
-        true => format!("key={key}"),
-        false => format!("key~^{}$", as_regex(key).replace('=', r"\x3d").replace(' ', r"\x20")),
-    }
 }
 
 /// `0:5-9,2:0-3`: partitions with their offsets.
@@ -108,12 +88,10 @@ impl Query {
                 "Each partition has its own offsets, so name a partition, too.",
             ));
         }
-        let key = params.exact("key").filter(|key| !key.is_empty()).map(key_filter);
-        let filters = Vec::from_iter(key.into_iter().chain(params.get("filter").map(as_filter)));
-        filters
-            .iter()
-            .try_for_each(|filter| Filter::parse(filter).map(drop))
-            .map_err(Failure::invalid)?;
+        let filters = filters::of(visit)?;
+        for field in ["key_as", "value_as"] {
+            decoders::format(visit, field)?;
+        }
         let limit = params.number("limit")?.unwrap_or(50);
         if !(1..=MAX_LIMIT).contains(&limit) {
             return Err(Failure::invalid(format!(
@@ -137,6 +115,8 @@ impl Query {
                 until: params.time_ms("until")?,
             },
             filters,
+            columns: filters::columns(visit)?,
+            has_aborted: params.get("aborted") == Some("show"),
             order: if is_forward {
                 Order::OldestFirst
             } else {
@@ -176,12 +156,13 @@ impl Query {
     }
 
     pub async fn open(&self, visit: &Visit) -> Result<Opened, Failure> {
-        let (turn, cluster, mut props) = (
-            super::turn(visit).await?,
-            &visit.cluster.given,
-            visit.cluster.consumer_props(),
-        );
-        props.set_default("fetch.max.bytes", "2097152");
+        let turn = if self.is_live {
+            super::turn_to_tail(visit)?
+        } else {
+            super::turn(visit).await?
+        };
+        let mut props = visit.cluster.consumer_props();
+        props.set_default("fetch.max.bytes", if self.is_live { "262144" } else { "2097152" });
         // As in `kt consume`.
         props.set_default("isolation.level", "read_committed");
         // The reader's own client would wait a minute for a topic that does not exist.
@@ -226,11 +207,10 @@ impl Query {
             .iter()
             .map(|filter| Filter::parse(filter))
             .collect::<Result<_, _>>();
-        let mut selection = Selection {
-            decoders: cluster.host.decoders(&cluster.connect).map_err(Failure::invalid)?,
+        let selection = Selection {
+            decoders: decoders::of(visit)?,
             filters: filters.map_err(Failure::invalid)?,
         };
-        selection.decoders.push(Box::new(HideSecrets));
         Ok(Opened {
             partitions,
             spans,
@@ -251,6 +231,13 @@ impl Opened {
             query.times,
             query.limit,
         )
+        .with_aborted(query.has_aborted)
+    }
+
+    /// Why records were not decoded as they should be. Those that only look as if they named a schema are as they should be.
+    pub fn decoding_failure(&self) -> Option<String> {
+        self.warnings()
+            .find(|warning| warning.lines().any(|line| !line.starts_with(LOOK_ALIKES)))
     }
 
     /// What the decoders have to say.
@@ -263,16 +250,7 @@ impl Opened {
 }
 
 #[test]
-fn a_plain_text_is_looked_for_as_it_is() {
-    let filters = ["a.b (c)", "<b>", "value.n>1", "key=a", ".paid"].map(as_filter);
-    assert_eq!(
-        filters,
-        [r"value~a\.b \(c\)", "value~<b>", "value.n>1", "key=a", ".paid"]
-    );
-    assert_eq!(
-        ["a-1", " a", "null"].map(key_filter),
-        ["key=a-1", r"key~^\x20a$", "key~^null$"]
-    );
+fn a_cursor_is_read_back() {
     assert_eq!(cursor(&parse_cursor("t", "0:5-9,2:0-3").unwrap()), "0:5-9,2:0-3");
     assert_eq!(parse_cursor("t", "0:-5-9"), None);
 }

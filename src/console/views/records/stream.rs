@@ -1,6 +1,6 @@
 //! Records on their way to the browser: as server-sent events for the page, or as a file.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::convert::Infallible;
 use std::io;
 use std::ops::ControlFlow;
@@ -14,15 +14,17 @@ use kt_client::consumer::Event as Followed;
 use kt_formats::TopicPartition;
 use kt_ops::records::Filter;
 use kt_ops::records::search::Found;
-use kt_ops::records::{Event, Reader, Received, Record, Span, scan};
+use kt_ops::records::{Chunk, Event, Reader, Received, Record, Span, scan};
 use maud::html;
 use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
-use super::query::{Query, cursor};
+use super::decoders::FieldNames;
+use super::query::{Opened, Query, cursor};
 use crate::page::Failure;
 use crate::parts::{self, bytes};
+use crate::views::record;
 use crate::visit::Visit;
 
 /// The time between two events.
@@ -42,6 +44,8 @@ struct Update {
     /// Empty if nothing is left.
     rest: Option<String>,
     notes: Vec<String>,
+    /// Paths for the search box.
+    fields: BTreeSet<String>,
     error: Option<String>,
     done: bool,
 }
@@ -50,21 +54,30 @@ fn received<T: Send>(mut channel: mpsc::Receiver<T>) -> impl Stream<Item = T> + 
     futures_util::stream::poll_fn(move |context| channel.poll_recv(context))
 }
 
-fn row(visit: &Visit, r: &Received<'_>) -> String {
-    let url = visit.url(
-        "record",
-        &[("topic", &r.topic), ("partition", &r.partition), ("offset", &r.offset)],
-    );
+fn row(visit: &Visit, query: &Query, raw: &Record<'_>, r: &Received<'_>) -> String {
     let row = html! {
-        tr {
-            td.time { (parts::time(r.timestamp.ms())) }
+        tr.aborted[raw.is_aborted()] {
+            td.time { button.opener type="button" aria-expanded="false" { (parts::time(r.timestamp.ms())) } }
             td.number { (r.partition) }
-            th.number scope="row" { a href=(url) { (r.offset) } }
-            td.key { code { (bytes::brief(r.key)) } }
-            td.value { code { @if let Some(id) = r.value_decoded.schema { span.tag { "schema " (id.to_string()) } } (bytes::brief(r.value)) } }
+            th.number scope="row" { a href=(record::address(visit, "record", raw)) { (r.offset) } }
+            td.key { code { (bytes::coloured(r.key)) } }
+            @for column in &query.columns {
+                @let found = column.found(r);
+                td.key { code { (bytes::brief((!found.is_empty()).then_some(found.join(", ").as_bytes()))) } }
+            }
+            td.value {
+                (record::marks(raw))
+                code { @if let Some(id) = r.value_decoded.schema { span.tag { "schema " (id.to_string()) } } (bytes::coloured(r.value)) }
+            }
         }
     };
     row.into_string()
+}
+
+async fn open(visit: &Visit, query: &Query) -> Result<(Opened, FieldNames), Failure> {
+    let (mut opened, names) = (query.open(visit).await?, FieldNames::default());
+    opened.selection.decoders.push(Box::new(names.clone()));
+    Ok((opened, names))
 }
 
 /// Reads until the limit is reached, or the browser leaves.
@@ -95,11 +108,11 @@ async fn send(out: &mpsc::Sender<Update>, update: &mut Update) {
 }
 
 async fn search(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sender<Update>) -> Result<(), Failure> {
-    let opened = query.open(visit).await?;
+    let (opened, names) = open(visit, query).await?;
     update.notes.extend(opened.gaps.iter().map(ToString::to_string));
     update.notes.extend(opened.partitions.open_transactions());
-    let (mut search, keep) = (opened.search(query), |_: &Record<'_>, decoded: &Received<'_>| {
-        row(visit, decoded)
+    let (mut search, keep) = (opened.search(query), |raw: &Record<'_>, decoded: &Received<'_>| {
+        row(visit, query, raw, decoded)
     });
     let (mut count, mut left, mut due) = (0, search.unread(), Instant::now() + INTERVAL);
     loop {
@@ -129,6 +142,7 @@ async fn search(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::S
             (update.left, update.rest) = (search.unread(), Some(cursor(&search.rest())));
             update.read = std::mem::replace(&mut left, update.left) - update.left;
             update.notes.extend(opened.warnings());
+            update.fields = names.take();
             match end {
                 Some(end) => return end,
                 None => send(out, update).await,
@@ -139,7 +153,7 @@ async fn search(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::S
 }
 
 async fn tail(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sender<Update>) -> Result<(), Failure> {
-    let mut opened = query.open(visit).await?;
+    let (mut opened, names) = open(visit, query).await?;
     update.notes.extend(opened.gaps.iter().map(ToString::to_string));
     opened.spans.iter_mut().for_each(|span| span.end = None);
     update.notes.extend(opened.note.take());
@@ -148,8 +162,12 @@ async fn tail(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sen
     let mut due = Instant::now();
     loop {
         if Instant::now() >= due {
+            if visit.caller.has_left(&visit.shared.login) {
+                return Err(Failure::forbidden("Your session has ended."));
+            }
             update.rest = Some(format!("{topic_id}@{}", cursor(&opened.spans)));
             update.notes.extend(opened.warnings());
+            update.fields = names.take();
             send(out, update).await;
             due = Instant::now() + INTERVAL;
         }
@@ -157,15 +175,8 @@ async fn tail(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sen
             continue;
         };
         match event? {
-            Followed::Records(chunk) => {
-                scan::matches(&chunk, (&opened.selection, query.times), &mut |_, decoded| {
-                    update.rows.push_back(row(visit, decoded));
-                    if update.rows.len() > MAX_TAIL_ROWS {
-                        update.rows.pop_front();
-                        update.skipped += 1;
-                    }
-                    ControlFlow::Continue(())
-                })?;
+            Followed::Records(mut chunk) => {
+                add_newest(visit, query, &opened, &mut chunk, update)?;
                 advance(&mut opened.spans, chunk.partition(), chunk.offsets().end);
             }
             Followed::Recreated(change) => {
@@ -180,6 +191,44 @@ async fn tail(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sen
             Followed::Assigned(_) | Followed::End => {}
         }
     }
+}
+
+/// Only the rows that can be shown are made.
+fn add_newest(
+    visit: &Visit,
+    query: &Query,
+    opened: &Opened,
+    chunk: &mut Chunk,
+    update: &mut Update,
+) -> Result<(), Failure> {
+    if query.has_aborted {
+        chunk.reveal_aborted();
+    }
+    let (undecoded, mut offsets) = (kt_ops::records::Selection::default(), Vec::new());
+    let counting = if opened.selection.filters.is_empty() {
+        &undecoded
+    } else {
+        &opened.selection
+    };
+    scan::matches(chunk, (counting, query.times), &mut |_, r| {
+        offsets.push(r.offset);
+        ControlFlow::Continue(())
+    })?;
+    let passed = offsets.len().saturating_sub(MAX_TAIL_ROWS);
+    let Some(first) = offsets.get(passed) else {
+        return Ok(());
+    };
+    chunk.skip_to(*first);
+    scan::matches(chunk, (&opened.selection, query.times), &mut |raw, r| {
+        update.rows.push_back(row(visit, query, raw, r));
+        ControlFlow::Continue(())
+    })?;
+    update.skipped += passed
+        + update
+            .rows
+            .drain(..update.rows.len().saturating_sub(MAX_TAIL_ROWS))
+            .count();
+    Ok(())
 }
 
 /// Notes where a tail goes on in a partition, which may be new.
@@ -222,7 +271,7 @@ pub async fn export(visit: &Visit) -> Result<Response, Failure> {
                             .map_err(|e| e.text().to_owned())?
                         }
                     }
-                    opened.warnings().next().map_or(Ok(()), Err)?;
+                    opened.decoding_failure().map_or(Ok(()), Err)?;
                     out.send(Ok(lines)).await.map_err(|_| "the browser has left")?;
                 }
             };

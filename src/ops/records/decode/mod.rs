@@ -16,3 +16,6 @@ pub use {
     lookup::Missing,
     schemas::{SchemaDecoder, Settings, Side, Source, Texts},
 };
+
+/// How the warning begins about records that only look as if they named a schema.
+pub const LOOK_ALIKES: &str = "showing records as they are that begin with id";

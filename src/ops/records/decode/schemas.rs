@@ -256,8 +256,7 @@ impl SchemaDecoder {
             Err(_) => return None,
         };
         let warn = |why: &String| {
-            let text =
-                || format!("showing records as they are that begin with id {id} and do not fit its schema: {why}");
+            let text = || format!("{} {id} and do not fit its schema: {why}", super::LOOK_ALIKES);
             self.warnings.add("misfit", text);
         };
         Some((read.inspect_err(warn).ok()?, Some(framed.id)))

@@ -68,6 +68,8 @@ struct Fields {
     /// The name of the outermost field and the path inside it, if the other fields need not be built.
     inside: Option<(String, Jq)>,
     sieve: Option<Box<Sieve>>,
+    /// Whether the user has written `whole` in jq's language.
+    is_code: bool,
 }
 
 impl Fields {
@@ -176,6 +178,13 @@ impl Filter {
             .find(|result| *result != Ok(true));
         rest.for_each(|filter| filter.look_for_field(r));
         failed.unwrap_or(Ok(true))
+    }
+
+    /// Whether it runs the user's code in jq's language, which can read the environment and need not end.
+    #[doc(hidden)]
+    pub fn has_code(&self) -> bool {
+        matches!(self.condition.test, Test::Holds(_))
+            || matches!(&self.condition.field, Field::Inside(_, fields) if fields.is_code)
     }
 
     /// As it was typed.

@@ -109,13 +109,18 @@ fn inside(name: &str) -> Result<Field, String> {
         None => (Part::Value, name.trim_start_matches("value")),
     };
     let as_jq = || Jq::compile(&format!(".{}", rest.strip_prefix('.').unwrap_or(rest)));
+    let has_operator = rest
+        .split('"')
+        .step_by(2)
+        .any(|outside| outside.contains(OF_JQ) || outside.contains(" - "));
     let fields = match (name.parse::<Path>(), as_jq()) {
         (Ok(path), Err(_)) => fields_at(&path.steps)?,
-        (Ok(path), Ok(_)) if !rest.contains(OF_JQ) && !rest.contains(" - ") => fields_at(&path.steps)?,
+        (Ok(path), Ok(_)) if !has_operator => fields_at(&path.steps)?,
         (_, Ok(whole)) => Fields {
             whole,
             inside: None,
             sieve: None,
+            is_code: true,
         },
         (Err(e), Err(_)) => return Err(e.to_string()),
     };
@@ -132,7 +137,12 @@ fn fields_at(steps: &[Step]) -> Result<Fields, String> {
         [.., Step::Field(name)] => Sieve::new(name).map(Box::new),
         _ => None,
     };
-    Ok(Fields { whole, inside, sieve })
+    Ok(Fields {
+        whole,
+        inside,
+        sieve,
+        is_code: false,
+    })
 }
 
 fn between_quotes(text: &str) -> Option<&str> {

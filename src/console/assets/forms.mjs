@@ -1,0 +1,32 @@
+// Keeps what is typed into a form with its entry in the browser's history, and fills in examples.
+
+/** The settings of connectors have secrets, and browsers save their history. */
+const KEPT = "form.change :is(input:not([type]), textarea:not(#settings))";
+
+/** @returns {(HTMLInputElement | HTMLTextAreaElement)[]} */
+function fields() {
+  return [...document.querySelectorAll(KEPT)].filter((field) => field instanceof HTMLInputElement || field instanceof HTMLTextAreaElement);
+}
+
+function save() {
+  if (fields().length > 0) history.replaceState({ draft: Object.fromEntries(fields().map(({ name, value }) => [name, value])) }, "");
+}
+
+/** @param {HTMLElement} button */
+function fill(button) {
+  const field = fields().find(({ name }) => name === button.dataset.fill);
+  field?.focus();
+  field?.select();
+  // Unlike setting the value, this can be undone.
+  document.execCommand("insertText", false, button.dataset.text);
+  save();
+}
+
+export function keepDrafts() {
+  for (const field of fields()) field.value = history.state?.draft?.[field.name] ?? field.value;
+  document.addEventListener("change", save);
+  addEventListener("beforeunload", save);
+  document.addEventListener("click", ({ target }) => {
+    if (target instanceof HTMLElement && target.dataset.fill) fill(target);
+  });
+}

@@ -1,0 +1,160 @@
+//! What a visitor sees of a record. Every page that shows or filters records takes its decoders from here.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use kt_java::deserialize::Deserializer;
+use kt_ops::connect::stored::HideSecrets;
+use kt_ops::records::path::Part;
+use kt_ops::records::{Decoder, Fit, Received, Selection};
+use parking_lot::Mutex;
+
+use crate::page::Failure;
+use crate::parts::bytes;
+use crate::parts::json::Node;
+use crate::team::mask::Masks;
+use crate::visit::Visit;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Format {
+    BySchema,
+    Java(Deserializer),
+    Hex,
+    Base64,
+}
+
+/// Each with its name in addresses, and for people.
+pub const FORMATS: [(&str, &str, Format); 9] = [
+    ("", "Schema or text", Format::BySchema),
+    ("text", "Text", Format::Java(Deserializer::String)),
+    ("short", "Short", Format::Java(Deserializer::Short)),
+    ("int", "Integer", Format::Java(Deserializer::Integer)),
+    ("long", "Long", Format::Java(Deserializer::Long)),
+    ("float", "Float", Format::Java(Deserializer::Float)),
+    ("double", "Double", Format::Java(Deserializer::Double)),
+    ("hex", "Hex", Format::Hex),
+    ("base64", "Base64", Format::Base64),
+];
+
+pub fn format(visit: &Visit, field: &str) -> Result<Format, Failure> {
+    let name = visit.params.get(field).unwrap_or_default();
+    FORMATS
+        .iter()
+        .find(|(own, ..)| *own == name)
+        .map(|(.., format)| *format)
+        .ok_or_else(|| Failure::invalid(format!("There is no decoder '{name}'.")))
+}
+
+/// Secrets are hidden before a format could disguise them, and masks come last.
+pub fn of(visit: &Visit) -> Result<Vec<Box<dyn Decoder>>, Failure> {
+    let cluster = &visit.cluster.given;
+    let schemas = Selection {
+        decoders: cluster.host.decoders(&cluster.connect).map_err(Failure::invalid)?,
+        filters: Vec::new(),
+    };
+    let chosen = Chosen {
+        key: format(visit, "key_as")?,
+        value: format(visit, "value_as")?,
+        schemas,
+        misfit: Mutex::default(),
+    };
+    Ok(vec![
+        Box::new(HideSecrets),
+        Box::new(chosen),
+        Box::new(Masks(visit.rights.clone())),
+    ])
+}
+
+#[derive(Debug)]
+struct Chosen {
+    key: Format,
+    value: Format,
+    schemas: Selection,
+    misfit: Mutex<Option<String>>,
+}
+
+impl Chosen {
+    /// `None` leaves the bytes as they are.
+    fn text(&self, format: Format, data: Option<&[u8]>) -> Option<String> {
+        let warn = |why| {
+            *self.misfit.lock() = Some(format!(
+                "showing records as they are that do not fit the decoder: {why}"
+            ))
+        };
+        match format {
+            Format::BySchema => None,
+            Format::Java(class) => class.text(data?).map_err(warn).ok().map(Into::into),
+            Format::Hex => Some(bytes::hex(data?)),
+            Format::Base64 => Some(BASE64_STANDARD.encode(data?)),
+        }
+    }
+}
+
+impl Decoder for Chosen {
+    fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
+        let (key, value) = (self.text(self.key, record.key), self.text(self.value, record.value));
+        let rest = Received {
+            key: record.key.filter(|_| self.key == Format::BySchema),
+            value: record.value.filter(|_| self.value == Format::BySchema),
+            ..record.clone()
+        };
+        let decoded = self.schemas.apply(&rest, &mut |r| {
+            then(&Received {
+                key: key.as_deref().map(str::as_bytes).or(r.key).or(record.key),
+                value: value.as_deref().map(str::as_bytes).or(r.value).or(record.value),
+                ..r.clone()
+            });
+        });
+        decoded.map_err(|e| kt_pipeline::Error::from(e).to_string())
+    }
+
+    fn take_warning(&self) -> Option<String> {
+        self.schemas
+            .decoders
+            .iter()
+            .find_map(|decoder| decoder.take_warning())
+            .or_else(|| self.misfit.lock().take())
+    }
+
+    fn fit(&self, record: &Received<'_>, part: Part, validates: bool) -> Fit {
+        self.schemas.fit(record, part, validates)
+    }
+}
+
+/// Notes the fields of the first records, also of those that no filter passes, for the search box to offer.
+#[derive(Clone, Debug, Default)]
+pub struct FieldNames(Arc<Mutex<(usize, BTreeSet<String>)>>);
+
+impl FieldNames {
+    const RECORDS: usize = 50;
+
+    pub fn take(&self) -> BTreeSet<String> {
+        std::mem::take(&mut self.0.lock().1)
+    }
+
+    fn add(&self, r: &Received<'_>) {
+        let (seen, names) = &mut *self.0.lock();
+        if *seen == Self::RECORDS {
+            return;
+        }
+        *seen += 1;
+        for (part, data) in [("key", r.key), ("value", r.value)] {
+            data.filter(|data| data.len() <= bytes::PAGE_BYTES)
+                .and_then(Node::of_container)
+                .unwrap_or(Node::Scalar(""))
+                .paths(part, names);
+        }
+        r.headers
+            .iter()
+            .for_each(|(name, _)| Node::Scalar("").paths(&format!("header.{name}"), names));
+    }
+}
+
+impl Decoder for FieldNames {
+    fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
+        self.add(record);
+        then(record);
+        Ok(())
+    }
+}
