@@ -205,7 +205,7 @@ test("a row opens in place, and gives columns, filters and the history of its ke
   await audit("history");
 
   await page.goto(new URL("../records?topic=users&key_as=hex", page.url()).href);
-  await row("Records", "616e6e").first().waitFor();
+  await row("Records", "61 6e 6e").first().waitFor();
   await link("Analysis").click();
   await row("Findings", "Tombstones").waitFor();
   await audit("analysis");

@@ -113,9 +113,11 @@ fn every_route_as_every_role() {
                     let what = format!("{who}: {method} {cluster}/{page}{query}: {status} {shown}");
                     // It is the masks that refuse these.
                     let needs_bytes = ["record/download", "topic/dead-letters", "topic/resend"].contains(&page);
+                    // That of `kt status`, which is about all names.
+                    let is_status = page == "overview" && query.ends_with("json") && who != "admin";
                     match who == "read" && is_own && needs_bytes {
                         true => assert!(status >= 400, "{what}"),
-                        false => assert_eq!(status != 403, is_own && may_open(who, page), "{what}"),
+                        false => assert_eq!(status != 403, is_own && may_open(who, page) && !is_status, "{what}"),
                     }
                     if who != "admin" {
                         assert!(!shown.contains(CARD) && !shown.contains("yacht"), "{what}");
@@ -138,11 +140,11 @@ fn a_masked_field_cannot_be_found() {
         "where=value.payer[].CARD~^4",
         "filter=header.pin~^4",
         "value_as=text&filter=41112",
-        "value_as=hex&filter=343131",
+        "value_as=hex&filter=34+31+31",
     ] {
         let found = |who| {
             team.page(who, &format!("records/export?topic=shop.own&{search}"))
-                .lines()
+                .matches("\"offset\"")
                 .count()
         };
         assert!(found("admin") > 0 && found("read") == 0, "{search}");
@@ -187,7 +189,7 @@ fn a_masked_field_cannot_be_found() {
 fn the_journal_and_the_audit_log_say_who() {
     for (audit, reading) in [
         ("file = 'audit'", "cat audit"),
-        ("topic = 'shop.audit'", "kt consume shop.audit --exit"),
+        ("topic = 'shop.audit'", "kt consume shop.audit"),
     ] {
         let (user, _broker) = shop();
         let team = Team::start(&user, "127.0.0.0/8", audit);
