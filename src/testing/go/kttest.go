@@ -184,9 +184,13 @@ func binary(t testing.TB) string {
 	if path := os.Getenv("KT_BINARY"); path != "" {
 		return path
 	}
-	// Released modules have it beside this file.
+	// Released modules have it beside this file, for Linux.
 	_, source, _, _ := runtime.Caller(0)
-	for _, name := range []string{filepath.Join(filepath.Dir(source), "bin", "kt"), "kt"} {
+	names := []string{"kt"}
+	if runtime.GOOS == "linux" {
+		names = []string{filepath.Join(filepath.Dir(source), "bin", "kt"), "kt"}
+	}
+	for _, name := range names {
 		if path, err := exec.LookPath(name); err == nil {
 			return path
 		}
