@@ -49,6 +49,8 @@ enum Job<'a> {
     Read(usize),
     /// The same, to a reader that stands still for two seconds.
     ReadSlowly(usize),
+    /// Has no input, and nobody counts its output.
+    Run,
 }
 
 struct Bench {
@@ -82,6 +84,7 @@ impl Bench {
     fn once(&self, tool: Tool, line: &str, job: Job<'_>) -> Cost {
         let mut command = self.command(tool, line);
         match job {
+            Job::Run => Cost::of(command.stdout(Stdio::null()), drop),
             Job::Write(file) => Cost::of(command.stdin(File::open(file).expect("the input")), drop),
             Job::Read(wanted) | Job::ReadSlowly(wanted) => Cost::of(command.stdout(Stdio::piped()), |out| {
                 if matches!(job, Job::ReadSlowly(_)) {
@@ -231,6 +234,7 @@ fn read(bench: &mut Bench, count: usize, input: &Path) {
             bench.measure(&format!("read, {codec}"), 1, &lines[..3], Job::Read(count));
         }
     }
+    bench.measure("analyze", 3, &[(Kt, "analyze none")], Job::Run);
     bench.measure(
         "read as JSON lines",
         2,
@@ -255,6 +259,12 @@ fn decoded(bench: &mut Bench, count: usize, input: &Path) {
             2,
             &[(Kt, &format!("consume {options}"))],
             Job::Read(count),
+        );
+        bench.measure(
+            &format!("datagen, {format}"),
+            2,
+            &[(Kt, &format!("datagen {options} --count {count}"))],
+            Job::Run,
         );
     }
 }
