@@ -3,7 +3,7 @@
 //! A position counts bytes. Kafka's counts characters, but is sought as bytes, which repeats lines after a restart.
 
 use std::fs::File;
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io::{self, Read};
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
 
@@ -12,6 +12,7 @@ use kt_connect_plugins::{ConfigDef, Data, Error, Props, Record, Result, Schema, 
 use kt_java::lang::now_ms;
 use serde_json::{Value as Json, json};
 
+use super::followed_file::{FollowedFile, Found};
 use super::{Connector, Kind, Offset, SourceTask};
 use crate::error::io_error;
 
@@ -90,7 +91,9 @@ enum Input {
     Awaited {
         has_warned: bool,
     },
-    File(File),
+    File(FollowedFile),
+    /// The buffer has the last line of a file that was rotated or truncated.
+    Ended,
     /// What another thread reads from a pipe, where a read may take for ever.
     Pipe(Receiver<io::Result<Vec<u8>>>),
 }
@@ -163,26 +166,41 @@ impl Task {
         self.file.as_deref().unwrap_or("standard input")
     }
 
-    fn open(&self) -> io::Result<Input> {
+    fn open(&mut self) -> io::Result<Input> {
         let name = self.name().to_owned();
         let found = std::fs::metadata(&name)?;
         if !found.is_file() && !found.is_dir() {
             return Input::pipe(|| File::open(name));
         }
         if found.len() < self.position {
-            let position = self.position;
-            tracing::warn!("{name} ends before the stored position {position}; reset the offsets to read it anew");
+            let position = std::mem::take(&mut self.position);
+            tracing::warn!(
+                "{name} ends before the stored position {position}, so it was rotated or truncated; reading it from its start"
+            );
         }
-        let mut file = File::open(name)?;
-        file.seek(SeekFrom::Start(self.position))?;
-        Ok(Input::File(file))
+        FollowedFile::open(name.as_ref(), self.position).map(Input::File)
     }
 
     /// Reads on. Returns whether there was more.
     fn fill(&mut self) -> io::Result<bool> {
         self.buffer.drain(..std::mem::take(&mut self.start));
         match &mut self.input {
-            Input::File(file) => Ok(file.take(READ_BYTES as u64).read_to_end(&mut self.buffer)? > 0),
+            Input::File(file) => {
+                match file.read(READ_BYTES)? {
+                    Found::Nothing => return Ok(false),
+                    Found::Bytes(bytes) => self.buffer.extend(bytes),
+                    Found::End(what) => {
+                        tracing::warn!("{} {what}; reading it from its start", self.name());
+                        self.buffer.extend((!self.buffer.is_empty()).then_some(b'\n'));
+                        self.input = Input::Ended;
+                    }
+                }
+                Ok(true)
+            }
+            Input::Ended => {
+                (self.input, self.position) = (Input::Awaited { has_warned: false }, 0);
+                Ok(true)
+            }
             Input::Pipe(pieces) => Ok(pieces
                 .try_recv()
                 .ok()
@@ -208,8 +226,8 @@ impl Task {
 
 impl SourceTask for Task {
     fn poll(&mut self, records: &mut Vec<(Record, u64)>) -> Result<()> {
-        let (first, timestamp) = (self.position, Some(now_ms()));
-        while records.len() < self.batch_size && self.position - first < POLL_BYTES {
+        let (mut bytes, timestamp) = (0, Some(now_ms()));
+        while records.len() < self.batch_size && bytes < POLL_BYTES {
             let rest = &self.buffer[self.start..];
             if let Some((length, with_end)) = first_line(rest) {
                 let line = Data::new(
@@ -217,6 +235,7 @@ impl SourceTask for Task {
                     String::from_utf8_lossy(&rest[..length]).into_owned(),
                 );
                 self.start += with_end;
+                bytes += with_end as u64;
                 self.position += with_end as u64;
                 let record = Record::new(self.topic.clone(), line);
                 records.push((Record { timestamp, ..record }, self.position));
@@ -288,5 +307,28 @@ mod tests {
     fn a_line_without_end_does_not_fill_the_memory() {
         let e = polls(&vec![b'x'; MAX_LINE_BYTES + 1], "1", 0).unwrap_err();
         assert!(e.to_string().contains("longer than 16 MiB"), "{e}");
+    }
+
+    #[test]
+    fn no_line_is_lost_to_a_rotation() {
+        let dir = tempfile::tempdir().unwrap();
+        let (log, old) = (dir.path().join("app.log"), dir.path().join("app.log.1"));
+        let props =
+            [("file", log.to_str().unwrap()), ("topic", "t")].map(|(key, value)| (key.to_owned(), value.to_owned()));
+        let mut task = start(&props.into_iter().collect(), &[]).unwrap();
+        let mut after_writing = |text: &str| {
+            std::fs::write(&log, text).unwrap();
+            let mut records = Vec::new();
+            task.poll(&mut records).unwrap();
+            Vec::from_iter(records.iter().map(|(record, _)| record.value.value.to_string())).join(" ")
+        };
+        assert_eq!(after_writing("a\n"), "a");
+        assert_eq!(after_writing("longer\n"), "longer");
+        std::fs::write(&old, "longer\ncopied\n").unwrap();
+        assert_eq!(after_writing("b\n"), "copied b");
+        std::fs::rename(&log, &old).unwrap();
+        assert_eq!(after_writing(""), "");
+        std::fs::write(&old, "b\nunended").unwrap();
+        assert_eq!(after_writing("c\n"), "unended c");
     }
 }

@@ -2,6 +2,7 @@
 
 mod file_sink;
 mod file_source;
+mod followed_file;
 mod mirror;
 
 use futures_util::future::LocalBoxFuture;
