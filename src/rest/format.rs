@@ -14,7 +14,7 @@ use crate::failure::{Failure, MALFORMED, Result, UNFIT_DATA};
 pub enum Format {
     Binary,
     Json,
-    /// UTF-8 without quotes. Only v3 has it.
+    /// UTF-8 without quotes. Only v3 and `key.format` have it.
     String,
     Avro,
     JsonSchema,
@@ -64,6 +64,11 @@ impl Format {
             out.push('"');
             STANDARD.encode_string(bytes, out);
             out.push('"');
+            return Ok(());
+        }
+        if self == Self::String {
+            let text = std::str::from_utf8(bytes).map_err(|_| Failure::new(UNFIT_DATA, "it is not UTF-8"))?;
+            out.push_str(&serde_json::Value::from(text).to_string());
             return Ok(());
         }
         let json = serde_json::from_slice::<&RawValue>(bytes);
@@ -161,14 +166,31 @@ impl Quotes {
     }
 }
 
-/// Drops whitespace, so that a key gets its partition however it was indented. Numbers keep all their digits.
+/// Drops whitespace and needless escapes, so that a key gets its partition however it was written. Numbers keep all their digits.
 fn compact(json: &str) -> Cow<'_, [u8]> {
     // Without an early exit, this is vectorized.
-    if !json.bytes().fold(false, |found, byte| found | (byte <= b' ')) {
+    if !json
+        .bytes()
+        .fold(false, |found, byte| found | (byte <= b' ') | (byte == b'\\'))
+    {
         return Cow::Borrowed(json.as_bytes());
     }
-    let (mut bytes, mut quotes) = (json.as_bytes().to_vec(), Quotes::default());
-    bytes.retain(|byte| quotes.cover(*byte) || *byte > b' ');
+    let (mut bytes, mut quotes, mut start) = (Vec::with_capacity(json.len()), Quotes::default(), 0);
+    for byte in json.bytes() {
+        if quotes.cover(byte) || byte > b' ' {
+            bytes.push(byte);
+        }
+        if quotes.is_inside {
+            continue;
+        }
+        // Half of a surrogate pair is no text, and stays as it is.
+        if bytes[start..].contains(&b'\\')
+            && let Ok(text) = serde_json::from_slice::<String>(&bytes[start..])
+        {
+            bytes.splice(start.., serde_json::Value::from(text).to_string().into_bytes());
+        }
+        start = bytes.len();
+    }
     Cow::Owned(bytes)
 }
 
@@ -205,5 +227,17 @@ mod tests {
         for wrong in [&b"1,2"[..], b"", b"\"\xff\"", b"{\"a\":1}}"] {
             assert!(Format::Json.print(wrong, &mut String::new()).is_err());
         }
+    }
+
+    #[test]
+    fn equal_json_has_equal_bytes() {
+        assert_eq!(
+            bytes(
+                Format::Json,
+                r#"{"caf\u00E9":["\/\u000a\u0022","\ud83d\ude00","\ud83d"]}"#
+            )
+            .unwrap(),
+            r#"{"café":["/\n\"","😀","\ud83d"]}"#
+        );
     }
 }

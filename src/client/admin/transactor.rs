@@ -64,6 +64,16 @@ impl Admin {
         group: &str,
         offsets: &[(TopicPartition, i64)],
     ) -> Result<(), ApiError> {
+        self.add_offsets_with_metadata(producer, group, offsets, "").await
+    }
+
+    pub(crate) async fn add_offsets_with_metadata(
+        &self,
+        producer: Transactor<'_>,
+        group: &str,
+        offsets: &[(TopicPartition, i64)],
+        metadata: &str,
+    ) -> Result<(), ApiError> {
         let request = AddOffsetsToTxnRequest::default()
             .with_transactional_id(TransactionalId(text(producer.transactional_id)))
             .with_producer_id(ProducerId(producer.producer_id))
@@ -78,6 +88,7 @@ impl Admin {
             TxnOffsetCommitRequestPartition::default()
                 .with_partition_index(tp.partition)
                 .with_committed_offset(*offset)
+                .with_committed_metadata(Some(text(metadata)))
         };
         let topic = |all: &[(TopicPartition, i64)]| {
             TxnOffsetCommitRequestTopic::default()

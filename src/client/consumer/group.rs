@@ -171,6 +171,17 @@ impl Follower {
             .map_or(Ok(()), |member| member.commit_sync(offsets))
     }
 
+    /// Like [`Follower::commit`].
+    #[doc(hidden)]
+    pub fn commit_with_metadata(
+        &self,
+        offsets: &[(TopicPartition, crate::admin::OffsetAndMetadata)],
+    ) -> Result<(), ApiError> {
+        self.member
+            .as_ref()
+            .map_or(Ok(()), |member| member.commit_with_metadata(offsets))
+    }
+
     /// Commits the positions if it [`Follower::commits`], and leaves the group. Blocks while the coordinator is away.
     ///
     /// # Errors

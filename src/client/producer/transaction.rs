@@ -93,6 +93,17 @@ impl Producer {
         group: &'a str,
         offsets: &'a [(TopicPartition, i64)],
     ) -> BoxFuture<'a, Result<(), Error>> {
+        self.commit_with_metadata(group, offsets, "")
+    }
+
+    /// Like [`Self::commit_with_offsets`], with the same metadata for each offset.
+    #[doc(hidden)]
+    pub fn commit_with_metadata<'a>(
+        &'a mut self,
+        group: &'a str,
+        offsets: &'a [(TopicPartition, i64)],
+        metadata: &'a str,
+    ) -> BoxFuture<'a, Result<(), Error>> {
         let refused = |cause| Error::Offsets {
             group: group.to_owned(),
             cause,
@@ -101,7 +112,7 @@ impl Producer {
             let no_id = || refused(ApiError::config("offsets need a transactional id"));
             let transaction = self.transaction().ok_or_else(no_id)?;
             let admin = &transaction.admin;
-            let added = admin.add_offsets_to_transaction(transaction.transactor(), group, offsets);
+            let added = admin.add_offsets_with_metadata(transaction.transactor(), group, offsets, metadata);
             added.await.map_err(refused)?;
             transaction.commit().await?;
             self.joined.clear();

@@ -1,5 +1,6 @@
 //! Bodies of requests, limited one by one and all together.
 
+use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,8 +9,9 @@ use futures_util::StreamExt as _;
 use kt_http::Refusal;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use super::unpack::Damaged;
 use crate::PREFIX;
-use crate::failure::{Failure, Result, TOO_LARGE, TOO_MANY};
+use crate::failure::{Failure, MALFORMED, Result, TOO_LARGE, TOO_MANY};
 
 /// What the bodies of all requests in progress may take, unless one may be larger.
 const TOTAL_BYTES: usize = 128 << 20;
@@ -74,6 +76,13 @@ impl Bodies {
     }
 }
 
+fn failure_of(e: &(dyn Error + 'static)) -> Failure {
+    match e.downcast_ref::<Damaged>() {
+        Some(why) => Failure::new(MALFORMED, why),
+        None => e.source().map_or_else(|| Refusal::Incomplete.into(), failure_of),
+    }
+}
+
 impl Incoming {
     fn into_pieces(self) -> BodyDataStream {
         self.pieces
@@ -84,7 +93,7 @@ impl Incoming {
         let Some(piece) = self.pieces.next().await else {
             return Ok(false);
         };
-        let piece = piece.map_err(|_| Refusal::Incomplete)?;
+        let piece = piece.map_err(|e| failure_of(&e))?;
         // Waiting for room could deadlock, as every request holds some already.
         let more = self
             .room

@@ -7,6 +7,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
+use kt_client::admin::OffsetAndMetadata;
 use kt_client::fetch::Start;
 use kt_formats::{TopicPartition, topic_name};
 use kt_java::regex::JavaRegex;
@@ -36,6 +37,10 @@ struct Creation {
     #[serde(alias = "id")]
     name: Option<String>,
     format: Option<String>,
+    #[serde(rename = "key.format")]
+    key_format: Option<String>,
+    #[serde(rename = "include.headers")]
+    has_headers: Option<Loose<bool>>,
     #[serde(rename = "auto.offset.reset")]
     reset: Option<String>,
     #[serde(rename = "auto.commit.enable", alias = "enable.auto.commit")]
@@ -80,6 +85,7 @@ struct Offset {
     topic: String,
     partition: Loose<i32>,
     offset: Loose<i64>,
+    metadata: Option<String>,
 }
 
 impl Partitions {
@@ -91,11 +97,17 @@ impl Partitions {
 
 impl Offsets {
     /// Each with `step` added.
-    fn all(self, step: i64) -> Result<Option<Vec<(TopicPartition, i64)>>> {
+    fn all(self, step: i64) -> Result<Option<Vec<(TopicPartition, OffsetAndMetadata)>>> {
         let one = |given: Offset| {
             let partition = TopicPartition::new(given.topic, given.partition.0);
             match given.offset.0.checked_add(step) {
-                Some(offset @ 0..) => Ok((partition, offset)),
+                Some(offset @ 0..) => Ok((
+                    partition,
+                    OffsetAndMetadata {
+                        metadata: given.metadata.unwrap_or_default(),
+                        ..OffsetAndMetadata::new(offset)
+                    },
+                )),
                 _ => Err(Failure::new(
                     INVALID,
                     format!("{} is no offset in {partition}.", given.offset.0),
@@ -138,11 +150,16 @@ pub async fn create(call: Call<'_>, group: &str, body: Body) -> Result<Response>
     let given: Creation = read(call, body).await?;
     let format = Format::of_v2(given.format.as_deref().unwrap_or("binary"));
     let format = format.ok_or_else(|| invalid("format must be binary, json, avro, protobuf or jsonschema."))?;
-    if format.has_schema() {
+    let key_format = given.key_format.as_deref().map_or(Some(format), Format::of_v3);
+    let key_format =
+        key_format.ok_or_else(|| invalid("key.format must be string, binary, json, avro, protobuf or jsonschema."))?;
+    if format.has_schema() || key_format.has_schema() {
         call.proxy.schemas.check()?;
     }
     let settings = Settings {
         format,
+        key_format,
+        has_headers: given.has_headers.is_some_and(|on| on.0),
         poll_time: given
             .poll_ms
             .map_or(call.proxy.limits.poll_time, |ms| Duration::from_millis(ms.0.into())),
@@ -274,7 +291,7 @@ pub async fn seek(call: Call<'_>, name: &Name, body: Body) -> Result<()> {
     let offsets = offsets.ok_or_else(|| Failure::new(INVALID, "The request has no offsets."))?;
     let starts = offsets
         .into_iter()
-        .map(|(partition, offset)| (partition, Start::Offset(offset)))
+        .map(|(partition, own)| (partition, Start::Offset(own.offset)))
         .collect();
     call.proxy.consumers.hold(name).await?.seek(starts).await
 }

@@ -7,6 +7,7 @@ mod media;
 mod metadata;
 mod produce;
 mod stream;
+mod unpack;
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Request, State};
-use axum::http::header::{ACCEPT, CONTENT_TYPE, HOST, HeaderName};
+use axum::http::header::{ACCEPT, CONTENT_ENCODING, CONTENT_TYPE, HOST, HeaderName};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
@@ -75,6 +76,7 @@ impl Call<'_> {
         let segments = self.head.uri.path().split('/').filter(|segment| !segment.is_empty());
         let segments: Vec<Cow<'_, str>> = segments.map(|s| percent_decode_str(s).decode_utf8_lossy()).collect();
         let path: Vec<&str> = segments.iter().map(AsRef::as_ref).collect();
+        let body = unpack::unpacked(body, header(&self.head.headers, CONTENT_ENCODING))?;
         let method = self.head.method.as_str();
         if let ["v3", rest @ ..] | ["kafka", "v3", rest @ ..] = &path[..] {
             return match (method, rest) {

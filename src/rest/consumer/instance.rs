@@ -27,6 +27,8 @@ const RESPONSE_BYTES: i32 = 2 << 20;
 #[derive(Debug, Clone, Copy)]
 pub struct Settings {
     pub format: Format,
+    pub key_format: Format,
+    pub has_headers: bool,
     /// How long a request for records waits.
     pub poll_time: Duration,
     /// It returns earlier once there are this many bytes.
@@ -262,14 +264,15 @@ impl Instance {
     }
 
     /// The positions, without those in a topic that has been created again.
-    async fn current_offsets(&mut self) -> Result<Vec<(TopicPartition, i64)>> {
+    async fn current_offsets(&mut self) -> Result<Vec<(TopicPartition, OffsetAndMetadata)>> {
         if let Some(follower) = self.follower.as_ref().filter(|_| !self.positions.is_empty()) {
             // If the cluster is away, the commit fails, too.
             let _ = tokio::time::timeout(self.admin.timeout(), follower.refresh()).await;
         }
         self.take_news().await?;
-        let offset =
-            |(partition, start): (&TopicPartition, &Option<Start>)| Some((partition.clone(), (*start)?.offset()?));
+        let offset = |(partition, start): (&TopicPartition, &Option<Start>)| {
+            Some((partition.clone(), OffsetAndMetadata::new((*start)?.offset()?)))
+        };
         Ok(self.positions.iter().filter_map(offset).collect())
     }
 
@@ -283,14 +286,10 @@ impl Instance {
         self.commit_from_outside(offsets).await
     }
 
-    async fn commit_from_outside(&self, offsets: Vec<(TopicPartition, i64)>) -> Result<()> {
+    async fn commit_from_outside(&self, offsets: Vec<(TopicPartition, OffsetAndMetadata)>) -> Result<()> {
         if offsets.is_empty() {
             return Ok(());
         }
-        let offsets: Vec<_> = offsets
-            .into_iter()
-            .map(|(p, offset)| (p, OffsetAndMetadata::new(offset)))
-            .collect();
         for (partition, result) in self.admin.alter_group_offsets(&self.group, &offsets).await? {
             result.map_err(|e| match e.code {
                 ErrorCode::UNKNOWN_MEMBER_ID => Failure::new(
@@ -411,7 +410,7 @@ fn rebalancing() -> Failure {
 
 impl Held {
     /// Commits these offsets, or else the positions.
-    pub async fn commit(mut self, offsets: Option<Vec<(TopicPartition, i64)>>) -> Result<()> {
+    pub async fn commit(mut self, offsets: Option<Vec<(TopicPartition, OffsetAndMetadata)>>) -> Result<()> {
         self.catch_up().await?;
         let offsets = match offsets {
             Some(offsets) => offsets,
@@ -424,7 +423,7 @@ impl Held {
             let Some(follower) = &self.follower else { return Ok(()) };
             // Otherwise, old positions could overwrite the commits of the partitions' next owner.
             let _turn = follower.turn().ok_or_else(rebalancing)?;
-            Ok(follower.commit(&offsets)?)
+            Ok(follower.commit_with_metadata(&offsets)?)
         })
         .await
     }

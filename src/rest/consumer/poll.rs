@@ -4,9 +4,12 @@ use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use kt_client::consumer::{Chunk, Start};
 use kt_formats::TopicPartition;
-use kt_formats::record::Record;
+use kt_formats::record::{Header, Record};
+use serde_json::{Value, json};
 use tokio::time::{Instant, sleep_until};
 
 use super::{Held, Instance};
@@ -53,6 +56,8 @@ pub async fn poll(proxy: &Proxy, mut held: Held, time: Duration, max_bytes: usiz
     }
     let mut answer = Answer {
         format: held.settings.format,
+        key_format: held.settings.key_format,
+        has_headers: held.settings.has_headers,
         schemas: proxy.schemas.clone(),
         json: "[".to_owned(),
         records: 0,
@@ -69,6 +74,8 @@ pub async fn poll(proxy: &Proxy, mut held: Held, time: Duration, max_bytes: usiz
 
 struct Answer {
     format: Format,
+    key_format: Format,
+    has_headers: bool,
     schemas: Schemas,
     json: String,
     records: usize,
@@ -116,7 +123,15 @@ impl Answer {
 
     /// Returns whether there was room for the record. There is always room for one.
     fn add(&mut self, partition: &TopicPartition, record: &Record<'_>) -> Result<bool> {
-        let bytes = [record.key, record.value].iter().flatten().map(|data| data.len()).sum();
+        let headers = record
+            .headers
+            .filter(|_| self.has_headers)
+            .flat_map(|header| [Some(header.key), header.value]);
+        let bytes = headers
+            .chain([record.key, record.value])
+            .flatten()
+            .map(<[u8]>::len)
+            .sum();
         if self.records > 0 && (bytes > self.bytes_left || self.records == MAX_RECORDS) {
             return Ok(false);
         }
@@ -133,27 +148,39 @@ impl Answer {
         // Names of topics need no escapes, and writing to a string cannot fail.
         let comma = if self.records == 0 { "" } else { "," };
         let _ = write!(self.json, r#"{comma}{{"topic":"{topic}""#);
-        for (part, data) in [(Part::Key, record.key), (Part::Value, record.value)] {
+        for (part, format, data) in [
+            (Part::Key, self.key_format, record.key),
+            (Part::Value, self.format, record.value),
+        ] {
             let _ = write!(self.json, r#","{part}":"#);
             let printed = match data {
                 None => {
                     self.json.push_str("null");
                     Ok(())
                 }
-                Some(_) if self.format.has_schema() => {
+                Some(_) if format.has_schema() => {
                     let json = self.schemas.json(topic, part, record);
                     json.map(|json| self.json.push_str(&json))
                 }
-                Some(data) => self.format.print(data, &mut self.json),
+                Some(data) => format.print(data, &mut self.json),
             };
             printed.map_err(|failure| {
-                let format = self.format.name();
+                let format = format.name();
                 failure.at(format!(
                     "{part} deserialization error for format {format} in {partition} at offset {offset} (seek to \
                      {} to skip the record)",
                     offset.saturating_add(1)
                 ))
             })?;
+        }
+        // As v3 takes them.
+        let header = |Header { key, value }| json!({"name": String::from_utf8_lossy(key), "value": value.map(|bytes| STANDARD.encode(bytes))});
+        if self.has_headers {
+            let _ = write!(
+                self.json,
+                r#","headers":{}"#,
+                Value::from_iter(record.headers.map(header))
+            );
         }
         let timestamp = record.timestamp;
         let _ = write!(

@@ -126,3 +126,34 @@ fn instances_are_limited_and_expire() {
     proxy.process.wait_for("has expired");
     assert_eq!(proxy.fail(&format!("GET {instance}/subscription"), Value::Null), 40403);
 }
+
+#[test]
+fn a_consumer_gets_headers_and_other_keys_and_keeps_its_metadata() {
+    let (user, _broker) = User::with_broker("--topic t");
+    let proxy = Proxy::start(&user, "");
+    user.succeed("echo 'ann:[1]' | kt produce t -K : -H shop=web");
+    let partitions = json!({ "partitions": [{ "topic": "t", "partition": 0 }] });
+    for (way, body) in [
+        ("subscription", json!({ "topics": ["t"] })),
+        ("assignments", partitions.clone()),
+    ] {
+        let settings = json!({
+            "name": "i", "format": "json", "key.format": "string", "include.headers": true,
+            "auto.offset.reset": "earliest", "auto.commit.enable": false
+        });
+        proxy.succeed(&format!("POST /consumers/{way}"), settings);
+        let instance = format!("/consumers/{way}/instances/i");
+        proxy.succeed(&format!("POST {instance}/{way}"), body);
+        let record = &proxy.read(&instance, "", 1)[0];
+        assert_eq!(
+            json!([record["key"], record["value"], record["headers"]]),
+            json!(["ann", [1], [{ "name": "shop", "value": "d2Vi" }]])
+        );
+        let at = |offset: i64| json!({ "offsets": [{ "topic": "t", "partition": 0, "offset": offset, "metadata": "batch-7" }] });
+        proxy.succeed(&format!("POST {instance}/offsets"), at(0));
+        assert_eq!(
+            proxy.succeed(&format!("GET {instance}/offsets"), partitions.clone()),
+            at(1)
+        );
+    }
+}

@@ -186,3 +186,23 @@ fn records_with_schemas_are_read_as_they_were_written() {
         );
     }
 }
+
+#[test]
+fn a_compressed_body_has_the_same_limit_once_it_is_unpacked() {
+    let (user, _broker) = User::with_broker("--topic t");
+    let proxy = Proxy::start(&user, "");
+    let headers = "-H 'Content-Type: application/vnd.kafka.json.v2+json' -H 'Content-Encoding: gzip'";
+    user.write("body", r#"{"records": [{"value": 7}]}"#);
+    for (body, answer) in [
+        ("gzip < body", r#""offset":0"#),
+        ("head -c 17000000 /dev/zero | gzip", "413"),
+        ("gzip < body | head -c 30", "Content-Encoding"),
+    ] {
+        let said = user.succeed(&format!(
+            "{body} | curl -s {}/topics/t {headers} --data-binary @-",
+            proxy.url
+        ));
+        assert!(said.contains(answer), "{said}");
+    }
+    assert_eq!(user.succeed("kt consume t"), "7\n");
+}

@@ -18,6 +18,7 @@ use tokio::sync::mpsc;
 
 use self::positions::{Positions, partition_of};
 use self::watch::Watch;
+use crate::admin::OffsetAndMetadata;
 use crate::config::{Address, Bootstrap, ConnectConfig};
 use crate::consumer::background::Shared;
 use crate::consumer::catalog::Incarnation;
@@ -380,10 +381,23 @@ impl Member {
     /// # Errors
     /// The coordinator refuses the offsets or does not answer in time.
     pub fn commit_sync(&self, offsets: &[(TopicPartition, i64)]) -> Result<(), ApiError> {
+        self.commit_with_metadata(&Vec::from_iter(
+            offsets
+                .iter()
+                .map(|(partition, offset)| (partition.clone(), OffsetAndMetadata::new(*offset))),
+        ))
+    }
+
+    pub(crate) fn commit_with_metadata(&self, offsets: &[(TopicPartition, OffsetAndMetadata)]) -> Result<(), ApiError> {
         let mut list = TopicPartitionList::new();
-        for (partition, offset) in offsets {
-            list.add_partition_offset(&partition.topic, partition.partition, Offset::Offset(*offset))
+        for (partition, own) in offsets {
+            let mut entry = list.add_partition(&partition.topic, partition.partition);
+            entry
+                .set_offset(Offset::Offset(own.offset))
                 .map_err(|e| to_api_error(&e))?;
+            if !own.metadata.is_empty() {
+                entry.set_metadata(&own.metadata);
+            }
         }
         match offsets {
             [] => Ok(()),
