@@ -23,6 +23,8 @@ pub mod reassign;
 pub mod records;
 mod released;
 pub mod rows;
+#[doc(hidden)]
+pub mod spreadsheet;
 pub mod status;
 pub mod storage;
 #[cfg(feature = "schemas")]

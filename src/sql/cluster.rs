@@ -50,6 +50,12 @@ impl Cluster {
         Ok(self.admin.get_or_try_init(connect).await?)
     }
 
+    pub fn starts_at_end(&self) -> bool {
+        self.props
+            .get("auto.offset.reset")
+            .is_some_and(|reset| reset.trim() == "latest")
+    }
+
     pub fn has_registry(&self) -> bool {
         self.registry.is_some()
     }

@@ -14,6 +14,7 @@ use tempfile::TempPath;
 
 use crate::cluster::blocking;
 use crate::decode::delimited;
+use crate::decode::number::Room;
 use crate::error::{Error, Result, refuse};
 use crate::types;
 
@@ -208,8 +209,15 @@ fn csv_schema(path: &Path, delimiter: u8) -> Result<Schema> {
         names.push(name);
     }
     let (mut kinds, mut line) = (vec![Kind::Null; names.len()], csv::ByteRecord::new());
+    let mut rooms = vec![None::<Room>; names.len()];
     while reader.read_byte_record(&mut line).map_err(failed)? {
-        for (kind, cell) in kinds.iter_mut().zip(&line) {
+        for ((kind, room), cell) in kinds.iter_mut().zip(&mut rooms).zip(&line) {
+            *room = str::from_utf8(cell)
+                .ok()
+                .and_then(Room::of)
+                .into_iter()
+                .chain(*room)
+                .reduce(Room::merge);
             // Where semicolons separate cells, 4.000 is usually four thousand.
             let is_ambiguous = delimiter == b';' && matches!(cell, [.., b'.', _, _, _]);
             *kind = std::mem::replace(kind, Kind::Null).merge(if is_ambiguous {
@@ -217,6 +225,11 @@ fn csv_schema(path: &Path, delimiter: u8) -> Result<Schema> {
             } else {
                 delimited::kind_of(cell)
             });
+        }
+    }
+    for (kind, room) in kinds.iter_mut().zip(rooms) {
+        if let (Kind::Double, Some(room)) = (&kind, room) {
+            *kind = room.kind();
         }
     }
     Ok(Schema::new(Vec::from_iter(

@@ -25,6 +25,7 @@ mod error;
 mod files;
 mod flink;
 mod follow;
+mod ksql;
 mod planner;
 mod rows;
 mod run;

@@ -2,11 +2,11 @@
 
 use std::collections::{HashMap, HashSet};
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, OnceLock};
 
 use kt_formats::TopicPartition;
-use kt_ops::records::Gap;
+use kt_ops::records::{Gap, Partitions, Received};
 use kt_ops::words::count;
 use parking_lot::Mutex;
 
@@ -42,6 +42,7 @@ impl Progress {
 pub enum LeftOut {
     Bad,
     Late,
+    Tombstone,
 }
 
 pub struct Run {
@@ -51,7 +52,11 @@ pub struct Run {
     pub needs_all_fields: bool,
     tell: Tell,
     told: Mutex<HashSet<String>>,
-    left_out: [AtomicU64; 2],
+    left_out: [AtomicU64; 3],
+    /// The fields that the statement sorts or compares.
+    pub ordered: OnceLock<HashSet<String>>,
+    /// The rows that `EMIT FINAL` holds back.
+    pub open_windows: AtomicU64,
     ends: Mutex<HashMap<TopicPartition, i64>>,
 }
 
@@ -70,6 +75,8 @@ impl Run {
             tell,
             told: Mutex::default(),
             left_out: Default::default(),
+            ordered: OnceLock::new(),
+            open_windows: AtomicU64::new(0),
             ends: Mutex::default(),
         })
     }
@@ -110,6 +117,42 @@ impl Run {
         Ok(())
     }
 
+    /// A record has a number in a column of text. That fails a statement which would put it in the wrong order.
+    pub fn mixed(&self, record: &Received<'_>, path: &str) -> Result {
+        let (
+            field,
+            Received {
+                topic,
+                partition,
+                offset,
+                ..
+            },
+        ) = (if path.is_empty() { "_value" } else { path }, record);
+        let text = || {
+            format!(
+                "offset {offset} of partition {topic}-{partition} has a number in {field}, whose values have no type in common, so it is text, and 9 comes after 100\n\
+                 use TRY_CAST({field} AS DOUBLE), or declare it DOUBLE or VARCHAR with CREATE STREAM"
+            )
+        };
+        if self
+            .ordered
+            .get()
+            .zip(field.rsplit('.').next())
+            .is_some_and(|(all, last)| all.contains(last))
+        {
+            return Err(Error::Other(text()));
+        }
+        self.warn(&format!("mixed {topic} {field}"), text);
+        Ok(())
+    }
+
+    /// For a statement that ends where these partitions do.
+    pub fn note_open_transactions(&self, partitions: &Partitions) {
+        if let Some(note) = partitions.open_transactions() {
+            self.warn(&note, || note.clone());
+        }
+    }
+
     /// Records that have expired are gone for everybody. After any other gap, the result would be wrong.
     pub fn missing(&self, gap: &Gap) -> Result {
         use kt_ops::records::Cause::{Deleted, Unavailable};
@@ -146,11 +189,17 @@ impl Run {
 
     /// Says how many records were left out.
     pub fn sum_up(&self) {
-        for (number, why) in self
-            .left_out
-            .iter()
-            .zip(["that cannot be decoded", "whose window had closed"])
-        {
+        if let Ok(rows @ 1..) = usize::try_from(self.open_windows.swap(0, Relaxed)) {
+            self.tell(&format!(
+                "left out {} whose window is still open; a later record closes it",
+                count(rows, "row")
+            ));
+        }
+        for (number, why) in self.left_out.iter().zip([
+            "that cannot be decoded",
+            "whose window had closed",
+            "without a value, which cannot get another key",
+        ]) {
             if let Ok(number @ 1..) = usize::try_from(number.swap(0, Relaxed)) {
                 self.tell(&format!("skipped {} {why}", count(number, "record")));
             }

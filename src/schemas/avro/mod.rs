@@ -20,6 +20,8 @@ use crate::record::{Decoded, Dialect};
 use crate::value::{Comments, read};
 use crate::{Dependency, Direction, InvalidData, InvalidSchema};
 use compatibility::Comparison;
+#[doc(hidden)]
+pub use data::Evolved;
 pub use data::{Datum, Resolution};
 use logical::Logical;
 use model::{Shape, TypeId, Types};

@@ -14,8 +14,10 @@ use datafusion::arrow::compute::cast;
 use datafusion::arrow::compute::kernels::cast_utils::{Parser, parse_decimal, string_to_datetime};
 use datafusion::arrow::datatypes::{DataType, Date32Type, Decimal128Type, Time64MicrosecondType};
 use datafusion::arrow::error::ArrowError;
+use kt_schemas::avro::Evolved;
 use kt_schemas::kind::Kind;
 
+use super::number::{self, Number, Room};
 use crate::types;
 
 /// Why a value does not fit its column.
@@ -26,6 +28,8 @@ pub struct Column<'k> {
     pub kind: &'k Kind,
     valid: Vec<bool>,
     pub values: Values<'k>,
+    /// Whether a time had more digits than its type.
+    was_cut: bool,
 }
 
 #[derive(Debug)]
@@ -48,6 +52,8 @@ pub struct Fields<'k> {
     /// Whether JSON spells each name as it is.
     pub has_plain_names: bool,
     pub columns: Vec<Option<Column<'k>>>,
+    /// The columns that have an alias or a default in Avro.
+    pub evolved: Vec<(usize, &'k Evolved)>,
     /// Made when the first name comes out of order.
     places: HashMap<&'k str, usize>,
 }
@@ -64,6 +70,7 @@ impl<'k> Fields<'k> {
                 .iter()
                 .all(|(name, _)| !name.contains(|c: char| c < ' ' || c == '"' || c == '\\')),
             columns: columns.collect(),
+            evolved: Vec::new(),
             places: HashMap::new(),
         }
     }
@@ -87,6 +94,15 @@ impl<'k> Fields<'k> {
             .get(name)
             .copied()
             .or_else(|| ignores_case.then(in_any_case)?)
+    }
+
+    /// The column of the field that was once called `name`.
+    pub fn renamed(&self, name: &str) -> Option<usize> {
+        let found = self
+            .evolved
+            .iter()
+            .find(|(_, field)| field.aliases.iter().any(|alias| alias == name));
+        found.map(|(place, _)| *place)
     }
 
     /// Gives each column so many rows: takes values back, or adds nulls.
@@ -123,6 +139,7 @@ impl<'k> Column<'k> {
         Self {
             kind,
             valid: Vec::new(),
+            was_cut: false,
             values,
         }
     }
@@ -143,8 +160,95 @@ impl<'k> Column<'k> {
         }
     }
 
+    pub fn last_text(&self) -> Option<&str> {
+        match &self.values {
+            Values::Bytes(ends, all) if self.valid.last() == Some(&true) => {
+                str::from_utf8(&all[ends[ends.len() - 2].cast_unsigned() as usize..]).ok()
+            }
+            _ => None,
+        }
+    }
+
+    /// Also names a type that holds the value.
     pub fn misfit(&self, value: impl Display) -> String {
-        format!("{} is no {}", excerpt(value), excerpt(types::name(self.kind)))
+        let text = value.to_string();
+        let wider = match (Room::of(&text), self.kind) {
+            (Some(room), Kind::Int | Kind::Long | Kind::Float | Kind::Null) => types::name(&room.kind()),
+            (Some(room), Kind::Decimal { .. }) => types::name(&room.decimal()),
+            (Some(_), Kind::Double) => "DECIMAL(38, 9) or VARCHAR".to_owned(),
+            _ => "VARCHAR".to_owned(),
+        };
+        format!(
+            "{} is no {}; CREATE STREAM can declare it {wider}",
+            excerpt(text),
+            excerpt(types::name(self.kind))
+        )
+    }
+
+    /// Lets its fields take the values of their aliases, and their defaults.
+    pub fn evolve(&mut self, all: &'k [Evolved], ignores_case: bool) {
+        match &mut self.values {
+            Values::List(_, items) => items.evolve(all, ignores_case),
+            Values::Map(_, both) => both[1].evolve(all, ignores_case),
+            Values::Struct(fields) => {
+                for field in all {
+                    let Some(place) = fields.find(&field.name, 0, ignores_case) else {
+                        continue;
+                    };
+                    fields.evolved.push((place, field));
+                    if let Some(column) = &mut fields.columns[place] {
+                        column.evolve(&field.inner, ignores_case);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// The field in which a time had more digits than its type. `own` is the name of this column.
+    pub fn cut_time(&self, own: &'k str) -> Option<&'k str> {
+        match &self.values {
+            Values::List(_, items) => items.cut_time(own),
+            Values::Map(_, both) => both[1].cut_time(own),
+            Values::Struct(fields) => fields
+                .columns
+                .iter()
+                .zip(fields.all)
+                .find_map(|(column, (name, _))| column.as_ref()?.cut_time(name)),
+            _ => self.was_cut.then_some(own),
+        }
+    }
+
+    /// Adds a number as it was written. Only with `may_round` does a fraction become the `nearest` float.
+    #[inline]
+    pub fn push_written_float(&mut self, text: &[u8], nearest: f64, may_round: bool) -> Fit {
+        let is_same = match self.kind {
+            Kind::Float => {
+                !number::is_whole(text)
+                    || f64::from(nearest as f32) == nearest
+                    || (nearest as f32).to_string().as_bytes() == text
+            }
+            _ => number::is_double(text, nearest) || (may_round && nearest.is_normal() && !number::is_whole(text)),
+        };
+        if is_same {
+            self.push_float(nearest)
+        } else {
+            Err(self.misfit(String::from_utf8_lossy(text)))
+        }
+    }
+
+    /// Adds a number to a column of whole numbers or decimals, if that holds it.
+    pub fn push_written(&mut self, text: &str) -> Fit {
+        let is_whole = || Number::parse(text).is_some_and(|number| number.scale() == 0);
+        let pushed = match self.kind {
+            Kind::Decimal { .. } => self.push_parsed(text),
+            Kind::Int | Kind::Long if is_whole() => {
+                let wide = parse_decimal::<Decimal128Type>(text, 38, 0).ok();
+                wide.and_then(|wide| self.push_integer(wide.try_into().ok()?).ok())
+            }
+            _ => None,
+        };
+        pushed.ok_or_else(|| self.misfit(text))
     }
 
     /// Takes back the values beyond so many rows, or adds nulls up to there.
@@ -224,7 +328,9 @@ impl<'k> Column<'k> {
             Kind::Int | Kind::Date if i32::try_from(number).is_ok() => self.push_stored(number),
             Kind::Time if (0..86_400_000).contains(&number) => self.push_stored(number * 1000),
             Kind::Timestamp { .. } => return self.push_timestamp(number, 3),
-            Kind::Float | Kind::Double => return self.push_float(number as f64),
+            Kind::Float | Kind::Double => {
+                return self.push_written_float(number.to_string().as_bytes(), number as f64, false);
+            }
             Kind::Decimal { .. } => return self.push_text(&number.to_string()),
             _ if self.is_text() => return self.push_text(&number.to_string()),
             _ => return Err(self.misfit(number)),
@@ -237,6 +343,7 @@ impl<'k> Column<'k> {
         /// Beyond this, a float does not tell which whole number it stands for.
         const MAX_EXACT: f64 = 9e15;
         match (&mut self.values, self.kind) {
+            (_, Kind::Float) if number.is_finite() && (number as f32).is_infinite() => return Err(self.misfit(number)),
             (Values::Floats(all), _) => all.push(number),
             (_, Kind::Int | Kind::Long) if number.fract() == 0.0 && number.abs() < MAX_EXACT => {
                 return self.push_integer(number as i64);
@@ -256,7 +363,11 @@ impl<'k> Column<'k> {
             Kind::Timestamp { digits: own, .. } => {
                 let scaled = match own.checked_sub(digits) {
                     Some(more) => units.checked_mul(10_i64.pow(more)),
-                    None => Some(units.div_euclid(10_i64.pow(digits - own))),
+                    None => {
+                        let unit = 10_i64.pow(digits - own);
+                        self.was_cut |= units % unit != 0;
+                        Some(units.div_euclid(unit))
+                    }
                 };
                 self.push_stored(scaled.ok_or_else(|| self.misfit(units))?);
                 Ok(())
@@ -286,8 +397,13 @@ impl<'k> Column<'k> {
         match (self.kind, &mut self.values) {
             (Kind::Bool, _) => self.push_stored(text.to_ascii_lowercase().parse::<bool>().ok()?.into()),
             (Kind::Int | Kind::Long, _) => self.push_integer(text.parse().ok()?).ok()?,
-            (Kind::Float | Kind::Double, _) => self.push_float(text.parse().ok()?).ok()?,
-            (Kind::Date, _) => self.push_stored(Date32Type::parse(text)?.into()),
+            (Kind::Float | Kind::Double, _) => self
+                .push_written_float(text.as_bytes(), text.parse().ok()?, true)
+                .ok()?,
+            (Kind::Date, _) => {
+                self.was_cut |= text.contains(':');
+                self.push_stored(Date32Type::parse(text)?.into());
+            }
             (Kind::Time, _) => self.push_stored(Time64MicrosecondType::parse(text)?),
             (Kind::Timestamp { digits, .. }, _) => match (text.parse(), string_to_datetime(&Utc, text)) {
                 (Ok(ms), _) => self.push_timestamp(ms, 3).ok()?,
@@ -295,6 +411,7 @@ impl<'k> Column<'k> {
                 (_, time) => self.push_timestamp(time.ok()?.timestamp_micros(), 6).ok()?,
             },
             (Kind::Decimal { precision, scale }, Values::Decimals(all)) => {
+                Number::parse(text).filter(|number| number.scale() <= (*scale).into())?;
                 all.push(parse_decimal::<Decimal128Type>(text, *precision, scale.cast_signed()).ok()?);
                 self.valid.push(true);
             }

@@ -6,6 +6,7 @@ use csv_core::{ReadFieldResult, Reader, ReaderBuilder};
 use kt_schemas::kind::Kind;
 
 use super::column::{Column, Fit, Values};
+use super::json::Reading;
 
 thread_local! {
     /// A reader takes microseconds to make, so each thread keeps its last, with its delimiter and its buffer.
@@ -40,14 +41,14 @@ pub fn cells(mut line: &[u8], delimiter: u8, mut each: impl FnMut(usize, &[u8]) 
 }
 
 /// An empty cell is null.
-pub fn read(line: &[u8], delimiter: u8, column: &mut Column<'_>) -> Fit {
+pub fn read(line: &[u8], delimiter: u8, column: &mut Column<'_>, reading: &mut Reading) -> Fit {
     let Values::Struct(fields) = &mut column.values else {
         return column.push_bytes(line);
     };
     let count = cells(line, delimiter, |place, cell| match fields.columns.get_mut(place) {
-        Some(Some(column)) if !cell.is_empty() => column
-            .push_bytes(cell)
-            .map_err(|why| format!("{}: {why}", fields.name(place))),
+        Some(Some(column)) if !cell.is_empty() => {
+            push(cell, &fields.all[place].0, column, reading).map_err(|why| format!("{}: {why}", fields.name(place)))
+        }
         _ => Ok(()),
     })?;
     match count == fields.columns.len() {
@@ -56,11 +57,27 @@ pub fn read(line: &[u8], delimiter: u8, column: &mut Column<'_>) -> Fit {
     }
 }
 
+/// Whether a text begins like a number, and has an exponent only beside a point or a sign.
+pub fn is_number(cell: &[u8]) -> bool {
+    let digits = cell.strip_prefix(b"-").unwrap_or(cell);
+    let may_be_hex = digits.iter().all(u8::is_ascii_alphanumeric) && !digits.iter().all(u8::is_ascii_digit);
+    matches!(digits, [b'0'] | [b'0', b'.', ..] | [b'1'..=b'9', ..]) && !may_be_hex
+}
+
+fn push(cell: &[u8], name: &str, column: &mut Column<'_>, reading: &mut Reading) -> Fit {
+    if !reading.is_inferred {
+        return column.push_bytes(cell);
+    }
+    if matches!(column.kind, Kind::Any | Kind::Null) && matches!(kind_of(cell), Kind::Long | Kind::Double) {
+        reading.mixed.push(name.to_owned());
+    }
+    reading.text(str::from_utf8(cell).map_err(|_| "it is not UTF-8")?, column)
+}
+
 /// A number with a sign or zeros before it is text, such as a phone number or a postal code. So is a whole one beyond 64 bits,
 /// and `1e5`, which may be hexadecimal.
 pub fn kind_of(cell: &[u8]) -> Kind {
-    let digits = cell.strip_prefix(b"-").unwrap_or(cell);
-    let is_number = matches!(digits, [b'0'] | [b'0', b'.', ..] | [b'1'..=b'9', ..]);
+    let is_number = is_number(cell);
     match str::from_utf8(cell) {
         Ok("") => Kind::Null,
         Ok(text) if is_number && text.parse::<i64>().is_ok() => Kind::Long,

@@ -5,7 +5,9 @@ use base64::prelude::BASE64_STANDARD;
 use jiter::{Jiter, JiterError, NumberAny, NumberInt, Peek};
 use kt_schemas::kind::Kind;
 
+use super::cases::Cases;
 use super::column::{Column, Fields, Fit, Values};
+use super::delimited;
 
 #[derive(Debug, Default)]
 pub struct Reading {
@@ -15,6 +17,10 @@ pub struct Reading {
     pub is_avro: bool,
     /// The fields of this record for which the table has no column, with their paths.
     pub missed: Vec<String>,
+    /// Whether the types come from records, and neither from a schema nor from the user.
+    pub is_inferred: bool,
+    /// The fields of this record that have a number in a column of text, with their paths.
+    pub mixed: Vec<String>,
 }
 
 fn invalid(e: JiterError) -> String {
@@ -41,6 +47,7 @@ impl Reading {
             return Ok(());
         }
         self.missed.clear();
+        self.mixed.clear();
         fields
             .columns
             .iter_mut()
@@ -72,7 +79,7 @@ impl Reading {
             }
             rest = match &value[json.current_index()..] {
                 [b',', b' ', rest @ ..] | [b',', rest @ ..] => rest,
-                b"}" if self.missed.is_empty() => return Some(()),
+                b"}" if self.missed.is_empty() && self.mixed.is_empty() => return Some(()),
                 _ => return None,
             };
         }
@@ -80,35 +87,119 @@ impl Reading {
     }
 
     fn object(&mut self, json: &mut Jiter<'_>, fields: &mut Fields<'_>, row: usize) -> Fit {
-        let (mut key, mut guess) = (json.known_object().map_err(invalid)?, 0);
+        let (mut key, mut guess, mut cases) = (json.known_object().map_err(invalid)?, 0, Cases::default());
         while let Some(name) = key {
             let place = fields.find(name, guess, self.is_declared);
-            let missed = (place.is_none() && !self.is_declared).then(|| name.to_owned());
-            let next = json.peek().map_err(invalid)?;
-            match place.and_then(|place| Some((place, fields.columns[place].as_mut()?))) {
-                Some((place, column)) => {
-                    // Of a repeated field, the last counts.
-                    column.resize(row);
-                    let known = self.missed.len();
-                    let read = self.value(json, next, column);
-                    read.map_err(|why| format!("{}: {why}", fields.name(place)))?;
-                    self.missed[known..]
-                        .iter_mut()
-                        .for_each(|path| *path = format!("{}.{path}", fields.name(place)));
-                }
+            let renamed = fields.renamed(name).filter(|own| self.is_avro && Some(*own) != place);
+            let missed = (place.or(renamed).is_none() && !self.is_declared).then(|| name.to_owned());
+            let taken = place.filter(|place| {
+                let column = fields.columns[*place].as_ref();
+                column.is_some_and(|column| {
+                    !self.is_declared || cases.takes(*place, fields.name(*place), name, column.len() > row)
+                })
+            });
+            let (next, start) = (json.peek().map_err(invalid)?, json.current_index());
+            match taken {
+                // Of a repeated field, the last counts.
+                Some(place) => self.field(fields, place, row, |own, column| own.value(json, next, column))?,
                 None => {
                     json.known_skip(next).map_err(invalid)?;
                     self.missed.extend(missed.filter(|_| next != Peek::Null));
                 }
             }
+            if let Some(place) = renamed {
+                self.fill(fields, place, row, json.slice_to_current(start))?;
+            }
             guess = place.map_or(guess, |place| place + 1);
             key = json.next_key().map_err(invalid)?;
+        }
+        cases.finish()?;
+        self.add_defaults(fields, row)
+    }
+
+    /// Replaces the value of a field, and puts its name before all that `read` reports.
+    fn field(
+        &mut self,
+        fields: &mut Fields<'_>,
+        place: usize,
+        row: usize,
+        read: impl FnOnce(&mut Self, &mut Column<'_>) -> Fit,
+    ) -> Fit {
+        let (name, known) = (fields.name(place), self.findings());
+        let Some(column) = &mut fields.columns[place] else {
+            return Ok(());
+        };
+        column.resize(row);
+        read(self, column).map_err(|why| format!("{name}: {why}"))?;
+        self.name_findings(known, name);
+        Ok(())
+    }
+
+    #[inline]
+    pub fn findings(&self) -> [usize; 2] {
+        [self.missed.len(), self.mixed.len()]
+    }
+
+    /// Puts the name of a field before the paths that were found since [`Reading::findings`].
+    #[inline]
+    pub fn name_findings(&mut self, [missed, mixed]: [usize; 2], name: &str) {
+        for path in self.missed[missed..].iter_mut().chain(&mut self.mixed[mixed..]) {
+            *path = if path.is_empty() {
+                name.to_owned()
+            } else {
+                format!("{name}.{path}")
+            };
+        }
+    }
+
+    /// Gives a field this JSON, unless it has a value.
+    fn fill(&mut self, fields: &mut Fields<'_>, place: usize, row: usize, json: &[u8]) -> Fit {
+        match fields.columns[place].as_ref().is_some_and(|column| column.len() == row) {
+            true => self.field(fields, place, row, |own, column| own.whole(json, column)),
+            false => Ok(()),
+        }
+    }
+
+    #[inline]
+    pub fn add_defaults(&mut self, fields: &mut Fields<'_>, row: usize) -> Fit {
+        for n in 0..fields.evolved.len() {
+            let (place, field) = fields.evolved[n];
+            if let Some(json) = field.default.as_ref().filter(|_| self.is_avro) {
+                self.fill(fields, place, row, json.as_bytes())?;
+            }
         }
         Ok(())
     }
 
+    /// Notes that a number is about to become text.
+    #[inline]
+    pub fn note_number(&mut self, column: &Column<'_>) {
+        if column.is_text() && !self.is_declared {
+            self.mixed.push(String::new());
+        }
+    }
+
+    /// Adds a string or a cell. Unless the user has asked for a number, `007` is none.
+    #[inline]
+    pub fn text(&self, text: &str, column: &mut Column<'_>) -> Fit {
+        if !self.is_inferred || column.is_text() {
+            return column.push_text(text);
+        }
+        let is_number = delimited::is_number(text.as_bytes()) || ["NaN", "Infinity", "-Infinity"].contains(&text);
+        match column.kind {
+            Kind::Double if is_number && let Ok(nearest) = text.parse() => {
+                column.push_written_float(text.as_bytes(), nearest, false)
+            }
+            Kind::Long | Kind::Decimal { .. } if is_number => {
+                column.push_text(text).or_else(|_| column.push_written(text))
+            }
+            Kind::Bool => column.push_text(text),
+            _ => Err(column.misfit(format_args!("{text:?}"))),
+        }
+    }
+
     fn value(&mut self, json: &mut Jiter<'_>, next: Peek, column: &mut Column<'_>) -> Fit {
-        let row = column.len();
+        let (row, start) = (column.len(), json.current_index());
         match (next, &mut column.values) {
             (Peek::Null, _) => {
                 column.push_null();
@@ -118,10 +209,12 @@ impl Reading {
                 let text = json.known_str().map_err(invalid)?;
                 match column.kind {
                     Kind::Bytes => column.push_bytes(&self.bytes(text).ok_or("the bytes are not Base64")?),
-                    _ => column.push_text(text),
+                    _ => self.text(text, column),
                 }
             }
-            (Peek::True | Peek::False, _) => column.push_bool(json.known_bool(next).map_err(invalid)?),
+            (Peek::True | Peek::False, Values::Integers(_)) => {
+                column.push_bool(json.known_bool(next).map_err(invalid)?)
+            }
             (Peek::Object, Values::Struct(fields)) => self.object(json, fields, row).and_then(|()| column.close()),
             (Peek::Object, Values::Map(_, both)) => {
                 let mut key = json.known_object().map_err(invalid)?;
@@ -141,19 +234,29 @@ impl Reading {
                 }
                 column.close()
             }
-            (_, Values::Floats(_)) if next.is_num() => column.push_float(json.known_float(next).map_err(invalid)?),
-            (_, Values::Integers(_)) if next.is_num() => match json.known_number(next).map_err(invalid)? {
-                NumberAny::Int(NumberInt::Int(number)) => column.push_integer(number),
-                NumberAny::Float(number) => column.push_float(number),
-            },
-            _ => {
-                let start = json.current_index();
-                json.known_skip(next).map_err(invalid)?;
-                let text = json.slice_to_current(start);
-                match column.is_text() || matches!(column.kind, Kind::Decimal { .. }) {
-                    true => column.push_bytes(text),
-                    false => Err(column.misfit(String::from_utf8_lossy(text))),
+            (_, Values::Floats(_)) if next.is_num() => {
+                let nearest = json.known_float(next).map_err(invalid)?;
+                column.push_written_float(json.slice_to_current(start), nearest, self.is_declared || self.is_avro)
+            }
+            (_, Values::Integers(_))
+                if next.is_num()
+                    && let Ok(number) = json.known_number(next) =>
+            {
+                match number {
+                    NumberAny::Int(NumberInt::Int(number)) => column.push_integer(number),
+                    NumberAny::Float(_) => column.push_written(&String::from_utf8_lossy(json.slice_to_current(start))),
                 }
+            }
+            _ => {
+                json.known_skip(next).map_err(invalid)?;
+                let text = str::from_utf8(json.slice_to_current(start)).map_err(|_| "it is not UTF-8")?;
+                if !column.is_text() || (self.is_inferred && *column.kind != Kind::Any) {
+                    return column.push_written(text);
+                }
+                if next.is_num() {
+                    self.note_number(column);
+                }
+                column.push_text(text)
             }
         }
     }

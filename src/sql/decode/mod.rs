@@ -1,8 +1,10 @@
 //! From records to batches of rows. Only the columns that a query uses are decoded.
 
+mod cases;
 mod column;
 pub mod delimited;
 pub mod json;
+pub mod number;
 mod part;
 
 use std::ops::ControlFlow;
@@ -94,9 +96,7 @@ struct Rows<'k> {
 impl<'k> Rows<'k> {
     fn new(of: &'k Decoding) -> Self {
         let (layout, uses) = (&*of.layout, |source| of.sources.contains(&source));
-        let time_field = layout
-            .time_field
-            .filter(|_| of.sources.iter().any(|source| source.needs_row_time()));
+        let time_field = layout.time_field.filter(|_| uses(Source::RowTime));
         let is_used = |field| uses(Source::Field(field)) || time_field == Some(field);
         let has_value = time_field.is_some()
             || of
@@ -150,6 +150,9 @@ impl<'k> Rows<'k> {
                 Fault::Record(why) => Fault::Record(format!("{name}{why}")),
                 other => other,
             })?;
+            for field in &part.reading.mixed {
+                run.mixed(record, field).map_err(Fault::Statement)?;
+            }
             for field in &part.reading.missed {
                 let text =
                     || format!("the field {field}, which the sample lacks, so it has no column; try --sample all");
@@ -173,16 +176,15 @@ impl<'k> Rows<'k> {
             });
         }
         let timestamp = record.timestamp.ms().filter(|ms| *ms != -1);
-        let row_time = self.field_time().unwrap_or(timestamp);
+        let row_time = self
+            .time_column()
+            .map_or(Ok(timestamp), |column| time_in(column, layout))?;
         for (source, column) in &mut self.others {
-            let window = |size: i64| row_time.map(|ms| ms.saturating_sub(ms.rem_euclid(size)));
             let number = match *source {
                 Source::Partition => Some(record.partition.into()),
                 Source::Offset => Some(record.offset),
                 Source::Timestamp => timestamp,
                 Source::RowTime => row_time,
-                Source::WindowStart(size) => window(size),
-                Source::WindowEnd(size) => window(size).map(|start| start.saturating_add(size)),
                 Source::IsTombstone => Some(record.value.is_none().into()),
                 Source::KeyBytes | Source::ValueBytes => {
                     if let Some(bytes) = if *source == Source::KeyBytes {
@@ -195,7 +197,7 @@ impl<'k> Rows<'k> {
                     None
                 }
                 Source::Headers | Source::HeaderBytes => add_headers(record, column).map(|()| None)?,
-                Source::Key | Source::Value | Source::Field(_) => None,
+                Source::Key | Source::Value | Source::Field(_) | Source::WindowStart | Source::WindowEnd => None,
             };
             number.into_iter().for_each(|number| column.push_stored(number));
             column.resize(self.count + 1);
@@ -203,17 +205,11 @@ impl<'k> Rows<'k> {
         Ok(())
     }
 
-    /// The time in the record that was just read, if a field has that.
-    fn field_time(&self) -> Option<Option<i64>> {
-        let Values::Struct(fields) = &self.value.as_ref()?.column.values else {
-            return None;
-        };
-        let column = fields.columns[self.time_field?].as_ref()?;
-        let unit = match column.kind {
-            Kind::Timestamp { digits, .. } => 10_i64.pow(digits - 3),
-            _ => 1,
-        };
-        Some(column.last_integer().map(|units| units.div_euclid(unit)))
+    fn time_column(&self) -> Option<&Column<'k>> {
+        match &self.value.as_ref()?.column.values {
+            Values::Struct(fields) => fields.columns[self.time_field?].as_ref(),
+            _ => None,
+        }
     }
 
     fn finish(self) -> Result<RecordBatch> {
@@ -251,6 +247,20 @@ impl<'k> Rows<'k> {
             self.of.sources.iter().filter_map(array).collect(),
             &options,
         )?)
+    }
+}
+
+/// The milliseconds in the last value of a column.
+fn time_in(column: &Column<'_>, layout: &Layout) -> std::result::Result<Option<i64>, String> {
+    match (column.kind, &layout.time_pattern) {
+        (_, Some(pattern)) => column
+            .last_text()
+            .map(|text| pattern.parse(text, crate::types::UTC))
+            .transpose(),
+        (Kind::Timestamp { digits, .. }, _) => Ok(column
+            .last_integer()
+            .map(|units| units.div_euclid(10_i64.pow(digits - 3)))),
+        _ => Ok(column.last_integer()),
     }
 }
 

@@ -9,6 +9,7 @@ use kt_schemas::framing::{KEY_HEADER, SchemaId, VALUE_HEADER};
 use kt_schemas::kind::Kind;
 use kt_schemas::record::{Dialect, Framed};
 
+use super::cases::Cases;
 use super::column::{Column, Fields, Fit, Values};
 use super::delimited;
 use super::json::Reading;
@@ -61,8 +62,47 @@ impl Side {
 struct Writer {
     id: SchemaId,
     schema: Arc<Schema>,
-    /// For an Avro record: the column of each field, and the fields that the table lacks.
-    places: Option<(Vec<Option<usize>>, Vec<String>)>,
+    /// For an Avro record.
+    places: Option<Places>,
+}
+
+#[derive(Debug, Default)]
+struct Places {
+    /// For each field that is used: the column of its name, and the one that has it as an alias.
+    columns: Vec<Option<[Option<usize>; 2]>>,
+    /// The fields that the table lacks.
+    missed: Vec<String>,
+}
+
+impl Places {
+    fn of(names: &[&str], fields: &mut Fields<'_>, is_declared: bool) -> Result<Self, String> {
+        let (mut places, mut cases) = (Self::default(), Cases::default());
+        // For each column, the field that gives it its value.
+        let mut givers = vec![None; fields.columns.len()];
+        let found = Vec::from_iter(
+            names
+                .iter()
+                .enumerate()
+                .map(|(n, name)| [fields.find(name, n, is_declared), fields.renamed(name)]),
+        );
+        for (n, [own, _]) in found.iter().enumerate() {
+            if let Some(place) = own.filter(|place| fields.columns[*place].is_some())
+                && cases.takes(place, fields.name(place), names[n], givers[place].is_some())
+            {
+                givers[place] = Some(n);
+            }
+        }
+        for (n, [own, renamed]) in found.into_iter().enumerate() {
+            places
+                .missed
+                .extend((own.or(renamed).is_none() && !is_declared).then(|| names[n].to_owned()));
+            let own = own.filter(|place| givers[*place] == Some(n));
+            let renamed = renamed.filter(|place| fields.columns[*place].is_some() && givers[*place].is_none());
+            renamed.into_iter().for_each(|place| givers[place] = Some(n));
+            places.columns.push(own.or(renamed).map(|_| [own, renamed]));
+        }
+        cases.finish().map(|()| places)
+    }
 }
 
 #[derive(Debug)]
@@ -70,6 +110,8 @@ pub struct PartReader<'k> {
     side: Side,
     part: &'k Part,
     topic: &'k str,
+    /// The key that stands for null in a table.
+    null: Option<&'static [u8]>,
     cluster: &'k Cluster,
     pub column: Column<'k>,
     pub reading: Reading,
@@ -84,14 +126,17 @@ impl<'k> PartReader<'k> {
         if let Kind::Struct(all) = &part.kind {
             column.values = Values::Struct(Fields::new(all, is_used));
         }
+        column.evolve(&part.evolved, part.is_declared);
         let reading = Reading {
             is_declared: part.is_declared,
+            is_inferred: !part.is_declared && !matches!(part.format, Format::Registry(_)),
             ..Reading::default()
         };
         Self {
             side,
             part,
             topic: &layout.topic,
+            null: (side == Side::Key && layout.is_table).then(|| part.null_key()),
             cluster,
             column,
             reading,
@@ -102,7 +147,8 @@ impl<'k> PartReader<'k> {
     /// Adds one row, unless it fails.
     pub fn read(&mut self, record: &Received<'_>) -> Result<(), Fault> {
         self.reading.missed.clear();
-        let Some(bytes) = self.side.of(record) else {
+        self.reading.mixed.clear();
+        let Some(bytes) = self.side.of(record).filter(|bytes| Some(*bytes) != self.null) else {
             self.column.push_null();
             return Ok(());
         };
@@ -110,7 +156,7 @@ impl<'k> PartReader<'k> {
             Format::Kafka => Ok(plain(bytes, &mut self.column)?),
             Format::Escaped => Ok(self.column.push_text(&super::as_text(bytes))?),
             Format::Json => Ok(self.json(bytes)?),
-            Format::Delimited(delimiter) => Ok(delimited::read(bytes, delimiter, &mut self.column)?),
+            Format::Delimited(delimiter) => Ok(delimited::read(bytes, delimiter, &mut self.column, &mut self.reading)?),
             Format::Registry(_) => self.framed(record),
         }
     }
@@ -133,16 +179,25 @@ impl<'k> PartReader<'k> {
             .ok_or_else(|| "it names no schema".to_owned())?;
         let known = self.writers.iter().position(|writer| writer.id == framed.id);
         let place = known.map_or_else(|| self.look_up(&framed.id), Ok)?;
-        let (writer, reading) = (&self.writers[place], &mut self.reading);
+        let (writer, reading, row) = (&self.writers[place], &mut self.reading, self.column.len());
         reading.is_avro = matches!(*writer.schema, Schema::Avro(_));
         match (&*writer.schema, &writer.places, &mut self.column.values) {
-            (Schema::Avro(schema), Some((places, missed)), Values::Struct(fields)) => {
-                reading.missed.extend_from_slice(missed);
-                let read = schema.read_fields(framed.data(), places, |place, datum| match &mut fields.columns[place] {
-                    Some(column) => push(datum, column, reading),
-                    None => Ok(()),
+            (Schema::Avro(schema), Some(places), Values::Struct(fields)) => {
+                reading.missed.extend_from_slice(&places.missed);
+                let read = schema.read_fields(framed.data(), &places.columns, |both, datum| {
+                    for place in both.into_iter().flatten() {
+                        let Some(column) = &mut fields.columns[place] else {
+                            continue;
+                        };
+                        let known = reading.findings();
+                        push(datum, column, reading)?;
+                        reading.name_findings(known, fields.name(place));
+                    }
+                    Ok(())
                 });
-                Ok(read.map_err(|e| e.0).and_then(|()| self.column.close())?)
+                read.map_err(|e| e.0)?;
+                reading.add_defaults(fields, row)?;
+                Ok(self.column.close()?)
             }
             (Schema::Json(_), ..) => Ok(self.json(framed.data())?),
             (schema, ..) => {
@@ -172,18 +227,9 @@ impl<'k> PartReader<'k> {
             ));
         }
         let places = match (&*schema, &mut self.column.values) {
-            (Schema::Avro(avro), Values::Struct(fields)) => avro.field_names().map(|names| {
-                let (mut places, mut missed) = (Vec::new(), Vec::new());
-                for name in names {
-                    let place = fields.find(name, places.len(), self.part.is_declared);
-                    missed.extend((place.is_none() && !self.part.is_declared).then(|| name.to_owned()));
-                    // Two fields may differ only in case, and a column takes one value.
-                    places.push(
-                        place.filter(|place| fields.columns[*place].is_some() && !places.contains(&Some(*place))),
-                    );
-                }
-                (places, missed)
-            }),
+            (Schema::Avro(avro), Values::Struct(fields)) if let Some(names) = avro.field_names() => {
+                Some(Places::of(&Vec::from_iter(names), fields, self.part.is_declared)?)
+            }
             _ => None,
         };
         self.writers.push(Writer {
@@ -194,17 +240,27 @@ impl<'k> PartReader<'k> {
         Ok(self.writers.len() - 1)
     }
 
-    /// What Protobuf's records have beyond their schemas.
+    /// What Protobuf's records have beyond their schemas, and times beyond their types.
     pub fn warnings(&self) -> impl Iterator<Item = String> {
-        self.writers.iter().filter_map(|writer| match &*writer.schema {
+        let unknown = self.writers.iter().filter_map(|writer| match &*writer.schema {
             Schema::Protobuf(schema) => schema.take_warning(),
             _ => None,
-        })
+        });
+        let cut = |field| {
+            format!(
+                "{field} of {} has times that are finer than its type, and are cut; CREATE STREAM can declare it TIMESTAMP(9)",
+                self.topic
+            )
+        };
+        unknown.chain(self.column.cut_time("a column").map(cut))
     }
 }
 
 #[inline]
 fn push(datum: Datum<'_>, column: &mut Column<'_>, reading: &mut Reading) -> Fit {
+    if let Datum::Integer(_) | Datum::Float(_) = datum {
+        reading.note_number(column);
+    }
     match datum {
         Datum::Null => {
             column.push_null();

@@ -254,6 +254,7 @@ impl Dialect {
                 };
                 let own = match (name.as_str(), only_argument(&list.args)) {
                     ("count_distinct", Some(argument)) => return Some(format!("COUNT(DISTINCT {argument})")),
+                    ("from_unixtime", Some(argument)) => return Some(format!("TO_TIMESTAMP_LTZ({argument}, 3)")),
                     ("as_value", Some(argument)) => return Some(format!("({argument})")),
                     ("collect_set", Some(argument)) => return Some(format!("ARRAY_AGG(DISTINCT {argument})")),
                     // Flink's average of whole numbers is a whole number.
@@ -300,6 +301,20 @@ impl VisitorMut for Dialect {
     }
 
     fn post_visit_expr(&mut self, expr: &mut Expr) -> ControlFlow<Error> {
+        if let Expr::Function(call) = expr
+            && [
+                "`regexp_extract`",
+                "`regexp_extract_all`",
+                "`unix_timestamp`",
+                "`convert_tz`",
+            ]
+            .contains(&call.name.to_string().as_str())
+        {
+            return ControlFlow::Break(Error::Other(format!(
+                "{} means something else in Flink; leave it out, and add Flink's own to the result",
+                call.name
+            )));
+        }
         if let Some(sql) = self.translate(expr) {
             *expr = verbatim(sql);
         }

@@ -161,6 +161,9 @@ pub fn source(session: &Session, name: &str, table: &TopicTable, query: &Query, 
                 (Source::Timestamp, _) => metadata("timestamp"),
                 (Source::Headers, _) => format!("{} MAP<STRING, BYTES> METADATA FROM 'headers' VIRTUAL", quoted(own)),
                 (Source::RowTime, _) => match layout.time_field.map(|n| &layout.fields()[n]) {
+                    Some((field, Kind::Text)) => {
+                        refuse!("Flink gets no TIMESTAMP_FORMAT; a job of kt can write {field} as a TIMESTAMP first")
+                    }
                     Some((field, Kind::Long)) => format!("{} AS TO_TIMESTAMP_LTZ({}, 3)", quoted(own), quoted(field)),
                     Some((field, _)) => format!("{} AS CAST({} AS TIMESTAMP_LTZ(3))", quoted(own), quoted(field)),
                     None => format!("{} AS `_timestamp`", quoted(own)),

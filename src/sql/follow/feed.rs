@@ -36,16 +36,26 @@ struct Position {
     next: i64,
     /// The end that the partition is known to have.
     end: i64,
+    /// The one that it had when reading began.
+    first_end: i64,
 }
 
 impl Feed {
     /// Each span has the end that its partition has now. Without `stops`, reading goes on beyond it, and in what the scope
     /// of `partitions` gets.
     pub fn new(run: &Arc<Run>, partitions: &Partitions, mut spans: Vec<Span>, stops: bool) -> Result<Self> {
+        run.note_open_transactions(partitions);
         let mut positions = BTreeMap::new();
         for span in &mut spans {
             let (next, end) = (span.start, span.end.unwrap_or(0));
-            positions.insert(span.partition.partition, Position { next, end });
+            positions.insert(
+                span.partition.partition,
+                Position {
+                    next,
+                    end,
+                    first_end: if stops { run.end(&span.partition, end) } else { end },
+                },
+            );
             span.end = span.end.filter(|_| stops).map(|end| run.end(&span.partition, end));
         }
         Ok(Self {
@@ -66,6 +76,10 @@ impl Feed {
     pub fn positions(&self) -> BTreeMap<i32, i64> {
         let positions = self.positions.iter();
         positions.map(|(partition, own)| (*partition, own.next)).collect()
+    }
+
+    pub fn has_read_the_past(&self) -> bool {
+        self.positions.values().all(|own| own.next >= own.first_end)
     }
 
     pub fn knows(&self, span: &Span) -> bool {

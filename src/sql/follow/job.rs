@@ -7,24 +7,25 @@
 //! A job with state has one id for all partitions. The member that gets partition 0 does the work, and the others stand by.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use futures_util::future::{join_all, try_join_all};
 use kt_client::admin::{Admin, OffsetAndMetadata};
 use kt_client::consumer::{Scope, WorkGroup};
 use kt_client::net::backoff::Backoff;
-use kt_client::net::metadata::is_other_topic;
 use kt_client::producer::{Identity, Options, Outbox, Producer};
 use kt_client::waits;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::records::{Chunk, Span};
+use kt_ops::storage::describe_new;
 use uuid::Uuid;
 
 use parking_lot::Mutex;
 
 use super::feed::{Fed, Feed};
 use super::pipeline::{Origin, Pipeline};
+use super::resume::Topics;
 use super::sink::Sink;
 use super::{Following, state};
 use crate::error::{Error, Result, refuse};
@@ -38,16 +39,10 @@ pub struct Job {
     pub fingerprint: String,
     /// The one that has shown the query to be right. The first assignment takes it.
     pub first_pipeline: Mutex<Option<Pipeline>>,
-    pub last_commit: Mutex<Commit>,
+    /// Whether this process has created the target, and has committed nothing since.
+    pub is_target_new: AtomicBool,
     /// How many partitions the source had when this member last looked.
     pub partition_count: AtomicUsize,
-}
-
-/// Offsets that this process has committed. The group stores them by the topic's name, even if that was another by then.
-#[derive(Default)]
-pub struct Commit {
-    topic_id: Uuid,
-    offsets: BTreeMap<i32, i64>,
 }
 
 /// One producer's share of a step.
@@ -60,6 +55,7 @@ struct Transaction {
 struct Shift {
     pipeline: Pipeline,
     feed: Feed,
+    target_id: Uuid,
     /// By partition, or only that of partition 0 for all.
     producers: BTreeMap<i32, Producer>,
     /// The offsets that the group is known to have.
@@ -88,7 +84,7 @@ impl Job {
 
     /// Fixes where a new job begins that is to skip the past: for all partitions at once, and before it joins its group.
     pub async fn mark_start(&self) -> Result {
-        if !self.following.starts_at_end() {
+        if !self.following.starts_at_end {
             return Ok(());
         }
         let ends = self.ends().await?;
@@ -218,7 +214,11 @@ impl Job {
         try_join_all(partitions.map(fence)).await.map(BTreeMap::from_iter)
     }
 
-    async fn committed(&self, partitions: Vec<TopicPartition>, is_stable: bool) -> Result<BTreeMap<i32, i64>> {
+    async fn committed(
+        &self,
+        partitions: Vec<TopicPartition>,
+        is_stable: bool,
+    ) -> Result<BTreeMap<i32, OffsetAndMetadata>> {
         let (admin, asked) = (self.admin().await?, [(self.group.clone(), Some(partitions))]);
         let mut offsets = admin.list_group_offsets(&asked, is_stable).await.remove(0).1;
         // Before Kafka 2.5. The fencing has ended the transactions there, too.
@@ -230,8 +230,8 @@ impl Job {
         }
         let known = offsets?
             .into_iter()
-            .filter_map(|(tp, offset)| Some((tp.partition, offset?.offset)));
-        Ok(known.filter(|(_, offset)| *offset >= 0).collect())
+            .filter_map(|(tp, offset)| Some((tp.partition, offset?)));
+        Ok(known.filter(|(_, own)| own.offset >= 0).collect())
     }
 
     async fn begin(&self, own: &BTreeSet<i32>, pipeline: Option<Pipeline>) -> Result<Shift> {
@@ -260,22 +260,18 @@ impl Job {
             // The group hands out new partitions.
             partitions.set_scope(Scope::Assigned);
         }
-        let topic_id = partitions.topic_id();
-        let (starts, committed) = match &mut pipeline.aggregate {
-            Some(aggregate) => (state::load(self, topic_id, aggregate).await?, BTreeMap::new()),
+        let target = describe_new(self.admin().await?, &[self.sink.topic.to_string()])
+            .await?
+            .remove(0);
+        let topics = Topics {
+            source: partitions.topic_id(),
+            target: target.topic_id,
+        };
+        let starts = match &mut pipeline.aggregate {
+            Some(aggregate) => state::load(self, topics, aggregate).await?,
             None => {
-                let mut committed = self
-                    .committed(spans.iter().map(|span| span.partition.clone()).collect(), true)
-                    .await?;
-                let last = self.last_commit.lock();
-                if is_other_topic(last.topic_id, topic_id) {
-                    let (id, topic) = (&self.id, self.topic());
-                    of.run.tell(&format!(
-                        "warning: job {id}: topic {topic} was deleted and created again; reading from the start"
-                    ));
-                    committed.retain(|partition, offset| last.offsets.get(partition) != Some(offset));
-                }
-                (committed.clone(), committed)
+                let own = spans.iter().map(|span| span.partition.clone()).collect();
+                self.valid_offsets(self.committed(own, true).await?, topics)
             }
         };
         for span in &mut spans {
@@ -295,8 +291,10 @@ impl Job {
         Ok(Shift {
             pipeline,
             feed: Feed::new(&of.run, &partitions, spans, of.stops_at_end)?,
+            target_id: topics.target,
             producers,
-            committed,
+            // The first step commits all, with the ids of the topics.
+            committed: BTreeMap::new(),
         })
     }
 
@@ -315,7 +313,7 @@ impl Job {
             offsets: Vec::new(),
         };
         let mut work = BTreeMap::<i32, Transaction>::new();
-        for output in shift.pipeline.step(chunks, shift.feed.behind())? {
+        for output in shift.pipeline.step(chunks, &shift.feed)? {
             let partition = if let Origin::Records { partition, .. } = output.origin {
                 partition
             } else {
@@ -324,6 +322,10 @@ impl Job {
             let own = work.entry(owner(partition)).or_insert_with(new);
             self.sink.add(&output, &target, &mut own.outbox)?;
         }
+        let topics = Topics {
+            source: shift.feed.topic_id,
+            target: shift.target_id,
+        };
         let positions = shift.feed.positions();
         for (n, next) in positions
             .iter()
@@ -333,24 +335,23 @@ impl Job {
             own.offsets.push((TopicPartition::new(self.topic(), *n), *next));
         }
         if let (Some(aggregate), Some(to), Some(own)) = (&shift.pipeline.aggregate, &state, work.get_mut(&0)) {
-            state::save(self, aggregate, &shift.feed, to, &mut own.outbox)?;
+            state::save(self, aggregate, &shift.feed, topics, to, &mut own.outbox)?;
         }
-        *self.last_commit.lock() = Commit {
-            topic_id: shift.feed.topic_id,
-            offsets: positions.clone(),
-        };
         let commits = shift.producers.iter_mut().filter_map(|(n, producer)| {
             let Transaction { outbox, offsets } = work.remove(n)?;
             Some(async move {
                 producer.write_all(outbox).await?;
                 match offsets.is_empty() {
                     true => Ok(producer.commit().await?),
-                    false => Ok(producer.commit_with_offsets(&self.group, &offsets).await?),
+                    false => Ok(producer
+                        .commit_with_metadata(&self.group, &offsets, &topics.metadata())
+                        .await?),
                 }
             })
         });
         // Each to its end, so that none is left open because another has failed.
         join_all(commits).await.into_iter().collect::<Result>()?;
+        self.is_target_new.store(false, Ordering::Relaxed);
         shift.committed = positions;
         Ok(())
     }
@@ -363,7 +364,10 @@ impl Job {
         loop {
             let partitions = ends.iter().map(|(partition, _)| partition.clone()).collect();
             let committed = self.committed(partitions, false).await?;
-            if ends.iter().all(|(own, end)| committed.get(&own.partition) >= Some(end)) {
+            if ends
+                .iter()
+                .all(|(own, end)| committed.get(&own.partition).is_some_and(|at| at.offset >= *end))
+            {
                 return Ok(());
             }
             backoff.wait().await;

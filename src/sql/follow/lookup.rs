@@ -20,7 +20,7 @@ use crate::error::{Error, Result, refuse};
 use crate::rows::batch;
 
 /// What the maps take for each row, beyond its bytes.
-const ROW_OVERHEAD: usize = 160;
+pub const ROW_OVERHEAD: usize = 160;
 
 type Bytes = Arc<[u8]>;
 
@@ -47,7 +47,7 @@ struct Table {
     max_bytes: usize,
 }
 
-fn converter(types: impl Iterator<Item = DataType>) -> Result<RowConverter> {
+pub fn converter(types: impl Iterator<Item = DataType>) -> Result<RowConverter> {
     Ok(RowConverter::new(types.map(SortField::new).collect())?)
 }
 
@@ -193,11 +193,11 @@ impl Lookup {
             match fed {
                 Some(Fed::Chunks(chunks)) => {
                     for chunk in chunks {
-                        pipeline.rows(&chunk, |carried, tombstones, flow| {
-                            let is_there = tombstones.values().iter().map(|is_gone| !is_gone);
+                        for (carried, flow) in pipeline.read(&chunk)? {
+                            let is_there = carried.tombstones.values().iter().map(|is_gone| !is_gone);
                             let ids = carried.keys.as_binary::<i32>().iter();
-                            self.table.update(ids.zip(is_there), &flow)
-                        })?;
+                            self.table.update(ids.zip(is_there), &pipeline.rows(flow)?)?;
+                        }
                     }
                 }
                 Some(Fed::Recreated(change)) => {

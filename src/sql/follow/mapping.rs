@@ -190,6 +190,7 @@ impl Selected {
                 );
             }
             (target.value, target.time_field) = (source.value.clone(), source.time_field);
+            target.time_pattern.clone_from(&source.time_pattern);
             if key == From::Source {
                 target.key_name.clone_from(&source.key_name);
             }

@@ -2,19 +2,23 @@
 //! expect an end, and keep no state that outlives them, so a [`pipeline`] takes their place, a few batches at a time.
 
 mod aggregate;
+mod explode;
 mod feed;
+mod fit;
 pub mod job;
 pub mod jobs;
 mod lookup;
 pub mod mapping;
 pub mod pipeline;
 pub mod push;
+mod resume;
 mod schema;
 pub mod sink;
 pub mod state;
 
 use std::sync::Arc;
 
+use self::mapping::{From, Mapping};
 use datafusion::common::tree_node::{TreeNode, TreeNodeRecursion};
 use datafusion::datasource::source_as_provider;
 use datafusion::execution::SessionState;
@@ -25,7 +29,7 @@ use self::pipeline::Pipeline;
 use crate::error::{Result, refuse};
 use crate::run::Run;
 use crate::session::Options;
-use crate::syntax::query::{Emit, Query};
+use crate::syntax::query::{Emit, Query, Window};
 use crate::topic::TopicTable;
 
 /// The other rules of DataFusion's optimizer make plans that a pipeline has no steps for.
@@ -38,14 +42,29 @@ const RULES: [&str; 4] = [
 /// As in ksqlDB. With `EMIT FINAL`, windows close at once.
 const DEFAULT_GRACE_MS: i64 = 24 * 3_600_000;
 
+/// What becomes of a record without a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Tombstones {
+    /// A row of nulls, as in a query that ends.
+    Rows,
+    /// It deletes its key in the target, too.
+    Passed,
+    /// The job's keys are others.
+    Skipped,
+}
+
 /// A plan that follows a topic, and what it takes to make its pipeline again.
 pub struct Following {
     state: SessionState,
     plan: LogicalPlan,
     pub source: TopicTable,
     pub run: Arc<Run>,
-    /// For a query with a window.
-    grace_ms: Option<i64>,
+    /// With its grace period.
+    window: Option<Window>,
+    tombstones: Tombstones,
+    pub starts_at_end: bool,
+    /// One of so many rows is shown.
+    pub interval: usize,
     is_final: bool,
     memory_bytes: usize,
     stops_at_end: bool,
@@ -69,14 +88,20 @@ impl Following {
             .cloned();
         let plan = Optimizer::with_rules(rules.collect()).optimize(analyzed, &state, |_, _| {})?;
         let is_final = query.emit == Some(Emit::Final);
+        let (source, grace_ms) = (source(&plan)?, if is_final { 0 } else { DEFAULT_GRACE_MS });
         Ok(Self {
-            source: source(&plan)?,
+            // The aggregates of a table are about all its rows.
+            starts_at_end: source.cluster.starts_at_end() && !(source.layout.is_table && has_groups(&plan)),
+            source,
             state,
             plan,
             run,
-            grace_ms: query
-                .window
-                .map(|window| window.grace_ms.unwrap_or(if is_final { 0 } else { DEFAULT_GRACE_MS })),
+            window: query.window.map(|window| Window {
+                grace_ms: window.grace_ms.or(Some(grace_ms)),
+                ..window
+            }),
+            tombstones: Tombstones::Rows,
+            interval: 1,
             is_final,
             memory_bytes: options.memory_bytes,
             stops_at_end: options.stops_at_end,
@@ -87,21 +112,17 @@ impl Following {
         Pipeline::new(self, &self.plan).await
     }
 
-    fn starts_at_end(&self) -> bool {
-        self.source
-            .cluster
-            .props
-            .get("auto.offset.reset")
-            .is_some_and(|reset| reset.trim() == "latest")
-    }
-
     /// Refuses what would mean something else after each restart. `written` is the plan before it was optimized.
-    pub fn check_for_job(&self, written: &LogicalPlan) -> Result {
-        if self.source.layout.is_table {
-            refuse!(
-                "a job reads a stream, and can look rows up in a table with JOIN; name the topic itself after FROM"
-            );
-        }
+    pub fn become_job(&mut self, written: &LogicalPlan, mapping: &Mapping) -> Result {
+        let is_table = self.source.layout.is_table;
+        self.tombstones = match (&mapping.key, &mapping.value) {
+            _ if has_groups(written) => Tombstones::Rows,
+            (From::Source, _) => Tombstones::Passed,
+            _ if is_table => refuse!("the rows of a table keep their keys; GROUP BY makes a table with others"),
+            (_, From::Bytes(_)) => Tombstones::Rows,
+            _ => Tombstones::Skipped,
+        };
+        self.starts_at_end &= !is_table;
         let mut wrong = None;
         written.apply(|node| {
             if let LogicalPlan::Limit(_) = node {
@@ -133,6 +154,10 @@ fn topic_of(scan: &TableScan) -> Option<TopicTable> {
 /// The steps of a plan from its end back to its first table.
 fn spine(plan: &LogicalPlan) -> Vec<&LogicalPlan> {
     std::iter::successors(Some(plan), |node| node.inputs().first().copied()).collect()
+}
+
+fn has_groups(plan: &LogicalPlan) -> bool {
+    spine(plan).iter().any(|node| matches!(node, LogicalPlan::Aggregate(_)))
 }
 
 /// The topic that a plan follows.

@@ -2,20 +2,24 @@
 
 use std::sync::Arc;
 
-use datafusion::arrow::array::{ArrayRef, AsArray, BooleanArray, RecordBatch, UInt32Array};
+use datafusion::arrow::array::{Array, ArrayRef, AsArray, BooleanArray, RecordBatch, UInt32Array};
 use datafusion::arrow::compute::{filter, filter_record_batch, not, take};
 use datafusion::common::DFSchema;
+use datafusion::logical_expr::utils::split_conjunction;
 use datafusion::logical_expr::{Expr, FetchType, LogicalPlan, SkipType};
 use datafusion::physical_expr::PhysicalExpr;
 use kt_ops::records::Chunk;
 
 use super::aggregate::Aggregate;
+use super::explode::Explode;
+use super::feed::Feed;
 use super::lookup::Lookup;
-use super::{Following, spine, topic_of};
+use super::{Following, Tombstones, has_groups, spine, topic_of};
 use crate::decode::Decoding;
-use crate::error::{Result, refuse};
-use crate::planner::SAME_VALUE;
+use crate::error::{Error, Result, refuse};
 use crate::rows::batch;
+use crate::run::LeftOut;
+use crate::topic::TopicTable;
 use crate::topic::bounds::Bounds;
 use crate::topic::layout::Source;
 
@@ -72,6 +76,8 @@ pub struct Carried {
     pub keys: ArrayRef,
     pub times: ArrayRef,
     pub headers: ArrayRef,
+    /// In an output, these records have no row.
+    pub tombstones: BooleanArray,
 }
 
 #[derive(Debug)]
@@ -98,6 +104,7 @@ enum Step {
     Filter(Vec<Formula>),
     Project(Vec<Formula>),
     Lookup(Box<Lookup>),
+    Explode(Explode),
 }
 
 fn apply(steps: &[Step], mut flow: Flow) -> Result<Flow> {
@@ -112,6 +119,7 @@ fn apply(steps: &[Step], mut flow: Flow) -> Result<Flow> {
                 ..flow
             },
             Step::Lookup(lookup) => lookup.join(&flow)?,
+            Step::Explode(explode) => explode.apply(&flow)?,
         };
     }
     Ok(flow)
@@ -119,8 +127,9 @@ fn apply(steps: &[Step], mut flow: Flow) -> Result<Flow> {
 
 pub struct Pipeline {
     pub decoding: Decoding,
-    /// Whether a record without a value has a row.
-    keeps_tombstones: bool,
+    tombstones: Tombstones,
+    /// The conditions that a tombstone has to meet to be passed on.
+    for_tombstones: Vec<Step>,
     before: Vec<Step>,
     pub aggregate: Option<Aggregate>,
     after: Vec<Step>,
@@ -150,7 +159,8 @@ impl Pipeline {
         };
         let mut pipeline = Self {
             decoding: table.decoding(of.run.clone(), scan.projection.as_deref(), &carried, bounds),
-            keeps_tombstones: table.layout.is_table || table.columns.iter().any(|(name, _)| name == SAME_VALUE),
+            tombstones: of.tombstones,
+            for_tombstones: conditions_without_values(of, &table, nodes.last().copied())?,
             before: Vec::new(),
             aggregate: None,
             after: Vec::new(),
@@ -161,12 +171,15 @@ impl Pipeline {
                 LogicalPlan::SubqueryAlias(_) => continue,
                 LogicalPlan::Filter(own) => Step::Filter(compile(of, [&own.predicate], own.input.schema())?),
                 LogicalPlan::Projection(own) => Step::Project(compile(of, &own.expr, own.input.schema())?),
-                LogicalPlan::Join(own) => Step::Lookup(Box::new(Box::pin(Lookup::new(of, own)).await?)),
-                LogicalPlan::Aggregate(_) if table.layout.is_table => {
-                    refuse!(
-                        "kt does not follow aggregates of a table, whose rows are taken back; leave out EMIT CHANGES"
-                    );
+                LogicalPlan::Join(_) | LogicalPlan::Unnest(_)
+                    if table.layout.is_table && (of.tombstones == Tombstones::Passed || has_groups(plan)) =>
+                {
+                    return Err(Error::for_flink(
+                        "kt filters, reshapes and groups a table, but does not follow its JOIN or EXPLODE",
+                    ));
                 }
+                LogicalPlan::Unnest(own) if pipeline.aggregate.is_none() => Step::Explode(Explode::new(own)?),
+                LogicalPlan::Join(own) => Step::Lookup(Box::new(Box::pin(Lookup::new(of, own)).await?)),
                 LogicalPlan::Aggregate(own) if pipeline.aggregate.is_none() => {
                     pipeline.aggregate = Some(Aggregate::new(of, own)?);
                     continue;
@@ -191,7 +204,7 @@ impl Pipeline {
             }
             .push(step);
         }
-        if of.grace_ms.is_some() && pipeline.aggregate.is_none() && std::ptr::eq(plan, &of.plan) {
+        if of.window.is_some() && pipeline.aggregate.is_none() && std::ptr::eq(plan, &of.plan) {
             refuse!("a WINDOW needs an aggregate, such as count(*)");
         }
         Ok(pipeline)
@@ -200,7 +213,10 @@ impl Pipeline {
     pub fn has_only_row_steps(&self) -> bool {
         self.aggregate.is_none()
             && self.limit.is_none()
-            && !self.before.iter().any(|step| matches!(step, Step::Lookup(_)))
+            && !self
+                .before
+                .iter()
+                .any(|step| matches!(step, Step::Lookup(_) | Step::Explode(_)))
     }
 
     /// Reads the tables up to the ends that they have now.
@@ -213,55 +229,123 @@ impl Pipeline {
         Ok(())
     }
 
-    /// Calls `each` with the records of a batch, with whether each is a tombstone, and with the rows that they give.
-    pub fn rows(&self, chunk: &Chunk, mut each: impl FnMut(Carried, &BooleanArray, Flow) -> Result) -> Result {
+    /// The records of a chunk in batches, with a row for each.
+    pub fn read(&self, chunk: &Chunk) -> Result<Vec<(Carried, Flow)>> {
+        let mut all = Vec::new();
         for decoded in self.decoding.batches(chunk)? {
             let [columns @ .., keys, times, headers, tombstones] = decoded.columns() else {
                 continue;
             };
-            let mut flow = Flow::new(batch(columns.to_vec(), decoded.num_rows())?);
-            if !self.keeps_tombstones {
-                flow = flow.keep(&not(tombstones.as_boolean())?)?;
-            }
             let carried = Carried {
                 keys: keys.clone(),
                 times: times.clone(),
                 headers: headers.clone(),
+                tombstones: tombstones.as_boolean().clone(),
             };
-            each(carried, tombstones.as_boolean(), apply(&self.before, flow)?)?;
+            all.push((carried, Flow::new(batch(columns.to_vec(), decoded.num_rows())?)));
         }
-        Ok(())
+        Ok(all)
     }
 
-    /// The output for some records. An aggregate has a row for each group that they have changed. `behind` are the
-    /// partitions that have more.
-    pub fn step(&mut self, chunks: &[Chunk], behind: impl Iterator<Item = i32>) -> Result<Vec<Output>> {
-        let (mut outputs, mut aggregate) = (Vec::new(), self.aggregate.take());
+    /// Takes rows through the steps before the aggregate.
+    pub fn rows(&self, flow: Flow) -> Result<Flow> {
+        apply(&self.before, flow)
+    }
+
+    /// The output for the records that `feed` has just given. An aggregate has a row for each group that they have changed.
+    pub fn step(&mut self, chunks: &[Chunk], feed: &Feed) -> Result<Vec<Output>> {
+        let mut outputs = Vec::new();
         for chunk in chunks {
             let partition = chunk.partition().partition;
-            self.rows(chunk, |carried, _, flow| match &mut aggregate {
-                Some(aggregate) => aggregate.add(partition, &carried.times, flow),
-                None => {
-                    let own = |column: &ArrayRef| take(column, &flow.origins, None);
-                    let carried = Carried {
-                        keys: own(&carried.keys)?,
-                        times: own(&carried.times)?,
-                        headers: own(&carried.headers)?,
-                    };
-                    outputs.push(Output {
-                        rows: flow.rows,
-                        origin: Origin::Records { partition, carried },
-                    });
-                    Ok(())
+            for (carried, flow) in self.read(chunk)? {
+                match &mut self.aggregate {
+                    Some(aggregate) => {
+                        let flow = aggregate.in_windows(&self.decoding, partition, &carried, flow)?;
+                        aggregate.add(partition, &carried, &apply(&self.before, flow)?)?;
+                    }
+                    None => outputs.push(self.pass_on(partition, &carried, flow)?),
                 }
-            })?;
+            }
         }
-        if let Some(aggregate) = &mut aggregate {
-            outputs.extend(aggregate.emit(behind, |rows| apply(&self.after, Flow::new(rows)))?);
+        if let Some(aggregate) = &mut self.aggregate {
+            outputs.extend(aggregate.emit(feed, |rows| apply(&self.after, Flow::new(rows)))?);
         }
-        self.aggregate = aggregate;
         Ok(outputs)
     }
+
+    fn pass_on(&self, partition: i32, carried: &Carried, all: Flow) -> Result<Output> {
+        let with_values = || self.rows(all.keep(&not(&carried.tombstones)?)?);
+        let (flow, deleted) = match self.tombstones {
+            Tombstones::Rows => (self.rows(all)?, Vec::new()),
+            Tombstones::Skipped => {
+                self.decoding
+                    .run
+                    .leave_out(LeftOut::Tombstone, carried.tombstones.true_count());
+                (with_values()?, Vec::new())
+            }
+            // A row that no longer meets the conditions leaves the table.
+            Tombstones::Passed if self.decoding.layout.is_table => {
+                let (flow, has_key) = (with_values()?, |place: &u32| carried.keys.is_valid(*place as usize));
+                let flow = flow.keep(&Vec::from_iter(flow.origins.values().iter().map(has_key)).into())?;
+                let lacks_row = |place: &u32| flow.origins.values().binary_search(place).is_err();
+                let deleted = all
+                    .origins
+                    .values()
+                    .iter()
+                    .copied()
+                    .filter(has_key)
+                    .filter(lacks_row)
+                    .collect();
+                (flow, deleted)
+            }
+            Tombstones::Passed => (
+                with_values()?,
+                apply(&self.for_tombstones, all.keep(&carried.tombstones)?)?
+                    .origins
+                    .values()
+                    .to_vec(),
+            ),
+        };
+        let mut records = Vec::from_iter(flow.origins.values().iter().map(|place| (*place, false)));
+        records.extend(deleted.into_iter().map(|place| (place, true)));
+        records.sort_unstable();
+        let (places, tombstones): (Vec<u32>, Vec<bool>) = records.into_iter().unzip();
+        let places = UInt32Array::from(places);
+        let own = |column: &ArrayRef| take(column, &places, None);
+        let carried = Carried {
+            keys: own(&carried.keys)?,
+            times: own(&carried.times)?,
+            headers: own(&carried.headers)?,
+            tombstones: tombstones.into(),
+        };
+        Ok(Output {
+            rows: flow.rows,
+            origin: Origin::Records { partition, carried },
+        })
+    }
+}
+
+/// The parts of `WHERE` that ask only for the key, the place, the timestamp or the headers. `first` is the step after the scan.
+fn conditions_without_values(of: &Following, table: &TopicTable, first: Option<&LogicalPlan>) -> Result<Vec<Step>> {
+    let Some(LogicalPlan::Filter(filter)) = first else {
+        return Ok(Vec::new());
+    };
+    let is_in_value = |source: Source| {
+        matches!(source, Source::Field(_) | Source::Value)
+            || (source == Source::RowTime && table.layout.time_field.is_some())
+    };
+    let needs_value = |name: &str| {
+        table
+            .columns
+            .iter()
+            .any(|(own, source)| own == name && is_in_value(*source))
+    };
+    let mut conditions = split_conjunction(&filter.predicate);
+    conditions.retain(|condition| !condition.column_refs().iter().any(|column| needs_value(&column.name)));
+    conditions
+        .into_iter()
+        .map(|condition| compile(of, [condition], filter.input.schema()).map(Step::Filter))
+        .collect()
 }
 
 fn in_sql(node: &LogicalPlan) -> &'static str {
@@ -270,7 +354,7 @@ fn in_sql(node: &LogicalPlan) -> &'static str {
         LogicalPlan::Distinct(_) => "DISTINCT",
         LogicalPlan::Window(_) => "a function with OVER",
         LogicalPlan::Union(_) => "UNION",
-        LogicalPlan::Unnest(_) => "UNNEST or EXPLODE",
+        LogicalPlan::Unnest(_) => "EXPLODE after GROUP BY",
         LogicalPlan::Aggregate(_) => "a second GROUP BY",
         LogicalPlan::Limit(_) => "OFFSET, or an inner LIMIT",
         LogicalPlan::Explain(_) | LogicalPlan::Analyze(_) => "EXPLAIN",

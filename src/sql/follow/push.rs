@@ -1,6 +1,6 @@
 //! `SELECT ... EMIT CHANGES`: rows as they come about. It has no group, and stores nothing.
 
-use datafusion::arrow::array::RecordBatch;
+use datafusion::arrow::array::{BooleanArray, RecordBatch};
 use futures_util::StreamExt;
 use futures_util::stream::{self, BoxStream};
 use tokio::sync::mpsc;
@@ -8,6 +8,7 @@ use tokio::sync::mpsc;
 use super::Following;
 use super::feed::{Fed, Feed};
 use super::jobs::on_own_thread;
+use super::pipeline::Flow;
 use crate::error::Result;
 
 pub fn start(following: Following) -> BoxStream<'static, Result<RecordBatch>> {
@@ -38,25 +39,34 @@ async fn follow(of: &Following, out: &mpsc::Sender<Result<RecordBatch>>) -> Resu
         let mut narrow = span.clone();
         bounds.narrow(&mut narrow);
         let end = span.end.unwrap_or(span.start);
-        span.start = if of.starts_at_end() { end } else { narrow.start.min(end) };
+        span.start = if of.starts_at_end { end } else { narrow.start.min(end) };
     }
     let (mut feed, mut left) = (
         Feed::new(&of.run, &partitions, spans, of.stops_at_end)?,
         pipeline.limit.unwrap_or(usize::MAX),
     );
+    let mut numbers = 0..;
     while left > 0 {
         let mut chunks = match feed.next().await? {
             Fed::Chunks(chunks) => chunks,
             Fed::Recreated(change) => {
                 of.run.tell(&format!("warning: {change}"));
+                pipeline = of.pipeline().await?;
                 continue;
             }
             Fed::End => break,
         };
         chunks.retain(|chunk| is_wanted(chunk.partition().partition));
         pipeline.catch_up().await?;
-        for output in pipeline.step(&chunks, feed.behind())? {
-            let rows = output.rows.slice(0, output.rows.num_rows().min(left));
+        for output in pipeline.step(&chunks, &feed)? {
+            let is_shown = numbers
+                .by_ref()
+                .take(output.rows.num_rows())
+                .map(|n| Some(n % of.interval == 0));
+            let rows = Flow::new(output.rows)
+                .keep(&BooleanArray::from(Vec::from_iter(is_shown)))?
+                .rows;
+            let rows = rows.slice(0, rows.num_rows().min(left));
             left -= rows.num_rows();
             // If nobody reads on, the caller ends this.
             let _ = out.send(Ok(rows)).await;

@@ -1,7 +1,6 @@
 //! From rows to records, and from those to their topic.
 
 use datafusion::arrow::array::{Array, ArrayRef, AsArray, RecordBatch, new_null_array};
-use datafusion::arrow::compute::{CastOptions, cast_with_options};
 use datafusion::arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMillisecondType};
 use kt_client::producer::{Destination, Outbox, Outgoing};
 use kt_ops::subjects;
@@ -10,6 +9,7 @@ use kt_schemas::client::{ClientError, SchemaText};
 use kt_schemas::kind::Kind;
 use kt_schemas::record::Encoder;
 
+use super::fit::fit;
 use super::mapping::{From, Mapping};
 use super::pipeline::{Origin, Output};
 use super::schema;
@@ -74,13 +74,8 @@ impl Writer {
     /// `None` if the bytes of the source stay.
     fn encode(&self, rows: &RecordBatch) -> Result<Option<Encoded>> {
         let as_kind = |name: &str, column: &ArrayRef, kind: &Kind| {
-            // Not DataFusion's options: they spell a duration in words, not in ISO 8601.
-            let strict = CastOptions {
-                safe: false,
-                ..CastOptions::default()
-            };
-            let cast = cast_with_options(column, &types::arrow(kind), &strict);
-            cast.map_err(|e| Error::Other(format!("{name} does not fit {}: {}", types::name(kind), Error::from(e))))
+            fit(column, &types::arrow(kind))
+                .map_err(|e| Error::Other(format!("{name} does not fit {}: {e}", types::name(kind))))
         };
         let array = match (&self.from, &self.part.kind) {
             (From::Source, _) => return Ok(None),
@@ -207,6 +202,29 @@ impl Sink {
         })
     }
 
+    /// Whether the group null has a key other than the empty one.
+    pub fn marks_null(&self) -> bool {
+        !self.key.part.null_key().is_empty()
+    }
+
+    fn keys_of_groups(&self, groups: &RecordBatch) -> Result<Encoded> {
+        let (mut keys, null) = (self.key.encode(groups)?.unwrap_or_default(), self.key.part.null_key());
+        for (row, key) in keys.iter_mut().enumerate() {
+            if key.is_none()
+                || (self.marks_null()
+                    && matches!(self.key.from, From::Column(place) if groups.column(place).is_null(row)))
+            {
+                *key = Some(null.to_vec());
+            } else if self.marks_null() && key.as_deref() == Some(null) {
+                refuse!(
+                    "a group is named {}, which is the key of the group null; use KEY_FORMAT='JSON'",
+                    String::from_utf8_lossy(null)
+                );
+            }
+        }
+        Ok(keys)
+    }
+
     pub fn add(&self, output: &Output, to: &Destination, outbox: &mut Outbox) -> Result {
         let (carried, source) = match &output.origin {
             Origin::Records { partition, carried } => (Some(carried), usize::try_from(*partition).unwrap_or(0)),
@@ -220,25 +238,20 @@ impl Sink {
         };
         let keys = match &output.origin {
             Origin::Groups { keys, gone } => {
-                // A compacted topic takes no record without a key.
-                let named = |rows| {
-                    Result::Ok(
-                        self.key
-                            .encode(rows)?
-                            .map(|all| Vec::from_iter(all.into_iter().map(|key| key.or(Some(Vec::new()))))),
-                    )
-                };
-                for key in named(gone)?.iter().flatten() {
+                for key in self.keys_of_groups(gone)? {
                     post(Outgoing::new(key.as_deref(), None))?;
                 }
-                named(keys)?
+                Some(self.keys_of_groups(keys)?)
             }
             _ => self.key.encode(&output.rows)?,
         };
         // The header that names a schema belongs to the bytes that it came with.
         let stale = [&self.key, &self.value]
             .map(|writer| (!matches!(writer.from, From::Source | From::Bytes(_))).then(|| writer.side.header()));
-        for (row, value) in self.value.encode(&output.rows)?.iter().flatten().enumerate() {
+        let mut values = self.value.encode(&output.rows)?.into_iter().flatten();
+        for row in 0..carried.map_or(output.rows.num_rows(), |carried| carried.keys.len()) {
+            let is_tombstone = carried.is_some_and(|carried| carried.tombstones.value(row));
+            let value = if is_tombstone { None } else { values.next().flatten() };
             let mut headers = Vec::new();
             let mut message = Outgoing::new(keys.as_ref().and_then(|keys| keys[row].as_deref()), value.as_deref());
             if let Some(carried) = carried {

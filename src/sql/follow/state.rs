@@ -16,12 +16,13 @@ use serde_json::value::RawValue;
 use super::aggregate::Aggregate;
 use super::feed::Feed;
 use super::job::Job;
+use super::resume::Topics;
 
 use crate::error::{Error, Result, refuse};
 
 /// The fields of a group's state are those of DataFusion's accumulators, so a release of it that changes them needs a new
 /// version, and a migration.
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 const HEADER_KEY: &[u8] = b"job";
 const START_KEY: &[u8] = b"start";
 
@@ -37,8 +38,14 @@ struct Header {
     /// Nil if it is not known: before Kafka 2.8, and in the state of c29ec881.
     #[serde(default)]
     source_id: Uuid,
+    #[serde(default)]
+    target_id: Uuid,
     types: Vec<String>,
+    /// See [`Clocks`].
     watermark: Option<i64>,
+    reached: Option<i64>,
+    #[serde(default)]
+    times: BTreeMap<i32, i64>,
     /// What the state includes. The group's offsets may expire or be reset, and records would then count twice.
     offsets: BTreeMap<i32, i64>,
 }
@@ -52,7 +59,18 @@ pub struct Group {
     pub is_shown: bool,
 }
 
-fn damaged(e: serde_json::Error) -> Error {
+/// How far time has come for the windows of a job.
+#[derive(Debug, Default)]
+pub struct Clocks {
+    /// Windows that close up to here are no longer in the state.
+    pub watermark: Option<i64>,
+    /// Up to here, `EMIT FINAL` has written them.
+    pub reached: Option<i64>,
+    /// The latest in each partition.
+    pub times: BTreeMap<i32, i64>,
+}
+
+pub fn damaged(e: serde_json::Error) -> Error {
     Error::Other(format!("the state of the job is damaged: {e}"))
 }
 
@@ -98,7 +116,7 @@ fn add(outbox: &mut Outbox, to: &Destination, key: &[u8], value: Option<&[u8]>) 
 }
 
 /// Returns the offsets to go on from. Earlier writers must have been fenced.
-pub async fn load(job: &Job, source_id: Uuid, aggregate: &mut Aggregate) -> Result<BTreeMap<i32, i64>> {
+pub async fn load(job: &Job, topics: Topics, aggregate: &mut Aggregate) -> Result<BTreeMap<i32, i64>> {
     let (source, place) = (&job.following.source, partition(job));
     let (mut header, mut start, mut end) = (None, None, Ok(()));
     let ranges = storage::settled_extents(source.cluster.admin().await?, std::slice::from_ref(&place)).await?;
@@ -116,15 +134,15 @@ pub async fn load(job: &Job, source_id: Uuid, aggregate: &mut Aggregate) -> Resu
         ControlFlow::Continue(())
     })
     .await?;
+    let start = match start.filter(|_| job.following.starts_at_end) {
+        Some(start) => serde_json::from_slice(&start).map_err(damaged)?,
+        None => BTreeMap::new(),
+    };
     let Some(header) = header else {
-        end?;
-        return match start.filter(|_| job.following.starts_at_end()) {
-            Some(start) => serde_json::from_slice(&start).map_err(damaged),
-            None => Ok(BTreeMap::new()),
-        };
+        return end.map(|()| start);
     };
     let header: serde_json::Value = serde_json::from_slice(&header).map_err(damaged)?;
-    if header["version"] != VERSION {
+    if header["version"] != VERSION && header["version"] != 1 {
         refuse!(
             "topic {} has version {} of a job's state, and this kt reads {VERSION}; use a newer one",
             place.topic,
@@ -133,20 +151,40 @@ pub async fn load(job: &Job, source_id: Uuid, aggregate: &mut Aggregate) -> Resu
     }
     let header: Header = serde_json::from_value(header).map_err(damaged)?;
     let advice = advice(job);
-    if is_other_topic(header.source_id, source_id) {
+    if is_other_topic(header.source_id, topics.source) {
         return Err(recreated(job));
     }
     if (&header.query, &header.source) != (&job.fingerprint, &source.layout.topic) {
         refuse!("its state is that of another query: {}\n{advice}", header.query);
     }
-    if header.types != aggregate.types() {
-        let (old, new) = (header.types.join(", "), aggregate.types().join(", "));
+    let types = if header.version == 1 {
+        aggregate.types_in_version_1()
+    } else {
+        aggregate.types()
+    };
+    if header.types != types {
+        let (old, new) = (header.types.join(", "), types.join(", "));
         refuse!(
             "its state has the types {old}, but the query now has {new}\nName the earlier types with CREATE STREAM. {advice}"
         );
     }
-    aggregate.watermark = header.watermark;
-    end.map(|()| header.offsets)
+    end?;
+    if header.version == 1 {
+        aggregate.migrate(job.sink.marks_null())?;
+    }
+    if let Some(windows) = &mut aggregate.windows {
+        windows.restore(Clocks {
+            watermark: header.watermark,
+            reached: header.reached,
+            times: header.times,
+        });
+    }
+    let mut starts_over = source.layout.is_table;
+    if job.has_lost_target(header.target_id, topics) {
+        job.tell_of_new_target();
+        starts_over |= !aggregate.show_again()?;
+    }
+    Ok(if starts_over { start } else { header.offsets })
 }
 
 /// Stores where to begin if there is no state yet. It needs no transaction, because it changes no state.
@@ -164,7 +202,14 @@ pub async fn save_start(job: &Job, offsets: &BTreeMap<i32, i64>) -> Result {
 }
 
 /// Adds what the last step has changed.
-pub fn save(job: &Job, aggregate: &Aggregate, feed: &Feed, to: &Destination, outbox: &mut Outbox) -> Result {
+pub fn save(
+    job: &Job,
+    aggregate: &Aggregate,
+    feed: &Feed,
+    topics: Topics,
+    to: &Destination,
+    outbox: &mut Outbox,
+) -> Result {
     for key in &aggregate.touched {
         let value = aggregate
             .group(key)
@@ -173,13 +218,25 @@ pub fn save(job: &Job, aggregate: &Aggregate, feed: &Feed, to: &Destination, out
             .map_err(damaged)?;
         add(outbox, to, key.as_bytes(), value.as_deref())?;
     }
+    let Clocks {
+        watermark,
+        reached,
+        times,
+    } = aggregate
+        .windows
+        .as_ref()
+        .map(|windows| windows.clocks())
+        .unwrap_or_default();
     let header = Header {
         version: VERSION,
         query: job.fingerprint.clone(),
         source: job.following.source.layout.topic.clone(),
-        source_id: feed.topic_id,
+        source_id: topics.source,
+        target_id: topics.target,
         types: aggregate.types(),
-        watermark: aggregate.watermark,
+        watermark,
+        reached,
+        times,
         offsets: feed.positions(),
     };
     add(

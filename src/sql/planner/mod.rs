@@ -1,6 +1,6 @@
 //! From a query to DataFusion's plan: finds the topics and files that it names, and their columns.
 
-pub mod functions;
+pub mod order;
 pub mod overflow;
 pub mod rewrite;
 
@@ -15,13 +15,14 @@ use datafusion::sql::sqlparser::tokenizer::{Token, TokenWithSpan};
 use indexmap::IndexMap;
 use kt_schemas::kind::Kind;
 
-use self::rewrite::{Calls, Relation, Relations, Spelling, outermost, quoted, walk};
+use self::rewrite::{Relation, Relations, Spelling, outermost, quoted, walk};
 use crate::error::{Error, Result, refuse, similar};
 use crate::files::{self, FileFormat};
+use crate::ksql::calls::Calls;
 use crate::run::Run;
 use crate::session::Session;
 use crate::syntax::cursor::{Tokens, is_word, long_name};
-use crate::syntax::query::Query;
+use crate::syntax::query::{Query, Window};
 use crate::topic::TopicTable;
 use crate::topic::layout::{self, Format, Layout, Part, Source};
 use crate::topic::sample::{self, Wanted};
@@ -35,6 +36,8 @@ pub const SAME_VALUE: &str = "__kt_same_value";
 pub enum Mode {
     /// Up to the ends of the topics.
     Ask,
+    /// Those of `INSERT`.
+    Values,
     Follow,
     /// With `may_copy`, `SELECT *` passes values on as they are.
     Job {
@@ -49,6 +52,8 @@ pub struct Planned {
     pub tree: Statement,
     pub topics: IndexMap<String, TopicTable>,
     pub has_wildcard: bool,
+    /// Whether `COPY` was told to write the exact text.
+    pub keeps_formulas: bool,
 }
 
 /// For one statement.
@@ -175,8 +180,9 @@ impl<'s> Planner<'s> {
                 None => continue,
                 Some(_) if context.table_exist(reference.clone())? => context.table_provider(reference.clone()).await?,
                 Some(relation) => {
-                    let more = more_columns(query, first.as_deref() == Some(name), copies);
-                    let (provider, topic) = self.load(relation, mode, &more).await?;
+                    let is_first = first.as_deref() == Some(name);
+                    let (more, window) = (more_columns(query, is_first, copies), query.window.filter(|_| is_first));
+                    let (provider, topic) = self.load(relation, mode, &more, window).await?;
                     topics.extend(topic.map(|topic| (name.to_string(), topic)));
                     tables.push((reference.clone(), provider.clone()));
                     provider
@@ -188,6 +194,7 @@ impl<'s> Planner<'s> {
                 .fields()
                 .iter()
                 .for_each(|field| types::add_names(field, &mut names));
+            spelling.add_twins(provider.schema().fields());
             names.iter().for_each(|name| spelling.add(name));
             self.session.names.extend(names);
         }
@@ -195,8 +202,19 @@ impl<'s> Planner<'s> {
         walk(&mut tree, &mut spelling)?;
 
         let mut own = tree.clone();
-        walk(&mut own, &mut Calls(mode != Mode::Ask))?;
+        let is_defined =
+            |relation: &Relation| matches!(relation, Relation::Named(name) if self.session.defined(name).is_some());
+        let is_ksql = mode != Mode::Ask || query.window.is_some() || relations.all.values().any(is_defined);
+        let mut calls = Calls::new(is_ksql, mode != Mode::Ask, topics.keys().cloned().collect());
+        walk(&mut own, &mut calls)?;
+        spelling
+            .warnings
+            .iter()
+            .chain(&calls.warnings)
+            .for_each(|text| self.session.warn(text));
+        let mut keeps_formulas = false;
         if let Statement::CopyTo(copy) = &mut own {
+            keeps_formulas = !take_escape_option(copy)?;
             name_format(copy)?;
         }
         // Only for this statement: the next one looks at the topics again.
@@ -216,6 +234,7 @@ impl<'s> Planner<'s> {
         Ok(Planned {
             plan: plan.map_err(|e| Error::of_plan(e, &unknown))?,
             tree,
+            keeps_formulas,
             topics,
             has_wildcard: relations.has_wildcard && !copies,
         })
@@ -226,6 +245,7 @@ impl<'s> Planner<'s> {
         relation: &Relation,
         mode: Mode,
         more: &[(&str, Source)],
+        window: Option<Window>,
     ) -> Result<(Arc<dyn TableProvider>, Option<TopicTable>)> {
         let layout = match relation {
             Relation::File(_) if !self.session.options.uses_files => {
@@ -254,8 +274,16 @@ impl<'s> Planner<'s> {
                 }
             }
         };
-        let table = TopicTable::new(self.session.cluster.clone(), Arc::new(layout), more);
-        let provider = match mode == Mode::Ask && table.layout.is_table {
+        if layout.is_table
+            && window.is_some_and(|window| mode != Mode::Ask || window.overlap() > 1 || window.grace_ms.is_some())
+        {
+            refuse!("this WINDOW needs a stream, and {} is read as a table", layout.topic);
+        }
+        let table = TopicTable {
+            window,
+            ..TopicTable::new(self.session.cluster.clone(), Arc::new(layout), more)
+        };
+        let provider = match matches!(mode, Mode::Ask | Mode::Values) && table.layout.is_table {
             true => table.clone().latest()?,
             false => Arc::new(table.clone()),
         };
@@ -266,10 +294,10 @@ impl<'s> Planner<'s> {
 /// The columns that a topic has only in this query. `is_first` for the one after the outermost `FROM`.
 fn more_columns(query: &Query, is_first: bool, copies: bool) -> Vec<(&'static str, Source)> {
     let mut more = Vec::from_iter(layout::PSEUDO.into_iter().filter(|(name, _)| query.mentions(name)));
-    if let Some(window) = query.window.filter(|_| is_first) {
+    if is_first && query.window.is_some() {
         more.extend([
-            (layout::WINDOW_START, Source::WindowStart(window.size_ms)),
-            (layout::WINDOW_END, Source::WindowEnd(window.size_ms)),
+            (layout::WINDOW_START, Source::WindowStart),
+            (layout::WINDOW_END, Source::WindowEnd),
         ]);
     }
     more.extend((is_first && copies).then_some((SAME_VALUE, Source::ValueBytes)));
@@ -352,4 +380,16 @@ fn name_format(copy: &mut datafusion::sql::parser::CopyToStatement) -> Result {
         copy.options.push(("format.delimiter".to_owned(), tab));
     }
     Ok(())
+}
+
+/// `OPTIONS (escape_formulas false)`, which DataFusion does not know.
+fn take_escape_option(copy: &mut datafusion::sql::parser::CopyToStatement) -> Result<bool> {
+    let own = copy
+        .options
+        .extract_if(.., |(name, _)| name.eq_ignore_ascii_case("escape_formulas"))
+        .last();
+    let value = own.map_or(Ok(true), |(_, value)| {
+        value.to_string().trim_matches('\'').to_lowercase().parse()
+    });
+    value.map_err(|_| Error::Other("escape_formulas is true or false".to_owned()))
 }

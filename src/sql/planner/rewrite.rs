@@ -1,17 +1,17 @@
 //! Changes to the syntax tree of a statement, before DataFusion plans it.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::ops::ControlFlow;
 
+use datafusion::arrow::datatypes::{DataType, FieldRef};
 use datafusion::sql::parser::{CopyToSource, Statement};
 use datafusion::sql::sqlparser::ast::{
-    self, AccessExpr, Expr, FunctionArg, FunctionArgExpr, FunctionArguments, Ident, ObjectName, ObjectNamePart, Select,
-    SelectItem, SetExpr, TableAlias, TableFactor, VisitMut, VisitorMut,
+    self, Expr, FunctionArg, FunctionArgExpr, Ident, ObjectName, ObjectNamePart, Select, SelectItem, SetExpr,
+    TableAlias, TableFactor, VisitMut, VisitorMut,
 };
 use datafusion::sql::sqlparser::dialect::GenericDialect;
 use datafusion::sql::sqlparser::parser::Parser;
 
-use super::functions;
 use crate::error::{Error, Result};
 
 pub fn walk(statement: &mut Statement, visitor: &mut impl VisitorMut<Break = Error>) -> Result {
@@ -191,19 +191,37 @@ impl VisitorMut for Relations {
 /// Lets names without quotes match in any case. DataFusion would only look for them in lower case, and the fields of
 /// records seldom are.
 #[derive(Debug, Default)]
-pub struct Spelling(HashMap<String, Vec<String>>);
+pub struct Spelling {
+    /// By the name in lower case.
+    all: HashMap<String, Vec<String>>,
+    /// In lower case, the names that several fields of one object have.
+    twins: BTreeSet<String>,
+    pub warnings: BTreeSet<String>,
+}
 
 impl Spelling {
     pub fn add(&mut self, name: &str) {
-        let spellings = self.0.entry(name.to_lowercase()).or_default();
+        let spellings = self.all.entry(name.to_lowercase()).or_default();
         if !spellings.iter().any(|known| known == name) {
             spellings.push(name.to_owned());
         }
     }
 
+    pub fn add_twins(&mut self, fields: &[FieldRef]) {
+        let mut seen = BTreeSet::new();
+        for field in fields {
+            self.twins.extend(seen.replace(field.name().to_lowercase()));
+            match field.data_type() {
+                DataType::Struct(inner) => self.add_twins(inner),
+                DataType::List(item) | DataType::Map(item, _) => self.add_twins(std::slice::from_ref(item)),
+                _ => {}
+            }
+        }
+    }
+
     /// An alias keeps its case, unless a column has that name.
     pub fn add_alias(&mut self, name: &str) {
-        self.0
+        self.all
             .entry(name.to_lowercase())
             .or_insert_with(|| vec![name.to_owned()]);
     }
@@ -214,11 +232,21 @@ impl VisitorMut for Spelling {
 
     fn pre_visit_ident(&mut self, ident: &mut Ident) -> ControlFlow<Error> {
         let lower = ident.value.to_lowercase();
-        if let Some(all) = self.0.get(&lower).filter(|_| ident.quote_style.is_none()) {
+        if let Some(all) = self.all.get(&lower).filter(|_| ident.quote_style.is_none()) {
             let found = all
                 .iter()
                 .find(|name| **name == ident.value)
                 .or(all.first().filter(|_| all.len() == 1));
+            if self.twins.contains(&lower) {
+                let both = all.join(" and ");
+                let advice = format!(
+                    "the fields {both} differ only in case; double quotes choose one, and a column of CREATE STREAM takes either"
+                );
+                if found.is_none() {
+                    return ControlFlow::Break(Error::Other(advice));
+                }
+                self.warnings.insert(format!("only {} is read: {advice}", ident.value));
+            }
             if let Some(name) = found.filter(|name| **name != lower) {
                 (ident.value, ident.quote_style) = (name.clone(), Some('"'));
             }
@@ -232,51 +260,6 @@ impl VisitorMut for Spelling {
             && let [ObjectNamePart::Identifier(name)] = &mut call.name.0[..]
         {
             (name.value, name.quote_style) = (name.value.to_lowercase(), None);
-        }
-        ControlFlow::Continue(())
-    }
-}
-
-/// Replaces calls of ksqlDB's functions, and `items[1].name`, which DataFusion lacks. True in a query that follows a topic.
-#[derive(Debug)]
-pub struct Calls(pub bool);
-
-impl VisitorMut for Calls {
-    type Break = Error;
-
-    fn post_visit_expr(&mut self, expr: &mut Expr) -> ControlFlow<Error> {
-        if let Expr::CompoundFieldAccess { access_chain, .. } = expr {
-            for step in access_chain
-                .iter_mut()
-                .skip_while(|step| matches!(step, AccessExpr::Dot(_)))
-            {
-                if let AccessExpr::Dot(Expr::Identifier(field)) = step {
-                    *step = AccessExpr::Dot(Expr::value(ast::Value::SingleQuotedString(normal(field))));
-                }
-            }
-        }
-        if let Expr::Function(call) = expr
-            && let FunctionArguments::List(list) = &call.args
-            && list.duplicate_treatment.is_none()
-            && list.clauses.is_empty()
-            && let Some(argument) = only_argument(&list.args)
-            && let Some(sql) = functions::in_datafusion(&call.name.to_string(), self.0)
-        {
-            let mut new = match expression(&sql) {
-                Ok(new) => new,
-                Err(e) => return ControlFlow::Break(e),
-            };
-            let _ = ast::visit_expressions_mut(&mut new, |part| match part {
-                Expr::Value(_) => {
-                    *part = argument.clone();
-                    ControlFlow::Break(())
-                }
-                _ => ControlFlow::Continue(()),
-            });
-            if let Expr::Function(new) = &mut new {
-                (new.filter, new.over) = (call.filter.take(), call.over.take());
-            }
-            *expr = new;
         }
         ControlFlow::Continue(())
     }

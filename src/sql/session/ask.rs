@@ -6,7 +6,7 @@ use datafusion::arrow::array::RecordBatch;
 use datafusion::common::tree_node::TreeNodeRecursion;
 use datafusion::config::ConfigOptions;
 use datafusion::execution::SessionState;
-use datafusion::logical_expr::{DdlStatement, LogicalPlan};
+use datafusion::logical_expr::{DdlStatement, LogicalPlan, Statement};
 use datafusion::physical_plan::execute_stream;
 use datafusion::prelude::SQLOptions;
 use futures_util::stream::{self, BoxStream};
@@ -18,7 +18,9 @@ use crate::follow::{self, Following};
 use crate::planner::{Mode, Planner};
 use crate::rows::Rows;
 use crate::run::Run;
+use crate::syntax::print::Print;
 use crate::syntax::query::Query;
+use crate::topic::layout::Format;
 
 /// The rows in a batch for each further attempt of a query that runs out of memory before its first row.
 const SMALLER_BATCHES: [usize; 2] = [1024, 32];
@@ -38,8 +40,24 @@ impl Session {
                 .verify_plan(&planned.plan)
                 .map_err(|_| Error::Other("only 'kt sql' runs this statement".to_owned()))?;
         }
+        if self.cluster.starts_at_end() && !planned.topics.is_empty() {
+            self.warn("auto.offset.reset has no effect on a query without EMIT CHANGES");
+        }
         match planned.plan {
-            LogicalPlan::Copy(copy) => self.copy(copy, planned.has_wildcard).await,
+            LogicalPlan::Copy(copy) => self.copy(copy, planned.has_wildcard, planned.keeps_formulas).await,
+            LogicalPlan::Statement(Statement::SetVariable(set))
+                if set.variable.ends_with("zone")
+                    && !["UTC", "Z", "+00:00"].contains(&set.value.to_uppercase().as_str()) =>
+            {
+                refuse!(
+                    "the time zone is always UTC; write _timestamp AT TIME ZONE '{}', or a time with its offset",
+                    set.value
+                )
+            }
+            LogicalPlan::Statement(Statement::SetVariable(set)) if set.variable.ends_with(".dialect") => {
+                self.warn(&format!("{} has no effect", set.variable));
+                Ok(Answer::Done(None))
+            }
             LogicalPlan::Dml(_) => {
                 refuse!("a topic only grows; a new record replaces or deletes that of its key in latest(topic)")
             }
@@ -63,7 +81,7 @@ impl Session {
     }
 
     pub(super) fn batches(&self, plan: LogicalPlan, run: &Arc<Run>) -> Batches {
-        let (mut state, run) = (self.state_for(run), run.clone());
+        let (mut state, run) = (self.state_for(run, &plan), run.clone());
         let reorders = |node: &LogicalPlan| {
             matches!(
                 node,
@@ -92,12 +110,21 @@ impl Session {
         stream::once(begin).try_flatten().boxed()
     }
 
-    pub(super) async fn follow(&mut self, query: &Query) -> Result<Answer> {
+    pub(super) async fn print(&mut self, print: &Print) -> Result<Answer> {
+        let format = Planner::new(self).layout(&print.topic).await?.value.format;
+        self.follow(&print.query(matches!(format, Format::Registry(_)))?, Some(print))
+            .await
+    }
+
+    pub(super) async fn follow(&mut self, query: &Query, print: Option<&Print>) -> Result<Answer> {
         let plan = Planner::new(self).plan(query, Mode::Follow).await?.plan;
-        let (schema, following) = (
+        let (schema, mut following) = (
             plan.schema().clone(),
             self.following(&plan, query, self.new_run(false))?,
         );
+        if let Some(print) = print {
+            (following.starts_at_end, following.interval) = (!print.is_from_beginning, print.interval.get());
+        }
         let run = following.run.clone();
         let mut rows = Rows::new(&schema, follow::push::start(following), run);
         rows.follows = true;
@@ -105,7 +132,7 @@ impl Session {
     }
 
     pub(super) fn following(&self, plan: &LogicalPlan, query: &Query, run: Arc<Run>) -> Result<Following> {
-        Following::new(self.state_for(&run), plan, query, &self.options, run)
+        Following::new(self.state_for(&run, plan), plan, query, &self.options, run)
     }
 }
 

@@ -34,7 +34,10 @@ impl Session {
         let name = with.topic.clone().unwrap_or_default();
         if let Some(partitions) = with.partitions.filter(|_| may_create) {
             let topic = new_topic(&name, partitions, with.replicas.unwrap_or(-1), head.is_table);
-            done = self.ensure(&topic).await?.0.then(|| format!("created topic {name}"));
+            done = self
+                .ensure(&topic, with.partitions)
+                .await?
+                .then(|| format!("created topic {name}"));
         }
         let mut planner = Planner::new(self);
         let declared_key = with.key_format.or(columns.key.as_ref().map(|_| Format::Kafka));
@@ -47,14 +50,23 @@ impl Session {
         };
         layout.is_table = head.is_table;
         if let Some((name, kind)) = columns.key {
-            (layout.key_name, layout.key) = (name, Part::declared(declared_key.unwrap_or(Format::Kafka), kind));
+            (layout.key_name, layout.key) = (
+                name,
+                Part {
+                    evolved: layout.key.evolved,
+                    ..Part::declared(declared_key.unwrap_or(Format::Kafka), kind)
+                },
+            );
         }
         if !columns.value.is_empty() {
             layout.is_unknown = false;
             let format = with
                 .value_format
                 .or(Some(layout.value.format).filter(|format| *format != Format::Kafka));
-            layout.value = Part::declared(format.unwrap_or(Format::Json), Kind::Struct(columns.value));
+            layout.value = Part {
+                evolved: layout.value.evolved,
+                ..Part::declared(format.unwrap_or(Format::Json), Kind::Struct(columns.value))
+            };
         }
         for (part, wanted) in [(&layout.key, declared_key), (&layout.value, with.value_format)] {
             if let Some(format) = wanted.filter(|format| part.format.name() != format.name()) {
@@ -75,21 +87,38 @@ impl Session {
         }
         if let Some(name) = &with.timestamp {
             let is_it = |(own, kind): &(String, Kind)| {
-                own.eq_ignore_ascii_case(name) && matches!(kind, Kind::Long | Kind::Timestamp { .. })
+                let is_time = match with.timestamp_format {
+                    Some(_) => *kind == Kind::Text,
+                    None => matches!(kind, Kind::Long | Kind::Timestamp { .. }),
+                };
+                own.eq_ignore_ascii_case(name) && is_time
             };
             match layout.fields().iter().position(is_it) {
-                None => refuse!("TIMESTAMP='{name}' needs such a column, a TIMESTAMP or a BIGINT of milliseconds"),
+                None => refuse!(
+                    "TIMESTAMP='{name}' needs such a column: a TIMESTAMP, a BIGINT of milliseconds, or with TIMESTAMP_FORMAT a VARCHAR"
+                ),
                 found => layout.time_field = found,
             }
         }
+        if with.timestamp_format.is_some() && with.timestamp.is_none() {
+            refuse!("TIMESTAMP_FORMAT needs its column: TIMESTAMP='...'");
+        }
+        layout.time_pattern.clone_from(&with.timestamp_format);
         self.name(head.name, layout);
         Ok(done)
     }
 
-    /// Returns whether it was missing, and how many partitions it has.
-    pub(super) async fn ensure(&self, topic: &Topic) -> Result<(bool, usize)> {
+    /// Returns whether it was missing. `asked` is what `PARTITIONS` says.
+    pub(super) async fn ensure(&self, topic: &Topic, asked: Option<i32>) -> Result<bool> {
         let admin = self.cluster.admin().await?;
-        Ok((topic.ensure(admin).await?, topic.count_partitions(admin).await?))
+        let (was_missing, partitions) = (topic.ensure(admin).await?, topic.count_partitions(admin).await?);
+        if asked.is_some_and(|asked| usize::try_from(asked) != Ok(partitions)) {
+            self.warn(&format!(
+                "PARTITIONS has no effect: topic {} exists, and has {partitions}",
+                topic.name
+            ));
+        }
+        Ok(was_missing)
     }
 }
 

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use datafusion::execution::SessionState;
 use datafusion::execution::memory_pool::FairSpillPool;
 use datafusion::execution::runtime_env::RuntimeEnvBuilder;
+use datafusion::logical_expr::LogicalPlan;
 use datafusion::prelude::{SessionConfig, SessionContext};
 use indexmap::IndexMap;
 use kt_client::props::Properties;
@@ -21,7 +22,8 @@ use kt_ops::records::Decoder;
 use crate::cluster::Cluster;
 use crate::error::{Error, Result, refuse};
 use crate::follow::jobs::Jobs;
-use crate::planner::{functions, overflow};
+use crate::ksql;
+use crate::planner::{order, overflow};
 use crate::rows::Rows;
 use crate::run::{Progress, Run};
 use crate::syntax::query::{Query, WindowKind};
@@ -120,9 +122,7 @@ impl Session {
         let runtime = RuntimeEnvBuilder::new().with_memory_pool(Arc::new(FairSpillPool::new(options.memory_bytes)));
         let mut context = SessionContext::new_with_config_rt(config, runtime.build_arc()?);
         overflow::forbid(&mut context)?;
-        functions::all()
-            .into_iter()
-            .for_each(|function| context.register_udf(function));
+        ksql::register(&mut context)?;
         Ok(Self {
             cluster: Cluster::new(options.props.clone(), options.mask.clone())?,
             options,
@@ -157,9 +157,13 @@ impl Session {
             &statement.parsed
         {
             check_reach(query)?;
+            if query.window.is_some_and(|window| window.has_retention) {
+                self.warn("RETENTION has no effect: closed windows stay in a job's topic as long as its configs say");
+            }
         }
         let answer = match statement.parsed {
-            Parsed::Query(query) if query.emit.is_some() => self.follow(&query).await?,
+            Parsed::Query(query) if query.emit.is_some() => self.follow(&query, None).await?,
+            Parsed::Print(print) => self.print(&print).await?,
             Parsed::Query(query) => self.ask(&query).await?,
             Parsed::Describe(query) => Answer::Rows(self.describe(&query).await?),
             Parsed::Show(listing) => Answer::Rows(self.show(listing).await?),
@@ -205,7 +209,13 @@ impl Session {
             "auto.offset.reset" => ["earliest", "latest"].contains(&value),
             "isolation.level" => ["read_committed", "read_uncommitted"].contains(&value),
             // So that the scripts of ksqlDB's tutorials run.
-            "processing.guarantee" | "cache.max.bytes.buffering" | "commit.interval.ms" => return Ok(()),
+            "processing.guarantee" if value.starts_with("exactly_once") => return Ok(()),
+            "processing.guarantee" | "cache.max.bytes.buffering" | "commit.interval.ms" => {
+                self.warn(&format!(
+                    "{key} has no effect: a job writes each result once, after each batch of records"
+                ));
+                return Ok(());
+            }
             _ if known.contains(&key) => true,
             _ => refuse!(
                 "SET takes {}; other properties of clients belong in --command-config",
@@ -249,6 +259,9 @@ impl Session {
             .scalar_functions()
             .keys()
             .chain(state.aggregate_functions().keys())
+            .map(String::as_str)
+            .filter(|name| !name.starts_with(ksql::PREFIX))
+            .chain(ksql::names())
             .map(|name| format!("{name}("));
         let own = self
             .definitions
@@ -264,6 +277,10 @@ impl Session {
             .collect()
     }
 
+    pub(crate) fn warn(&self, text: &str) {
+        (self.options.tell)(&format!("warning: {text}"));
+    }
+
     pub(crate) fn defined(&self, name: &str) -> Option<&Layout> {
         self.definitions.get(&name.to_lowercase()).map(|(_, layout)| layout)
     }
@@ -277,7 +294,8 @@ impl Session {
         )
     }
 
-    fn state_for(&self, run: &Arc<Run>) -> SessionState {
+    fn state_for(&self, run: &Arc<Run>, plan: &LogicalPlan) -> SessionState {
+        run.ordered.get_or_init(|| order::ordered_fields(plan));
         let mut state = self.context.state();
         state.config_mut().set_extension(run.clone());
         state
@@ -288,7 +306,6 @@ impl Session {
 fn check_reach(query: &Query) -> Result {
     Err(Error::for_flink(match query.window.map(|window| window.kind) {
         Some(WindowKind::Session) => "kt has no session windows",
-        Some(WindowKind::Hopping(_)) => "kt has no hopping windows",
         _ if !query.within.is_empty() => "kt does not join two streams",
         _ => return Ok(()),
     }))

@@ -49,11 +49,11 @@ impl Session {
         };
         let planned = Planner::new(self).plan(query, mode).await?;
         let (source, selected) = (follow::source(&planned.plan)?, Selected::of(&planned, None)?);
-        match (head.is_table, selected.has_groups()) {
+        match (head.is_table, selected.has_groups() || source.layout.is_table) {
             (true, false) => refuse!(
-                "CREATE TABLE ... AS needs GROUP BY; use CREATE STREAM ... AS for a topic, or CREATE VIEW for a name"
+                "CREATE TABLE ... AS needs GROUP BY or a table; use CREATE STREAM ... AS for a topic, or CREATE VIEW for a name"
             ),
-            (false, true) => refuse!("the result of GROUP BY is a table; use CREATE TABLE ... AS"),
+            (false, true) => refuse!("the result of GROUP BY or of a table is a table; use CREATE TABLE ... AS"),
             _ => {}
         }
         let mut target = Layout {
@@ -120,8 +120,8 @@ impl Session {
             self.options.skips_bad,
             planned.has_wildcard,
         );
-        let following = self.following(&planned.plan, &query, run)?;
-        following.check_for_job(&planned.plan)?;
+        let mut following = self.following(&planned.plan, &query, run)?;
+        following.become_job(&planned.plan, &mapping)?;
         let source = following.source.layout.topic.clone();
         if source == target.topic {
             refuse!("the job would read what it writes to {source}, and never end");
@@ -150,10 +150,14 @@ impl Session {
             .unwrap_or(1);
         let group = format!("kt-sql-{id}");
         let sink = self.sink(&target, mapping).await?;
-        self.ensure(&new_topic(&target.topic, partitions, replicas, target.is_table))
+        let is_target_new = self
+            .ensure(
+                &new_topic(&target.topic, partitions, replicas, target.is_table),
+                with.partitions,
+            )
             .await?;
         if has_state {
-            self.ensure(&new_topic(&state::topic(&group), 1, replicas, true))
+            self.ensure(&new_topic(&state::topic(&group), 1, replicas, true), None)
                 .await?;
         }
         let line = format!("job {id} reads {source} and writes {}, as group {group}", target.topic);
@@ -164,7 +168,7 @@ impl Session {
             sink,
             has_state,
             fingerprint: query.fingerprint(),
-            last_commit: Default::default(),
+            is_target_new: is_target_new.into(),
             partition_count: Default::default(),
             first_pipeline: Some(pipeline).into(),
         };
@@ -186,7 +190,7 @@ impl Session {
         let is_defined = self.defined(&insert.target).is_some();
         let mut planner = Planner::new(self);
         let mut target = planner.layout(&insert.target).await?;
-        let planned = planner.plan(&insert.query, Mode::Ask).await?;
+        let planned = planner.plan(&insert.query, Mode::Values).await?;
         let LogicalPlan::Values(_) = planned.plan else {
             refuse!("INSERT ... VALUES takes only rows of values")
         };

@@ -5,6 +5,7 @@ use kt_schemas::kind::{Kind, MAX_DEPTH, MAX_PRECISION};
 
 use super::cursor::Cursor;
 use crate::error::{Error, Result, refuse};
+use crate::ksql::pattern::Pattern;
 use crate::topic::layout::Format;
 use crate::types::TIMESTAMP;
 
@@ -44,6 +45,15 @@ impl Columns {
 
 /// `closed` counts the `>` that were read ahead as a part of `>>`.
 fn kind(at: &mut Cursor<'_>, closed: &mut usize, depth: usize) -> Result<Kind> {
+    if matches!(at.0, [_, open, ..] if open.token == Token::LParen) && at.eat("TIMESTAMP") {
+        return match at.enclosed(Cursor::number)?[..] {
+            [digits @ (3 | 6 | 9)] => Ok(Kind::Timestamp {
+                digits,
+                is_local: false,
+            }),
+            _ => refuse!("a TIMESTAMP has 3, 6 or 9 digits after the second"),
+        };
+    }
     let plain = [
         ("BOOLEAN", Kind::Bool),
         ("INT", Kind::Int),
@@ -106,6 +116,7 @@ pub struct With {
     pub partitions: Option<i32>,
     pub replicas: Option<i16>,
     pub timestamp: Option<String>,
+    pub timestamp_format: Option<Pattern>,
     pub query_id: Option<String>,
 }
 
@@ -145,6 +156,7 @@ impl With {
                 Some("PARTITIONS") => with.partitions = Some(count()?.into()),
                 Some("REPLICAS") => with.replicas = Some(count()?),
                 Some("TIMESTAMP") => with.timestamp = Some(value),
+                Some("TIMESTAMP_FORMAT") => with.timestamp_format = Some(Pattern::new(&value).map_err(Error::Other)?),
                 Some("QUERY_ID") => with.query_id = Some(value),
                 Some(_) => {
                     delimiter = Some(match value.as_bytes() {

@@ -7,6 +7,15 @@ use crate::error::{Error, Result};
 /// Without whitespace and comments.
 pub type Tokens = Vec<TokenWithSpan>;
 
+/// With their milliseconds.
+pub const UNITS: [(&str, i64); 5] = [
+    ("MILLISECOND", 1),
+    ("SECOND", 1000),
+    ("MINUTE", 60_000),
+    ("HOUR", 3_600_000),
+    ("DAY", 86_400_000),
+];
+
 /// Whether a token is this keyword, which is in upper case.
 pub fn is_word(token: &Token, word: &str) -> bool {
     matches!(token, Token::Word(own) if own.quote_style.is_none() && own.value.eq_ignore_ascii_case(word))
@@ -115,14 +124,7 @@ impl Cursor<'_> {
     /// `5 MINUTES`, in milliseconds.
     pub fn duration(&mut self) -> Result<i64> {
         let count: u32 = self.number()?;
-        let units = [
-            ("MILLISECOND", 1),
-            ("SECOND", 1000),
-            ("MINUTE", 60_000),
-            ("HOUR", 3_600_000),
-            ("DAY", 86_400_000),
-        ];
-        let unit = units
+        let unit = UNITS
             .into_iter()
             .find(|(name, _)| self.eat(name) || self.eat(&format!("{name}S")));
         unit.map(|(_, ms)| i64::from(count) * ms)

@@ -3,8 +3,10 @@
 pub mod create;
 pub mod cursor;
 mod depth;
+pub mod print;
 pub mod query;
 
+use self::print::Print;
 use datafusion::sql::sqlparser::dialect::GenericDialect;
 use datafusion::sql::sqlparser::parser::ParserError;
 use datafusion::sql::sqlparser::tokenizer::{Token, Tokenizer};
@@ -28,6 +30,7 @@ pub enum Parsed {
     Query(Query),
     Describe(Query),
     Show(Listing),
+    Print(Print),
     Define(Head, Columns),
     /// `CREATE ... AS SELECT`
     Derive(Head, Query),
@@ -170,8 +173,8 @@ fn statement(whole: Cursor<'_>) -> Result<Parsed> {
         let key = at.text("a property")?;
         at.expect_token(&Token::Eq)?;
         Parsed::Set(key, at.text("a value")?)
-    } else if is_word(whole.peek(), "PRINT") {
-        refuse!("there is no PRINT; use SELECT * FROM raw(TOPIC) EMIT CHANGES, or 'kt consume'");
+    } else if at.eat("PRINT") {
+        Parsed::Print(Print::parse(&mut at)?)
     } else {
         return Query::parse(Cursor(&with_copied_query(whole))).map(Parsed::Query);
     };
@@ -219,8 +222,12 @@ fn create(mut at: Cursor<'_>) -> Result<Option<Parsed>> {
         .then(|| Columns::parse(&mut at))
         .transpose()?;
     let is_derived = columns.is_none() && at.0.iter().any(|next| is_word(&next.token, "AS"));
-    let own = if is_derived { "QUERY_ID" } else { "TIMESTAMP" };
-    let with = With::parse(&mut at, &[create::OF_TOPICS, &[own]].concat())?;
+    let own: &[&str] = if is_derived {
+        &["QUERY_ID"]
+    } else {
+        &["TIMESTAMP", "TIMESTAMP_FORMAT"]
+    };
+    let with = With::parse(&mut at, &[create::OF_TOPICS, own].concat())?;
     let head = Head {
         name,
         is_table,

@@ -25,6 +25,25 @@ pub struct Window {
     pub kind: WindowKind,
     pub size_ms: i64,
     pub grace_ms: Option<i64>,
+    pub has_retention: bool,
+}
+
+const MAX_OVERLAP: usize = 10_000;
+
+impl Window {
+    /// From the start of one to that of the next.
+    pub fn step_ms(self) -> i64 {
+        if let WindowKind::Hopping(step) = self.kind {
+            step
+        } else {
+            self.size_ms
+        }
+    }
+
+    /// In how many a record can be.
+    pub fn overlap(self) -> usize {
+        usize::try_from((self.size_ms - 1) / self.step_ms() + 1).unwrap_or(usize::MAX)
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -38,7 +57,9 @@ pub struct Query {
 }
 
 impl Query {
-    pub fn parse(mut at: Cursor<'_>) -> Result<Self> {
+    pub fn parse(whole: Cursor<'_>) -> Result<Self> {
+        let tokens = without_assignments(whole.0);
+        let mut at = Cursor(&tokens);
         let (mut query, mut depth) = (Self::default(), 0);
         let is_select = !is_word(at.peek(), "COPY") && !is_word(at.peek(), "CREATE");
         while let [next, rest @ ..] = at.0 {
@@ -92,10 +113,38 @@ impl Query {
             Token::Word(word) if word.quote_style.is_none() => word.value.to_lowercase(),
             other => other.to_string(),
         };
-        let window = self.window.map(|window| format!("window {} ms", window.size_ms));
+        let window = self.window.map(|window| match window.kind {
+            WindowKind::Hopping(step) => format!("window {} ms every {step} ms", window.size_ms),
+            _ => format!("window {} ms", window.size_ms),
+        });
         let emit = (self.emit == Some(Emit::Final)).then(|| "emit final".to_owned());
         Vec::from_iter(self.tokens.iter().map(spell).chain(window).chain(emit)).join(" ")
     }
+}
+
+/// `STRUCT(a := 1)` is `named_struct('a', 1)`, and `MAP('a' := 1)` is `make_map('a', 1)`.
+fn without_assignments(written: &[TokenWithSpan]) -> Tokens {
+    // The place before each open parenthesis.
+    let (mut tokens, mut calls) = (written.to_vec(), Vec::new());
+    for n in 1..written.len() {
+        match (&written[n].token, calls.last().copied()) {
+            (Token::LParen, _) => calls.push(n - 1),
+            (Token::RParen, _) => drop(calls.pop()),
+            (Token::Assignment, Some(call)) => {
+                let function = match &written[n - 1].token {
+                    Token::Word(field) if is_word(&written[call].token, "STRUCT") => {
+                        tokens[n - 1].token = Token::SingleQuotedString(field.value.clone());
+                        "named_struct"
+                    }
+                    _ if is_word(&written[call].token, "MAP") => "make_map",
+                    _ => continue,
+                };
+                (tokens[call].token, tokens[n].token) = (Token::make_word(function, None), Token::Comma);
+            }
+            _ => {}
+        }
+    }
+    tokens
 }
 
 /// Moves on only if a window comes next.
@@ -116,18 +165,22 @@ fn window(at: &mut Cursor<'_>) -> Result<Option<Window>> {
         kind,
         size_ms: at.duration()?,
         grace_ms: None,
+        has_retention: false,
     };
     while at.eat_token(&Token::Comma) {
         match kind {
             _ if at.eat("GRACE PERIOD") => window.grace_ms = Some(at.duration()?),
             // A closed window is in the job's topic, not in its state.
-            _ if at.eat("RETENTION") => drop(at.duration()?),
+            _ if at.eat("RETENTION") => window.has_retention = at.duration().map(|_| true)?,
             WindowKind::Hopping(_) if at.eat("ADVANCE BY") => window.kind = WindowKind::Hopping(at.duration()?),
             _ => return Err(at.expected("GRACE PERIOD")),
         }
     }
     if window.size_ms == 0 || window.kind == WindowKind::Hopping(0) {
         refuse!("a window needs a size above 0, and a hopping one also ADVANCE BY");
+    }
+    if window.step_ms() > window.size_ms || window.overlap() > MAX_OVERLAP {
+        refuse!("the SIZE of a hopping window must be 1 to {MAX_OVERLAP} times its ADVANCE BY");
     }
     at.expect_token(&Token::RParen).map(|()| Some(window))
 }

@@ -3,8 +3,10 @@
 use std::sync::LazyLock;
 
 use kt_schemas::SchemaType;
+use kt_schemas::avro::Evolved;
 use kt_schemas::kind::Kind;
 
+use crate::ksql::pattern::Pattern;
 use crate::types::TIMESTAMP;
 
 /// The columns that every topic has.
@@ -64,6 +66,8 @@ pub struct Part {
     pub is_declared: bool,
     /// Whether other records may have other types.
     pub is_sampled: bool,
+    /// What the latest Avro schema says about older records.
+    pub evolved: Vec<Evolved>,
 }
 
 impl Part {
@@ -73,6 +77,15 @@ impl Part {
             kind,
             is_declared: true,
             is_sampled: false,
+            evolved: Vec::new(),
+        }
+    }
+
+    /// A compacted topic takes no record without a key, so this one stands for the group null.
+    pub fn null_key(&self) -> &'static [u8] {
+        match (self.format, &self.kind) {
+            (Format::Kafka | Format::Delimited(_), Kind::Null | Kind::Text | Kind::Bytes) => "␀".as_bytes(),
+            _ => b"",
         }
     }
 }
@@ -86,6 +99,8 @@ pub struct Layout {
     pub value: Part,
     /// The field with the time of a row, in place of the record's.
     pub time_field: Option<usize>,
+    /// If that field is text.
+    pub time_pattern: Option<Pattern>,
     /// Whether a record replaces the earlier one of its key.
     pub is_table: bool,
     /// Whether the topic had no values to infer columns from.
@@ -103,19 +118,13 @@ pub enum Source {
     Timestamp,
     Headers,
     RowTime,
-    /// Of the tumbling windows with so many milliseconds.
-    WindowStart(i64),
-    WindowEnd(i64),
+    /// Null until the rows are put into their windows.
+    WindowStart,
+    WindowEnd,
     KeyBytes,
     ValueBytes,
     HeaderBytes,
     IsTombstone,
-}
-
-impl Source {
-    pub fn needs_row_time(self) -> bool {
-        matches!(self, Self::RowTime | Self::WindowStart(_) | Self::WindowEnd(_))
-    }
 }
 
 static HEADERS: LazyLock<Kind> = LazyLock::new(|| Kind::Map(Box::new(Kind::Text)));
@@ -136,6 +145,7 @@ impl Layout {
             key_name: KEY.to_owned(),
             value: text,
             time_field: None,
+            time_pattern: None,
             is_table: false,
             is_unknown: false,
         }
@@ -155,7 +165,7 @@ impl Layout {
             Source::Field(n) => &self.fields()[n].1,
             Source::Partition => &Kind::Int,
             Source::Offset => &Kind::Long,
-            Source::Timestamp | Source::RowTime | Source::WindowStart(_) | Source::WindowEnd(_) => &TIMESTAMP,
+            Source::Timestamp | Source::RowTime | Source::WindowStart | Source::WindowEnd => &TIMESTAMP,
             Source::Headers => &HEADERS,
             Source::HeaderBytes => &HEADER_BYTES,
             Source::KeyBytes | Source::ValueBytes => &Kind::Bytes,

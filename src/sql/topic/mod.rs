@@ -4,6 +4,8 @@ pub mod bounds;
 pub mod layout;
 pub mod sample;
 pub mod scan;
+pub mod shape;
+pub mod windows;
 
 use std::sync::Arc;
 
@@ -24,6 +26,7 @@ use crate::cluster::Cluster;
 use crate::decode::{BATCH_ROWS, Decoding};
 use crate::error::Result;
 use crate::run::Run;
+use crate::syntax::query::Window;
 use crate::types;
 
 /// How the names of columns begin that only kt's own plans use.
@@ -34,6 +37,7 @@ pub struct TopicTable {
     pub cluster: Arc<Cluster>,
     pub layout: Arc<Layout>,
     pub columns: Vec<(String, Source)>,
+    pub window: Option<Window>,
 }
 
 impl TopicTable {
@@ -49,6 +53,7 @@ impl TopicTable {
             cluster,
             layout,
             columns,
+            window: None,
         }
     }
 
@@ -70,7 +75,8 @@ impl TopicTable {
             schema: self.schema_of(columns),
             run,
             bounds,
-            batch_rows: BATCH_ROWS,
+            // A record has a row for each of its windows.
+            batch_rows: BATCH_ROWS.min(8 * BATCH_ROWS / self.window.map_or(1, Window::overlap)),
         }
     }
 
@@ -144,8 +150,9 @@ impl TableProvider for TopicTable {
             .config()
             .get_extension()
             .ok_or_else(|| internal_datafusion_err!("a scan outside of a statement"))?;
-        let mut decoding = self.decoding(run, projection, &[], Bounds::of(self, filters));
-        decoding.batch_rows = state.config().batch_size();
-        Ok(Arc::new(scan::Scan::new(decoding, limit).await?))
+        let time = self.window.map(|_| Source::RowTime);
+        let mut decoding = self.decoding(run, projection, time.as_slice(), Bounds::of(self, filters));
+        decoding.batch_rows = state.config().batch_size().min(decoding.batch_rows);
+        Ok(Arc::new(scan::Scan::new(decoding, self.window, limit).await?))
     }
 }

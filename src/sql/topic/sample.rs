@@ -5,16 +5,17 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
-use jiter::{Jiter, JiterResult, Peek};
+use jiter::Peek;
 use kt_ops::records::{Partitions, Reader, Received, Span};
 use kt_schemas::client::ClientError;
 use kt_schemas::framing::{SchemaId, read_indexes};
-use kt_schemas::kind::{Kind, MAX_DEPTH, MAX_PRECISION};
+use kt_schemas::kind::Kind;
 use kt_schemas::{Schema, SchemaType};
 use parking_lot::Mutex;
 
 use super::layout::{Format, KEY, Layout, Part};
 use super::scan::next_chunk;
+use super::shape::{MAX_COLUMNS, Shape};
 use crate::cluster::{Cluster, blocking};
 use crate::decode::{Side, delimited, json};
 use crate::error::Result;
@@ -22,9 +23,6 @@ use crate::run::Run;
 
 /// How many partitions a sample comes from.
 const MAX_PARTITIONS: usize = 16;
-/// An inner object with more fields is a map. The value itself may have [`MAX_COLUMNS`].
-const MAX_FIELDS: usize = 200;
-const MAX_COLUMNS: usize = 2000;
 /// Binary values can look like ids of any number of schemas.
 const MAX_SCHEMAS: usize = 100;
 
@@ -94,6 +92,7 @@ pub async fn layout(cluster: &Arc<Cluster>, run: &Arc<Run>, topic: &str, wanted:
             key_name: KEY.to_owned(),
             value,
             time_field: None,
+            time_pattern: None,
             is_table: false,
         })
     })
@@ -208,16 +207,23 @@ impl Tally {
             kind,
             is_declared: false,
             is_sampled: true,
+            evolved: Vec::new(),
         };
         let is_most = |count: usize| count * 2 > self.all;
         let must_be_framed = matches!(self.given, Some(Format::Registry(_)));
         if must_be_framed || (self.given.is_none() && (is_most(self.framed) || self.all == 0)) {
             if (must_be_framed || cluster.has_registry())
-                && let Some((kind, of)) = self.of_registry(cluster, &side.subject(topic))?
+                && let Some((kind, latest)) = self.of_registry(cluster, &side.subject(topic))?
             {
+                let of = latest.schema_type();
                 let more = self.json.filter(|_| of == SchemaType::Json).map(|shape| shape.kind(0));
                 return Ok(Part {
                     is_sampled: false,
+                    evolved: if let Schema::Avro(avro) = &*latest {
+                        avro.evolved()
+                    } else {
+                        Vec::new()
+                    },
                     ..sampled(Format::Registry(of), with_more_fields(kind, more))
                 });
             }
@@ -253,7 +259,7 @@ impl Tally {
     }
 
     /// The fields of the subject's latest schema, and of those in the sample.
-    fn of_registry(&self, cluster: &Cluster, subject: &str) -> Result<Option<(Kind, SchemaType)>> {
+    fn of_registry(&self, cluster: &Cluster, subject: &str) -> Result<Option<(Kind, Arc<Schema>)>> {
         let (registry, mut found) = (cluster.registry()?, Vec::<(Arc<Schema>, Vec<usize>)>::new());
         for (id, indexes) in &self.schemas {
             if let Some(schema) = ClientError::if_found(registry.schema_of(id, Some(subject)))? {
@@ -284,7 +290,7 @@ impl Tally {
             .iter()
             .map(|(schema, message)| Kind::of(schema, message))
             .reduce(Kind::merge);
-        Ok(kind.zip(found.first().map(|(schema, _)| schema.schema_type())))
+        Ok(kind.zip(found.first().map(|(schema, _)| schema.clone())))
     }
 }
 
@@ -304,96 +310,5 @@ fn with_more_fields(kind: Kind, seen: Option<Kind>) -> Kind {
         }
         (Kind::Struct(named), None) if named.is_empty() => Kind::Any,
         (kind, _) => kind,
-    }
-}
-
-/// Like a [`Kind`], but quick to merge for any number of fields.
-#[derive(Debug)]
-enum Shape {
-    Plain(Kind),
-    List(Box<Shape>),
-    Map(Box<Shape>),
-    Object(IndexMap<String, Shape>),
-}
-
-impl Shape {
-    fn read(json: &mut Jiter<'_>, next: Peek, depth: usize) -> JiterResult<Self> {
-        let start = json.current_index();
-        if next == Peek::Object && depth < MAX_DEPTH {
-            let (mut fields, mut key) = (IndexMap::new(), json.known_object()?.map(str::to_owned));
-            while let Some(name) = key {
-                let next = json.peek()?;
-                fields.insert(name, Self::read(json, next, depth + 1)?);
-                key = json.next_key()?.map(str::to_owned);
-            }
-            let mut shape = Self::Object(IndexMap::new());
-            shape.merge(Self::Object(fields), depth);
-            return Ok(shape);
-        }
-        if next == Peek::Array && depth < MAX_DEPTH {
-            let (mut items, mut item) = (Self::Plain(Kind::Null), json.known_array()?);
-            while let Some(next) = item {
-                items.merge(Self::read(json, next, depth + 1)?, depth + 1);
-                item = json.array_step()?;
-            }
-            return Ok(Self::List(Box::new(items)));
-        }
-        json.known_skip(next)?;
-        let text = json.slice_to_current(start);
-        Ok(Self::Plain(match next {
-            Peek::Null => Kind::Null,
-            Peek::True | Peek::False => Kind::Bool,
-            Peek::String => Kind::Text,
-            Peek::Object | Peek::Array => Kind::Any,
-            _ if !text.iter().all(|b| b.is_ascii_digit() || *b == b'-') => Kind::Double,
-            _ if String::from_utf8_lossy(text).parse::<i64>().is_ok() => Kind::Long,
-            _ if text.len() <= MAX_PRECISION.into() => Kind::Decimal {
-                precision: MAX_PRECISION,
-                scale: 0,
-            },
-            _ => Kind::Any,
-        }))
-    }
-
-    fn merge(&mut self, other: Self, depth: usize) {
-        match (&mut *self, other) {
-            (_, Self::Plain(Kind::Null)) => {}
-            (Self::Plain(Kind::Null), other) => *self = other,
-            (Self::Plain(own), Self::Plain(other)) => *own = std::mem::replace(own, Kind::Null).merge(other),
-            (Self::List(own), Self::List(other)) | (Self::Map(own), Self::Map(other)) => own.merge(*other, depth + 1),
-            (Self::Map(own), Self::Object(fields)) => {
-                fields.into_values().for_each(|field| own.merge(field, depth + 1))
-            }
-            (Self::Object(_), map @ Self::Map(_)) => {
-                let object = std::mem::replace(self, map);
-                self.merge(object, depth);
-            }
-            (Self::Object(own), Self::Object(fields)) => {
-                for (name, field) in fields {
-                    own.entry(name)
-                        .or_insert(Self::Plain(Kind::Null))
-                        .merge(field, depth + 1);
-                }
-                if own.len() > if depth == 0 { MAX_COLUMNS } else { MAX_FIELDS } {
-                    self.merge(Self::Map(Box::new(Self::Plain(Kind::Null))), depth);
-                }
-            }
-            _ => *self = Self::Plain(Kind::Any),
-        }
-    }
-
-    fn kind(self, depth: usize) -> Kind {
-        match self {
-            Self::Plain(kind) => kind,
-            Self::List(item) => Kind::List(Box::new(item.kind(depth + 1))),
-            Self::Map(value) => Kind::Map(Box::new(value.kind(depth + 1))),
-            Self::Object(fields) if fields.is_empty() && depth > 0 => Kind::Map(Box::new(Kind::Any)),
-            Self::Object(fields) => Kind::Struct(
-                fields
-                    .into_iter()
-                    .map(|(name, field)| (name, field.kind(depth + 1)))
-                    .collect(),
-            ),
-        }
     }
 }

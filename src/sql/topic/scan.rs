@@ -4,6 +4,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use datafusion::arrow::array::{RecordBatch, RecordBatchOptions};
 use datafusion::common::Statistics;
 use datafusion::common::stats::Precision;
 use datafusion::common::tree_node::TreeNodeRecursion;
@@ -14,14 +15,16 @@ use datafusion::physical_plan::stream::RecordBatchStreamAdapter;
 use datafusion::physical_plan::{
     DisplayAs, DisplayFormatType, ExecutionPlan, Partitioning, PlanProperties, StatisticsArgs,
 };
-use futures_util::{TryStreamExt, stream};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use kt_ops::records::{Chunk, Event, Partitions, Reader, Span};
 use kt_ops::words::count;
 
+use super::windows::Windowing;
 use crate::cluster::blocking;
 use crate::decode::Decoding;
 use crate::error::{Error, Result};
 use crate::run::Run;
+use crate::syntax::query::Window;
 
 /// Up to this `LIMIT`, fetches are small.
 const FEW_ROWS: usize = 1000;
@@ -31,11 +34,13 @@ pub struct Scan {
     decoding: Arc<Decoding>,
     partitions: Partitions,
     spans: Vec<Span>,
+    /// With one, the last column that is decoded is the time of the row.
+    window: Option<Window>,
     properties: Arc<PlanProperties>,
 }
 
 impl Scan {
-    pub async fn new(decoding: Decoding, limit: Option<usize>) -> Result<Self> {
+    pub async fn new(decoding: Decoding, window: Option<Window>, limit: Option<usize>) -> Result<Self> {
         let Decoding {
             cluster,
             run,
@@ -47,6 +52,7 @@ impl Scan {
         let (mut partitions, mut spans) = cluster
             .extents(run, &layout.topic, bounds.earliest_ms(), |n| bounds.has_partition(n))
             .await?;
+        run.note_open_transactions(&partitions);
         for span in &mut spans {
             span.end = span.end.map(|end| run.end(&span.partition, end));
             bounds.narrow(span);
@@ -55,8 +61,9 @@ impl Scan {
         if limit.is_some_and(|limit| limit <= FEW_ROWS) {
             partitions.set("fetch.max.bytes", "262144");
         }
+        let shown = Vec::from_iter(0..schema.fields().len() - usize::from(window.is_some()));
         let properties = PlanProperties::new(
-            EquivalenceProperties::new(schema.clone()),
+            EquivalenceProperties::new(Arc::new(schema.project(&shown)?)),
             Partitioning::UnknownPartitioning(1),
             EmissionType::Incremental,
             Boundedness::Bounded,
@@ -65,6 +72,7 @@ impl Scan {
             decoding: Arc::new(decoding),
             partitions,
             spans,
+            window,
             properties: Arc::new(properties),
         })
     }
@@ -134,7 +142,7 @@ impl ExecutionPlan for Scan {
         _: &[Arc<Statistics>],
         _: &StatisticsArgs,
     ) -> datafusion::error::Result<Arc<Statistics>> {
-        let unknown = Statistics::new_unknown(&self.decoding.schema);
+        let unknown = Statistics::new_unknown(&self.schema());
         Ok(Arc::new(unknown.with_num_rows(Precision::Inexact(self.offsets()))))
     }
 
@@ -150,16 +158,32 @@ impl ExecutionPlan for Scan {
             blocking(move || {
                 let (batches, offsets) = (decoding.batches(&chunk)?, chunk.offsets());
                 decoding.run.progress.add(offsets.end.abs_diff(offsets.start), 0);
-                Ok(stream::iter(batches.into_iter().map(Ok::<_, Error>)))
+                let partition = chunk.partition().partition;
+                Ok(stream::iter(
+                    batches.into_iter().map(move |rows| Ok::<_, Error>((partition, rows))),
+                ))
             })
         };
         let batches = chunks
             .map_ok(decode)
             .try_buffered(context.session_config().target_partitions() + 1)
             .try_flatten();
+        let (mut windowing, of, schema) = (self.window.map(Windowing::new), self.decoding.clone(), self.schema());
+        let into_windows = move |decoded: Result<(i32, RecordBatch)>| {
+            let (partition, rows) = decoded?;
+            let (Some(windowing), [columns @ .., times]) = (&mut windowing, rows.columns()) else {
+                return Result::Ok(rows);
+            };
+            let (columns, places) = windowing.assign(&of, partition, times, columns)?;
+            Ok(RecordBatch::try_new_with_options(
+                schema.clone(),
+                columns,
+                &RecordBatchOptions::new().with_row_count(Some(places.len())),
+            )?)
+        };
         Ok(Box::pin(RecordBatchStreamAdapter::new(
-            self.decoding.schema.clone(),
-            batches.map_err(Into::into),
+            self.schema(),
+            batches.map(into_windows).map_err(Into::into),
         )))
     }
 }

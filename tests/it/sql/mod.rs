@@ -5,11 +5,17 @@ mod ask;
 #[cfg(feature = "sql")]
 mod files;
 #[cfg(feature = "sql")]
+mod histories;
+#[cfg(feature = "sql")]
 mod jobs;
+#[cfg(feature = "sql")]
+mod ksql;
 #[cfg(feature = "sql")]
 mod once;
 #[cfg(feature = "sql")]
 mod support;
+#[cfg(feature = "sql")]
+mod untidy;
 
 #[cfg(not(feature = "sql"))]
 #[test]

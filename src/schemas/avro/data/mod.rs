@@ -4,6 +4,7 @@
 //! for each byte. [`Dialect::Readable`] has no such wrappers, and spells out logical types.
 
 mod direct;
+mod evolved;
 mod fields;
 mod reader;
 mod resolution;
@@ -17,6 +18,7 @@ use crate::InvalidData;
 use crate::fault::{Fault, Result};
 use crate::record::{Decoded, Dialect};
 pub use direct::{keys_of, write_directly};
+pub use evolved::Evolved;
 pub use fields::Datum;
 use reader::Reader;
 pub use resolution::Resolution;

@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use super::reader::Reader;
 use super::union::has_twin;
-use super::writer::{self, Syntax};
 use super::{Fault, Result};
 use crate::InvalidData;
 use crate::avro::Schema;
@@ -276,12 +275,7 @@ impl Planner<'_> {
 
     fn default(&mut self, field: &Field) -> Planned<Arc<str>> {
         let (schema, dialect, name) = (self.reader, self.dialect, &field.name);
-        let json = |default| -> Result<Arc<str>> {
-            let bytes = writer::write(schema, field.schema, default, 0, Syntax::Defaults)?;
-            let mut reader = Reader::new(schema, &bytes, dialect);
-            reader.value(field.schema)?;
-            Ok(reader.json.into())
-        };
+        let json = |default| schema.default_json(field.schema, default, dialect).map(Arc::from);
         let planned = || match &field.default {
             Some(default) => json(default).map_err(|fault| super::wrong_default(&fault).inside(name).to_string()),
             None => Err(format!("the field {name} was not written, and has no default")),

@@ -1,11 +1,19 @@
-//! Running aggregates, and those of tumbling windows. DataFusion's accumulators do the arithmetic. Between steps, each group
+//! Running aggregates, and those of windows and tables. DataFusion's accumulators do the arithmetic. Between steps, each group
 //! is the JSON that a job also stores, so a job goes on after a restart exactly as it would have without one.
+
+mod members;
+mod migration;
+mod windows;
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use datafusion::arrow::array::{Array, ArrayRef, AsArray, BooleanArray, RecordBatch, UInt32Array};
-use datafusion::arrow::compute::{filter, max};
+use self::members::Members;
+use self::windows::Windows;
+use super::feed::Feed;
+use crate::decode::Decoding;
+use datafusion::arrow::array::{Array, ArrayRef, AsArray, RecordBatch, UInt32Array, new_empty_array};
+use datafusion::arrow::compute::filter;
 use datafusion::arrow::datatypes::{DataType, Field, Schema, SchemaRef, TimestampMillisecondType};
 use datafusion::arrow::json::ReaderBuilder;
 use datafusion::arrow::row::{RowConverter, SortField};
@@ -13,15 +21,14 @@ use datafusion::common::ScalarValue;
 use datafusion::logical_expr::physical_planning_context::PhysicalPlanningContext;
 use datafusion::logical_expr::{self, Accumulator, Expr};
 use datafusion::physical_expr::aggregate::{LoweredAggregate, LoweredAggregateBuilder};
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
 use super::Following;
-use super::pipeline::{Flow, Formula, Origin, Output, compile, evaluate, take_all};
+use super::pipeline::{Carried, Flow, Formula, Origin, Output, compile, evaluate, take_all};
 use super::state::Group;
 use crate::encode::{self, Bytes};
 use crate::error::{Error, Result, refuse};
 use crate::rows::batch;
-use crate::run::{LeftOut, Run};
 use crate::topic::layout::WINDOW_END;
 
 /// What the maps take for each group, beyond its JSON.
@@ -38,20 +45,17 @@ struct Function {
     result: DataType,
 }
 
-struct Windows {
-    /// Which key is the end of the window.
-    column: usize,
-    grace_ms: i64,
-    is_final: bool,
-    /// The latest time in each partition.
-    times: HashMap<i32, i64>,
-    open: BTreeSet<(i64, Arc<str>)>,
-}
-
 /// A group that this step has changed.
 struct Changed {
     accumulators: Vec<Box<dyn Accumulator>>,
     window_end: Option<i64>,
+}
+
+#[derive(Default)]
+struct Pending {
+    to_show: Vec<Arc<str>>,
+    to_delete: Vec<Arc<str>>,
+    to_store: Vec<Arc<str>>,
 }
 
 pub struct Aggregate {
@@ -59,9 +63,11 @@ pub struct Aggregate {
     functions: Vec<Function>,
     key_schema: SchemaRef,
     state_schema: SchemaRef,
-    windows: Option<Windows>,
-    /// The time that all partitions have reached. It never goes back.
-    pub watermark: Option<i64>,
+    pub windows: Option<Windows>,
+    /// If the source is a table.
+    members: Option<Members>,
+    /// What the next step does beyond its records.
+    pending: Pending,
     /// By the JSON of their keys.
     groups: HashMap<Arc<str>, Group>,
     changed: IndexMap<Arc<str>, Changed>,
@@ -69,7 +75,6 @@ pub struct Aggregate {
     pub touched: BTreeSet<Arc<str>>,
     bytes: usize,
     max_bytes: usize,
-    run: Arc<Run>,
 }
 
 fn numbered(prefix: char, types: impl Iterator<Item = DataType>) -> SchemaRef {
@@ -147,14 +152,11 @@ impl Aggregate {
             });
         }
         let column = key_fields.iter().position(|field| field.name() == WINDOW_END);
-        let windows = of.grace_ms.zip(column).map(|(grace_ms, column)| Windows {
-            column,
-            grace_ms,
-            is_final: of.is_final,
-            times: HashMap::new(),
-            open: BTreeSet::new(),
-        });
-        if of.grace_ms.is_some() && windows.is_none() {
+        let windows = of
+            .window
+            .zip(column)
+            .map(|(window, column)| Windows::new(of, window, column));
+        if of.window.is_some() && windows.is_none() {
             refuse!("a WINDOW needs its aggregate in the outermost SELECT");
         }
         Ok(Self {
@@ -163,13 +165,18 @@ impl Aggregate {
             key_schema: numbered('k', key_fields.iter().map(|field| field.data_type().clone())),
             state_schema: numbered('s', state.into_iter()),
             windows,
-            watermark: None,
+            members: of
+                .source
+                .layout
+                .is_table
+                .then(|| Members::new(input.as_arrow(), of.memory_bytes))
+                .transpose()?,
+            pending: Pending::default(),
             groups: HashMap::new(),
             changed: IndexMap::new(),
             touched: BTreeSet::new(),
             bytes: 0,
             max_bytes: of.memory_bytes,
-            run: of.run.clone(),
         })
     }
 
@@ -208,33 +215,72 @@ impl Aggregate {
         }
     }
 
-    /// `times` are those of all records of the batch, also of those that have no row.
-    pub fn add(&mut self, partition: i32, times: &ArrayRef, mut flow: Flow) -> Result {
-        if let Some(windows) = &mut self.windows {
-            if let Some(latest) = max(times.as_primitive::<TimestampMillisecondType>()) {
-                windows
-                    .times
-                    .entry(partition)
-                    .and_modify(|own| *own = latest.max(*own))
-                    .or_insert(latest);
+    /// Prepares for a target that has lost its rows. Returns whether the state has them all. If not, it starts over.
+    pub fn show_again(&mut self) -> Result<bool> {
+        let names = Vec::from_iter(self.groups.keys().cloned());
+        match &mut self.windows {
+            Some(windows) => windows.restore(Default::default()),
+            None if self.members.is_some() => {}
+            None => {
+                self.pending.to_show = names;
+                return Ok(true);
             }
-            let ends = evaluate(&self.keys[windows.column..=windows.column], &flow.rows)?.remove(0);
-            let is_open = |end: i64| Some(end.saturating_add(windows.grace_ms)) > self.watermark;
-            let is_kept = BooleanArray::from_iter(
-                ends.as_primitive::<TimestampMillisecondType>()
-                    .iter()
-                    .map(|end| Some(end.is_some_and(is_open))),
-            );
-            let late = is_kept.false_count();
-            if late > 0 {
-                self.run.warn("late", || {
-                    "skipping records without a time, or whose window has closed; a GRACE PERIOD keeps it open"
-                        .to_owned()
-                });
-                self.run.leave_out(LeftOut::Late, late);
-            }
-            flow = flow.keep(&is_kept)?;
         }
+        names.iter().try_for_each(|name| self.set(name.clone(), None))?;
+        self.pending.to_store = names;
+        Ok(false)
+    }
+
+    pub fn in_windows(&mut self, of: &Decoding, partition: i32, carried: &Carried, flow: Flow) -> Result<Flow> {
+        let Some(windows) = &mut self.windows else {
+            return Ok(flow);
+        };
+        let (columns, origins) = windows
+            .windowing
+            .assign(of, partition, &carried.times, flow.rows.columns())?;
+        Ok(Flow {
+            rows: batch(columns, origins.len())?,
+            origins,
+        })
+    }
+
+    /// `carried` has all records of the batch, also those that have no row.
+    pub fn add(&mut self, partition: i32, carried: &Carried, flow: &Flow) -> Result {
+        let Some(members) = &mut self.members else {
+            return self.accumulate(flow);
+        };
+        let names = to_json(
+            &self.key_schema,
+            evaluate(&self.keys, &flow.rows)?,
+            flow.rows.num_rows(),
+        )?;
+        members.replace(partition, carried, flow, names)
+    }
+
+    /// Computes the groups of a table again whose rows have changed.
+    fn recount(&mut self) -> Result {
+        let Some(members) = &mut self.members else {
+            return Ok(());
+        };
+        let (names, batches) = members.take_changed(self.groups.keys())?;
+        for rows in batches {
+            self.accumulate(&Flow::new(rows))?;
+        }
+        // Without GROUP BY, there is a row even for no records.
+        if self.keys.is_empty() {
+            return self.open(&names, None);
+        }
+        for name in names {
+            if let Some(group) = self.groups.get(&name).filter(|_| !self.changed.contains_key(&name)) {
+                self.pending.to_delete.extend(group.is_shown.then(|| name.clone()));
+                self.pending.to_store.push(name.clone());
+                self.set(name, None)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn accumulate(&mut self, flow: &Flow) -> Result {
         let keys = evaluate(&self.keys, &flow.rows)?;
         let members = partition_rows(&keys, flow.rows.num_rows())?;
         let firsts = take_all(&keys, &members.iter().map(|rows| rows.value(0)).collect())?;
@@ -284,6 +330,7 @@ impl Aggregate {
             let stored = self
                 .groups
                 .get(name)
+                .filter(|_| self.members.is_none())
                 .and_then(|_| rows.next())
                 .map(|row| (&states[..], row));
             let accumulators = self
@@ -306,24 +353,41 @@ impl Aggregate {
     }
 
     /// Ends a step. `finish` makes the query's rows of those of the groups.
-    pub fn emit(
-        &mut self,
-        behind: impl Iterator<Item = i32>,
-        finish: impl Fn(RecordBatch) -> Result<Flow>,
-    ) -> Result<Vec<Output>> {
-        let changed = self.store()?;
-        let closed = self.close(behind);
-        let due = if self.windows.as_ref().is_some_and(|windows| windows.is_final) {
-            &closed
-        } else {
-            &changed
+    pub fn emit(&mut self, feed: &Feed, finish: impl Fn(RecordBatch) -> Result<Flow>) -> Result<Vec<Output>> {
+        if feed.has_read_the_past() {
+            self.recount()?;
+        }
+        let (changed, pending) = (self.store()?, std::mem::take(&mut self.pending));
+        let mut due = IndexSet::<_>::from_iter(changed.iter().cloned().chain(pending.to_show));
+        let forgotten = match &mut self.windows {
+            Some(windows) => {
+                windows.close(feed, &mut due, |name| self.groups[name].window_end);
+                windows.forget(feed, self.bytes > self.max_bytes / 8)
+            }
+            None => Vec::new(),
         };
-        let outputs = due
-            .chunks(MAX_ROWS)
-            .map(|names| self.output(names, &finish))
-            .collect::<Result<_>>()?;
-        closed.iter().try_for_each(|name| self.set(name.clone(), None))?;
-        self.touched = changed.into_iter().chain(closed).collect();
+        let (due, mut outputs) = (Vec::from_iter(due), Vec::new());
+        for names in pending.to_delete.chunks(MAX_ROWS) {
+            let gone = batch(
+                from_json(&self.key_schema, names.iter().map(|name| &**name))?,
+                names.len(),
+            )?;
+            outputs.push(Output {
+                rows: self.output(&[], &finish)?.rows,
+                origin: Origin::Groups {
+                    keys: gone.slice(0, 0),
+                    gone,
+                },
+            });
+        }
+        for names in due.chunks(MAX_ROWS) {
+            outputs.push(self.output(names, &finish)?);
+        }
+        forgotten.iter().try_for_each(|name| self.set(name.clone(), None))?;
+        self.touched = [changed, due, forgotten, pending.to_store]
+            .into_iter()
+            .flatten()
+            .collect();
         Ok(outputs)
     }
 
@@ -348,29 +412,17 @@ impl Aggregate {
             .into_iter()
             .map(ScalarValue::iter_to_array)
             .collect::<datafusion::error::Result<_>>()?;
+        let mut names = Vec::new();
         for ((name, group), state) in changed.iter().zip(to_json(&self.state_schema, columns, changed.len())?) {
+            // After a restart, all groups of a table are computed again.
+            if self.members.is_some() && self.groups.get(name).is_some_and(|old| old.state.get() == state) {
+                continue;
+            }
+            names.push(name.clone());
             let is_shown = self.groups.get(name).is_some_and(|old| old.is_shown);
             self.set(name.clone(), Some(Group::new(state, group.window_end, is_shown)?))?;
         }
-        Ok(changed.into_keys().collect())
-    }
-
-    /// Moves the watermark, and returns the groups of the windows that it has passed. While the past is read, partitions
-    /// are at different times, and the slowest counts. One record from the future must not close every window.
-    fn close(&mut self, behind: impl Iterator<Item = i32>) -> Vec<Arc<str>> {
-        let Some(windows) = &self.windows else {
-            return Vec::new();
-        };
-        let slowest = behind.map(|partition| windows.times.get(&partition).copied()).min();
-        let reached = slowest.unwrap_or_else(|| windows.times.values().copied().max());
-        self.watermark = self
-            .watermark
-            .max(reached.min(Some(chrono::Utc::now().timestamp_millis())));
-        let passed = windows
-            .open
-            .iter()
-            .take_while(|(end, _)| Some(end.saturating_add(windows.grace_ms)) <= self.watermark);
-        passed.map(|(_, name)| name.clone()).collect()
+        Ok(names)
     }
 
     fn output(&mut self, names: &[Arc<str>], finish: impl Fn(RecordBatch) -> Result<Flow>) -> Result<Output> {
@@ -383,6 +435,10 @@ impl Aggregate {
             keys.clone(),
         );
         for function in &self.functions {
+            if names.is_empty() {
+                columns.push(new_empty_array(&function.result));
+                continue;
+            }
             let value = |row| Ok(function.accumulator(Some((&states, row)))?.evaluate()?);
             let values = ScalarValue::iter_to_array((0..names.len()).map(value).collect::<Result<Vec<_>>>()?)?;
             columns.push(datafusion::arrow::compute::cast(&values, &function.result)?);

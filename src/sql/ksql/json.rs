@@ -1,4 +1,4 @@
-//! ksqlDB's functions that DataFusion lacks, or has under another name.
+//! ksqlDB's functions for JSON.
 
 use std::sync::Arc;
 
@@ -9,27 +9,10 @@ use datafusion::error::Result;
 use datafusion::logical_expr::{
     ColumnarValue, ScalarFunctionArgs, ScalarUDF, ScalarUDFImpl, Signature, Volatility, create_udf,
 };
-use serde_json::Value;
+use kt_ops::records::members::Members;
+use serde_json::value::RawValue;
 
 use crate::encode::{self, Bytes};
-
-/// The SQL for a call with one argument, for which `NULL` stands. A query that follows a topic sees its records in order.
-pub fn in_datafusion(name: &str, follows: bool) -> Option<String> {
-    let order = if follows { "" } else { " ORDER BY _offset" };
-    Some(match name {
-        "latest_by_offset" => format!("last_value(NULL{order}) IGNORE NULLS"),
-        "earliest_by_offset" => format!("first_value(NULL{order}) IGNORE NULLS"),
-        "count_distinct" => "count(DISTINCT NULL)".to_owned(),
-        "collect_list" => format!("array_agg(NULL{order})"),
-        "collect_set" => "array_agg(DISTINCT NULL)".to_owned(),
-        "ucase" => "upper(NULL)".to_owned(),
-        "lcase" => "lower(NULL)".to_owned(),
-        "len" => "character_length(NULL)".to_owned(),
-        "explode" => "unnest(NULL)".to_owned(),
-        "as_value" => "(NULL)".to_owned(),
-        _ => return None,
-    })
-}
 
 pub fn all() -> [ScalarUDF; 2] {
     let texts = vec![DataType::Utf8; 2];
@@ -81,21 +64,13 @@ fn extract(arguments: &[ColumnarValue]) -> Result<ColumnarValue> {
         let steps = path
             .strip_prefix('$')
             .ok_or_else(|| exec_datafusion_err!("'{path}' is no path such as '$.items[0].name'"))?;
-        let pointer = steps
-            .replace('~', "~0")
-            .replace('/', "~1")
-            .replace(['.', '['], "/")
-            .replace(']', "");
-        Ok(
-            match serde_json::from_str::<Value>(json)
-                .unwrap_or_default()
-                .pointer(&pointer)
-            {
-                None | Some(Value::Null) => None,
-                Some(Value::String(text)) => Some(text.clone()),
-                Some(other) => Some(other.to_string()),
-            },
-        )
+        let mut steps = steps.split(['.', '[', ']']).filter(|step| !step.is_empty());
+        let found = serde_json::from_str(json)
+            .ok()
+            .and_then(|whole| steps.try_fold(whole, member));
+        Ok(found.and_then(|found| {
+            serde_json::from_str::<Option<String>>(found.get()).unwrap_or_else(|_| Some(compact(found.get())))
+        }))
     };
     let found = arrays[0]
         .as_string::<i32>()
@@ -103,4 +78,25 @@ fn extract(arguments: &[ColumnarValue]) -> Result<ColumnarValue> {
         .zip(arrays[1].as_string::<i32>())
         .map(one);
     Ok(ColumnarValue::Array(Arc::new(found.collect::<Result<StringArray>>()?)))
+}
+
+fn member<'j>(of: &'j RawValue, step: &str) -> Option<&'j RawValue> {
+    if let Ok(Members(all)) = serde_json::from_str(of.get()) {
+        return all.into_iter().rfind(|(name, _)| name == step).map(|(_, value)| value);
+    }
+    serde_json::from_str::<Vec<&RawValue>>(of.get())
+        .ok()?
+        .get(step.parse::<usize>().ok()?)
+        .copied()
+}
+
+/// Without blanks between the values. Numbers keep all their digits.
+fn compact(json: &str) -> String {
+    let (mut is_in_text, mut is_escaped) = (false, false);
+    let is_kept = |c: &char| {
+        is_in_text ^= *c == '"' && !is_escaped;
+        is_escaped = *c == '\\' && !is_escaped;
+        is_in_text || !c.is_ascii_whitespace()
+    };
+    json.chars().filter(is_kept).collect()
 }
