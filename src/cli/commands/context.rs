@@ -205,7 +205,12 @@ impl Settings {
             contexts_file::set(context, "protected", protected);
         }
         let route = self.route.properties()?;
-        if !route.is_empty() {
+        let leads_elsewhere = |property: &String| {
+            ["kt.via=", "kt.map=", "bootstrap.servers="]
+                .iter()
+                .any(|key| property.starts_with(key))
+        };
+        if !route.is_empty() || self.properties.iter().any(leads_elsewhere) {
             context.remove("cluster-id");
         }
         let route = Vec::from_iter(route.iter().map(|(key, value)| format!("{key}={value}")));
