@@ -52,20 +52,25 @@ console.log(`the browser's longest task over 50 ms: ${await page.evaluate(() => 
 const peak = () => readFileSync(`/proc/${own.child.pid}/status`, "utf8").match(/VmHWM.*/)[0];
 console.log(peak());
 
+const leaving = new AbortController();
+
 /** Resolves once the tail has begun, to a promise of its record "last". */
 async function tail() {
   const headers = { authorization: `Bearer ${address.searchParams.get("token")}` };
-  const { body } = await fetch(`${address.origin}/c/cluster/records/events?topic=topic-1&order=live`, { headers });
+  const { body } = await fetch(`${address.origin}/c/cluster/records/events?topic=topic-1&order=live`, { headers, signal: leaving.signal });
   const events = createInterface({ input: Readable.fromWeb(body) }).on("error", () => {});
   await once(events, "line");
   return { end: new Promise((resolve) => events.on("line", (line) => line.includes("<code>last<") && resolve())) };
 }
 const tails = await Promise.all(numbers(50).map(tail));
 const load = "perf-test producer --topic topic-1 --num-records 100000 --record-size 1000 --throughput 5000 --bootstrap-server";
-await once((await start([...load.split(" "), broker["bootstrap.servers"]])).child, "exit");
+const { child } = await start([...load.split(" "), broker["bootstrap.servers"]]);
+child.stdout.resume();
+await once(child, "close");
 const marking = setInterval(() => kt("produce topic-1", "last\n"), 1000);
 await Promise.all(tails.map(({ end }) => end));
 clearInterval(marking);
+leaving.abort();
 console.log(`with 50 tails of 5 MB/s, ${peak()}`);
 broker.child.kill("SIGSTOP");
 const began = performance.now();
