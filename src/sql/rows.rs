@@ -8,6 +8,7 @@ use datafusion::arrow::datatypes::{Field, Schema};
 use datafusion::common::DFSchema;
 use futures_util::StreamExt;
 use futures_util::stream::{self, BoxStream};
+use kt_formats::boxed;
 
 use crate::encode::{self, Bytes};
 use crate::error::Result;
@@ -114,6 +115,7 @@ impl Rows {
     ///
     /// # Errors
     /// The query has failed. The rows before that are not all.
+    #[boxed]
     pub async fn next(&mut self) -> Result<Option<Page>> {
         while let Some(batch) = self.batches.next().await.transpose()? {
             if batch.num_rows() > 0 {

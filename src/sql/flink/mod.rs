@@ -3,6 +3,7 @@
 mod avro;
 mod query;
 mod table;
+use kt_formats::boxed;
 
 use crate::error::{Result, refuse};
 use crate::follow::mapping::From;
@@ -24,6 +25,7 @@ impl Session {
     ///
     /// # Errors
     /// The statement is wrong, or has no counterpart.
+    #[boxed(?Send)]
     pub async fn to_flink(&mut self, statement: Statement) -> Result<String> {
         let only_asks = statement.only_asks();
         let writing = match statement.parsed {

@@ -17,6 +17,7 @@ use datafusion::logical_expr::LogicalPlan;
 use datafusion::prelude::{SessionConfig, SessionContext};
 use indexmap::IndexMap;
 use kt_client::props::Properties;
+use kt_formats::boxed;
 use kt_ops::records::Decoder;
 
 use crate::cluster::Cluster;
@@ -151,6 +152,7 @@ impl Session {
     ///
     /// # Errors
     /// The statement is wrong, or the cluster does not do what it needs.
+    #[boxed(?Send)]
     pub async fn run(&mut self, statement: Statement) -> Result<Answer> {
         self.progress.reset();
         if let Parsed::Query(query) | Parsed::Derive(_, query) | Parsed::Insert(crate::syntax::Insert { query, .. }) =
@@ -236,6 +238,7 @@ impl Session {
     ///
     /// # Errors
     /// A job has failed. The others go on.
+    #[boxed]
     pub async fn wait(&mut self) -> Result {
         self.jobs.wait().await
     }
@@ -244,11 +247,13 @@ impl Session {
     ///
     /// # Errors
     /// A job has failed.
+    #[boxed]
     pub async fn stop(&mut self) -> Result {
         self.jobs.terminate(None).await
     }
 
     /// What a prompt can complete: the topics if the cluster answers, functions, and what statements have used.
+    #[boxed]
     pub async fn words(&self, limit: std::time::Duration) -> Vec<String> {
         let topics = tokio::time::timeout(limit, self.cluster.topics())
             .await
