@@ -131,7 +131,15 @@ impl<'l, 'a> Search<'l, 'a> {
         let too_much: i64 = both()
             .map(|(load, limits)| (load[BYTES] - limits[BYTES].1).max(0))
             .sum();
-        self.cost.max(missing.max(too_much) as f64)
+
+        // Even an empty replica costs the overhead.
+        let missing_replicas: i64 = both()
+            .map(|(load, limits)| (limits[REPLICAS].0 - load[REPLICAS]).max(0))
+            .sum();
+        let of_replicas = missing_replicas as f64 * self.overhead;
+        let of_bytes = missing.max(too_much) as f64;
+
+        self.cost.max(of_bytes).max(of_replicas)
     }
 
     fn keep_if_best(&mut self) {
