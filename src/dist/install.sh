@@ -18,7 +18,13 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 download() {
-  if command -v curl > /dev/null; then curl -fsSL "$url/$1" -o "$work/$1"; else wget -qO "$work/$1" "$url/$1"; fi
+  if [ "${url#file://}" != "$url" ] && [ -f "${url#file://}/$1" ]; then
+    cp "${url#file://}/$1" "$work/$1"
+  elif command -v curl > /dev/null; then
+    curl -fsSL "$url/$1" -o "$work/$1"
+  else
+    wget -qO "$work/$1" "$url/$1"
+  fi
 }
 
 download "$file"
