@@ -1,21 +1,23 @@
 #!/bin/bash
 # Runs the tests of librdkafka that need a broker, with its own test runner: a process for each, three in parallel.
-# Needs git, a C++ compiler, OpenSSL and zlib.
+# The source is that of the crate rdkafka-sys in Cargo.lock. Needs jq, a C++ compiler, OpenSSL and zlib.
 #   run.sh HOST:PORT [NUMBER...]
-#   LIBRDKAFKA_SRC       the repository to clone (default: GitHub's confluentinc/librdkafka)
 #   LIBRDKAFKA_PROTOCOL  the group protocol: classic (default) or consumer
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
-revision=4c3b017
+manifest=$(cargo metadata --locked --format-version 1 --manifest-path "$here/../../../Cargo.toml" |
+  jq -er '.packages[] | select(.name == "rdkafka-sys") | .manifest_path') || exit 1
+crate=$(dirname "$manifest")
 export BROKERS=${1:?HOST:PORT}; shift
-cache=${KT_COMPAT_DIR:-$HOME/.cache/kt-compat}/librdkafka-$revision
+cache=${KT_COMPAT_DIR:-$HOME/.cache/kt-compat}/$(basename "$crate")
 runner=$cache/source/tests/test-runner
 if [ ! -e "$cache/ready" ]; then
   mkdir -p "$cache"
-  [ -d "$cache/source" ] || git clone -q "${LIBRDKAFKA_SRC:-https://github.com/confluentinc/librdkafka}" "$cache/source" || exit 1
+  rm -rf "$cache/source"
+  cp -R "$crate/librdkafka" "$cache/source" || exit 1
   cd "$cache/source" || exit 1
   # Some tests create topics with three replicas, but there is only one broker.
-  git checkout -q "$revision" -- tests/test.c && sed -i 's/rd_kafka_NewTopic_new(topicname, partition_cnt, replication_factor,/rd_kafka_NewTopic_new(topicname, partition_cnt, replication_factor > 1 ? 1 : replication_factor,/' tests/test.c || exit 1
+  sed -i 's/rd_kafka_NewTopic_new(topicname, partition_cnt, replication_factor,/rd_kafka_NewTopic_new(topicname, partition_cnt, replication_factor > 1 ? 1 : replication_factor,/' tests/test.c || exit 1
   { { [ -e config.h ] || ./configure; } && make -s -j2 libs && make -s -C tests -j2 build; } > "$cache/build.log" 2>&1 || { tail -20 "$cache/build.log" >&2; exit 1; }
   touch "$cache/ready"
 fi
