@@ -15,9 +15,13 @@ dist *BUILDS:
 image BINARY:
     src/image/build {{BINARY}}
 
-# Run all tests. With Java and Maven, they also compare with Apache Kafka.
+# Run the tests that need only the toolchain.
 test *ARGS:
     cargo test {{ARGS}}
+
+# Run the tests of SQL, and those against Apache Kafka and other programs. Needs Java and Maven.
+test-extended *NAMES:
+    tests/extended {{NAMES}}
 
 # Test the kits for other languages (python, node, go, java; by default all) with the debug build. Needs the network.
 test-kits *KITS:
@@ -55,7 +59,7 @@ golden-record PICK='':
 
 # Play matching scenarios and compare with the recordings. CORNER: kt_on_kt_broker, kt_on_kafka, kafka_tools_on_kt_broker.
 golden-replay PICK='' CORNER='kt_on_kt_broker':
-    KT_GOLDEN='{{PICK}}' cargo test --test it golden::{{CORNER}} -- --nocapture
+    KT_GOLDEN='{{PICK}}' cargo test --test it golden::{{CORNER}} -- --nocapture $(tests/kafka/kafka available && echo --include-ignored)
 
 # Compare kt with Apache Kafka and kcat: prints tables and writes target/bench*.json. Needs Java and Maven.
 bench:

@@ -8,6 +8,8 @@
 pub mod cli;
 mod old_names;
 
+#[cfg(feature = "cli")]
+use kt_features as _;
 pub use kt_formats::{TopicPartition, record};
 // The documentation shows the packages, without the old names.
 #[cfg(feature = "schemas")]

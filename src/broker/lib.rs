@@ -4,6 +4,9 @@
 //! `cluster -> net -> api -> node -> {replica, group, txn, metadata}`.
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 pub mod acl;
 pub mod api;
 pub mod cluster;

@@ -7,6 +7,9 @@
 //! [`records`] have what several of them use.
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 pub mod args;
 pub mod cluster;
 pub mod commands;

@@ -29,6 +29,9 @@
 //! return [`admin::Items`], with a `Result` for each item. Both use [`ApiError`].
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 pub mod admin;
 pub mod allocator;
 pub mod changes;

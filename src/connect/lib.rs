@@ -13,6 +13,9 @@
 //! and starts and stops each `task` of the `connectors`.
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod connectors;
 mod error;
 mod group;

@@ -3,6 +3,9 @@
 //! [`catalog`] finds a plugin by the name of its Java class and builds it. Results and errors are those of Kafka 4.3.1.
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 pub mod catalog;
 pub mod config;
 mod converters;

@@ -6,6 +6,9 @@
 //! is asking, `access` what they need, and `team` what they may do.
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod access;
 mod assets;
 mod change;

@@ -8,6 +8,9 @@
 //! The target keeps that account, a cluster in a local ledger and a backup in its manifest.
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod account;
 #[doc(hidden)]
 pub mod backup;

@@ -7,6 +7,9 @@
 #![doc(hidden)]
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod compile;
 pub mod demo;
 mod generator;

@@ -4,6 +4,9 @@
 #![doc(hidden)]
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod blocks;
 mod decoder;
 mod index;

@@ -4,6 +4,9 @@
 //! [`log`] uses [`record`]; [`internal_topic`] and [`wire`] use neither. [`text`] reads users' files.
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod backoff;
 pub mod features;
 pub mod files;

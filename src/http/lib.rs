@@ -11,6 +11,9 @@
 //! ```
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod body;
 mod connection;
 #[doc(hidden)]

@@ -2,6 +2,9 @@
 //! the formats of numbers and dates, and JSON as Jackson reads it.
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 pub mod config_def;
 pub mod date_format;
 pub mod deserialize;

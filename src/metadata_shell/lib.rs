@@ -4,6 +4,9 @@
 #![doc(hidden)]
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod cluster;
 mod columns;
 pub mod command;

@@ -4,6 +4,9 @@
 //! cluster.
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod alerts;
 mod api;
 pub mod burrow_config;

@@ -1,70 +1,99 @@
-//! Attributes that skip a test on a machine without the programs that it needs. They go above `#[test]`.
+//! Attributes for tests that need more than the Rust toolchain. They go above `#[test]`.
 //!
-//! A running test can only pass or fail. So build.rs looks for the programs, and these attributes become
-//! `#[ignore = "needs ..."]` where one is missing. `.ci/run` looks for those reasons in the output of the tests.
+//! `cargo test` ignores these tests on every machine, so its result does not depend on what is installed. Each attribute
+//! also appends a suffix such as `__needs_java` to the test's name, by which `tests/extended` selects it.
 
-use proc_macro::TokenStream;
+use proc_macro::{Ident, TokenStream, TokenTree};
 
 /// The test runs Apache Kafka, or another Java program.
 #[proc_macro_attribute]
 pub fn java(_: TokenStream, test: TokenStream) -> TokenStream {
-    ignore_unless(env!("HAS_JAVA"), "Java and Maven", test)
+    extended_test("java", test)
 }
 
 /// The test starts MIT's KDC and Apache Kafka.
 #[proc_macro_attribute]
 pub fn kerberos(_: TokenStream, test: TokenStream) -> TokenStream {
-    let what = "Java, Maven, krb5-kdc, krb5-admin-server and krb5-user";
-    ignore_unless(env!("HAS_KERBEROS"), what, test)
+    extended_test("kerberos", test)
 }
 
 /// The test runs shell commands with `jq` and `curl`.
 #[proc_macro_attribute]
 pub fn jq(_: TokenStream, test: TokenStream) -> TokenStream {
-    ignore_unless(env!("HAS_JQ"), "jq and curl", test)
+    extended_test("jq", test)
+}
+
+/// The test needs a `kt` with the feature `sql`.
+#[proc_macro_attribute]
+pub fn sql(_: TokenStream, test: TokenStream) -> TokenStream {
+    extended_test("sql", test)
 }
 
 /// The test starts an S3 server.
 #[proc_macro_attribute]
 pub fn s3(_: TokenStream, test: TokenStream) -> TokenStream {
-    ignore_unless(env!("HAS_S3"), "SeaweedFS", test)
+    extended_test("s3", test)
 }
 
 /// The test starts a bastion.
 #[proc_macro_attribute]
 pub fn tunnels(_: TokenStream, test: TokenStream) -> TokenStream {
-    ignore_unless(
-        env!("HAS_TUNNELS"),
-        "openssh-server, microsocks, tinyproxy-bin and libnss-wrapper",
-        test,
-    )
+    extended_test("tunnels", test)
 }
 
 /// The test runs kcat, and Apache Kafka.
 #[proc_macro_attribute]
 pub fn kcat(_: TokenStream, test: TokenStream) -> TokenStream {
-    ignore_unless(env!("HAS_KCAT"), "Java, Maven and kcat", test)
+    extended_test("kcat", test)
 }
 
 /// The test opens a page.
 #[proc_macro_attribute]
 pub fn browser(_: TokenStream, test: TokenStream) -> TokenStream {
-    ignore_unless(env!("HAS_BROWSER"), "Chromium or Chrome", test)
+    extended_test("browser", test)
 }
 
 /// The test builds the image and runs it.
 #[proc_macro_attribute]
 pub fn containers(_: TokenStream, test: TokenStream) -> TokenStream {
-    let what = "root, podman, runc, busybox-static and bash-static";
-    ignore_unless(env!("HAS_CONTAINERS"), what, test)
+    extended_test("containers", test)
 }
 
-fn ignore_unless(found: &str, what: &str, test: TokenStream) -> TokenStream {
-    if found == "true" {
-        return test;
+/// Makes two tests of a function `fn name(with_java: bool)`, and takes the place of `#[test]`. `cargo test` runs the one
+/// without Java, and `tests/extended` the one with it.
+#[proc_macro_attribute]
+pub fn with_and_without_java(_: TokenStream, function: TokenStream) -> TokenStream {
+    let mut tokens: Vec<TokenTree> = function.into_iter().collect();
+    let name = function_name(&mut tokens).to_string();
+
+    tokens.extend(parse(&format!("#[test] fn {name}_without_java() {{ {name}(false) }}")));
+    tokens.extend(extended_test(
+        "java",
+        parse(&format!("#[test] fn {name}() {{ {name}(true) }}")),
+    ));
+
+    tokens.into_iter().collect()
+}
+
+fn extended_test(requirement: &str, test: TokenStream) -> TokenStream {
+    let mut tokens: Vec<TokenTree> = test.into_iter().collect();
+    let name = function_name(&mut tokens);
+    *name = Ident::new(&format!("{name}__needs_{requirement}"), name.span());
+
+    let mut marked = parse(r#"#[ignore = "tests/extended runs it"] #[allow(non_snake_case)]"#);
+    marked.extend(tokens);
+    marked
+}
+
+fn function_name(tokens: &mut [TokenTree]) -> &mut Ident {
+    let mut from_keyword = tokens.iter_mut().skip_while(|token| token.to_string() != "fn");
+
+    match from_keyword.nth(1) {
+        Some(TokenTree::Ident(name)) => name,
+        _ => panic!("this attribute belongs on a function"),
     }
-    let ignore = format!("#[ignore = \"needs {what}\"]");
-    let mut ignored: TokenStream = ignore.parse().expect("an attribute");
-    ignored.extend(test);
-    ignored
+}
+
+fn parse(code: &str) -> TokenStream {
+    code.parse().expect("valid Rust")
 }

@@ -8,6 +8,9 @@
 //! - [`rows`] has the JSON that commands and the console share, and [`storage`] the compacted topics of the services.
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 pub mod apply;
 pub mod connect;
 pub mod groups;

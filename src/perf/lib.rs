@@ -5,6 +5,9 @@
 #![doc(hidden)]
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 pub mod group_reader;
 pub mod keys;
 pub mod metrics;

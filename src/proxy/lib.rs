@@ -4,6 +4,9 @@
 //! unchanged, unless they name brokers (`rewrite`), or are not allowed (`read_only`) and get an answer from here (`refusal`).
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod connection;
 mod frames;
 mod log;

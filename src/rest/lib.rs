@@ -17,6 +17,9 @@
 //! - `format`, `schemas`: keys and values between JSON and bytes
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod api;
 mod consumer;
 mod failure;

@@ -10,6 +10,9 @@
 //! - [`value`]: JSON as Java's tools read and print it
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 pub mod avro;
 #[doc(hidden)]
 pub mod blueprint;

@@ -18,6 +18,9 @@
 
 #![warn(unused_crate_dependencies)]
 
+#[cfg(test)]
+use kt_test_env as _;
+
 mod cluster;
 mod decode;
 mod encode;

@@ -18,6 +18,7 @@ mod copy;
 mod every_stream;
 mod every_tool;
 mod golden;
+mod hermetic;
 mod interop;
 mod lag;
 #[cfg(feature = "schemas")]
@@ -38,9 +39,4 @@ mod sql;
 mod support;
 mod worker;
 
-/// Keeps the changes of all tests out of the user's journal.
-#[ctor::ctor]
-fn use_a_journal_of_their_own() {
-    // SAFETY: this runs before `main`, so there is no other thread.
-    unsafe { std::env::set_var("KT_JOURNAL", concat!(env!("CARGO_TARGET_TMPDIR"), "/journal")) };
-}
+use kt_test_env as _;

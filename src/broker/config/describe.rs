@@ -69,7 +69,7 @@ const SYNONYMS: &[&[&str]] = &[
 
 fn synonyms_of(name: &str) -> Vec<&str> {
     let members = |f: &&[&'static str]| f.contains(&name) && *f != SYNONYMS[0] || f[0] == name;
-    match SYNONYMS.iter().copied().find(|f| members(f)) {
+    match SYNONYMS.iter().copied().find(members) {
         Some(family) => family.to_vec(),
         None => vec![name],
     }

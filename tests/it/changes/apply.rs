@@ -128,7 +128,7 @@ fn an_export_applies_without_a_change_and_rebuilds_a_cluster() {
         );
         user.succeed("kt apply other.yaml --prune --users 'new-.*' && kt export k --force");
         let (copy, _broker) = User::with_broker("--nodes 2");
-        copy.succeed(&format!("kt apply {}", user.path("k").display()));
+        copy.succeed(&format!("kt apply '{}'", user.path("k").display()));
         assert_eq!(copy.succeed("kt export"), user.succeed("kt export"), "seed {seed}");
     }
 }

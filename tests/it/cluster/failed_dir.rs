@@ -7,7 +7,7 @@ use std::fs;
 use super::log_dirs::{Dirs, TOPIC, move_partition, until};
 use super::storage_failure::{KAFKA_STORAGE_ERROR, produce_to as produce, value};
 use crate::support::broker::Broker;
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::process::run_kt;
 use crate::support::rdkafka as client;
 use crate::support::wire::Wire;
@@ -85,8 +85,8 @@ fn assert_recovers(dirs: &Dirs, mut values: Vec<String>) {
     assert!((0..PARTITIONS).all(|n| produce(&mut wire, TOPIC, n, "more") == 0));
 }
 
-#[test]
-fn a_directory_that_cannot_be_opened_is_offline_until_it_is_back() {
+#[kt_needs::with_and_without_java]
+fn a_directory_that_cannot_be_opened_is_offline_until_it_is_back(with_java: bool) {
     let dirs = Dirs::new();
     let (broker, lost) = start_with_records(&dirs);
     broker.stop();
@@ -121,7 +121,7 @@ fn a_directory_that_cannot_be_opened_is_offline_until_it_is_back() {
     );
     assert_eq!(clean_stops(&dirs), [true, false]);
 
-    if kafka::available() {
+    if with_java {
         let kafka = Kafka::across(&[&dirs.a, &dirs.b], &["log.segment.bytes=1048576".to_owned()]);
         until("Kafka describes the topics alike", || {
             topics(&kafka.brokers[0]) == described

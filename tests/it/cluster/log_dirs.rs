@@ -15,7 +15,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use crate::support::broker::Broker;
-use crate::support::kafka::{self, Kafka};
+use crate::support::kafka::Kafka;
 use crate::support::process::run_kt;
 use crate::support::tools::Tools;
 use crate::support::wire::{Wire, delete_records, delete_topic, list_offsets, text};
@@ -349,15 +349,15 @@ fn a_start_finds_the_replica_whatever_the_metadata_says() {
 }
 
 /// Kafka's tools and ours can request moves, and see when they are complete.
-#[test]
-fn the_tools_move_replicas_between_directories() {
+#[kt_needs::with_and_without_java]
+fn the_tools_move_replicas_between_directories(with_java: bool) {
     let dirs = Dirs::new();
     let broker = dirs.start(&[]);
     client::create_topic(broker.bootstrap(), TOPIC, 1);
     produce(broker.bootstrap(), 0..100);
     let work = tempfile::tempdir().expect("a temp dir");
     let mut all = vec![Tools::kt(work.path())];
-    if kafka::available() {
+    if with_java {
         all.push(Tools::kafka(work.path()));
     }
     let (mut from, mut to) = (&dirs.a, &dirs.b);

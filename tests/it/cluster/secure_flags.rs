@@ -7,7 +7,6 @@ use std::process::Command;
 use kt::client::props::Properties;
 
 use crate::support::broker::Broker;
-use crate::support::kafka;
 use crate::support::process::run_kt;
 use crate::support::rdkafka::visible_topics;
 use crate::support::tools::Tools;
@@ -30,11 +29,11 @@ fn topics(tools: &Tools, config: &str, bootstrap: &str, words: &[&str]) -> (i32,
 }
 
 /// Creates a topic with the generated client.properties, using our tools and Kafka's.
-fn assert_works(broker: &Broker) {
+fn assert_works(broker: &Broker, with_java: bool) {
     let config = client_config(broker);
     let work = tempfile::tempdir().expect("a temp dir");
     let mut all = vec![("by-kt", Tools::kt(work.path()))];
-    if kafka::available() {
+    if with_java {
         all.push(("by-java", Tools::kafka(work.path())));
     }
     for (topic, tools) in all {
@@ -89,10 +88,10 @@ fn several_nodes_are_as_secure_as_one() {
     }
 }
 
-#[test]
-fn clients_connect_with_generated_certificates() {
+#[kt_needs::with_and_without_java]
+fn clients_connect_with_generated_certificates(with_java: bool) {
     let broker = Broker::with_args(&["--tls", "--acls"]);
-    assert_works(&broker);
+    assert_works(&broker, with_java);
     let seen = consumer_sees(&broker, &[]);
     assert!(seen > 0, "a client without a certificate is the super user");
 
@@ -113,11 +112,11 @@ fn clients_connect_with_generated_certificates() {
     assert_ne!(made.exit, 0, "{}", made.out());
 }
 
-#[test]
-fn users_from_the_command_line_can_log_in() {
+#[kt_needs::with_and_without_java]
+fn users_from_the_command_line_can_log_in(with_java: bool) {
     let alice = format!("scram-sha-512:alice:{SECRET}");
     let broker = Broker::with_args(&["--tls", "--sasl", &alice, "--sasl", "plain:bob:bob-secret", "--acls"]);
-    assert_works(&broker);
+    assert_works(&broker, with_java);
     assert!(consumer_sees(&broker, &[]) > 0);
     let jaas = "org.apache.kafka.common.security.plain.PlainLoginModule required username=bob password=\"bob-secret\";";
     let bob = consumer_sees(&broker, &[("sasl.mechanism", "PLAIN"), ("sasl.jaas.config", jaas)]);
@@ -149,14 +148,17 @@ fn the_process_title_has_no_passwords() {
 
 /// Logins expire after a second and a half. Longer-lived clients log in again on the same connection (KIP-368) and lose
 /// nothing.
-#[test]
-fn clients_log_in_again() {
+#[kt_needs::with_and_without_java]
+fn clients_log_in_again(with_java: bool) {
     // On a busy machine, a request may arrive after its login has expired.
-    assert!((0..5).any(|_| log_in_again_in_time()), "logins expire every time");
+    assert!(
+        (0..5).any(|_| log_in_again_in_time(with_java)),
+        "logins expire every time"
+    );
 }
 
 /// Runs clients for longer than their logins last. Returns false if the broker saw an expired login.
-fn log_in_again_in_time() -> bool {
+fn log_in_again_in_time(with_java: bool) -> bool {
     let work = tempfile::tempdir().expect("a temp dir");
     let config = work.path().join("client.properties").display().to_string();
     let words = [
@@ -187,7 +189,7 @@ fn log_in_again_in_time() -> bool {
     .map(|w| w.to_string())
     .collect();
     let mut all = vec![Tools::kt(work.path())];
-    if kafka::available() {
+    if with_java {
         all.push(Tools::kafka(work.path()));
     }
     for tools in all {

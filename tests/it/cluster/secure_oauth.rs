@@ -17,7 +17,6 @@ use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
 use super::secure::certificates;
 use crate::support::broker::Broker;
-use crate::support::kafka;
 use crate::support::process::run_kt;
 use crate::support::rdkafka::visible_topics;
 use crate::support::tools::Tools;
@@ -41,8 +40,8 @@ fn broker(settings: &[(&str, &str)]) -> Broker {
     Broker::with(&all.concat())
 }
 
-#[test]
-fn unsecured_tokens_identify_the_user() {
+#[kt_needs::with_and_without_java]
+fn unsecured_tokens_identify_the_user(with_java: bool) {
     let broker = broker(&[]);
     let seen = |principal: &str| {
         let jaas = format!("{LOGIN_MODULE} required unsecuredLoginStringClaim_sub=\"{principal}\";");
@@ -54,7 +53,7 @@ fn unsecured_tokens_identify_the_user() {
         ];
         visible_topics(&props.into_iter().collect())
     };
-    if kafka::available() {
+    if with_java {
         let work = tempfile::tempdir().expect("a temp dir");
         let config = work.path().join("carol.properties");
         let jaas = format!("{LOGIN_MODULE} required unsecuredLoginStringClaim_sub=\"carol\";");

@@ -35,7 +35,7 @@ const ABORT_ONE_IN: u32 = 10;
 const LONGEST_WAIT: Duration = Duration::from_secs(60);
 const STEP: Duration = Duration::from_secs(20);
 /// The environment variable that gives a copier its broker and its number.
-const COPIER: &str = "KT_SOAK_COPIER";
+const COPIER: &str = "SOAK_TEST_COPIER";
 
 fn test_duration() -> Duration {
     let asked = std::env::var("KT_SOAK_SECONDS").ok().and_then(|s| s.parse().ok());

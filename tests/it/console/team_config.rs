@@ -1,5 +1,6 @@
 //! What a configuration may say, and the TLS and logins that the services share.
 
+use crate::support::http::HttpsClient;
 use crate::support::user::User;
 
 #[test]
@@ -46,11 +47,8 @@ fn the_services_have_tls_and_a_login() {
     user.write("cert.pem", own.cert.pem());
     user.write("key.pem", own.signing_key.serialize_pem());
     user.write("both.pem", own.signing_key.serialize_pem() + &own.cert.pem());
-    let status = |url: &str, options: &str| {
-        user.succeed(&format!(
-            "curl -s --cacert cert.pem -o /dev/null -w '%{{http_code}}' {options} '{url}'"
-        ))
-    };
+    let client = HttpsClient::trusting(&user.path("cert.pem"));
+    let status = |url: &str, credentials| client.send("GET", url, credentials, "").0;
 
     user.write(
         "http",
@@ -61,8 +59,8 @@ fn the_services_have_tls_and_a_login() {
         let url = process.value_of(key) + path;
         assert!(url.starts_with("https://"), "{url}");
         assert_eq!(
-            ["", "-u ann:guess", "-u ann:secret"].map(|login| status(&url, login)),
-            ["401", "401", "200"]
+            [None, Some("ann:guess"), Some("ann:secret")].map(|login| status(&url, login)),
+            [401, 401, 200]
         );
     }
 
@@ -70,7 +68,7 @@ fn the_services_have_tls_and_a_login() {
     let mut console = user.start("kt ui --config team.toml");
     let url = format!("https://127.0.0.1:{}", console.value_of("ui.port"));
     assert_eq!(
-        ["/health", "/c/a/topics"].map(|path| status(&format!("{url}{path}"), "")),
-        ["200", "401"]
+        ["/health", "/c/a/topics"].map(|path| status(&format!("{url}{path}"), None)),
+        [200, 401]
     );
 }

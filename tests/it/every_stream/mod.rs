@@ -6,13 +6,11 @@ mod table;
 
 use std::thread;
 
-use parking_lot::Mutex;
-
 use self::pipe::Pipe;
 use self::table::{ROWS, Role, Row};
 use crate::support::broker::Broker;
-use crate::support::free_port_range;
 use crate::support::user::User;
+use crate::support::{free_port_range, many_processes};
 
 const OVERRIDES: [&str; 7] = [
     "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -28,9 +26,7 @@ const WITHOUT_IDS: &str = "--as-version 2.7";
 
 /// Starts the rows on three nodes, lets two records through each, and then runs the steps. `between` runs once.
 fn walk(options: &str, before: impl Fn(&mut Pipe) + Sync, between: &str, after: impl Fn(&mut Pipe) + Sync) {
-    // So many processes twice over would starve the brokers of other tests.
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _turn = ONE_AT_A_TIME.lock();
+    let _turn = many_processes();
     let control = format!("127.0.0.1:{}", free_port_range(1));
     let mut words = vec!["--nodes", "3", "--control", &control];
     words.extend(OVERRIDES.iter().flat_map(|setting| ["--override", setting]));

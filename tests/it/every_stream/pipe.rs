@@ -1,7 +1,7 @@
 //! A row of the table while it runs. Numbered records go in at one end, and come out at the other.
 
 use std::fs::File;
-use std::io::Write;
+use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::ops::Range;
 use std::process::{Child, Stdio};
@@ -184,11 +184,25 @@ impl Pipe {
 
     fn open_tail(&self) {
         let (url, login) = self.console();
-        let mut socket = TcpStream::connect(url.trim_start_matches("http://")).expect("a connection");
         let page = self.expand("/c/cluster/records/events?topic=$IN&order=live");
-        write!(socket, "GET {page} HTTP/1.1\r\nHost: localhost\r\n{login}\r\n").expect("a request");
-        let mut events = File::create(self.user.path("events")).expect("a file");
-        thread::spawn(move || std::io::copy(&mut socket, &mut events));
+
+        // The console responds with 503 if it has not reached its cluster within 2 s.
+        self.wait_until("the console has reached the cluster", || {
+            let mut socket = TcpStream::connect(url.trim_start_matches("http://")).expect("a connection");
+            socket.set_read_timeout(Some(LIMIT)).expect("a limit above zero");
+            write!(socket, "GET {page} HTTP/1.1\r\nHost: localhost\r\n{login}\r\n").expect("a request");
+
+            let mut response = BufReader::new(socket);
+            let mut status = String::new();
+            response.read_line(&mut status).expect("a status line");
+            if status.contains(" 503 ") {
+                return false;
+            }
+
+            let mut events = File::create(self.user.path("events")).expect("a file");
+            thread::spawn(move || std::io::copy(&mut response, &mut events));
+            true
+        });
         self.wait_until("the tail has begun", || self.read("events").contains("rest"));
     }
 

@@ -8,14 +8,12 @@ mod signals;
 
 use std::process::Command;
 use std::sync::LazyLock;
-use std::thread;
 
 use kt::cli::multicall::TOOLS;
-use parking_lot::Mutex;
 
 use crate::support::broker::Broker;
 use crate::support::running::Running;
-use crate::support::{free_port_range, http, kt};
+use crate::support::{free_port_range, http, in_parallel, kt, many_processes};
 
 /// A row of tools.txt.
 #[derive(Clone, Copy)]
@@ -49,27 +47,27 @@ impl Line {
     }
 }
 
-/// Runs `judge` for all lines at the same time, and fails with what it returns.
+/// How many tools run at once on a healthy cluster.
+const TOOLS_AT_ONCE: usize = 8;
+
+/// Runs `judge` for all lines, a few at a time, and fails with what it returns.
 fn for_all_lines(judge: impl Fn(&Line) -> Option<String> + Sync) {
-    for_all_lines_after(|| (), judge);
+    judge_lines(TOOLS_AT_ONCE, judge);
 }
 
-/// Like [`for_all_lines`], right after an `event`.
+/// Like [`for_all_lines`], but starts all lines right after an `event`, so that each meets the cluster in that state.
 fn for_all_lines_after(event: impl FnOnce(), judge: impl Fn(&Line) -> Option<String> + Sync) {
-    // So many processes twice over would starve the brokers of other tests.
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _turn = ONE_AT_A_TIME.lock();
+    let _turn = many_processes();
     event();
-    let failures: Vec<String> = thread::scope(|scope| {
-        let judge = &judge;
-        let judge =
-            |line: &'static Line| scope.spawn(move || judge(line).map(|why| format!("$ kt {}\n{why}\n", line.command)));
-        let running: Vec<_> = LINES.iter().map(judge).collect();
-        running
-            .into_iter()
-            .filter_map(|one| one.join().expect("no panic"))
-            .collect()
+    judge_lines(LINES.len(), judge);
+}
+
+fn judge_lines(at_once: usize, judge: impl Fn(&Line) -> Option<String> + Sync) {
+    let verdicts = in_parallel(&LINES, at_once, |line| {
+        judge(line).map(|why| format!("$ kt {}\n{why}\n", line.command))
     });
+
+    let failures: Vec<String> = verdicts.into_iter().flatten().collect();
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 

@@ -35,10 +35,8 @@ fn every_tool_obeys_context_and_wait() {
 #[kt_needs::tunnels]
 #[test]
 fn every_tool_works_through_a_tunnel() {
-    // So many handshakes at once can starve a node. With the usual timeouts it would be fenced, or lose the lead of the quorum.
-    let patient = "--override broker.session.timeout.ms=60000 --override controller.quorum.fetch.timeout.ms=60000";
-    let options = format!("{} {patient}", WITH_ACLS.join(" "));
-    let (mut bastion, mut home) = (Bastion::start(&options), Home::new());
+    let mut bastion = Bastion::start(&WITH_ACLS.join(" "));
+    let mut home = Home::new();
     // Without --wait, `status` gives each broker 3 seconds, and the handshake is part of them.
     let via = format!("--via {} --wait 60s", bastion.ssh());
     home.set("KT_BOOTSTRAP_SERVER", &bastion.user.servers);

@@ -12,9 +12,9 @@ const LIMIT: Duration = Duration::from_secs(25);
 fn one_signal_ends_every_tool_that_waits() {
     let cluster = Cluster::start(&[]);
     let _registry = cluster.home.prepare(3);
-    cluster.control("kill 2 3");
+    let lose_quorum = || drop(cluster.control("kill 2 3"));
     let interrupted = std::sync::atomic::AtomicUsize::new(0);
-    super::for_all_lines(|line| {
+    super::for_all_lines_after(lose_quorum, |line| {
         let signal = if line.command.len() % 2 == 0 {
             libc::SIGINT
         } else {

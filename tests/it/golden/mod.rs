@@ -19,14 +19,11 @@ mod store;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Write as _;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
-use std::thread;
 
 use fancy_regex::Regex;
 
 use crate::support::tools::Tools;
-use crate::support::{is_nightly, is_wine, kafka};
+use crate::support::{in_parallel, is_nightly, is_wine, many_processes};
 use mask::{MaskedOutput, difference};
 use scenario::{Case, Scenario};
 use store::Corner;
@@ -38,9 +35,6 @@ fn max_parallel(corner: Corner) -> usize {
         false => 40,
     }
 }
-
-/// Held by the corner that uses the processors for Java.
-static JAVA: Mutex<()> = Mutex::new(());
 
 /// The corner of Kafka's tools on Kafka runs nothing of `kt`, so one scenario in eight is enough except in nightly
 /// runs.
@@ -117,33 +111,23 @@ fn run_scenario(scenario: &Scenario, corner: Corner) -> Vec<Verdict> {
 }
 
 /// Runs every scenario that this corner supports, several in parallel.
-fn run_all(corner: Corner, filter: &CaseFilter) -> Vec<Verdict> {
-    // A corner that has failed does not keep the others from running.
-    let _java = corner
-        .needs_java()
-        .then(|| JAVA.lock().unwrap_or_else(PoisonError::into_inner));
+fn run_all(corner: Corner, filter: &CaseFilter, is_selected: fn(&Scenario) -> bool) -> Vec<Verdict> {
+    let _turn = many_processes();
     let mut scenarios: Vec<Scenario> = store::scenarios()
         .into_iter()
         .filter(|s| filter.has(s) && !(corner.kafka_tools && s.only_kt))
         .filter(|s| s.nodes > 0 || !corner.kafka_broker)
         .collect();
-    scenarios.retain(|s| !s.needs_java() || (kafka::available() && !is_wine()));
+    scenarios.retain(is_selected);
     if corner.is_kafka_alone() && !filter.is_set() && !is_nightly() {
         scenarios = scenarios.into_iter().step_by(SAMPLE).collect();
     }
-    let next = AtomicUsize::new(0);
-    let verdicts = Mutex::new(Vec::new());
-    thread::scope(|scope| {
-        for _ in 0..max_parallel(corner) {
-            scope.spawn(|| {
-                while let Some(scenario) = scenarios.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    let more = run_scenario(scenario, corner);
-                    verdicts.lock().expect("no thread has panicked").extend(more);
-                }
-            });
-        }
+
+    let by_scenario = in_parallel(&scenarios, max_parallel(corner), |scenario| {
+        run_scenario(scenario, corner)
     });
-    let mut verdicts = verdicts.into_inner().expect("no thread has panicked");
+    let mut verdicts: Vec<Verdict> = by_scenario.into_iter().flatten().collect();
+
     if corner.is_kafka_alone() {
         // On a busy machine Kafka may time out, but hardly twice.
         for scenario in &scenarios {
@@ -158,9 +142,12 @@ fn run_all(corner: Corner, filter: &CaseFilter) -> Vec<Verdict> {
 }
 
 /// Runs a corner. Fails on every case that differs and is not pending, and on every pending case that passes.
-fn corner(corner: Corner) {
+fn corner(corner: Corner, is_selected: fn(&Scenario) -> bool) {
     let filter = CaseFilter::from_env();
-    let verdicts: Vec<Verdict> = run_all(corner, &filter)
+    let has_match = store::scenarios().iter().any(|scenario| filter.has(scenario));
+    assert!(has_match, "KT_GOLDEN matches no scenario and no case");
+
+    let verdicts: Vec<Verdict> = run_all(corner, &filter, is_selected)
         .into_iter()
         .filter(|v| filter.matches(&v.id) || filter.matches(&v.scenario))
         .collect();
@@ -186,6 +173,12 @@ fn corner(corner: Corner) {
         }
     }
     if !filter.is_set() {
+        for scenario in store::scenarios().iter().filter(|scenario| !is_selected(scenario)) {
+            for case in scenario.cases() {
+                pending.remove(&case.id());
+            }
+        }
+
         for id in pending.keys() {
             writeln!(failures, "{id}: pending, but there is no such case").expect("a string");
         }
@@ -235,36 +228,51 @@ fn every_case_is_recorded_and_has_a_unique_name() {
 
 #[test]
 fn kt_on_kt_broker() {
-    corner(Corner {
+    let sides = Corner {
         kafka_tools: false,
         kafka_broker: false,
-    });
+    };
+    corner(sides, |scenario| !scenario.needs_java());
+}
+
+/// The scenarios that also run a Java program, such as a Kafka Streams application.
+#[kt_needs::java]
+#[test]
+fn kt_on_kt_broker_beside_java_clients() {
+    let sides = Corner {
+        kafka_tools: false,
+        kafka_broker: false,
+    };
+    corner(sides, Scenario::needs_java);
 }
 
 #[kt_needs::java]
 #[test]
 fn kt_on_kafka() {
-    corner(Corner {
+    let sides = Corner {
         kafka_tools: false,
         kafka_broker: true,
-    });
+    };
+    corner(sides, |_| true);
 }
 
 #[kt_needs::java]
 #[test]
 fn kafka_tools_on_kt_broker() {
-    corner(Corner {
+    let sides = Corner {
         kafka_tools: true,
         kafka_broker: false,
-    });
+    };
+    corner(sides, |_| true);
 }
 
 /// Checks that the recordings still match Kafka's output: some of them, all with `KT_NIGHTLY=1`.
 #[kt_needs::java]
 #[test]
 fn kafka_tools_on_kafka() {
-    corner(Corner {
+    let sides = Corner {
         kafka_tools: true,
         kafka_broker: true,
-    });
+    };
+    corner(sides, |_| true);
 }

@@ -174,7 +174,8 @@ impl Scenario {
     pub fn needs_java(&self) -> bool {
         self.steps.iter().any(|step| match step {
             Step::Prepare(line) | Step::Until(_, line) | Step::Aside(_, line) => line.script.ends_with(".java"),
-            _ => false,
+            Step::Case(case) | Step::Background(case) => case.line.script.ends_with(".java"),
+            Step::Stop(_) | Step::Join(_) => false,
         })
     }
 

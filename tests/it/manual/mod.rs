@@ -19,26 +19,36 @@ fn needs_jq_or_curl(page: &Page) -> bool {
     run.any(|block| block.code.contains("jq ") || block.code.contains("curl "))
 }
 
+fn needs_sql(page: &Page) -> bool {
+    page.name().starts_with("sql")
+}
+
 fn run_pages(is_chosen: impl Fn(&Page) -> bool) {
     let mut pages = page::all();
     if let Ok(name) = std::env::var("KT_MANUAL") {
         pages.retain(|page| page.name() == name);
         assert!(!pages.is_empty(), "there is no page {name}");
     }
-    pages.retain(|page| is_chosen(page) && (cfg!(feature = "sql") || !page.name().starts_with("sql")));
+    pages.retain(is_chosen);
     let failures: Vec<String> = pages.iter().filter_map(|page| shell::run(page).err()).collect();
     assert!(failures.is_empty(), "{}", failures.join("\n\n"));
 }
 
 #[test]
 fn the_examples_work() {
-    run_pages(|page| !needs_jq_or_curl(page));
+    run_pages(|page| !needs_jq_or_curl(page) && !needs_sql(page));
 }
 
 #[kt_needs::jq]
 #[test]
 fn the_examples_with_jq_and_curl_work() {
-    run_pages(needs_jq_or_curl);
+    run_pages(|page| needs_jq_or_curl(page) && !needs_sql(page));
+}
+
+#[kt_needs::sql]
+#[test]
+fn the_examples_with_sql_work() {
+    run_pages(needs_sql);
 }
 
 #[test]
@@ -102,7 +112,7 @@ fn find_variables(dir: &Path, name: &Regex, found: &mut BTreeSet<String>) {
 
 #[test]
 fn every_variable_is_explained() {
-    let name = Regex::new(r#"(?:env::var(?:_os)?\("|"(?=KT_))([A-Z_]+)""#).expect("a regex");
+    let name = Regex::new(r#"(?:env::var(?:_os)?\("|"(?=KT_))([A-Z_]*[A-Z])""#).expect("a regex");
     let mut variables = BTreeSet::new();
     find_variables(&root().join("src"), &name, &mut variables);
     assert!(variables.contains("KT_PAGER") && variables.contains("NO_COLOR"));

@@ -2,6 +2,7 @@
 //!
 //! tests/releases has what each release offered and stored, and says how to add a release.
 
+mod console;
 mod interface;
 mod paths;
 mod programs;

@@ -193,3 +193,13 @@ fn one_node_of_c29ec881() {
 fn three_nodes_of_c29ec881() {
     three_nodes("c29ec881");
 }
+
+#[test]
+fn one_node_of_3639e71f() {
+    one_node("3639e71f");
+}
+
+#[test]
+fn three_nodes_of_3639e71f() {
+    three_nodes("3639e71f");
+}

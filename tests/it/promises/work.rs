@@ -7,6 +7,8 @@ use crate::support::running::Running;
 use crate::support::user::{LIMIT, User};
 use crate::support::{tests_dir, wait_until};
 
+const RELEASES: [&str; 2] = ["c29ec881", "3639e71f"];
+
 /// Returns the broker and its address.
 fn start(user: &User, name: &str, options: &str) -> (Running, String) {
     let broker = user.start(&format!(
@@ -25,7 +27,7 @@ fn start(user: &User, name: &str, options: &str) -> (Running, String) {
 }
 
 /// A user in the recorded directory, with the cluster `near`.
-fn resume(release: &str, options: &str) -> (User, Running) {
+pub fn resume(release: &str, options: &str) -> (User, Running) {
     let mut user = User::of("");
     let archive = tests_dir("releases").join(release).join("work.tar.gz");
     let mut tar = Command::new("tar");
@@ -39,61 +41,108 @@ fn resume(release: &str, options: &str) -> (User, Running) {
 const ORDERS: &str = "{\"n\":1}\n{\"n\":2}\n{\"n\":3}\n{\"n\":4}\n";
 
 #[test]
-fn copies_of_c29ec881_go_on() {
-    let (user, _broker) = resume("c29ec881", "");
+fn copies_go_on() {
+    for release in RELEASES {
+        let (user, _broker) = resume(release, "");
+        user.succeed(r#"echo '{"n":4}' | kt produce orders"#);
+
+        user.succeed(&format!("kt copy --topic orders --to {} --rename copied", user.servers));
+        user.succeed("kt copy --topic orders --to ./backup");
+        user.succeed("kt copy --from ./backup --rename restored");
+
+        assert_eq!(user.succeed("kt consume copied"), ORDERS);
+        assert_eq!(user.succeed("kt consume restored"), ORDERS);
+    }
+}
+
+#[test]
+fn the_journal_and_a_snapshot_open() {
+    for release in RELEASES {
+        let (user, _broker) = resume(release, "");
+        let configs = || user.succeed("kt configs describe --topic orders");
+        assert!(configs().contains("retention.bytes=123456789"));
+
+        user.succeed("kt undo --yes");
+
+        assert!(!configs().contains("retention.bytes"));
+        user.succeed("kt reassign-partitions plan --snapshot cluster.json --balance size");
+    }
+}
+
+#[test]
+fn a_connector_goes_on() {
+    for release in RELEASES {
+        let (user, _broker) = resume(release, "--connect=0");
+        user.succeed("echo 4 >> lines.txt");
+        assert_eq!(user.succeed("kt consume lines -F -n 4"), "1\n2\n3\n4\n");
+    }
+}
+
+#[test]
+fn a_mirror_goes_on() {
+    for release in RELEASES {
+        let (user, _near) = resume(release, "");
+        let (_far, far) = start(&user, "far", "");
+        user.succeed(&format!("echo 4 | kt produce events -b {far}"));
+        let servers = format!("far.bootstrap.servers={far} near.bootstrap.servers={}", user.servers);
+        user.succeed(&format!("printf '%s\\n' {servers} >> flow.properties"));
+
+        let _mirror = user.start("kt mirror flow.properties");
+
+        assert_eq!(user.succeed("kt consume far.events -F -n 4"), "1\n2\n3\n4\n");
+    }
+}
+
+#[kt_needs::sql]
+#[test]
+fn a_job_goes_on() {
+    for release in RELEASES {
+        let (user, _broker) = resume(release, "");
+        user.succeed("kt delete-records --topic orders --partition 0 --before-offset 3 --yes");
+        user.succeed(r#"echo '{"n":4}' | kt produce orders"#);
+
+        user.succeed(
+            r#"kt sql --stop-at-end "CREATE TABLE sums AS SELECT 'all' AS k, sum(n) AS total FROM orders GROUP BY 1""#,
+        );
+
+        let last = user.succeed("kt consume sums -l 1 --isolation-level read_committed");
+        assert_eq!(last, "{\"k\":\"all\",\"total\":10}\n");
+    }
+}
+
+#[test]
+fn an_encrypted_backup_of_3639e71f_is_continued_and_restored() {
+    let (user, _broker) = resume("3639e71f", "");
     user.succeed(r#"echo '{"n":4}' | kt produce orders"#);
 
-    user.succeed(&format!("kt copy --topic orders --to {} --rename copied", user.servers));
-    user.succeed("kt copy --topic orders --to ./backup");
-    user.succeed("kt copy --from ./backup --rename restored");
+    user.succeed("kt copy --topic orders --to ./encrypted --compress --encrypt-to $(grep -o 'age1.*' key.txt)");
+    user.succeed("kt copy --from ./encrypted --identity key.txt --rename restored");
 
-    assert_eq!(user.succeed("kt consume copied"), ORDERS);
     assert_eq!(user.succeed("kt consume restored"), ORDERS);
 }
 
 #[test]
-fn the_journal_and_a_snapshot_of_c29ec881_open() {
-    let (user, _broker) = resume("c29ec881", "");
-    let configs = || user.succeed("kt configs describe --topic orders");
-    assert!(configs().contains("retention.bytes=123456789"));
+fn a_saved_plan_of_3639e71f_is_applied() {
+    for plan in ["plan.json", "plan.md"] {
+        let (user, _broker) = resume("3639e71f", "");
 
-    user.succeed("kt undo --yes");
+        user.succeed(&format!("kt apply --from-plan {plan}"));
 
-    assert!(!configs().contains("retention.bytes"));
-    user.succeed("kt reassign-partitions plan --snapshot cluster.json --balance size");
+        let configs = user.succeed("kt configs describe --topic payments");
+        assert!(configs.contains("max.message.bytes=54321"), "{configs}");
+        assert_eq!(
+            user.succeed("kt get-offsets --topic planned"),
+            "planned:0:0\nplanned:1:0\n"
+        );
+    }
 }
 
 #[test]
-fn a_connector_of_c29ec881_goes_on() {
-    let (user, _broker) = resume("c29ec881", "--connect=0");
-    user.succeed("echo 4 >> lines.txt");
-    assert_eq!(user.succeed("kt consume lines -F -n 4"), "1\n2\n3\n4\n");
-}
+fn dead_letters_that_3639e71f_has_replayed_are_not_replayed_again() {
+    let (user, _broker) = resume("3639e71f", "");
+    user.succeed("echo 4 | kt produce payments.dlq -H dead-letter-topic=payments");
 
-#[test]
-fn a_mirror_of_c29ec881_goes_on() {
-    let (user, _near) = resume("c29ec881", "");
-    let (_far, far) = start(&user, "far", "");
-    user.succeed(&format!("echo 4 | kt produce events -b {far}"));
-    let servers = format!("far.bootstrap.servers={far} near.bootstrap.servers={}", user.servers);
-    user.succeed(&format!("printf '%s\\n' {servers} >> flow.properties"));
+    user.succeed("kt dead-letters resend payments.dlq");
 
-    let _mirror = user.start("kt mirror flow.properties");
-
-    assert_eq!(user.succeed("kt consume far.events -F -n 4"), "1\n2\n3\n4\n");
-}
-
-#[test]
-#[cfg(feature = "sql")]
-fn a_job_of_c29ec881_goes_on() {
-    let (user, _broker) = resume("c29ec881", "");
-    user.succeed("kt delete-records --topic orders --partition 0 --before-offset 3 --yes");
-    user.succeed(r#"echo '{"n":4}' | kt produce orders"#);
-
-    user.succeed(
-        r#"kt sql --stop-at-end "CREATE TABLE sums AS SELECT 'all' AS k, sum(n) AS total FROM orders GROUP BY 1""#,
-    );
-
-    let last = user.succeed("kt consume sums -l 1 --isolation-level read_committed");
-    assert_eq!(last, "{\"k\":\"all\",\"total\":10}\n");
+    assert_eq!(user.succeed("kt consume payments"), "1\n2\n3\n4\n");
 }

@@ -8,7 +8,7 @@ use crate::support::broker::Broker;
 use crate::support::tools::Tools;
 use crate::support::user::User;
 use crate::support::wire::{Wire, text};
-use crate::support::{free_ports, kafka, tests_dir};
+use crate::support::{free_ports, tests_dir};
 
 const LEVELS: &str = r#"kt features describe --jq '.[] | select(.feature | test("^(metadata|share)")) | .level'"#;
 const LOG: &str = "data/__cluster_metadata-0/00000000000000000000.log";
@@ -70,7 +70,7 @@ fn only_data_that_is_kept_starts_at_the_levels_of_4_3() {
 fn a_directory_of_c29ec881_keeps_its_levels_until_it_is_upgraded() {
     let user = User::of("");
     let archive = tests_dir("releases").join("c29ec881/three-nodes.tar.gz");
-    user.succeed(&format!("mkdir old && tar -xzf {} -C old", archive.display()));
+    user.succeed(&format!("mkdir old && tar -xzf '{}' -C old", archive.display()));
     let dev = "kt dev --data-dir old/data --";
     assert_eq!(user.succeed(&format!("{dev} {LEVELS}")), "30\n1\n");
     // That also makes the quorum dynamic, although the controllers will have other ports.
@@ -114,8 +114,8 @@ fn ranges_of_hosts_wait_for_their_level() {
     user.succeed(add);
 }
 
-#[test]
-fn an_older_controller_holds_up_an_upgrade_and_a_gone_one_can_be_unregistered() {
+#[kt_needs::with_and_without_java]
+fn an_older_controller_holds_up_an_upgrade_and_a_gone_one_can_be_unregistered(with_java: bool) {
     let mut user = User::of("");
     let (broker, controller) = serve(&mut user, |user| {
         user.succeed("kt storage format -t one -c server.properties -r 4.3");
@@ -147,7 +147,7 @@ fn an_older_controller_holds_up_an_upgrade_and_a_gone_one_can_be_unregistered() 
     let dump = ["--cluster-metadata-decoder", "--files", LOG].map(str::to_owned);
     let ours = Tools::kt(&user.path("")).run("kafka-dump-log.sh", &dump, b"").out();
     assert!(ours.contains(r#"{"type":"UNREGISTER_CONTROLLER_RECORD","version":0,"data":{"controllerId":7}}"#));
-    if kafka::available() {
+    if with_java {
         assert_eq!(
             ours,
             Tools::kafka(&user.path("")).run("kafka-dump-log.sh", &dump, b"").out()

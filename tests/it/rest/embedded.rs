@@ -1,5 +1,8 @@
 //! The proxy and the worker inside `kt dev`, and who may use a proxy.
 
+use serde_json::json;
+
+use crate::support::http::HttpsClient;
 use crate::support::user::User;
 
 #[test]
@@ -8,25 +11,42 @@ fn the_servers_of_kt_dev_have_its_certificate_and_its_users() {
     user.write("lines.txt", "hello\n");
     user.write(
         "test.sh",
-        r#"set -e
-        ask() { curl -sS --cacert data/tls-ca.pem -H 'Content-Type: application/json' "$@"; echo; }
-        ask $REST_PROXY_URL/topics/t -d '{"records": [{"value": "aGk="}]}'
-        ask $REST_PROXY_URL/topics/t -d '{"records": [{"value": "aGk="}]}' -u alice:secret
-        ask $KAFKA_CONNECT_URL/connectors -o /dev/null -w '%{http_code}'
-        ask $KAFKA_CONNECT_URL/connectors -u alice:secret -f -o /dev/null -d '{"name": "lines", "config": {"file": "lines.txt", "topic": "t",
-          "connector.class": "FileStreamSource", "value.converter": "org.apache.kafka.connect.storage.StringConverter"}}'
-        kt console-consumer t --from-beginning --max-messages 2"#,
+        "echo proxy=$REST_PROXY_URL
+         echo worker=$KAFKA_CONNECT_URL
+         kt console-consumer t --from-beginning --max-messages 2 --timeout-ms 60000 > consumed",
     );
-    let printed = user.succeed(
+    let mut dev = user.start(
         "kt dev --data-dir data --tls --sasl plain:alice:secret --topic t --rest-proxy --connect -- bash test.sh",
     );
-    let lines: Vec<&str> = printed.lines().collect();
-    assert!(lines[0].starts_with(r#"{"error_code":401,"#), "{printed}");
+    let topic_url = dev.value_of("proxy") + "/topics/t";
+    let connectors_url = dev.value_of("worker") + "/connectors";
+    let client = HttpsClient::trusting(&user.path("data/tls-ca.pem"));
+    let alice = Some("alice:secret");
+
+    let records = r#"{"records": [{"value": "aGk="}]}"#;
+    let (_, refused) = client.send("POST", &topic_url, None, records);
+    assert!(refused.starts_with(r#"{"error_code":401,"#), "{refused}");
+    let (_, written) = client.send("POST", &topic_url, alice, records);
     assert!(
-        lines[1].starts_with(r#"{"offsets":[{"partition":0,"offset":0,"#),
-        "{printed}"
+        written.starts_with(r#"{"offsets":[{"partition":0,"offset":0,"#),
+        "{written}"
     );
-    assert_eq!(lines[2..], ["401", "", "hi", "hello"]);
+
+    let connector = json!({"name": "lines", "config": {
+        "connector.class": "FileStreamSource",
+        "file": "lines.txt",
+        "topic": "t",
+        "value.converter": "org.apache.kafka.connect.storage.StringConverter",
+    }});
+    assert_eq!(client.send("GET", &connectors_url, None, "").0, 401);
+    assert_eq!(
+        client.send("POST", &connectors_url, alice, &connector.to_string()).0,
+        201
+    );
+
+    let (code, printed) = dev.finish();
+    assert_eq!(code, 0, "{printed}");
+    assert_eq!(user.succeed("cat consumed"), "hi\nhello\n");
 }
 
 #[test]

@@ -191,17 +191,20 @@ fn records_with_schemas_are_read_as_they_were_written() {
 fn a_compressed_body_has_the_same_limit_once_it_is_unpacked() {
     let (user, _broker) = User::with_broker("--topic t");
     let proxy = Proxy::start(&user, "");
-    let headers = "-H 'Content-Type: application/vnd.kafka.json.v2+json' -H 'Content-Encoding: gzip'";
     user.write("body", r#"{"records": [{"value": 7}]}"#);
     for (body, answer) in [
         ("gzip < body", r#""offset":0"#),
         ("head -c 17000000 /dev/zero | gzip", "413"),
         ("gzip < body | head -c 30", "Content-Encoding"),
     ] {
-        let said = user.succeed(&format!(
-            "{body} | curl -s {}/topics/t {headers} --data-binary @-",
-            proxy.url
-        ));
+        let request = ureq::post(format!("{}/topics/t", proxy.url))
+            .header("Content-Type", "application/vnd.kafka.json.v2+json")
+            .header("Content-Encoding", "gzip");
+        let request = request.config().http_status_as_error(false).build();
+
+        let mut response = request.send(user.run(body).stdout).expect("a response");
+
+        let said = response.body_mut().read_to_string().expect("a body");
         assert!(said.contains(answer), "{said}");
     }
     assert_eq!(user.succeed("kt consume t"), "7\n");

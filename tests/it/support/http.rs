@@ -2,8 +2,10 @@
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
+use std::path::Path;
 use std::time::Duration;
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::Value;
 
 /// How long a server may be silent.
@@ -61,4 +63,48 @@ pub fn ask(url: &str, request: &str, body: &Value) -> io::Result<(u16, Value)> {
     };
     let answer = ask_with(url, request, "", &body)?;
     Ok((answer.status, answer.json()))
+}
+
+/// An HTTPS client that trusts one certificate.
+pub struct HttpsClient(ureq::Agent);
+
+impl HttpsClient {
+    pub fn trusting(pem_file: &Path) -> Self {
+        let setting = |key: &str| match key {
+            "ssl.truststore.type" => Some("PEM"),
+            "ssl.truststore.location" => pem_file.to_str(),
+            _ => None,
+        };
+        let tls = kt_formats::wire::http::tls_for("https://127.0.0.1", &setting).expect("a certificate");
+
+        let config = ureq::Agent::config_builder()
+            .timeout_global(Some(LIMIT))
+            .http_status_as_error(false)
+            .max_idle_connections(0)
+            .max_redirects(0);
+        Self(kt_formats::wire::http::agent(config.build(), tls))
+    }
+
+    /// Returns the status and the body of the response. `credentials` are `USER:PASSWORD`.
+    pub fn send(&self, method: &str, url: &str, credentials: Option<&str>, json: &str) -> (u16, String) {
+        let mut request = ureq::http::Request::builder()
+            .method(method)
+            .uri(url)
+            .header("Content-Type", "application/json");
+        if let Some(credentials) = credentials {
+            request = request.header(
+                "Authorization",
+                format!("Basic {}", BASE64_STANDARD.encode(credentials)),
+            );
+        }
+
+        let response = match json {
+            "" => self.0.run(request.body(()).expect("a request")),
+            json => self.0.run(request.body(json).expect("a request")),
+        };
+        let mut response = response.unwrap_or_else(|e| panic!("{method} {url}: {e}"));
+
+        let body = response.body_mut().read_to_string().expect("a body");
+        (response.status().as_u16(), body)
+    }
 }

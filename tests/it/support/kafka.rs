@@ -23,9 +23,8 @@ pub fn of_connect() -> Command {
     of_release()
 }
 
-/// Whether tests with Apache Kafka can run. `KT_FOUR_CORNERS=1` turns them on, `KT_FOUR_CORNERS=0` off.
-///
-/// This is for tests that check more with Java. One that checks nothing without it has `#[kt_needs::java]`.
+/// Whether Java and Maven are installed. Only benchmarks ask: a test says what it needs with `kt_needs`.
+#[allow(dead_code)]
 pub fn available() -> bool {
     let status = command().arg("available").stdin(Stdio::null()).status();
     status.is_ok_and(|status| status.success())

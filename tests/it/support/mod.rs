@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -136,4 +136,29 @@ impl Drop for SetOnDrop<'_> {
 /// Whether the binary is `kt.exe` under Wine: see tests/platforms/wine.
 pub fn is_wine() -> bool {
     std::env::var_os("KT_WINE").is_some()
+}
+
+/// Waits until no other test is running dozens of processes at once. Two such tests together starve the brokers, which
+/// then miss heartbeats and elect new controllers.
+pub fn many_processes() -> parking_lot::MutexGuard<'static, ()> {
+    static TURN: parking_lot::Mutex<()> = parking_lot::Mutex::new(());
+    TURN.lock()
+}
+
+/// Maps the items on at most `threads` threads. The results are in no particular order.
+pub fn in_parallel<I: Sync, O: Send>(items: &[I], threads: usize, map: impl Fn(&I) -> O + Sync) -> Vec<O> {
+    let next = AtomicUsize::new(0);
+    let results = parking_lot::Mutex::new(Vec::new());
+
+    thread::scope(|scope| {
+        for _ in 0..threads {
+            scope.spawn(|| {
+                while let Some(item) = items.get(next.fetch_add(1, Ordering::Relaxed)) {
+                    let result = map(item);
+                    results.lock().push(result);
+                }
+            });
+        }
+    });
+    results.into_inner()
 }

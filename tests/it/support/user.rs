@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::process::Command;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -12,6 +13,15 @@ use super::running::Running;
 use super::{Outcome, kt};
 
 pub const LIMIT: Duration = Duration::from_secs(180);
+
+/// With a full path, the standard library can use `posix_spawn`. To look a name up in the child's own `PATH`, it would fork
+/// the test process, which is large enough for that to cost more than most commands.
+static BASH: LazyLock<PathBuf> = LazyLock::new(|| {
+    let path = std::env::var_os("PATH").expect("a PATH");
+    let mut candidates = std::env::split_paths(&path).map(|directory| directory.join("bash"));
+
+    candidates.find(|candidate| candidate.is_file()).expect("bash")
+});
 
 /// A user with a journal, a working directory, and a cluster.
 pub struct User {
@@ -48,9 +58,10 @@ impl User {
 
     /// Runs a line in a shell, in which `kt` is the binary. The shell becomes a last command that starts with `kt`.
     pub fn command(&self, line: &str) -> Command {
-        let mut command = Command::new("bash");
+        let mut command = Command::new(&*BASH);
         let is_single = line.starts_with("kt ") && !line.contains(['|', ';', '&']);
         let dir = kt().parent().expect("a directory").display();
+        let inherited_path = std::env::var("PATH").expect("a PATH");
         command
             .args([
                 "-c",
@@ -58,7 +69,7 @@ impl User {
             ])
             .current_dir(self.home.path())
             .env_clear()
-            .env("PATH", format!("{dir}:{}:/usr/bin:/bin", self.path("bin").display()))
+            .env("PATH", format!("{dir}:{}:{inherited_path}", self.path("bin").display()))
             .env("HOME", self.home.path())
             // A test without a login for S3 must not ask the machine for one.
             .env("AWS_EC2_METADATA_DISABLED", "true")

@@ -61,3 +61,9 @@ mod of_c29ec881 {
     include!("c29ec881/ops.rs");
     include!("c29ec881/services.rs");
 }
+
+/// What it added to those of c29ec881.
+#[cfg(feature = "schemas")]
+mod of_3639e71f {
+    include!("3639e71f.rs");
+}
