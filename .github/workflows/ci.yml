@@ -1,4 +1,4 @@
-# Runs .ci/run, which every change must pass, and what differs on macOS and Windows.
+# Runs the parts of .ci/run, which every change must pass, as parallel jobs. Also tests what differs on macOS and Windows.
 name: ci
 on:
   push:
@@ -12,6 +12,10 @@ concurrency:
 
 jobs:
   ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lint, test, extended, portability]
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
@@ -32,7 +36,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
 
   systems:
     strategy:
