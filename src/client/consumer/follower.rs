@@ -132,6 +132,7 @@ impl Follower {
             let position = Position {
                 incarnation: self.background.shared.catalog().incarnation(&partition.topic),
                 next: start,
+                leader_epoch: None,
                 end,
             };
             self.ledger.positions.insert(partition, position);
@@ -216,6 +217,9 @@ impl Follower {
     fn enter(&mut self, fetched: Fetched) {
         if let Some(check) = &mut self.end_check {
             check.state = Waiting::No;
+        }
+        if let Some(position) = self.ledger.positions.get_mut(&fetched.partition) {
+            position.leader_epoch = fetched.leader_epoch_at(fetched.next_offset - 1);
         }
         if let Some(position) = self.ledger.enter(&fetched.partition, fetched.from..fetched.next_offset) {
             self.ledger.events.push_back(Event::Records(Chunk {

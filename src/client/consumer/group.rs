@@ -133,6 +133,7 @@ impl Follower {
             let position = Position {
                 incarnation: own.incarnation,
                 next: own.start,
+                leader_epoch: own.leader_epoch,
                 end: None,
             };
             self.ledger.positions.insert(own.partition.clone(), position);

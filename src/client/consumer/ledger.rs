@@ -20,6 +20,8 @@ pub(super) struct Position {
     /// The life of the topic that the offsets belong to.
     pub incarnation: Incarnation,
     pub next: Start,
+    /// That of the record before `next`, if it is known.
+    pub leader_epoch: Option<i32>,
     /// Exclusive. `None` reads for ever.
     pub end: Option<i64>,
 }
@@ -187,6 +189,9 @@ impl Ledger {
             if self.policy == Policy::SkipNothing && (is_outdated || has_waited) {
                 position.next = Start::Earliest;
             }
+            if is_outdated {
+                position.leader_epoch = None;
+            }
             position.incarnation = position.incarnation.max(change.incarnation);
             if is_outdated && reads_all && partition.partition >= new.end {
                 self.positions.remove(&partition);
@@ -197,6 +202,7 @@ impl Ledger {
             self.positions.entry(partition).or_insert(Position {
                 incarnation: change.incarnation,
                 next: Start::Earliest,
+                leader_epoch: None,
                 end: None,
             });
         }

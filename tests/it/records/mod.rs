@@ -1,6 +1,7 @@
 //! Records through the console tools: none is lost, changed, repeated or committed unread without a word.
 
 mod decoding;
+mod failover;
 mod groups;
 mod producing;
 mod ranges;

@@ -53,6 +53,8 @@ pub(super) struct Cursor {
     pub end: Option<i64>,
     /// The leader epoch of the record before `offset`; -1 if unknown. Lets the leader detect a diverging log.
     pub fetched_epoch: i32,
+    /// The same for the offset that the cursor started at, until it moves. See [`super::validation`].
+    pub start_epoch: Option<i32>,
     pub topic_id: Uuid,
     pub leader_epoch: i32,
     pub replica: Option<PreferredReplica>,
@@ -72,6 +74,7 @@ impl Cursor {
             reset: offset.is_none().then_some(Reset::To(position.next)),
             end: position.end,
             fetched_epoch: NO_EPOCH,
+            start_epoch: position.leader_epoch,
             topic_id: Uuid::nil(),
             leader_epoch: NO_EPOCH,
             replica: None,
@@ -88,5 +91,6 @@ impl Cursor {
     pub fn reset_to(&mut self, reset: Reset) {
         self.reset = Some(reset);
         self.fetched_epoch = NO_EPOCH;
+        self.start_epoch = None;
     }
 }

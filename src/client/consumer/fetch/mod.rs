@@ -35,6 +35,7 @@ mod request;
 mod source;
 #[cfg(test)]
 mod tests;
+mod validation;
 
 use std::collections::HashMap;
 

@@ -16,7 +16,7 @@ use super::evidence::Mark;
 use super::position;
 use super::reading::Context;
 use super::request::{Answers, FIRST_WITH_FETCHED_EPOCH, FIRST_WITH_IDS, FIRST_WITH_RACK, FetchTopics};
-use super::{FetchSettings, corrupt};
+use super::{FetchSettings, corrupt, validation};
 use crate::admin::IsolationLevel;
 use crate::error::ApiError;
 use crate::net::conn::{ApiRange, Conn};
@@ -55,6 +55,7 @@ enum Outcome {
 
 impl Source {
     pub async fn run(context: Arc<Context>, broker: i32, cursors: Vec<Cursor>) -> Result<(), ApiError> {
+        let cursors = validation::validate(&context, cursors).await?;
         let cursors = position::resolve(&context, cursors).await?;
         if cursors.is_empty() {
             return Ok(());
@@ -175,6 +176,7 @@ impl Source {
             match outcome {
                 Outcome::Data(fetched, epoch) => {
                     (cursor.offset, cursor.fetched_epoch) = (fetched.next_offset, epoch);
+                    cursor.start_epoch = None;
                     self.note_success(&mut cursor, &fetched.records);
                     self.context.deliver(fetched).await;
                     served.extend((!cursor.is_finished()).then_some(cursor));
@@ -271,13 +273,7 @@ impl Source {
         if self.settings().reset.is_some() {
             return Ok(Outcome::Truncated(end));
         }
-        let text = format!(
-            "Truncated partitions detected with divergent offsets {{{}=OffsetAndMetadata{{offset={}, leaderEpoch={}, \
-             metadata=''}}}}",
-            cursor.partition, end.offset, end.leader_epoch
-        );
-        let class = "org.apache.kafka.clients.consumer.LogTruncationException";
-        Err(ApiError::with_class(class, text))
+        Err(validation::log_truncation(&cursor.partition, &end))
     }
 
     fn records(&self, data: PartitionData, cursor: &Cursor) -> Result<Outcome, ApiError> {

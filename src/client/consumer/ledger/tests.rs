@@ -27,6 +27,7 @@ impl Fixture {
         let position = Position {
             incarnation: catalog.incarnation(&t.topic),
             next: Start::Offset(10),
+            leader_epoch: None,
             end: (coverage == Coverage::Range).then_some(20),
         };
         ledger.positions.insert(t.clone(), position);

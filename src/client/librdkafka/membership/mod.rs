@@ -55,6 +55,8 @@ pub enum Change {
 pub(crate) struct Assigned {
     pub partition: TopicPartition,
     pub start: Start,
+    /// That of the record before `start`, if it is known.
+    pub leader_epoch: Option<i32>,
     /// The life of the topic that `start` belongs to.
     pub incarnation: Incarnation,
 }

@@ -21,6 +21,17 @@ pub(super) fn partition_of(p: &TopicPartitionListElem<'_>) -> TopicPartition {
     TopicPartition::new(p.topic(), p.partition())
 }
 
+/// The leader epoch of each element, in their order. rdkafka has no method for it.
+pub(super) fn leader_epochs(list: &TopicPartitionList) -> Vec<Option<i32>> {
+    let epoch_at = |index| {
+        // SAFETY: the list is alive, and the index is below its count.
+        let epoch = unsafe { rdkafka_sys::rd_kafka_topic_partition_get_leader_epoch((*list.ptr()).elems.add(index)) };
+        (epoch >= 0).then_some(epoch)
+    };
+
+    (0..list.count()).map(epoch_at).collect()
+}
+
 /// The next offset of a partition, as reported by the reader.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Position {
@@ -76,10 +87,14 @@ impl Positions {
     }
 
     /// The position to go on from, if the member has one.
-    pub fn kept(&self, partition: &TopicPartition) -> Option<i64> {
+    pub fn kept(&self, partition: &TopicPartition) -> Option<Position> {
         let position = self.current.lock().get(partition).copied()?;
-        let goes_on = self.rules.policy == Policy::AsKafka || self.is_alive(partition, position);
-        goes_on.then_some(position.offset)
+        if self.is_alive(partition, position) {
+            return Some(position);
+        }
+
+        // Kafka's consumer keeps its offset in a recreated topic. The leader epoch means nothing there.
+        (self.rules.policy == Policy::AsKafka).then(|| Position::at(position.offset, position.incarnation))
     }
 
     /// Whether a partition is to be read from its start, whatever `auto.offset.reset` says. A commit of this member that

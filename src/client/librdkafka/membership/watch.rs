@@ -13,7 +13,7 @@ use rdkafka::types::RDKafkaErrorCode;
 use rdkafka::{Offset, TopicPartitionList};
 use tokio::sync::mpsc;
 
-use super::positions::{Position, Positions, partition_of};
+use super::positions::{Position, Positions, leader_epochs, partition_of};
 use super::{Assigned, Context, LOOKUP_TIMEOUT, News};
 use crate::consumer::Start;
 use crate::error::ApiError;
@@ -110,19 +110,20 @@ impl Watch {
         self.context.data.reset_by_duration(&*self.consumer, &mut committed)?;
 
         let mut assignment = Vec::new();
-        for element in committed.elements() {
+        for (element, committed_epoch) in committed.elements().into_iter().zip(leader_epochs(&committed)) {
             let partition = partition_of(&element);
             // Partitions retained in a cooperative rebalance keep their positions.
-            let start = match (positions.kept(&partition), number(element.offset())) {
-                (Some(offset), _) => Start::Offset(offset),
-                _ if unread.contains(&partition) => Start::Earliest,
-                (None, Some(offset)) => Start::Offset(offset),
-                (None, None) => positions.rules.fallback.ok_or_else(|| no_offset(&partition))?,
+            let (start, leader_epoch) = match (positions.kept(&partition), number(element.offset())) {
+                (Some(kept), _) => (Start::Offset(kept.offset), kept.leader_epoch),
+                _ if unread.contains(&partition) => (Start::Earliest, None),
+                (None, Some(offset)) => (Start::Offset(offset), committed_epoch),
+                (None, None) => (positions.rules.fallback.ok_or_else(|| no_offset(&partition))?, None),
             };
             assignment.push(Assigned {
                 incarnation: incarnations.get(&partition).copied().unwrap_or_default(),
                 partition,
                 start,
+                leader_epoch,
             });
         }
         if positions.rules.group.commits_starts {

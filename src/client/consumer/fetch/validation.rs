@@ -1,0 +1,75 @@
+//! Validates the offsets at which cursors start against the leader's log (KIP-320).
+//!
+//! An unclean election can truncate a log below a committed offset, and new records then reuse the lost offsets. A fetch
+//! at the committed offset succeeds, and skips them. Once a cursor has read records, its fetches notice a truncation.
+
+use std::collections::HashMap;
+
+use kt_formats::TopicPartition;
+
+use super::cursor::Cursor;
+use super::data::End;
+use super::reading::Context;
+use crate::error::ApiError;
+
+/// Moves cursors back to where their logs diverge. Those whose leader does not respond are given up.
+pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<Vec<Cursor>, ApiError> {
+    let epochs: Vec<_> = cursors.iter().filter_map(epoch_to_validate).collect();
+    if epochs.is_empty() {
+        return Ok(cursors);
+    }
+
+    let admin = context.admin.once();
+    let mut epoch_ends: HashMap<_, _> = admin.epoch_ends(&epochs).await.into_iter().collect();
+
+    let mut validated = Vec::new();
+    let mut waiting = Vec::new();
+    for mut cursor in cursors {
+        match epoch_ends.remove(&cursor.partition) {
+            Some(Ok(Some(end))) if end.offset < cursor.offset => {
+                let divergence = End {
+                    offset: end.offset,
+                    leader_epoch: end.epoch,
+                };
+                rewind(context, &mut cursor, &divergence)?;
+                validated.push(cursor);
+            }
+            Some(Err(e)) if e.is_retriable() => waiting.push(cursor),
+            // Before Kafka 2.3, the request needs a broker's permissions, and Java's consumer does without it, too. If the
+            // topic itself is denied, the fetch reports that.
+            Some(Ok(_) | Err(_)) | None => validated.push(cursor),
+        }
+    }
+
+    context.give_up(waiting, None);
+    Ok(validated)
+}
+
+/// Only a later leader can have truncated the log, so the usual start costs no request.
+fn epoch_to_validate(cursor: &Cursor) -> Option<(TopicPartition, i32)> {
+    let epoch = cursor.start_epoch?;
+    (epoch < cursor.leader_epoch).then(|| (cursor.partition.clone(), epoch))
+}
+
+fn rewind(context: &Context, cursor: &mut Cursor, divergence: &End) -> Result<(), ApiError> {
+    if context.shared.settings.fetch.reset.is_none() {
+        return Err(log_truncation(&cursor.partition, divergence));
+    }
+
+    cursor.offset = divergence.offset;
+    cursor.start_epoch = Some(divergence.leader_epoch);
+
+    context.shared.catalog().forget_mark(&cursor.partition);
+    context.tell_position(cursor);
+    Ok(())
+}
+
+/// Java's error for a truncated log if `auto.offset.reset` is `none`.
+pub(super) fn log_truncation(partition: &TopicPartition, divergence: &End) -> ApiError {
+    let text = format!(
+        "Truncated partitions detected with divergent offsets {{{partition}=OffsetAndMetadata{{offset={}, leaderEpoch={}, \
+         metadata=''}}}}",
+        divergence.offset, divergence.leader_epoch
+    );
+    ApiError::with_class("org.apache.kafka.clients.consumer.LogTruncationException", text)
+}

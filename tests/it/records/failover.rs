@@ -1,0 +1,32 @@
+//! kt's own consumer and producer while leaders change and brokers fail.
+
+use crate::support::user::User;
+
+#[test]
+fn a_group_resumes_where_a_truncated_log_diverges() {
+    // Fetch requests have no epoch of the last record before Kafka 2.7.
+    for release in ["", "--as-version 2.4"] {
+        let (user, _broker) = User::with_broker(&format!("--nodes 3 {release}"));
+        user.succeed(
+            "kt topics create t --replica-assignment 2:3 --config min.insync.replicas=1 \
+             --config unclean.leader.election.enable=true",
+        );
+        user.succeed("seq -f old%g 3 | kt produce t && kt broker-ctl stop 3 && seq -f lost%g 2 | kt produce t");
+        user.succeed("kt consume t -g behind -n 2 && kt consume t -g ahead -n 5");
+
+        for command in ["stop 2", "restart 3", "wait leader t", "restart 2"] {
+            user.succeed(&format!("kt broker-ctl {command}"));
+        }
+        user.succeed("seq -f new%g 5 | kt produce t");
+
+        assert_eq!(user.succeed("kt consume t -g behind -n 2"), "old3\nnew1\n");
+        user.fail(
+            "kt console-consumer t --group ahead --max-messages 1 --command-property auto.offset.reset=none",
+            "Truncated partitions",
+        );
+
+        let resumed = user.run("kt consume t -g ahead -n 3");
+        assert_eq!(resumed.out(), "new1\nnew2\nnew3\n", "{release}");
+        assert!(resumed.err().contains("offset 3 of partition t-0"), "{}", resumed.err());
+    }
+}
