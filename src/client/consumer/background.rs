@@ -222,7 +222,11 @@ impl Shared {
     /// The catalog stays locked until a change is sent, so that changes arrive in their order.
     fn enter(&self, catalog: &mut Catalog, name: &Arc<str>, answer: &Answer) {
         let change = match answer {
-            Answer::Exists(topic) => catalog.found(&known(name, topic), Instant::now()),
+            Answer::Exists(topic) => {
+                let change = catalog.found(&known(name, topic), Instant::now());
+                catalog.note_leaders(name, topic);
+                change
+            }
             Answer::Absent => catalog.missed(name, Instant::now()),
             Answer::Pending | Answer::Refused(_) => None,
         };

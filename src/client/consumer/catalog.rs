@@ -8,7 +8,7 @@ use kt_formats::TopicPartition;
 use uuid::Uuid;
 
 use super::fetch::evidence::Mark;
-use crate::net::metadata::is_other_topic;
+use crate::net::metadata::{Leader, Topic, is_other_topic};
 
 /// For how long a topic must be missing to count as deleted. One broker may lag behind the others.
 pub(crate) const DELETION_DELAY: Duration = Duration::from_secs(1);
@@ -64,6 +64,8 @@ struct Entry {
     old_partitions: i32,
     /// The id before it was recreated, and when that was noticed.
     former: Option<(Uuid, Instant)>,
+    /// By partition, as in the last metadata.
+    leaders: Vec<Option<Leader>>,
     /// The partitions that a fetch has succeeded in, each with the record by which its log is known again.
     fetched: HashMap<i32, Option<Mark>>,
 }
@@ -207,6 +209,19 @@ impl Catalog {
             self.topics.remove(name);
         }
         change
+    }
+
+    pub(super) fn note_leaders(&mut self, name: &str, topic: &Topic) {
+        if let Some(entry) = self.topics.get_mut(name)
+            && !is_other_topic(entry.id, topic.id)
+        {
+            entry.leaders.clone_from(&topic.leaders);
+        }
+    }
+
+    pub(super) fn leader(&self, partition: &TopicPartition) -> Option<Leader> {
+        let leaders = &self.topics.get(&partition.topic)?.leaders;
+        *leaders.get(usize::try_from(partition.partition).ok()?)?
     }
 
     /// Notes that a fetch has succeeded. Without a mark, the last one stays.

@@ -1,6 +1,7 @@
 //! kt's own consumer and producer while leaders change and brokers fail.
 
-use crate::support::user::User;
+use crate::support::user::{LIMIT, User};
+use crate::support::wait_until;
 
 #[test]
 fn a_group_resumes_where_a_truncated_log_diverges() {
@@ -29,4 +30,23 @@ fn a_group_resumes_where_a_truncated_log_diverges() {
         assert_eq!(resumed.out(), "new1\nnew2\nnew3\n", "{release}");
         assert!(resumed.err().contains("offset 3 of partition t-0"), "{}", resumed.err());
     }
+}
+
+#[test]
+fn a_consumer_leaves_a_deposed_leader() {
+    let (mut user, broker) = User::with_broker("--nodes 3");
+    user.servers = broker.bootstrap().split(',').next().expect("broker 1").to_owned();
+    user.succeed("kt topics create t --replica-assignment 3:2:1 && echo before | kt produce t");
+    let mut consumer = user.start("kt consume t -F");
+    consumer.wait_for("before");
+
+    user.succeed("kt broker-ctl isolate 3");
+    wait_until(LIMIT, "another broker leads", || {
+        user.run("kt topics describe t --jq '.[].leader'")
+            .out()
+            .starts_with(['1', '2'])
+    });
+    user.succeed("echo after | kt produce t");
+
+    consumer.wait_for("after");
 }

@@ -181,6 +181,10 @@ impl Source {
                     self.context.deliver(fetched).await;
                     served.extend((!cursor.is_finished()).then_some(cursor));
                 }
+                Outcome::Nothing if self.is_deposed(&cursor) => {
+                    cursor.replica = None;
+                    lost.push(cursor);
+                }
                 Outcome::Nothing => {
                     self.note_success(&mut cursor, &[]);
                     idle.push(cursor);
@@ -217,6 +221,13 @@ impl Source {
             self.cursors.iter_mut().for_each(|cursor| cursor.trust = Trust::Doubted);
         }
         Ok(())
+    }
+
+    /// A leader that is cut off from the controller does not know that it has been replaced. Its responses have neither
+    /// records nor errors, so only the metadata of other brokers shows it.
+    fn is_deposed(&self, cursor: &Cursor) -> bool {
+        let leader = self.context.shared.catalog().leader(&cursor.partition);
+        leader.is_some_and(|leader| leader.epoch > cursor.leader_epoch)
     }
 
     fn note_success(&self, cursor: &mut Cursor, records: &[u8]) {
