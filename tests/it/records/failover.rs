@@ -50,3 +50,16 @@ fn a_consumer_leaves_a_deposed_leader() {
 
     consumer.wait_for("after");
 }
+
+#[test]
+fn fetches_that_keep_failing_are_reported_and_retried() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("echo apples | kt produce t && kt broker-ctl fail Fetch KAFKA_STORAGE_ERROR");
+
+    let mut consumer = user.start("kt consume t");
+    consumer.wait_for("waiting for partition t-0: its log directory is offline");
+    user.succeed("kt broker-ctl heal");
+
+    consumer.wait_for("apples");
+    assert_eq!(consumer.finish().0, 0);
+}

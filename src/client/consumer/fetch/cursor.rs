@@ -1,6 +1,7 @@
 //! The position in a partition while it is being fetched. It passes between the task that looks up leaders and those that
 //! fetch.
 
+use std::sync::Arc;
 use std::time::Instant;
 
 use kt_formats::TopicPartition;
@@ -11,6 +12,7 @@ use super::position::Start;
 use crate::consumer::catalog::Incarnation;
 use crate::consumer::ledger::Position;
 use crate::net::backoff::Backoff;
+use crate::waits::Wait;
 
 /// An offset that has to be looked up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +64,8 @@ pub(super) struct Cursor {
     /// Whether the catalog knows that a fetch has succeeded.
     pub is_noted: bool,
     pub backoff: Backoff,
+    /// Tells the user why its fetches keep failing. Partitions that fail together share one.
+    pub wait: Option<Arc<Wait>>,
 }
 
 impl Cursor {
@@ -81,6 +85,7 @@ impl Cursor {
             trust: Trust::Doubted,
             is_noted: false,
             backoff,
+            wait: None,
         }
     }
 

@@ -21,6 +21,7 @@ use crate::error::ApiError;
 use crate::needs::Need;
 use crate::net::metadata::{Answer, Metadata, is_other_topic};
 use crate::offset_reset::OffsetReset;
+use crate::waits::{self, Wait};
 
 /// Fetches from some positions on, until it is dropped or fails.
 #[derive(Debug)]
@@ -126,7 +127,11 @@ impl Context {
         for mut cursor in cursors {
             match self.route(&mut cursor, &metadata)? {
                 Route::Broker(broker) => brokers.entry(broker).or_default().push(cursor),
-                Route::Waiting => waiting.push(cursor),
+                Route::Waiting => {
+                    // The last fetch is no longer the obstacle, and `needs` reports a missing leader.
+                    cursor.wait = None;
+                    waiting.push(cursor);
+                }
                 Route::Outdated => {}
             }
         }
@@ -194,6 +199,20 @@ impl Context {
             let due = Instant::now() + pause;
             // Fails only if the reading is being dropped.
             let _ = self.lost.send(Lost { due, cursors });
+        }
+    }
+
+    /// Notes why a fetch has failed, so that the user is told if it goes on failing.
+    pub fn note_failure(&self, cursors: &mut [Cursor], cause: &ApiError) {
+        let earlier = cursors.iter().find_map(|cursor| cursor.wait.clone());
+        let wait = earlier.unwrap_or_else(|| Arc::new(Wait::begin(self.admin.observer())));
+
+        let mut partitions: Vec<_> = cursors.iter().map(|cursor| &cursor.partition).collect();
+        partitions.sort();
+        wait.set(|| waits::list("partition", &partitions), || waits::obstacle(cause));
+
+        for cursor in cursors {
+            cursor.wait = Some(wait.clone());
         }
     }
 

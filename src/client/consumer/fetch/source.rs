@@ -1,5 +1,6 @@
 //! Fetches from one broker, on a connection of its own, until it has no partitions left.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -47,6 +48,8 @@ enum Outcome {
     Truncated(End),
     /// The leader has to be looked up again.
     Lost,
+    /// The same, because of an error that may pass.
+    Failed(ErrorCode),
     /// The offset is out of range.
     Reset(Reset),
     /// The leader has a replica in our rack.
@@ -56,13 +59,17 @@ enum Outcome {
 impl Source {
     pub async fn run(context: Arc<Context>, broker: i32, cursors: Vec<Cursor>) -> Result<(), ApiError> {
         let cursors = validation::validate(&context, cursors).await?;
-        let cursors = position::resolve(&context, cursors).await?;
+        let mut cursors = position::resolve(&context, cursors).await?;
         if cursors.is_empty() {
             return Ok(());
         }
         let conn = match context.admin.dedicated_connection(broker).await {
             Ok(conn) => conn,
-            Err(e) => return lose(&context, cursors, e),
+            Err(e) => {
+                // `needs` reports a broker that cannot be reached.
+                cursors.iter_mut().for_each(|cursor| cursor.wait = None);
+                return lose(&context, cursors, e);
+            }
         };
         let has_ids = cursors.iter().all(|cursor| !cursor.topic_id.is_nil());
         let max = if has_ids { i16::MAX } else { FIRST_WITH_IDS - 1 };
@@ -115,7 +122,10 @@ impl Source {
         });
         match checked {
             Ok(response) => Ok(Some(Answers::new(response, self.version))),
-            Err(e) => lose(&self.context, std::mem::take(&mut self.cursors), e).map(|()| None),
+            Err(e) => {
+                self.context.note_failure(&mut self.cursors, &e);
+                lose(&self.context, std::mem::take(&mut self.cursors), e).map(|()| None)
+            }
         }
     }
 
@@ -167,6 +177,7 @@ impl Source {
         let answered_at = Instant::now().min(sent_at + longest_wait + self.round_trip.unwrap_or_default());
 
         let (mut idle, mut served, mut lost) = (Vec::new(), Vec::new(), Vec::new());
+        let mut failed = BTreeMap::<i16, Vec<Cursor>>::new();
         for mut cursor in std::mem::take(&mut self.cursors) {
             let outcome = match answers.take(&cursor) {
                 Some(data) => self.classify(data, &cursor)?,
@@ -202,6 +213,7 @@ impl Source {
                     cursor.replica = None;
                     lost.push(cursor);
                 }
+                Outcome::Failed(code) => failed.entry(code.code()).or_default().push(cursor),
                 Outcome::Reset(reset) => {
                     cursor.reset_to(reset);
                     lost.push(cursor);
@@ -213,7 +225,13 @@ impl Source {
                 }
             }
         }
+
+        for (code, mut cursors) in failed {
+            self.context.note_failure(&mut cursors, &ErrorCode::from(code).into());
+            lost.extend(without_replicas(cursors));
+        }
         self.context.give_up(lost, None);
+
         // Partitions with data move to the end, so that the others come first next time.
         idle.append(&mut served);
         self.cursors = idle;
@@ -232,6 +250,7 @@ impl Source {
 
     fn note_success(&self, cursor: &mut Cursor, records: &[u8]) {
         cursor.backoff.reset();
+        cursor.wait = None;
         let mark = match self.is_by_name() {
             true => Mark::of(records, cursor.offset, cursor.leader_epoch),
             false => None,
@@ -269,8 +288,8 @@ impl Source {
                 let text = format!("The broker cannot read {partition} at offset {offset}. See its log.");
                 Err(ApiError::with_text(code, text))
             }
-            ErrorCode::UNKNOWN_SERVER_ERROR | ErrorCode::INCONSISTENT_TOPIC_ID => Ok(Outcome::Lost),
-            code if code.is_retriable() => Ok(Outcome::Lost),
+            code @ (ErrorCode::UNKNOWN_SERVER_ERROR | ErrorCode::INCONSISTENT_TOPIC_ID) => Ok(Outcome::Failed(code)),
+            code if code.is_retriable() => Ok(Outcome::Failed(code)),
             code => Err(refusal(code, &cursor.partition.topic)),
         }
     }
