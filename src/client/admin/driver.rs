@@ -293,6 +293,8 @@ impl Admin {
                 .with_allow_auto_topic_creation(version < 4)
         };
         let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
+        self.router.invalidate_if_moved(&answer.brokers);
+
         let mut found: HashMap<TopicPartition, Outcome<i32>> = HashMap::new();
         let mut topic_errors: HashMap<String, ErrorCode> = HashMap::new();
         for topic in &answer.topics {

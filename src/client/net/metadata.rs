@@ -90,6 +90,8 @@ impl Metadata {
         if response.brokers.is_empty() {
             return Err(ErrorCode::BROKER_NOT_AVAILABLE.into());
         }
+        admin.router.invalidate_if_moved(&response.brokers);
+
         let mut metadata = Self::default();
         metadata.brokers.extend(response.brokers.iter().map(|b| b.node_id.0));
         for topic in &response.topics {

@@ -23,7 +23,7 @@ use kt_formats::boxed;
 use kt_formats::wire::login::unblock;
 
 use kt_formats::wire::messages::TopicName;
-use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
+use kt_formats::wire::messages::metadata_response::{MetadataResponseBroker, MetadataResponseTopic};
 use kt_formats::wire::protocol::{Request, StrBytes, VersionRange};
 use tokio::time::Instant;
 
@@ -273,6 +273,20 @@ impl Router {
     /// Drops the cached metadata. The next call fetches it again.
     pub fn invalidate(&self) {
         self.nodes.invalidate();
+    }
+
+    /// Drops the cached metadata if one of these brokers has another address in it. A failed connection does not always
+    /// show that: another broker may be listening at the old address.
+    pub(crate) fn invalidate_if_moved(&self, brokers: &[MetadataResponseBroker]) {
+        let Some(view) = self.nodes.cached_view() else { return };
+        let has_moved = |broker: NodeInfo| {
+            let cached = view.nodes.get(&broker.id);
+            cached.is_some_and(|cached| cached.address() != broker.address())
+        };
+
+        if brokers.iter().map(NodeInfo::from_metadata).any(has_moved) {
+            self.invalidate();
+        }
     }
 
     /// Sends a request to the call's target, in the newest version both sides support. Retries after retriable errors,

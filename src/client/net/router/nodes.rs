@@ -47,7 +47,8 @@ pub(super) struct Nodes {
     settings: ConnSettings,
     route: Route,
     slots: Mutex<HashMap<Address, Slot>>,
-    view: Mutex<Option<Arc<View>>>,
+    /// Shared with the copies that have connections of their own.
+    view: Arc<Mutex<Option<Arc<View>>>>,
     /// The nodes in the last metadata, even if it is out of date. They may outlive the bootstrap servers.
     known: Mutex<Vec<Address>>,
     /// Allows one metadata request at a time.
@@ -74,7 +75,7 @@ impl Nodes {
 
     pub fn without_connections(&self) -> Self {
         Self {
-            view: Mutex::new(self.cached_view()),
+            view: self.view.clone(),
             known: Mutex::new(self.known.lock().clone()),
             ..Self::new(self.config.clone(), self.settings.clone(), self.route.clone())
         }

@@ -1,4 +1,4 @@
-//! Tests of calls to scripted brokers that are silent or throttle.
+//! Tests of calls to scripted brokers that are silent, throttle or move.
 
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -7,6 +7,7 @@ use kt_formats::wire::messages::DescribeClusterResponse;
 use parking_lot::Mutex;
 
 use crate::admin::{Admin, DescribeClusterOptions};
+use crate::net::metadata::{Metadata, Wanted};
 use crate::testing::{Reply, Script, ScriptedRequest, one_broker, serve};
 use crate::{Bootstrap, ConnectConfig};
 
@@ -53,4 +54,25 @@ async fn nothing_is_sent_while_the_client_is_throttled() {
     }
     let arrivals = arrivals.lock();
     assert!(arrivals[1] - arrivals[0] >= Duration::from_millis(300));
+}
+
+#[tokio::test]
+async fn a_topic_lookup_shows_that_a_broker_has_moved() {
+    let advertised = Arc::new(Mutex::new(0));
+    let port = advertised.clone();
+    let script: Script = Arc::new(move |asked| one_broker(asked, "127.0.0.1", *port.lock()).unwrap());
+    let old_port = serve(None, script.clone()).await;
+    let new_port = serve(None, script).await;
+
+    *advertised.lock() = old_port;
+    let admin = admin(format!("127.0.0.1:{old_port}")).await;
+    assert_eq!(admin.cluster().await.unwrap().nodes[&1].port, old_port);
+    let second_connections = admin.with_own_connections();
+
+    // The old address keeps responding.
+    *advertised.lock() = new_port;
+    Metadata::fetch(&admin, Wanted::All).await.unwrap();
+
+    assert_eq!(second_connections.cluster().await.unwrap().nodes[&1].port, new_port);
+    assert_eq!(admin.cluster().await.unwrap().nodes[&1].port, new_port);
 }
