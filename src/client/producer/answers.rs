@@ -96,6 +96,7 @@ impl Producer {
         let queue = self.queue(partition);
         let meaning = meaning(&cause);
         let may_be_written = queue.may_be_written() || meaning == Meaning::Fatal { may_be_written: true };
+        let may_be_taken = queue.is_inherited || queue.is_split_in_doubt;
         match meaning {
             Meaning::Retriable { may_be_written } => {
                 let attempt = queue.attempt();
@@ -111,19 +112,29 @@ impl Producer {
                 })
             }
             // Smaller batches find the record that is at fault, and spare the others.
-            Meaning::TooLarge | Meaning::BadRecord if !may_be_written => {
+            Meaning::TooLarge | Meaning::BadRecord => {
                 if meaning == Meaning::TooLarge {
                     queue.too_large_bytes = queue.too_large_bytes.min(queue.batches[0].bytes.len());
                 }
                 if splits && queue.split_first(2) == Ok(true) {
                     return Next::GoOn;
                 }
+
                 let partition = partition.clone();
+                // The next batch would reuse a sequence number that may be taken, and could be dropped as a duplicate.
+                if may_be_written && !renews_ids {
+                    return Next::Fail(Error::Refused {
+                        partition,
+                        cause,
+                        may_be_written,
+                    });
+                }
                 Next::Fail(Error::Record { partition, cause })
             }
-            // A broker that had this batch would have known it again. But that of an earlier producer may be another.
+            // The broker would have deduplicated this batch if it had stored it, so a retry under a new producer id is
+            // safe (KIP-360). That does not hold if a different batch may have taken its sequence number.
             Meaning::Forgotten | Meaning::OutOfStep
-                if renews_ids && (meaning == Meaning::Forgotten || !queue.is_inherited) =>
+                if renews_ids && (meaning == Meaning::Forgotten || !may_be_taken) =>
             {
                 queue.attempt().stamped = None;
                 self.forget_sequence(partition);
@@ -155,6 +166,7 @@ impl Producer {
             sequence.number = increment_sequence(sequence.number, count);
         }
         queue.is_inherited = false;
+        queue.is_split_in_doubt = false;
         let end_before = std::mem::replace(&mut queue.end_offset, written.offset.saturating_add(count.into()));
         // Before Kafka 4.1 and in transactions, nothing else hints that the topic was created again.
         if written.offset < end_before {
@@ -250,6 +262,7 @@ impl Producer {
     fn forget_sequence(&mut self, partition: &TopicPartition) {
         let queue = self.queue(partition);
         queue.is_inherited = false;
+        queue.is_split_in_doubt = false;
         if queue.sequence.take().is_some() {
             self.id = None;
         }

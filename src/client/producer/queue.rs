@@ -106,6 +106,9 @@ pub(super) struct Queue {
     pub sequence: Option<Sequence>,
     /// Whether an earlier producer may have used that sequence for other records.
     pub is_inherited: bool,
+    /// Whether the first batches are parts of one that may have been written whole. If it was, the broker rejects their
+    /// sequence numbers. If it accepts the first part, it was not.
+    pub is_split_in_doubt: bool,
     /// Nil until it is known, and before Kafka 2.8.
     pub topic_id: Uuid,
     pub has_seen_topic: bool,
@@ -124,6 +127,7 @@ impl Queue {
             is_waiting: false,
             sequence: None,
             is_inherited: false,
+            is_split_in_doubt: false,
             topic_id: Uuid::nil(),
             has_seen_topic: false,
             too_large_bytes: usize::MAX,
@@ -150,7 +154,7 @@ impl Queue {
     }
 
     pub fn may_be_written(&self) -> bool {
-        self.attempt.as_ref().is_some_and(|attempt| attempt.may_be_written)
+        self.is_split_in_doubt || self.attempt.as_ref().is_some_and(|attempt| attempt.may_be_written)
     }
 
     pub fn pop(&mut self) -> Option<Batch> {
@@ -165,6 +169,7 @@ impl Queue {
             return Ok(false);
         };
         let parts = first.split(count)?;
+        self.is_split_in_doubt = self.may_be_written();
         self.pop();
         for part in parts.into_iter().rev() {
             self.batches.push_front(part);

@@ -63,3 +63,34 @@ fn fetches_that_keep_failing_are_reported_and_retried() {
     consumer.wait_for("apples");
     assert_eq!(consumer.finish().0, 0);
 }
+
+/// Writes `input`, which fits one batch of the producer, but not a limit of 5,000 bytes.
+fn write_input(user: &User) -> String {
+    user.succeed("seq -f %099g 200 | tee input")
+}
+
+#[test]
+fn batches_are_split_after_a_leader_has_moved() {
+    let (user, _broker) = User::with_broker("--nodes 2");
+    user.succeed("kt topics create t --replica-assignment 1:2 --config max.message.bytes=5000");
+    let input = write_input(&user);
+
+    let move_leader = "kt consume t -F -n 1 && kt broker-ctl move leader t-0 2";
+    user.succeed(&format!("(echo first; ({move_leader}) >&2; cat input) | kt produce t"));
+
+    assert_eq!(user.succeed("kt consume t"), format!("first\n{input}"));
+}
+
+#[test]
+fn a_split_does_not_repeat_a_batch_whose_response_was_lost() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    let input = write_input(&user);
+    user.succeed("kt broker-ctl drop Produce");
+
+    let mut producer = user.start("kt produce t -X linger.ms=10000 -X request.timeout.ms=2000 < input");
+    user.succeed("kt consume t -F -n 200");
+    user.succeed("kt configs alter --topic t --add-config max.message.bytes=5000 && kt broker-ctl heal");
+    producer.finish();
+
+    assert_eq!(user.succeed("kt consume t"), input);
+}
