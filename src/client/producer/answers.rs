@@ -10,7 +10,7 @@ use kt_formats::record::batch::increment_sequence;
 use kt_formats::wire::ErrorCode;
 use tokio::time::Instant;
 
-use super::error::{Meaning, is_refusal, meaning};
+use super::error::{Meaning, meaning};
 use super::queue::Queue;
 use super::settings::PROPAGATION_TIME;
 use super::{Error, Outcome, Producer, ProducerId, Written};
@@ -92,24 +92,16 @@ impl Producer {
             Ok(written) => return self.written(partition, written),
             Err(cause) => cause,
         };
-        let (retries, splits, renews_ids) = (self.settings.retries, self.settings.splits, self.settings.renews_ids());
+        let splits = self.settings.splits;
+        let renews_ids = self.settings.renews_ids();
         let queue = self.queue(partition);
         let meaning = meaning(&cause);
         let may_be_written = queue.may_be_written() || meaning == Meaning::Fatal { may_be_written: true };
         let may_be_taken = queue.is_inherited || queue.is_split_in_doubt;
         match meaning {
             Meaning::Retriable { may_be_written } => {
-                let attempt = queue.attempt();
-                attempt.may_be_written |= may_be_written;
-                attempt.refusals = attempt.refusals.saturating_add(is_refusal(&cause).into());
-                if attempt.refusals <= retries {
-                    return Next::Retry(cause);
-                }
-                Next::Fail(Error::Refused {
-                    partition: partition.clone(),
-                    cause,
-                    may_be_written: attempt.may_be_written,
-                })
+                queue.attempt().may_be_written |= may_be_written;
+                Next::Retry(cause)
             }
             // Smaller batches find the record that is at fault, and spare the others.
             Meaning::TooLarge | Meaning::BadRecord => {

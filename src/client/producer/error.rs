@@ -167,14 +167,6 @@ pub(super) fn meaning(error: &ApiError) -> Meaning {
     }
 }
 
-/// Whether an attempt counts for `retries`. One that has not reached the leader does not, as with librdkafka.
-pub(super) fn is_refusal(error: &ApiError) -> bool {
-    matches!(
-        error.code,
-        ErrorCode::NOT_ENOUGH_REPLICAS | ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND
-    )
-}
-
 /// Whether an error is about the producer's id, epoch or transaction, so that a new producer would not get it.
 pub fn is_about_the_producer(error: &ApiError) -> bool {
     matches!(

@@ -92,8 +92,6 @@ pub(super) struct Attempt {
     pub is_logged: bool,
     /// Shared by the partitions that have failed together, so that the user is told of them in one line.
     pub wait: Option<Arc<Wait>>,
-    /// How often its leader has refused it for the time being.
-    pub refusals: u32,
 }
 
 #[derive(Debug)]
@@ -149,7 +147,6 @@ impl Queue {
             obstacle: None,
             is_logged: false,
             wait: None,
-            refusals: 0,
         })
     }
 

@@ -54,8 +54,6 @@ pub(super) struct Settings {
     /// `max.request.size`. Without it, only the broker limits a batch.
     pub max_request_bytes: Option<usize>,
     pub compression: Compression,
-    /// How often a batch is sent again after its leader has refused it.
-    pub retries: u32,
 }
 
 pub(super) fn flag(admin: &Admin, key: &str) -> Option<bool> {
@@ -84,7 +82,6 @@ impl Settings {
             splits: !options.keeps_batches_whole,
             max_request_bytes: admin.property("max.request.size").and_then(|bytes| bytes.parse().ok()),
             compression: compression.unwrap_or_default(),
-            retries: u32::MAX,
         }
     }
 

@@ -94,3 +94,17 @@ fn a_split_does_not_repeat_a_batch_whose_response_was_lost() {
 
     assert_eq!(user.succeed("kt consume t"), input);
 }
+
+#[test]
+fn a_producer_waits_for_enough_replicas() {
+    let (user, _broker) = User::with_broker("--nodes 3");
+    user.succeed("kt topics create t --replica-assignment 1:3 --config min.insync.replicas=2 && kt broker-ctl stop 3");
+    let input = write_input(&user);
+
+    let mut producer = user.start("kt produce t < input");
+    producer.wait_for("waiting for partition t-0");
+    user.succeed("kt broker-ctl restart 3");
+
+    assert_eq!(producer.finish().0, 0);
+    assert_eq!(user.succeed("kt consume t"), input);
+}

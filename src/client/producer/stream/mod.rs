@@ -135,7 +135,6 @@ impl Stream {
             props,
             max_block,
             delivery_timeout,
-            retries,
             ..
         } = &self.settings;
         needs::add_writes(props, &self.topic);
@@ -156,7 +155,6 @@ impl Stream {
             .filter(|e| e.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
             .cloned();
         let mut producer = started?;
-        producer.settings.retries = *retries;
         producer.allow_second_connections();
         producer
             .destinations

@@ -40,7 +40,6 @@ pub struct Settings {
     pub(super) linger: Duration,
     pub(super) max_block: Duration,
     pub(super) delivery_timeout: Duration,
-    pub(super) retries: u32,
 }
 
 impl Settings {
@@ -82,7 +81,6 @@ impl Settings {
             linger: millis("linger.ms"),
             max_block: destination::max_block(&props),
             delivery_timeout,
-            retries: number("retries").unwrap_or(u32::MAX),
             props,
         }))
     }
