@@ -89,6 +89,22 @@ impl Write for Stdout {
     }
 }
 
+/// Drops what nobody reads any more. A broken pipe ends a command with exit code 0, which is only right for stdout.
+struct Stderr(Escaping<io::Stderr>);
+
+impl Write for Stderr {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        match self.0.write(bytes) {
+            Err(e) if e.kind() == io::ErrorKind::BrokenPipe => Ok(bytes.len()),
+            written => written,
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}
+
 impl fmt::Debug for Ui {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Ui")
@@ -112,7 +128,7 @@ impl Ui {
             changes: Changes::default(),
             muted: None,
             out: Filtered::new(Escaping::new(out, screen.is_some() && adapts)),
-            err: Box::new(terminal::stderr()),
+            err: Box::new(Stderr(terminal::stderr())),
             out_is_stdout: true,
             screen,
             err_is_terminal: io::stderr().is_terminal(),
@@ -333,7 +349,7 @@ impl Ui {
     /// Prints a line to stderr without flushing stdout. Does nothing with streams other than the process's.
     pub fn warn(&self, line: &str) -> CliResult {
         if self.out_is_stdout {
-            progress::suspend(|| writeln!(terminal::stderr(), "{line}"))?;
+            progress::suspend(|| writeln!(Stderr(terminal::stderr()), "{line}"))?;
         }
         Ok(())
     }

@@ -131,3 +131,21 @@ fn a_timestamp_that_would_change_is_refused() {
     assert!(done.exit == 1 && done.err().contains("timestamp 0"), "{}", done.err());
     assert_eq!(b.ok("get-offsets --topic t", ""), "t:0:0\n");
 }
+
+#[test]
+fn a_closed_stderr_does_not_hide_a_failure() {
+    let setup = Setup::new();
+    setup.ok("configs alter --topic t --add-config max.message.bytes=10", "");
+    let input = setup.home.path().join("input");
+    std::fs::write(&input, "apples\n").expect("a file");
+
+    for tool in ["produce t", "console-producer t"] {
+        let (reader, writer) = std::io::pipe().expect("a pipe");
+        drop(reader);
+        let stdin = std::fs::File::open(&input).expect("the file");
+
+        let status = setup.command(tool).stdin(stdin).stderr(writer).status();
+
+        assert_eq!(status.expect("kt runs").code(), Some(1), "{tool}");
+    }
+}
