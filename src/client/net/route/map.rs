@@ -73,8 +73,12 @@ impl Map {
 
     pub fn apply(&self, address: &Address) -> io::Result<Address> {
         let text = format!("{} {}", address.host, address.port);
+        // A fully qualified name may end with a dot, which rules need not have.
+        let without_dot = format!("{} {}", address.host.trim_end_matches('.'), address.port);
+
         for rule in &self.0 {
-            let Ok(Some(groups)) = rule.from.captures(&text) else {
+            let mut spellings = [&text, &without_dot].into_iter();
+            let Some(groups) = spellings.find_map(|text| rule.from.captures(text).ok()?) else {
                 continue;
             };
             let mut stars = groups.iter().skip(1).flatten();
@@ -111,6 +115,7 @@ mod tests {
         for (from, to) in [
             ("a.b:1", "c:2"),
             ("a.b:11", "[::1]:11"),
+            ("a.b.:1", "c:2"),
             ("axb:1", "axb:1"),
             ("kafka-2.kafka.svc:9092", "localhost:19092"),
             ("kafka-2.kafka.svc:9093", "kafka-2.kafka.svc:9093"),
