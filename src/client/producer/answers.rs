@@ -263,7 +263,13 @@ impl Producer {
     /// Fails the first batch of a queue, and all others unless a record is at fault.
     pub(super) fn fail(&mut self, partition: &TopicPartition, error: Error) {
         let (backoff, is_recreated) = (self.admin.backoff(), matches!(error, Error::TopicRecreated(_)));
-        if self.settings.renews_ids() && (is_recreated || self.queue(partition).may_be_written()) {
+
+        // Under a new producer id, the broker could not reject the other parts of a batch that it already has.
+        let queue = self.queue(partition);
+        let keeps_sequence = error.is_about_the_record() && queue.has_more_parts_in_doubt();
+        let may_be_taken = queue.may_be_written() && !keeps_sequence;
+
+        if self.settings.renews_ids() && (is_recreated || may_be_taken) {
             self.forget_sequence(partition);
         }
         let queue = self.queue(partition);

@@ -154,6 +154,12 @@ impl Queue {
         self.is_split_in_doubt || self.attempt.as_ref().is_some_and(|attempt| attempt.may_be_written)
     }
 
+    /// Whether the first two batches are parts of one that may have been written whole.
+    pub fn has_more_parts_in_doubt(&self) -> bool {
+        let first_two = self.batches.front().zip(self.batches.get(1));
+        self.is_split_in_doubt && first_two.is_some_and(|(first, second)| first.id == second.id)
+    }
+
     pub fn pop(&mut self) -> Option<Batch> {
         self.attempt = None;
         self.backoff.reset();

@@ -83,16 +83,20 @@ fn batches_are_split_after_a_leader_has_moved() {
 
 #[test]
 fn a_split_does_not_repeat_a_batch_whose_response_was_lost() {
-    let (user, _broker) = User::with_broker("--topic t:1");
-    let input = write_input(&user);
-    user.succeed("kt broker-ctl drop Produce");
+    for first_record_bytes in [99, 6000] {
+        let (user, _broker) = User::with_broker("--topic t:1");
+        let input = user.succeed(&format!(
+            "(seq -f %0{first_record_bytes}g 1; seq -f %099g 2 200) | tee input"
+        ));
+        user.succeed("kt broker-ctl drop Produce");
 
-    let mut producer = user.start("kt produce t -X linger.ms=10000 -X request.timeout.ms=2000 < input");
-    user.succeed("kt consume t -F -n 200");
-    user.succeed("kt configs alter --topic t --add-config max.message.bytes=5000 && kt broker-ctl heal");
-    producer.finish();
+        let mut producer = user.start("kt produce t -X linger.ms=10000 -X request.timeout.ms=2000 < input");
+        user.succeed("kt consume t -F -n 200");
+        user.succeed("kt configs alter --topic t --add-config max.message.bytes=5000 && kt broker-ctl heal");
+        producer.finish();
 
-    assert_eq!(user.succeed("kt consume t"), input);
+        assert_eq!(user.succeed("kt consume t"), input);
+    }
 }
 
 #[test]
