@@ -112,3 +112,17 @@ fn a_producer_waits_for_enough_replicas() {
     assert_eq!(producer.finish().0, 0);
     assert_eq!(user.succeed("kt consume t"), input);
 }
+
+#[test]
+fn a_validation_that_keeps_failing_is_reported_and_retried() {
+    let (user, _broker) = User::with_broker("--nodes 2");
+    user.succeed("kt topics create t --replica-assignment 1:2 && seq -f record%g 2 | kt produce t");
+    user.succeed("kt consume t -g g -n 1 && kt broker-ctl move leader t-0 2");
+    user.succeed("kt broker-ctl fail OffsetForLeaderEpoch KAFKA_STORAGE_ERROR");
+
+    let mut consumer = user.start("kt consume t -g g -n 1");
+    consumer.wait_for("waiting for partition t-0");
+    user.succeed("kt broker-ctl heal");
+
+    consumer.wait_for("record2");
+}

@@ -24,6 +24,7 @@ pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<
 
     let mut validated = Vec::new();
     let mut waiting = Vec::new();
+    let mut obstacle = None;
     for mut cursor in cursors {
         match epoch_ends.remove(&cursor.partition) {
             Some(Ok(Some(end))) if end.offset < cursor.offset => {
@@ -34,14 +35,21 @@ pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<
                 rewind(context, &mut cursor, &divergence)?;
                 validated.push(cursor);
             }
-            Some(Err(e)) if e.is_retriable() => waiting.push(cursor),
+            Some(Err(e)) if e.is_retriable() => {
+                obstacle = Some(e);
+                waiting.push(cursor);
+            }
             // Before Kafka 2.3, the request needs a broker's permissions, and Java's consumer does without it, too. If the
             // topic itself is denied, the fetch reports that.
             Some(Ok(_) | Err(_)) | None => validated.push(cursor),
         }
     }
 
-    context.give_up(waiting, None);
+    if let Some(cause) = obstacle {
+        context.note_failure(&mut waiting, &cause);
+        context.give_up(waiting, Some(&cause));
+    }
+
     Ok(validated)
 }
 
