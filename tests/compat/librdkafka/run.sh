@@ -18,6 +18,8 @@ if [ ! -e "$cache/ready" ]; then
   cd "$cache/source" || exit 1
   # Some tests create topics with three replicas, but there is only one broker.
   sed -i 's/rd_kafka_NewTopic_new(topicname, partition_cnt, replication_factor,/rd_kafka_NewTopic_new(topicname, partition_cnt, replication_factor > 1 ? 1 : replication_factor,/' tests/test.c || exit 1
+  # Kafka 4 refuses segments below 1 MiB.
+  sed -i 's/"segment.bytes", "20000"/"segment.bytes", "1048576"/' tests/0129-fetch_aborted_msgs.c || exit 1
   { { [ -e config.h ] || ./configure; } && make -s -j2 libs && make -s -C tests -j2 build; } > "$cache/build.log" 2>&1 || { tail -20 "$cache/build.log" >&2; exit 1; }
   touch "$cache/ready"
 fi
