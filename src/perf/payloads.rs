@@ -97,23 +97,12 @@ impl<'a> Payloads<'a> {
 
 /// Fills the buffer with capital letters, like Kafka. One random number gives eight letters.
 fn fill_letters(random: &mut SmallRng, buffer: &mut [u8]) {
-    let (words, rest) = buffer.as_chunks_mut::<8>();
-    for word in words {
-        *word = eight_letters(random.random());
+    for chunk in buffer.chunks_mut(8) {
+        let bits = random.random::<u64>().to_le_bytes();
+        for (to, from) in chunk.iter_mut().zip(bits) {
+            *to = b'A' + from % 26;
+        }
     }
-
-    rest.copy_from_slice(&eight_letters(random.random())[..rest.len()]);
-}
-
-/// Scales each byte to a letter. The even and the odd bytes go separately, so that each product has 16 bits of room.
-fn eight_letters(bits: u64) -> [u8; 8] {
-    const EVEN_BYTES: u64 = 0x00ff_00ff_00ff_00ff;
-    const ALL_A: u64 = u64::from_le_bytes([b'A'; 8]);
-
-    let even = (((bits & EVEN_BYTES) * 26) >> 8) & EVEN_BYTES;
-    let odd = (((bits >> 8) & EVEN_BYTES) * 26) & !EVEN_BYTES;
-
-    (ALL_A + (even | odd)).to_le_bytes()
 }
 
 #[cfg(test)]
@@ -125,12 +114,6 @@ mod tests {
             PayloadBatch::Static(payloads) => payloads,
             PayloadBatch::Borrowed(payloads) => payloads,
         }
-    }
-
-    #[test]
-    fn bytes_are_scaled_to_the_whole_alphabet() {
-        let bits = u64::from_le_bytes([0, 255, 255, 0, 9, 10, 128, 127]);
-        assert_eq!(&eight_letters(bits), b"AZZAABNM");
     }
 
     #[test]
