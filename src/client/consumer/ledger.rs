@@ -20,7 +20,7 @@ pub(super) struct Position {
     /// The life of the topic that the offsets belong to.
     pub incarnation: Incarnation,
     pub next: Start,
-    /// That of the record before `next`, if it is known.
+    /// The leader epoch of the record before `next`, if it is known.
     pub leader_epoch: Option<i32>,
     /// Exclusive. `None` reads for ever.
     pub end: Option<i64>,

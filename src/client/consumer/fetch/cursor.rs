@@ -55,7 +55,7 @@ pub(super) struct Cursor {
     pub end: Option<i64>,
     /// The leader epoch of the record before `offset`; -1 if unknown. Lets the leader detect a diverging log.
     pub fetched_epoch: i32,
-    /// The same for the offset that the cursor started at, until it moves. See [`super::validation`].
+    /// The leader epoch of the record before the start offset, until records arrive. See [`super::validation`].
     pub start_epoch: Option<i32>,
     pub topic_id: Uuid,
     pub leader_epoch: i32,

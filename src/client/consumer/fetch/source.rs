@@ -48,7 +48,7 @@ enum Outcome {
     Truncated(End),
     /// The leader has to be looked up again.
     Lost,
-    /// The same, because of an error that may pass.
+    /// A retriable error. The leader is looked up again, and the user is told if the error lasts.
     Failed(ErrorCode),
     /// The offset is out of range.
     Reset(Reset),

@@ -55,7 +55,7 @@ pub enum Change {
 pub(crate) struct Assigned {
     pub partition: TopicPartition,
     pub start: Start,
-    /// That of the record before `start`, if it is known.
+    /// The leader epoch of the record before `start`, if it is known.
     pub leader_epoch: Option<i32>,
     /// The life of the topic that `start` belongs to.
     pub incarnation: Incarnation,
