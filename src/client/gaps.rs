@@ -23,13 +23,17 @@ pub(crate) async fn look_for(admin: &Admin, topic: &str, what: &str) {
         return;
     }
     let admin = admin.once();
-    let described = admin.describe_topics(&[topic.to_owned()], false).await;
-    let partitions = described
-        .iter()
-        .flat_map(|(_, topic)| topic)
-        .flat_map(|t| &t.partitions);
-    let ends: Vec<_> = partitions
-        .map(|p| (TopicPartition::new(topic, p.partition), OffsetSpec::Latest))
+    let partitions = match admin.cached_topic(topic) {
+        Some(cached) => cached.leaders.len(),
+        None => {
+            let (_, described) = admin.describe_topics(&[topic.to_owned()], false).await.remove(0);
+            described.map_or(0, |topic| topic.partitions.len())
+        }
+    };
+
+    let ends: Vec<_> = (0..)
+        .take(partitions)
+        .map(|number| (TopicPartition::new(topic, number), OffsetSpec::Latest))
         .collect();
     let is_offline = |code| matches!(code, ErrorCode::LEADER_NOT_AVAILABLE | ErrorCode::KAFKA_STORAGE_ERROR);
     let mut answers = admin.list_offsets(&ends, IsolationLevel::ReadUncommitted).await;

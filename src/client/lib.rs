@@ -16,8 +16,8 @@
 //! - [`admin`]: the methods of Kafka's `Admin`, one file per noun
 //! - `consumer`: the one follower, on [`fetch`]; [`share`]: the consumer of share groups
 //! - `producer`: the one producer
-//! - `net`: sockets ([`conn`]), routing and deadlines ([`router`]), the back-off, and whether the cluster answers
-//!   ([`reach`], [`probe`])
+//! - `net`: sockets ([`conn`]), the connection pool and metadata cache, routing and deadlines ([`router`]), the back-off,
+//!   and whether the cluster answers ([`reach`], [`probe`])
 //! - [`too_old`]: the Kafka release that a refused request needs
 //! - [`waits`]: which broker or partition a call waits for; [`needs`]: the same for producers and consumers
 //! - [`security`], [`oauth`]: authentication and encryption
@@ -52,6 +52,8 @@ pub mod oauth;
 pub mod offset_reset;
 #[doc(hidden)]
 pub mod producer;
+#[doc(hidden)]
+pub mod prompts;
 pub mod props;
 pub mod rest;
 pub mod samples;

@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use super::error::ApiError;
 use crate::net::reach::Observer;
 use crate::net::view::NodeInfo;
+use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
 /// Something that a call cannot go on without.
@@ -60,6 +61,20 @@ impl Wait {
             entries.push(Arc::downgrade(&entry));
             entry
         }))
+    }
+
+    /// Continues an `earlier` wait or begins one, for partitions that have failed together.
+    pub fn for_partitions(
+        earlier: Option<Arc<Self>>,
+        observer: &Observer,
+        mut partitions: Vec<&TopicPartition>,
+        cause: &ApiError,
+    ) -> Arc<Self> {
+        partitions.sort();
+
+        let wait = earlier.unwrap_or_else(|| Arc::new(Self::begin(observer)));
+        wait.set(|| list("partition", &partitions), || obstacle(cause));
+        wait
     }
 
     pub fn set(&self, subject: impl FnOnce() -> String, why: impl FnOnce() -> String) {

@@ -79,12 +79,18 @@ impl<'a> Pump<'a> {
             sequel.recreated.remove(&topic.name);
         }
         let counts = vec![Count::default(); task.topics.len()];
+
+        let mut shapers = task.shapers(carrier);
+        if matches!(&sink, Sink::Cluster(writer) if !writer.is_near()) {
+            shapers.iter_mut().for_each(Shaper::suit_distant_target);
+        }
+
         Self {
             task,
             topics: task.topics.clone(),
             facts: task.facts.clone(),
             carrier,
-            shapers: task.shapers(carrier),
+            shapers,
             sink,
             watcher,
             accounts: task.work.accounts.clone(),

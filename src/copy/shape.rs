@@ -21,6 +21,8 @@ use crate::source::Load;
 const SLACK: usize = 32;
 /// The size from which a batch is not worth joining.
 const LARGE_BYTES: usize = 128 << 10;
+/// With more compressed batches than these in a load, joining them is faster than sending them one by one.
+const FEW_BATCHES: usize = 4;
 
 /// The ids in the target's registry by those in the source's. `None` for keys or values without a subject.
 #[derive(Clone, Debug, Default)]
@@ -47,7 +49,7 @@ pub(crate) struct Shaper<'a> {
     pub keeps_offsets: bool,
     /// The codec of all batches. Without one, each keeps its own.
     pub codec: Option<Compression>,
-    /// Whether small batches are joined even if that takes compressing them again.
+    /// Whether many small batches are joined even if that takes compressing them again.
     pub joins_compressed: bool,
 }
 
@@ -146,6 +148,16 @@ impl<'a> Shaper<'a> {
         }
     }
 
+    /// A partition takes five batches per round trip, so at a distance their size limits the speed more than the CPU does.
+    pub fn suit_distant_target(&mut self) {
+        self.joins_compressed = true;
+
+        // A smaller goal comes from a rate limit.
+        if self.goal == BATCH_BYTES {
+            self.goal = 2 * BATCH_BYTES;
+        }
+    }
+
     /// Fails if a record cannot be read, filtered, masked or translated, or is too large.
     pub fn shape(&self, load: &Load, hits: &mut [bool]) -> Result<Vec<Piece>> {
         let mut work = Work {
@@ -196,7 +208,8 @@ impl Work<'_> {
         let is_plain = header.record_count == header.last_offset_delta + 1
             && header.timestamp_type() == TimestampType::CreateTime
             && header.delete_horizon_ms().is_none();
-        let is_joined = bytes.len() < LARGE_BYTES && (own == Compression::None || self.shaper.joins_compressed);
+        let joins_compressed = self.shaper.joins_compressed && self.load.batches.len() > FEW_BATCHES;
+        let is_joined = bytes.len() < LARGE_BYTES && (own == Compression::None || joins_compressed);
         let is_worth_it = codec == own && !is_joined;
         if is_whole && is_plain && is_worth_it && bytes.len() <= self.shaper.limit && self.stays(&batch)? {
             self.close()?;

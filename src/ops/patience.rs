@@ -106,6 +106,10 @@ impl Watch {
         }
         let mut told = Vec::new();
         loop {
+            if let Some(rejection) = self.observer.rejected_credentials() {
+                return Err(give_up(&Finding::Down(vec![rejection]), &route, &told, None));
+            }
+
             let until = if told.is_empty() {
                 tell_at
             } else {

@@ -138,7 +138,10 @@ impl Producers {
         for receipt in producer.write(outbox, OnRefusal::GoOn, Some(deadline)).await {
             let result = receipt.result.map_err(|e| Arc::new(self.failure(e)));
             for (record, delta) in receipt.records.into_iter().zip(0..) {
-                let place = |written: producer::Written| (receipt.partition, written.offset + delta);
+                let place = |written: producer::Written| {
+                    let offset = written.known_offset().map_or(written.offset, |first| first + delta);
+                    (receipt.partition, offset)
+                };
                 outcomes[indexes[record]] = result.clone().map(place);
             }
         }

@@ -40,6 +40,7 @@ crate::options! {
     INPUT_FORMAT = *console::INPUT_FORMAT,
     IGNORE_PARTITIONS = *console::IGNORE_PARTITIONS,
     ATOMIC = *console::ATOMIC,
+    FAILED_LINES = Opt::value("failed-lines", "FILE").help("Save the lines that were not written, or whose outcome is unknown, in this file for a retry."),
     KEY_FORMAT = *console::KEY_FORMAT,
     VALUE_FORMAT = *console::VALUE_FORMAT,
     SCHEMA_REGISTRY = *console::SCHEMA_REGISTRY,
@@ -60,6 +61,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             "name one topic; the records come from standard input, or from --file",
         ));
     }
+    given.forbid(opt::FAILED_LINES, &[opt::ATOMIC])?;
     given.forbid(opt::KEY, &[opt::KEY_SEPARATOR])?;
     if given.value(opt::INPUT_FORMAT)? != Some("lines") {
         given.forbid(opt::INPUT_FORMAT, &[opt::KEY_SEPARATOR, opt::NULL])?;
@@ -95,6 +97,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         headers: given.values(opt::HEADER).map(header).collect::<CliResult<_>>()?,
         forgives_blank_lines: true,
         prefers_speed: true,
+        failed_lines: given.value(opt::FAILED_LINES)?.map(Into::into),
     };
     console_producer::write(ui, &p, fixed).await
 }

@@ -69,6 +69,8 @@ pub static TOOLS: &[&Tool] = &[
 
 /// Runs the command that argv names and returns its exit code.
 pub fn main(argv: Vec<OsString>) -> u8 {
+    kt_client::prompts::show_with(crate::ui::progress::tell);
+
     ending::supervise(move || run(&argv)).unwrap_or_else(|e| {
         // There is no better place to report that stderr is closed.
         let _ = Ui::stdio(Invocation::Kt).print_err(&format!("cannot start a thread: {e}"));

@@ -8,7 +8,7 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use indexmap::IndexMap;
 use kt_formats::wire::messages::find_coordinator_response::Coordinator;
-use kt_formats::wire::messages::{FindCoordinatorRequest, FindCoordinatorResponse, MetadataRequest};
+use kt_formats::wire::messages::{FindCoordinatorRequest, FindCoordinatorResponse};
 
 use kt_formats::wire::protocol::VersionRange;
 
@@ -58,7 +58,19 @@ impl<V> Outcome<V> {
 }
 
 /// The node of each key, after one lookup.
-pub(super) type Lookup<K> = Vec<(K, Outcome<i32>)>;
+pub(super) struct Lookup<K> {
+    nodes: Vec<(K, Outcome<i32>)>,
+    is_cached: bool,
+}
+
+impl<K> FromIterator<(K, Outcome<i32>)> for Lookup<K> {
+    fn from_iter<I: IntoIterator<Item = (K, Outcome<i32>)>>(nodes: I) -> Self {
+        Self {
+            nodes: nodes.into_iter().collect(),
+            is_cached: false,
+        }
+    }
+}
 
 /// One node's results for the keys in its request.
 pub(super) type Answers<K, V> = Result<Vec<(K, Outcome<V>)>, ApiError>;
@@ -134,14 +146,18 @@ impl Admin {
             return keys.iter().map(|k| (k.clone(), Err(e.clone()))).collect();
         }
         let wait = Wait::begin(self.observer());
+        let mut leader_max_age = self.leader_max_age;
         loop {
             let mut failed: Vec<Failed<K>> = Vec::new();
+            let mut is_cached = false;
             if !unmapped.is_empty() {
                 let asked = std::mem::take(&mut unmapped);
-                match lookup(self.clone(), lookup_spec, asked.clone()).await {
+                let admin = self.with_leader_max_age(std::mem::take(&mut leader_max_age));
+                match lookup(admin, lookup_spec, asked.clone()).await {
                     Err(e) => done.extend(asked.into_iter().map(|k| (k, Err(e.clone())))),
                     Ok(found) => {
-                        for (key, outcome) in found {
+                        is_cached = found.is_cached;
+                        for (key, outcome) in found.nodes {
                             match outcome {
                                 Outcome::Done(Ok(node)) => mapped.entry(node).or_default().push(key),
                                 Outcome::Done(Err(e)) => drop(done.insert(key, Err(e))),
@@ -197,6 +213,14 @@ impl Admin {
                     }
                 }
             }
+
+            // Cached leaders may be out of date, so their errors do not count as an attempt.
+            let has_timed_out = started.elapsed() >= self.request_timeout() || Instant::now() >= fulfil_spec.deadline;
+            if is_cached && !failed.is_empty() && !has_timed_out {
+                unmapped.extend(mapped.drain(..).flat_map(|(_, keys)| keys));
+                continue;
+            }
+
             if self.unknown_topic_limit.is_some_and(|limit| started.elapsed() >= limit) {
                 for unknown in failed.extract_if(.., |f| f.error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) {
                     let error = ApiError::with_text(unknown.error.code, format!("{} does not exist", unknown.key));
@@ -275,6 +299,19 @@ impl Admin {
         }
     }
 
+    /// Returns `None` unless the cache has a leader for each partition.
+    fn cached_leaders(&self, partitions: &[TopicPartition]) -> Option<Lookup<TopicPartition>> {
+        let leader = |partition: &TopicPartition| {
+            let leader = self.cached_topic(&partition.topic)?.leader(partition.partition)?;
+            Some((partition.clone(), Outcome::Done(Ok(leader.broker))))
+        };
+
+        Some(Lookup {
+            nodes: partitions.iter().map(leader).collect::<Option<_>>()?,
+            is_cached: true,
+        })
+    }
+
     /// Kafka: `PartitionLeaderStrategy`.
     pub(super) async fn find_leaders(
         &self,
@@ -282,18 +319,14 @@ impl Admin {
         keys: &[TopicPartition],
         unknown_topics: UnknownTopics,
     ) -> Result<Lookup<TopicPartition>, ApiError> {
+        if let Some(cached) = self.cached_leaders(keys) {
+            return Ok(cached);
+        }
+
         let topics = unique(&keys.iter().map(|tp| tp.topic.clone()).collect::<Vec<_>>());
-        let make = |version| {
-            let topic = |t: &Arc<str>| {
-                kt_formats::wire::messages::metadata_request::MetadataRequestTopic::default()
-                    .with_name(Some(topic_name(t)))
-            };
-            MetadataRequest::default()
-                .with_topics(Some(topics.iter().map(topic).collect()))
-                .with_allow_auto_topic_creation(version < 4)
-        };
+        let make = |version| metadata::Wanted::Named(&topics).request(version);
         let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
-        self.router.invalidate_if_moved(&answer.brokers);
+        self.update_cache(&answer);
 
         let mut found: HashMap<TopicPartition, Outcome<i32>> = HashMap::new();
         let mut topic_errors: HashMap<String, ErrorCode> = HashMap::new();

@@ -42,8 +42,7 @@ use crate::net::backoff::Backoff;
 use crate::net::probe::Servers;
 use futures_util::future::join_all;
 use kt_formats::boxed;
-use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
-use kt_formats::wire::messages::{BrokerId, TopicName};
+use kt_formats::wire::messages::{BrokerId, MetadataResponse, TopicName};
 use kt_formats::wire::protocol::{Request, StrBytes};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
@@ -55,7 +54,8 @@ use super::too_old;
 use crate::net::conn::Conn;
 use crate::net::reach::Observer;
 pub use crate::net::router::NodeInfo;
-use crate::net::router::{ANY_VERSION, CallSpec, Router, Target, Verdict, View};
+use crate::net::router::{ANY_VERSION, CallSpec, Reuse, Router, Target, Verdict, View};
+use crate::net::{cache, metadata};
 use kt_formats::wire::ErrorCode;
 
 pub use crate::producer::request::Delivery;
@@ -90,6 +90,8 @@ pub struct Admin {
     timeout: Duration,
     /// How long to wait for a topic that the cluster does not know. `None` stands for the timeout, as in Kafka.
     unknown_topic_limit: Option<Duration>,
+    /// How old cached leaders may be for the first attempt of a request.
+    leader_max_age: Duration,
     attachment: Option<Arc<dyn Any + Send + Sync>>,
 }
 
@@ -108,17 +110,6 @@ impl Admin {
         Ok(Self::new(router))
     }
 
-    /// Like [`Self::connect`], for a producer. If the first answer has its topic, that saves a round trip.
-    #[cfg_attr(not(feature = "librdkafka"), expect(dead_code))]
-    pub(crate) async fn connect_to_topic(
-        connect: &ConnectConfig,
-        topic: &str,
-    ) -> Result<(Admin, Option<MetadataResponseTopic>), AdminError> {
-        let router = Router::new(ClientConfig::for_admin(connect)?).await?;
-        let found = router.first_answer_with(topic).await;
-        Ok((Self::new(router), found))
-    }
-
     /// Creates a client with default settings that connects and logs in like another one.
     pub(crate) fn of_servers(servers: &Servers, observer: &Observer) -> Result<Admin, AdminError> {
         let list: Vec<String> = servers.addresses.iter().map(ToString::to_string).collect();
@@ -130,12 +121,14 @@ impl Admin {
             config,
             servers.settings.clone(),
             observer.route(),
+            Arc::default(),
         )))
     }
 
-    pub(crate) fn with_own_connections(&self) -> Admin {
+    /// Returns the same client, but its requests never wait behind those of this one.
+    pub(crate) fn with_separate_connections(&self) -> Admin {
         Admin {
-            router: self.router.with_own_connections(),
+            router: self.router.with_separate_connections(),
             ..self.clone()
         }
     }
@@ -145,6 +138,7 @@ impl Admin {
             timeout: router.config().api_timeout,
             router,
             unknown_topic_limit: None,
+            leader_max_age: cache::RECENT,
             attachment: None,
         }
     }
@@ -167,6 +161,39 @@ impl Admin {
             unknown_topic_limit: Some(limit),
             ..self
         }
+    }
+
+    /// Returns the same client with another limit on the age of cached leaders. Retries always look leaders up again.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_leader_max_age(&self, leader_max_age: Duration) -> Admin {
+        Admin {
+            leader_max_age,
+            ..self.clone()
+        }
+    }
+
+    /// Whether the cluster has responded as fast as within a data center.
+    #[doc(hidden)]
+    pub fn is_near(&self) -> bool {
+        self.router.is_near()
+    }
+
+    /// Lets later requests find their leaders in a response that the caller has just received.
+    #[doc(hidden)]
+    pub fn update_cache(&self, response: &MetadataResponse) {
+        self.router.cache().update(response);
+    }
+
+    pub(crate) fn cached_topic(&self, name: &str) -> Option<Arc<metadata::Topic>> {
+        self.router.cache().topic(name, self.leader_max_age)
+    }
+
+    /// Whether recent metadata has this partition. Sends no request.
+    #[doc(hidden)]
+    pub fn has_seen_partition(&self, topic: &str, partition: i32) -> bool {
+        let topic = self.cached_topic(topic);
+        topic.is_some_and(|topic| (0..topic.partitions()).contains(&partition))
     }
 
     /// Returns the same client, but it refuses every request that may change the cluster.
@@ -291,14 +318,14 @@ impl Admin {
         self.router.call(self.spec(name, target), make, judge).await
     }
 
-    /// Opens an unshared connection to a node, for long polls: a node answers the requests of a connection in order, so
+    /// Returns an unshared connection to a node, for long polls: a node answers the requests of a connection in order, so
     /// a pending one would block the others.
     ///
     /// # Errors
     /// The node is unknown or unreachable. There are no retries.
-    pub(crate) async fn dedicated_connection(&self, node: i32) -> Result<Conn, ApiError> {
+    pub(crate) async fn exclusive_connection(&self, node: i32, reuse: Reuse) -> Result<Arc<Conn>, ApiError> {
         let spec = self.spec("connect", Target::Node(node));
-        self.router.dedicated(&spec, node).await
+        self.router.exclusive(&spec, node, reuse).await
     }
 
     /// Whether such a connection should still be used.

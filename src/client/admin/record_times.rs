@@ -1,22 +1,27 @@
 //! Finds the first record at or after an offset. Usually that takes only the batch that contains it (KIP-74).
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::ControlFlow;
 
 use futures_util::future::FutureExt;
 use futures_util::stream::{self, StreamExt};
+use indexmap::IndexMap;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
+use kt_formats::record::{BatchHeader, Record};
 use kt_formats::wire::messages::FetchRequest;
 use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic};
+use kt_formats::wire::messages::fetch_response::PartitionData;
 use kt_formats::wire::protocol::VersionRange;
+use parking_lot::Mutex;
+use tokio::sync::Semaphore;
 
 use super::driver::{CallNames, Outcome, leaders};
 use super::*;
 use crate::consumer::fetch::{self, Aborted, Fetched};
 
 /// Maximum number of concurrent requests to one broker.
-const IN_FLIGHT: usize = 16;
+const IN_FLIGHT: usize = 2048;
 /// The search gives up after this many requests without a record: only markers, aborted records and compacted batches.
 const MAX_FETCHES: usize = 32;
 /// What is asked for once a single batch and the one after it had no record.
@@ -37,6 +42,16 @@ pub enum Ahead {
     Unseen { from: i64 },
 }
 
+impl Ahead {
+    fn of(record: &Record<'_>) -> Self {
+        Self::Record {
+            offset: record.offset,
+            time_ms: record.timestamp,
+            key: record.key.map(<[u8]>::to_vec),
+        }
+    }
+}
+
 impl Admin {
     /// Returns, for each partition, the timestamp of the first record at or after the offset, in milliseconds since
     /// 1970, or `None` if there is no such record. An offset before the start of the log stands for the start.
@@ -51,7 +66,7 @@ impl Admin {
     }
 
     /// Finds the first record at or after each offset. With `ReadCommitted` it passes over aborted records, but those of
-    /// an open transaction count.
+    /// an open transaction count. A partition may be requested with several offsets.
     #[doc(hidden)]
     #[boxed]
     pub async fn look_ahead(
@@ -59,9 +74,22 @@ impl Admin {
         requested: &[(TopicPartition, i64)],
         isolation: IsolationLevel,
     ) -> Items<TopicPartition, Ahead> {
-        let offsets: HashMap<TopicPartition, i64> = requested.iter().cloned().collect();
-        let offsets = &offsets;
-        let keys: Vec<TopicPartition> = requested.iter().map(|(tp, _)| tp.clone()).collect();
+        let mut offsets = IndexMap::<TopicPartition, BTreeSet<i64>>::new();
+        for (partition, offset) in requested {
+            offsets.entry(partition.clone()).or_default().insert(*offset);
+        }
+
+        let search = |(partition, wanted): (TopicPartition, _)| {
+            let search = Search {
+                partition: partition.clone(),
+                isolation,
+                wanted,
+                progress: Mutex::default(),
+            };
+            (partition, search)
+        };
+        let searches: &IndexMap<TopicPartition, Search> = &offsets.into_iter().map(search).collect();
+
         let names = CallNames {
             lookup: "recordTimes(api=METADATA)",
             fulfil: "recordTimes(api=FETCH)",
@@ -70,66 +98,177 @@ impl Admin {
             async move {
                 // Newer versions identify topics only by id.
                 let versions = VersionRange { min: 4, max: 12 };
-                let spec = CallSpec { versions, ..spec };
-                let admin = &admin;
-                let ask = |tp: TopicPartition| async move {
-                    let found = admin.first_record(spec, &tp, offsets[&tp], isolation).await;
-                    found.map(|outcome| (tp, outcome))
+                let leader = &Leader {
+                    admin,
+                    spec: CallSpec { versions, ..spec },
+                    in_flight: Semaphore::new(IN_FLIGHT),
                 };
-                let answers: Vec<_> = stream::iter(keys).map(ask).buffer_unordered(IN_FLIGHT).collect().await;
-                answers.into_iter().collect()
+
+                let run = |partition: TopicPartition| async move {
+                    let outcome = match searches[&partition].run(leader).await {
+                        Err(e) if e.is_retriable() => Outcome::Unmap(e),
+                        end => Outcome::Done(end),
+                    };
+                    (partition, outcome)
+                };
+                Ok(stream::iter(keys).map(run).buffer_unordered(IN_FLIGHT).collect().await)
             }
             .boxed()
         };
-        self.drive(names, &keys, leaders, fulfil).await
+
+        let partitions: Vec<TopicPartition> = searches.keys().cloned().collect();
+        let ends: HashMap<_, _> = self
+            .drive(names, &partitions, leaders, fulfil)
+            .await
+            .into_iter()
+            .collect();
+
+        // What was found before a failure still counts.
+        let result = |(partition, offset): &(TopicPartition, i64)| {
+            let found = searches[partition].progress.lock().found.get(offset).cloned();
+            let failure = || ends[partition].clone().map(|()| Ahead::Unseen { from: *offset });
+            (partition.clone(), found.unwrap_or_else(failure))
+        };
+        requested.iter().map(result).collect()
+    }
+}
+
+/// The broker that searches fetch from.
+struct Leader {
+    admin: Admin,
+    spec: CallSpec,
+    in_flight: Semaphore,
+}
+
+impl Leader {
+    async fn fetch(&self, partition: &TopicPartition, request: FetchRequest) -> Result<PartitionData, ApiError> {
+        let _in_flight = self.in_flight.acquire().await;
+        let call = self
+            .admin
+            .router
+            .call(self.spec, |_| request.clone(), |_| Verdict::Done);
+        let response = Box::pin(call).await?;
+
+        let data = response.responses.into_iter().flat_map(|topic| topic.partitions).next();
+        data.ok_or_else(|| ApiError::kafka(format!("The server response did not contain a result for {partition}")))
+    }
+}
+
+/// The offsets to look up in one partition. A fetched batch serves all offsets in it.
+struct Search {
+    partition: TopicPartition,
+    isolation: IsolationLevel,
+    wanted: BTreeSet<i64>,
+    progress: Mutex<SearchProgress>,
+}
+
+#[derive(Default)]
+struct SearchProgress {
+    found: BTreeMap<i64, Result<Ahead, ApiError>>,
+    /// The most offsets that one of the fetched batches has spanned.
+    batch_offsets: i64,
+}
+
+impl Search {
+    /// Takes at most three steps, however many offsets there are, and avoids fetching a large batch for each of them.
+    async fn run(&self, leader: &Leader) -> Result<(), ApiError> {
+        // The first and the last offset show how large batches are.
+        self.fetch_spaced(leader, i64::MAX).await?;
+
+        // Batches vary in size.
+        let batch_offsets = self.progress.lock().batch_offsets;
+        self.fetch_spaced(leader, batch_offsets / 8 * 7).await?;
+
+        self.fetch_spaced(leader, 0).await
     }
 
-    async fn first_record(
-        &self,
-        spec: CallSpec,
-        tp: &TopicPartition,
-        mut offset: i64,
-        isolation: IsolationLevel,
-    ) -> Result<Outcome<Ahead>, ApiError> {
-        let mut skips_aborted = isolation == IsolationLevel::ReadCommitted;
+    /// Skips the offsets between two fetched ones that are at most `width` apart. One of those two batches should have them.
+    async fn fetch_spaced(&self, leader: &Leader, width: i64) -> Result<(), ApiError> {
+        let mut open: Vec<i64> = self.wanted.iter().copied().collect();
+        open.retain(|offset| !self.progress.lock().found.contains_key(offset));
+
+        let mut chosen = Vec::<i64>::new();
+        for (index, offset) in open.iter().enumerate() {
+            let neighbors = chosen.last().zip(open.get(index + 1));
+            if neighbors.is_none_or(|(before, after)| after.saturating_sub(*before) > width) {
+                chosen.push(*offset);
+            }
+        }
+
+        let searches = chosen.into_iter().map(|offset| self.find(leader, offset));
+        join_all(searches).await.into_iter().collect()
+    }
+
+    /// Fails only if a retry may help.
+    async fn find(&self, leader: &Leader, offset: i64) -> Result<(), ApiError> {
+        match self.first_record(leader, offset).await {
+            Err(e) if e.is_retriable() => Err(e),
+            found => {
+                self.progress.lock().found.insert(offset, found);
+                Ok(())
+            }
+        }
+    }
+
+    async fn first_record(&self, leader: &Leader, mut offset: i64) -> Result<Ahead, ApiError> {
+        let mut skips_aborted = self.isolation == IsolationLevel::ReadCommitted;
+
         for attempt in 0..MAX_FETCHES {
             let bytes = if attempt < 2 { 1 } else { LATER_FETCH_BYTES };
-            let make = |_| request(tp, offset, bytes).with_isolation_level(skips_aborted.into());
-            let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
-            let topic = answer.responses.first();
-            let Some(partition) = topic.and_then(|t| t.partitions.first()) else {
-                let text = format!("The server response did not contain a result for {tp}");
-                return Ok(Outcome::Done(Err(ApiError::kafka(text))));
-            };
-            if partition.error_code == ErrorCode::OFFSET_OUT_OF_RANGE.code() && offset < partition.log_start_offset {
-                offset = partition.log_start_offset;
+            let request = request(&self.partition, offset, bytes).with_isolation_level(skips_aborted.into());
+            let data = leader.fetch(&self.partition, request).await?;
+
+            if data.error_code == ErrorCode::OFFSET_OUT_OF_RANGE.code() && offset < data.log_start_offset {
+                offset = data.log_start_offset;
                 continue;
             }
-            if partition.error_code != 0 {
-                return Ok(Outcome::from_leader_code(partition.error_code, || Ahead::Unseen {
-                    from: offset,
-                }));
-            }
-            let aborted = partition.aborted_transactions.iter().flatten().map(|txn| Aborted {
+            ApiError::check(data.error_code, None)?;
+
+            let aborted = data.aborted_transactions.iter().flatten().map(|txn| Aborted {
                 producer_id: txn.producer_id.0,
                 first_offset: txn.first_offset,
             });
-            let records = partition.records.clone().unwrap_or_default();
-            let fetched = Fetched::of(tp.clone(), offset, records, skips_aborted.then(|| aborted.collect()));
-            match first_in(&fetched) {
-                Ok(Some(record)) => return Ok(Outcome::Done(Ok(record))),
-                Err(e) => return Ok(Outcome::Done(Err(e))),
-                Ok(None) if fetched.next_offset >= partition.high_watermark => {
-                    let until = fetched.next_offset;
-                    return Ok(Outcome::Done(Ok(Ahead::Nothing { until })));
+            let aborted: Option<Vec<Aborted>> = skips_aborted.then(|| aborted.collect());
+            let records = data.records.unwrap_or_default();
+            let read_from = |from| Fetched::of(self.partition.clone(), from, records.clone(), aborted.clone());
+
+            if let Some(header) = records.first_chunk().filter(|_| self.wanted.len() > 1) {
+                let batch_start = BatchHeader::parse(header).base_offset.max(data.log_start_offset);
+                self.serve_other_offsets(&read_from(batch_start.min(offset)));
+            }
+
+            let fetched = read_from(offset);
+            match first_in(&fetched)? {
+                Some(record) => return Ok(record),
+                None if fetched.next_offset >= data.high_watermark => {
+                    return Ok(Ahead::Nothing {
+                        until: fetched.next_offset,
+                    });
                 }
-                Ok(None) if fetched.next_offset > offset => offset = fetched.next_offset,
+                None if fetched.next_offset > offset => offset = fetched.next_offset,
                 // An open transaction begins here.
-                Ok(None) if skips_aborted => skips_aborted = false,
-                Ok(None) => break,
+                None if skips_aborted => skips_aborted = false,
+                None => break,
             }
         }
-        Ok(Outcome::Done(Ok(Ahead::Unseen { from: offset })))
+
+        Ok(Ahead::Unseen { from: offset })
+    }
+
+    fn serve_other_offsets(&self, fetched: &Fetched) {
+        let mut progress = self.progress.lock();
+        progress.batch_offsets = progress.batch_offsets.max(fetched.next_offset - fetched.from);
+
+        // If a record is damaged, the searches for the later offsets report it.
+        let mut wanted = self.wanted.range(fetched.from..fetched.next_offset).peekable();
+        let _ = fetched.read(&mut |record| {
+            while let Some(offset) = wanted.next_if(|offset| **offset <= record.offset) {
+                progress.found.insert(*offset, Ok(Ahead::of(record)));
+            }
+            wanted
+                .peek()
+                .map_or(ControlFlow::Break(()), |_| ControlFlow::Continue(()))
+        });
     }
 }
 
@@ -152,11 +291,7 @@ fn request(tp: &TopicPartition, offset: i64, bytes: i32) -> FetchRequest {
 fn first_in(fetched: &Fetched) -> Result<Option<Ahead>, ApiError> {
     let mut first = None;
     let read = fetched.read(&mut |record| {
-        first = Some(Ahead::Record {
-            offset: record.offset,
-            time_ms: record.timestamp,
-            key: record.key.map(<[u8]>::to_vec),
-        });
+        first = Some(Ahead::of(record));
         ControlFlow::Break(())
     });
     read.map_err(|damage| fetch::corrupt(&fetched.partition, damage.offset, damage.error))?;

@@ -5,11 +5,12 @@ use kt_formats::wire::messages::describe_topic_partitions_request::{Cursor, Topi
 use kt_formats::wire::messages::describe_topic_partitions_response::DescribeTopicPartitionsResponseTopic;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
-use kt_formats::wire::messages::{DescribeTopicPartitionsRequest, MetadataRequest, MetadataResponse};
+use kt_formats::wire::messages::{DescribeTopicPartitionsRequest, MetadataRequest};
 use uuid::Uuid;
 
 use super::versions::OrTooOld;
 use super::*;
+use crate::net::metadata::{Leader, Prefetch, Wanted};
 
 /// Kafka: `TopicListing`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,12 +71,16 @@ impl Admin {
     #[boxed]
     pub async fn list_topics(&self, list_internal: bool) -> Result<Vec<TopicListing>, AdminError> {
         self.brokers_only()?;
-        let make = |_| {
-            MetadataRequest::default()
-                .with_topics(None)
-                .with_allow_auto_topic_creation(true)
+
+        // A cluster whose advertised addresses are unreachable must not look usable.
+        let answer = match self.router.cache().take_prefetched(&Prefetch::AllTopics) {
+            Some(prefetched) if self.any_connection().await.is_ok() => prefetched,
+            _ => {
+                let make = |version| Wanted::All.request(version);
+                self.request("listTopics", Target::Any, make, |_| Verdict::Done).await?
+            }
         };
-        let answer = self.request("listTopics", Target::Any, make, |_| Verdict::Done).await?;
+
         let listing = |t: &MetadataResponseTopic| {
             Some(TopicListing {
                 name: t.name.as_ref()?.to_string(),
@@ -122,7 +127,48 @@ impl Admin {
             Err(e) if self.tolerates(&e) => self.describe_by_metadata(&unique_names, authorized_operations).await,
             other => other,
         };
+
+        for (name, described) in answers.iter().flatten() {
+            self.cache_leaders(name, described.as_ref().ok());
+        }
         in_request_order(names, answers, |answers| answers)
+    }
+
+    /// Like [`Self::describe_topics`], for callers that need neither eligible leader replicas nor authorized operations.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn describe_leaders(&self, names: &[String]) -> Items<String, TopicDescription> {
+        if let [name] = names
+            && let Some(response) = self
+                .router
+                .cache()
+                .take_prefetched(&Prefetch::Topic(name.as_str().into()))
+            && let [topic] = &response.topics[..]
+            && topic.error_code == ErrorCode::NONE.code()
+        {
+            return vec![(name.clone(), Ok(description_of_metadata(topic, &View::of(&response))))];
+        }
+
+        self.describe_topics(names, false).await
+    }
+
+    fn cache_leaders(&self, name: &str, described: Option<&TopicDescription>) {
+        let Some(described) = described.filter(|topic| !topic.partitions.is_empty()) else {
+            return self.router.cache().invalidate_topic(name);
+        };
+
+        let leader = |partition: &TopicPartitionInfo| {
+            Some(Leader {
+                broker: partition.leader.as_ref()?.id,
+                epoch: partition.leader_epoch,
+            })
+        };
+        let topic = metadata::Topic {
+            id: described.topic_id,
+            is_internal: described.is_internal,
+            leaders: described.partitions.iter().map(leader).collect(),
+        };
+        self.router.cache().set_topic(name, topic);
     }
 
     /// Kafka: `describeTopics`, by id.
@@ -161,7 +207,7 @@ impl Admin {
                 .find(|t| t.topic_id == *id && t.name.is_some())
                 .ok_or_else(not_found)?;
             ApiError::check(topic.error_code, None)?;
-            Ok(description_of_metadata(topic, &view_of(answer)))
+            Ok(description_of_metadata(topic, &View::of(answer)))
         };
         topic_ids.iter().map(|id| (*id, item(id))).collect()
     }
@@ -171,14 +217,32 @@ impl Admin {
         names: &[String],
         partition_limit: i32,
     ) -> Result<Items<String, TopicDescription>, AdminError> {
-        let mut spec = self.spec("describeTopicPartitions", Target::Any);
-        let cluster = self.describe_cluster(DescribeClusterOptions::default()).await?;
-        let nodes = cluster.nodes.into_iter().map(|n| (n.id, n)).collect();
+        // The errors of an unreachable cluster name the first call, as in Kafka.
+        self.view(&self.spec("listNodes", Target::Any)).await?;
+
+        let (cluster, pages) = tokio::join!(
+            self.describe_cluster(DescribeClusterOptions::default()),
+            self.fetch_pages(names, partition_limit)
+        );
         let view = View {
-            nodes,
+            nodes: cluster?.nodes.into_iter().map(|node| (node.id, node)).collect(),
             ..View::default()
         };
+
         let mut done = Pages::new();
+        for topic in pages? {
+            merge_page(&mut done, &topic, &view);
+        }
+        Ok(done.into_iter().collect())
+    }
+
+    async fn fetch_pages(
+        &self,
+        names: &[String],
+        partition_limit: i32,
+    ) -> Result<Vec<DescribeTopicPartitionsResponseTopic>, AdminError> {
+        let mut spec = self.spec("describeTopicPartitions", Target::Any);
+        let mut topics = Vec::new();
         let mut cursor: Option<(String, i32)> = None;
         loop {
             // Names are in the broker's order, so those before the cursor have been answered.
@@ -198,14 +262,12 @@ impl Admin {
                     .with_cursor(cursor)
             };
             let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
-            for topic in &answer.topics {
-                merge_page(&mut done, topic, &view);
-            }
+            topics.extend(answer.topics);
             let next = answer
                 .next_cursor
                 .map(|c| (c.topic_name.to_string(), c.partition_index));
             match next {
-                None => return Ok(done.into_iter().collect()),
+                None => return Ok(topics),
                 Some(next) if Some(&next) == cursor.as_ref() => {
                     return Err(ApiError::kafka(
                         "DescribeTopicPartitions makes no progress: the broker returned the cursor it was sent.",
@@ -232,7 +294,7 @@ impl Admin {
         let answer = self
             .request("describeTopics", Target::Any, make, |_| Verdict::Done)
             .await?;
-        let view = view_of(&answer);
+        let view = View::of(&answer);
         let named = answer
             .topics
             .iter()
@@ -323,19 +385,6 @@ fn merge_page(done: &mut Pages, topic: &DescribeTopicPartitionsResponseTopic, vi
         authorized_operations: topic.topic_authorized_operations,
     };
     done.insert(name, Ok(description));
-}
-
-fn view_of(answer: &MetadataResponse) -> View {
-    let nodes = answer
-        .brokers
-        .iter()
-        .map(NodeInfo::from_metadata)
-        .map(|n| (n.id, n))
-        .collect();
-    View {
-        nodes,
-        ..View::default()
-    }
 }
 
 fn description_of_metadata(topic: &MetadataResponseTopic, view: &View) -> TopicDescription {

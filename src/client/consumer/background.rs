@@ -1,13 +1,13 @@
-//! A follower's thread. It reads the sockets while the caller is busy, and keeps the catalog up to date even if the caller
+//! A follower's thread. It fetches while the caller is busy, and keeps the catalog up to date even if the caller
 //! asks for nothing, as a paused connector does.
 
 use std::sync::{Arc, OnceLock};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
+use kt_formats::TopicPartition;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::runtime::Handle;
-use tokio::sync::{OnceCell, mpsc, oneshot};
-use tokio::task::JoinHandle;
+use tokio::sync::{OnceCell, mpsc};
 
 use super::catalog::{Catalog, Change, KnownTopic};
 use super::fetch::{FetchStatistics, Fetched};
@@ -17,6 +17,13 @@ use crate::admin::Admin;
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
 use crate::net::metadata::{Answer, Metadata, Topic, Wanted};
+use crate::net::router::{Target, Verdict};
+use crate::net::thread::{RuntimeThread, Task};
+
+/// How often a second broker is asked for the leaders.
+const COMPARISON_INTERVAL: Duration = Duration::from_secs(5);
+/// That broker may be down, and must not hold up the regular lookups.
+const COMPARISON_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What the thread has for the follower, in the order in which it happened.
 #[derive(Debug)]
@@ -56,30 +63,18 @@ impl std::fmt::Debug for Shared {
 pub(super) struct Background {
     pub shared: Arc<Shared>,
     pub messages: mpsc::UnboundedReceiver<Message>,
-    _alive: oneshot::Sender<()>,
-}
-
-/// A task of the thread, which ends when this is dropped.
-#[derive(Debug)]
-pub(super) struct Task<T>(pub JoinHandle<T>);
-
-impl<T> Drop for Task<T> {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
+    _thread: RuntimeThread,
 }
 
 impl Background {
     pub fn start(mut settings: Settings, catalog: Catalog, pattern: Option<Pattern>) -> Result<Self, ApiError> {
-        let no_thread = |e: std::io::Error| ApiError::kafka(format!("Cannot start the fetch thread: {e}"));
-        let mut builder = tokio::runtime::Builder::new_current_thread();
-        let runtime = builder.enable_all().build().map_err(no_thread)?;
+        let thread = RuntimeThread::start("kt-fetch")?;
         let (out, messages) = mpsc::unbounded_channel();
         settings.connect = settings.connect.inside_client();
         let shared = Arc::new(Shared {
             settings,
             statistics: Mutex::default(),
-            runtime: runtime.handle().clone(),
+            runtime: thread.handle.clone(),
             subscriber: OnceLock::new(),
             pattern,
             subscribed: Mutex::default(),
@@ -87,17 +82,11 @@ impl Background {
             catalog: Mutex::new(catalog),
             out,
         });
-        let (alive, dropped) = oneshot::channel();
-        let run = move || {
-            let _ = runtime.block_on(dropped);
-            runtime.shutdown_background();
-        };
-        let thread = std::thread::Builder::new().name("kt-fetch".to_owned());
-        thread.spawn(run).map_err(no_thread)?;
+
         Ok(Self {
             shared,
             messages,
-            _alive: alive,
+            _thread: thread,
         })
     }
 
@@ -130,11 +119,19 @@ impl Shared {
 
     async fn watch(&self) {
         let mut backoff = Backoff::of_effective(&self.settings.connect.props);
+        let mut compared_at = Instant::now();
+
         loop {
             match self.look().await {
                 Ok(partitions) => {
                     backoff.reset();
-                    tokio::time::sleep(self.settings.look_interval(partitions)).await;
+                    let pause = tokio::time::sleep(self.settings.look_interval(partitions));
+
+                    if compared_at.elapsed() >= COMPARISON_INTERVAL {
+                        compared_at = Instant::now();
+                        self.compare_leaders().await;
+                    }
+                    pause.await;
                 }
                 Err(e) if e.is_retriable() => backoff.wait_after(&e).await,
                 Err(e) if self.pattern.is_some() => return self.send(Message::Failed(e)),
@@ -142,6 +139,30 @@ impl Shared {
                 Err(_) => tokio::time::sleep(self.settings.look_interval(0)).await,
             }
         }
+    }
+
+    /// Switches to another broker's metadata if that has newer leaders. A deposed leader that also serves the metadata
+    /// would otherwise look like a partition without new records.
+    async fn compare_leaders(&self) -> Option<()> {
+        let admin = self.admin.get()?.with_timeout(COMPARISON_TIMEOUT).once();
+        let other = Target::Node(admin.router.other_broker()?);
+
+        let names = self.catalog().names();
+        let make = |version| Wanted::Named(&names).request(version);
+        let response = admin.request("metadata", other, make, |_| Verdict::Done).await.ok()?;
+
+        let catalog = self.catalog();
+        for topic in &response.topics {
+            let name: Arc<str> = topic.name.as_ref()?.as_str().into();
+            for partition in &topic.partitions {
+                let known = catalog.leader(&TopicPartition::new(name.clone(), partition.partition_index));
+                if known.is_some_and(|known| known.epoch < partition.leader_epoch) {
+                    admin.router.switch_broker();
+                    return Some(());
+                }
+            }
+        }
+        None
     }
 
     /// Brings the catalog up to date. Returns how many partitions the answer had.
@@ -175,7 +196,7 @@ impl Shared {
 
     /// Like [`Shared::look_up`], for another thread. If the cluster takes too long, the catalog stays as it is.
     #[cfg(feature = "librdkafka")]
-    pub fn look_up_blocking(self: &Arc<Self>, names: Vec<Arc<str>>, limit: std::time::Duration) {
+    pub fn look_up_blocking(self: &Arc<Self>, names: Vec<Arc<str>>, limit: Duration) {
         let (shared, (done, is_done)) = (self.clone(), std::sync::mpsc::channel::<()>());
         let _task = Task(self.runtime.spawn(async move {
             let _ = shared.look_up(&names).await;

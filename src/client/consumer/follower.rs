@@ -10,7 +10,7 @@ use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use tokio::time::{Instant, Sleep};
 
-use super::background::{Background, Message, Task};
+use super::background::{Background, Message};
 use super::catalog::{Catalog, KnownTopic};
 use super::chunk::{Chunk, Times};
 use super::event::{Assignment, Event};
@@ -20,6 +20,7 @@ use super::ledger::{Coverage, Ledger, Position};
 use super::settings::{Scope, Settings};
 use crate::admin::{Items, OffsetSpec};
 use crate::error::ApiError;
+use crate::net::thread::Task;
 
 /// How long a range waits for records before it asks whether they can still come.
 const SILENCE: Duration = Duration::from_secs(1);

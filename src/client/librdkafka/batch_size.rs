@@ -10,10 +10,8 @@ use std::time::Duration;
 use rdkafka::client::{Client, ClientContext};
 
 use crate::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
+use crate::producer::record::KAFKAS_BATCH_BYTES;
 use crate::props::Properties;
-
-/// The default of `batch.size`.
-pub(crate) const KAFKAS_BATCH_BYTES: usize = 16_384;
 
 /// A producer can do without the limit, so it does not wait long.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);

@@ -25,7 +25,6 @@ pub(super) mod partitioner;
 pub mod produce;
 mod producer;
 #[doc(hidden)]
-pub mod record_size;
 pub mod statistics;
 pub(super) mod topic;
 mod tunnel;
@@ -42,6 +41,9 @@ use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use rdkafka::types::RDKafkaRespErr;
 use rdkafka::{Offset, TopicPartitionList};
 use tokio::sync::Notify;
+
+#[doc(inline)]
+pub use crate::producer::record_size;
 
 use super::config::{Waits, parse_addresses};
 use super::config_def::{self, Client};
@@ -156,6 +158,8 @@ pub struct DataContext {
 struct CallbackErrors {
     observer: Observer,
     fatal: Option<ApiError>,
+    /// Why the last requests may not have left the tunnel.
+    undrained: Option<ApiError>,
     warnings: Vec<String>,
 }
 
@@ -435,6 +439,7 @@ fn common(props: &Properties, client: Client, default_id: &str) -> Result<DataCo
         // The tunnel sets TCP_NODELAY. Its local end has no such option.
         map.set("socket.nagle.disable", false);
         Some(TunnelSettings {
+            has_unacknowledged_records: props.get("acks") == Some("0"),
             security,
             route,
             client_id,

@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 use rdkafka::client::{Client, ClientContext};
 
 use super::DataConfig;
-use super::batch_size::KAFKAS_BATCH_BYTES;
 use crate::java_class::ROUND_ROBIN_PARTITIONER;
+use crate::producer::record::KAFKAS_BATCH_BYTES;
 use crate::props::Properties;
 
 /// What the settings ask for.

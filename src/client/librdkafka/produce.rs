@@ -20,39 +20,18 @@ use rdkafka::types::RDKafkaErrorCode;
 
 use crate::error::ApiError;
 use crate::librdkafka::backlog::Backlog;
-use crate::librdkafka::batch_size::{BatchSize, KAFKAS_BATCH_BYTES};
+use crate::librdkafka::batch_size::BatchSize;
 use crate::librdkafka::partitioner::Partitioner;
 use crate::librdkafka::record_size;
 use crate::librdkafka::{self, Callbacks, DataConfig};
+use crate::producer::record::{Failure, KAFKAS_BATCH_BYTES, buffer_exhausted, checked_size, expired};
 use crate::props::Properties;
 
 use self::in_order::Round;
-pub use self::many::KeyAndValue;
-use self::reports::Reports;
+use self::reports::{Reports, Tag};
 pub use crate::librdkafka::destination::{Destination, max_block, wait_on_metadata};
-
-/// A record that could not be delivered.
-#[derive(Clone, Debug)]
-pub struct FailedRecord {
-    pub topic: String,
-    /// In bytes; `None` for a null key.
-    pub key_len: Option<usize>,
-    pub value_len: Option<usize>,
-    pub error: ApiError,
-}
-
-/// A record to send.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct OutgoingRecord<'a> {
-    pub topic: &'a str,
-    /// `None` chooses one by the key's murmur2 hash, as in Java.
-    pub partition: Option<i32>,
-    pub key: Option<&'a [u8]>,
-    pub value: Option<&'a [u8]>,
-    pub headers: &'a [(String, Option<Vec<u8>>)],
-    /// Milliseconds since 1970; `None` means now. librdkafka cannot write 0, so that fails.
-    pub timestamp: Option<i64>,
-}
+#[doc(inline)]
+pub use crate::producer::record::{FailedRecord, KeyAndValue, OutgoingRecord};
 
 /// What every producer does with a record before librdkafka gets it, as Java's settings say.
 #[derive(Debug)]
@@ -61,9 +40,8 @@ pub(crate) struct Sending {
     pub limits: record_size::Limits,
     batch_size: BatchSize,
     is_transactional: bool,
-    /// Whether the records of a batch that is too large can be sent again. A transaction has failed by then, and with
-    /// `acks=0` nobody learns of it.
-    can_resend: bool,
+    /// False with `acks=0`.
+    is_acknowledged: bool,
     /// `max.block.ms`
     max_block: Duration,
 }
@@ -73,7 +51,7 @@ impl Sending {
     pub fn new(config: &mut DataConfig) -> Self {
         let is_transactional = config.props.contains_key("transactional.id");
         Self {
-            can_resend: !is_transactional && config.props.get("acks").map(str::trim) != Some("0"),
+            is_acknowledged: config.props.get("acks").map(str::trim) != Some("0"),
             partitioner: Partitioner::new(config),
             limits: record_size::Limits::new(&config.props),
             batch_size: BatchSize::new(&config.props),
@@ -89,9 +67,16 @@ impl Sending {
         }
     }
 
+    /// Whether the records of a batch that is too large can be sent again. A transaction has failed by then, and with
+    /// `acks=0` nobody learns of it.
+    fn can_resend(&self) -> bool {
+        self.is_acknowledged && !self.is_transactional
+    }
+
     /// Whether a record that the broker found too large may have shared its batch.
     fn may_split(&self, m: &BorrowedMessage<'_>, header_bytes: usize) -> bool {
-        self.can_resend && record_size::of_value(m.key_len() + m.payload_len() + header_bytes) < self.batch_size.bytes()
+        self.can_resend()
+            && record_size::of_value(m.key_len() + m.payload_len() + header_bytes) < self.batch_size.bytes()
     }
 
     /// Waits a moment, because the buffer has had no room for a record of `size` bytes since `full_since`.
@@ -123,33 +108,39 @@ pub(crate) type ProducerCallbacks<T> = Callbacks<(Sending, T)>;
 type Context = ProducerCallbacks<Arc<Reports>>;
 
 impl ProducerContext<Partitioner> for Context {
-    /// The size of the record's headers.
+    /// A packed [`Tag`].
     type DeliveryOpaque = usize;
 
     fn get_custom_partitioner(&self) -> Option<&Partitioner> {
         Some(&self.own.0.partitioner)
     }
 
-    fn delivery(&self, result: &DeliveryResult<'_>, header_bytes: usize) {
+    fn delivery(&self, result: &DeliveryResult<'_>, opaque: usize) {
         let (sending, reports) = &self.own;
+        let tag = Tag::unpack(opaque);
+
         match result {
-            Ok(m) => reports.acknowledge(m, header_bytes),
+            Ok(m) => reports.acknowledge(m, tag.header_bytes),
             Err((KafkaError::MessageProduction(RDKafkaErrorCode::MessageSizeTooLarge), m))
-                if sending.may_split(m, header_bytes) =>
+                if sending.may_split(m, tag.header_bytes) =>
             {
-                reports.refuse(m, header_bytes);
+                reports.refuse(m, tag);
             }
-            Err((e, m)) => reports.fail(m, to_api_error(e)),
+            Err((e, m)) => reports.fail(m, tag, to_api_error(e), may_be_written(m)),
         }
     }
+}
+
+fn may_be_written(message: &BorrowedMessage<'_>) -> bool {
+    // SAFETY: the message is alive, and is that of a delivery report.
+    let status = unsafe { rdkafka_sys::rd_kafka_message_status(message.ptr()) };
+    status != rdkafka_sys::rd_kafka_msg_status_t::RD_KAFKA_MSG_STATUS_NOT_PERSISTED
 }
 
 /// Converts a librdkafka error to the corresponding Java exception.
 pub fn to_api_error(e: &KafkaError) -> ApiError {
     match e.rdkafka_error_code() {
-        Some(RDKafkaErrorCode::MessageTimedOut) => {
-            ApiError::timeout("Expiring record(s): not acknowledged within delivery.timeout.ms")
-        }
+        Some(RDKafkaErrorCode::MessageTimedOut) => expired(),
         Some(code) => match i16::try_from(code as i32) {
             Ok(n) if n > 0 => ApiError::new(n, None),
             _ => ApiError::with_text(ErrorCode::NETWORK_EXCEPTION, code.to_string()),
@@ -214,17 +205,20 @@ impl Producer {
 
     /// Like [`Producer::send`], with these headers instead of the record's. Their names may be any bytes.
     pub fn send_with_headers<N: AsRef<[u8]>>(&self, record: OutgoingRecord<'_>, headers: &[(N, Option<Vec<u8>>)]) {
+        self.send_line(record, headers, 0);
+    }
+
+    /// Like [`Producer::send_with_headers`], with the number by which [`Producer::take_failures`] names the record.
+    #[doc(hidden)]
+    pub fn send_line<N: AsRef<[u8]>>(&self, record: OutgoingRecord<'_>, headers: &[(N, Option<Vec<u8>>)], line: u64) {
         self.resend_refused();
-        let failed = |error| FailedRecord {
-            topic: record.topic.to_string(),
-            key_len: record.key.map(<[u8]>::len),
-            value_len: record.value.map(<[u8]>::len),
-            error,
-        };
+
         let header_bytes = record_size::of_headers(headers);
         self.make_room(&record, header_bytes);
-        if let Err(e) = enqueue(&self.inner, &record, headers, header_bytes) {
-            self.reports.push(failed(e));
+
+        if let Err(e) = enqueue(&self.inner, &record, headers, Tag { line, header_bytes }.pack()) {
+            let failure = Failure::not_written(record.topic, (record.key, record.value), line, e);
+            self.reports.push(failure);
         }
     }
 
@@ -260,7 +254,26 @@ impl Producer {
     /// Ends without waiting for librdkafka's threads, which would take up to 100 ms. For a process that is about to
     /// exit, after [`Producer::flush`].
     pub fn abandon(self) {
-        std::mem::forget(self);
+        let _ = self.close();
+    }
+
+    /// Like [`Producer::abandon`], but reports if records with `acks=0` have not left kt's TLS relay or tunnel.
+    ///
+    /// # Errors
+    /// The connection was lost or stalled first.
+    #[doc(hidden)]
+    pub fn close(self) -> Result<(), ApiError> {
+        let data = &self.inner.context().data;
+        if self.sending().is_acknowledged || data.tunnel.is_none() {
+            std::mem::forget(self);
+            return Ok(());
+        }
+
+        let errors = data.callback_errors.clone();
+        drop(self);
+
+        let undrained = errors.lock().undrained.take();
+        undrained.map_or(Ok(()), |e| Err(e.about("records may not have reached the broker")))
     }
 
     /// Begins a transaction. Needs `transactional.id`.
@@ -324,12 +337,19 @@ impl Producer {
 
     /// Returns the records that failed since the last call, in order of failure.
     pub fn take_failed(&self) -> Vec<FailedRecord> {
+        self.take_failures().into_iter().map(|failure| failure.record).collect()
+    }
+
+    /// Like [`Producer::take_failed`], with their line numbers.
+    #[doc(hidden)]
+    pub fn take_failures(&self) -> Vec<Failure> {
         self.resend_refused();
         let mut failed = std::mem::take(&mut *self.reports.failed.lock());
         if !failed.is_empty() && self.has_no_id() {
             // librdkafka only says that it has dropped them.
             for record in failed
                 .iter_mut()
+                .map(|failure| &mut failure.record)
                 .filter(|record| record.error.code == ErrorCode::NETWORK_EXCEPTION)
             {
                 record.error =
@@ -381,36 +401,6 @@ where
         base.headers = Some(all.fold(OwnedHeaders::new_with_capacity(headers.len()), OwnedHeaders::insert));
     }
     queue(producer, base, size)
-}
-
-/// Returns the size of a record as Java estimates it.
-///
-/// # Errors
-/// The record is too large, or has a timestamp that not all of kt's producers can write.
-#[inline(always)]
-pub(crate) fn checked_size(
-    limits: &record_size::Limits,
-    record: &OutgoingRecord<'_>,
-    headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)],
-) -> Result<usize, ApiError> {
-    let size = record_size::with_headers(record, headers);
-    if let Some(e) = limits.error(size) {
-        return Err(e);
-    }
-    if record.timestamp == Some(0) {
-        let why =
-            "The timestamp 0 cannot be written: librdkafka would replace it with the current time. Use 1 instead.";
-        return Err(ApiError::with_text(ErrorCode::INVALID_TIMESTAMP, why));
-    }
-    Ok(size)
-}
-
-pub(crate) fn buffer_exhausted(size: usize, max_block: Duration) -> ApiError {
-    let ms = max_block.as_millis();
-    ApiError::with_class(
-        "org.apache.kafka.clients.producer.BufferExhaustedException",
-        format!("Failed to allocate {size} bytes within the configured max blocking time {ms} ms."),
-    )
 }
 
 /// Hands a record of `size` bytes to librdkafka, blocking while the buffer is full.

@@ -25,6 +25,8 @@ use crate::net::route::Route;
 
 /// How long the last bytes of a closed client may take to reach the brokers.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
+/// The same if they may be records. It is the default of `delivery.timeout.ms`.
+const RECORDS_DRAIN_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Settings for the connections of a [`Tunnel`].
 #[derive(Clone, Debug)]
@@ -34,6 +36,8 @@ pub(super) struct TunnelSettings {
     pub client_id: String,
     /// Limits TCP connection, TLS handshake and authentication together, as in librdkafka.
     pub setup_timeout: Duration,
+    /// With `acks=0`, a producer considers records delivered as soon as they have entered the tunnel.
+    pub has_unacknowledged_records: bool,
 }
 
 /// The thread that relays a client's connections. Dropping it waits until the last bytes are sent.
@@ -101,8 +105,15 @@ async fn serve(
         while connections.try_join_next().is_some() {}
     }
     let drained = async { while connections.join_next().await.is_some() {} };
-    // What is left after the timeout is lost, as with any connection that is cut.
-    let _ = tokio::time::timeout(DRAIN_TIMEOUT, drained).await;
+    let timeout = match settings.has_unacknowledged_records {
+        true => RECORDS_DRAIN_TIMEOUT,
+        false => DRAIN_TIMEOUT,
+    };
+
+    if tokio::time::timeout(timeout, drained).await.is_err() {
+        let text = format!("no response within {} seconds", timeout.as_secs());
+        callback_errors.lock().undrained = Some(ApiError::timeout(text));
+    }
 }
 
 /// Opens a connection and relays it until it closes. If that fails, librdkafka sees it closed and tries again.
@@ -110,11 +121,25 @@ async fn connect(request: Request, settings: Arc<TunnelSettings>, callback_error
     let Ok(local) = local::Stream::from_std(request.local) else {
         return;
     };
+
+    // librdkafka keeps reconnecting, and would repeat a password that has been rejected.
+    let observer = callback_errors.lock().observer.clone();
+    if observer.rejected_credentials().is_some() {
+        return;
+    }
+
     let opening = open(request.socket, &request.address, &settings);
     let opened = tokio::time::timeout(settings.setup_timeout, opening).await;
     match opened.unwrap_or_else(|_| Err(unreachable(&request.address, "timed out"))) {
-        Ok((handshake, renewal)) => relay::run(Box::new(local), handshake, renewal).await,
-        Err(e) => callback_errors.lock().add_failed_connection(e),
+        Ok((handshake, renewal)) => {
+            if let Err(e) = relay::run(Box::new(local), handshake, renewal, settings.has_unacknowledged_records).await {
+                callback_errors.lock().undrained = Some(e);
+            }
+        }
+        Err(e) => {
+            observer.connection_failed(&request.address, &settings.route, &e);
+            callback_errors.lock().add_failed_connection(e);
+        }
     }
 }
 

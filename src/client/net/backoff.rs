@@ -12,6 +12,8 @@ use crate::props::Properties;
 
 /// The first pause of [`Backoff::for_polling`].
 const FIRST_POLL: Duration = Duration::from_millis(5);
+/// With the default pauses, these take longer than a leader change needs to reach all brokers.
+const PERSISTENT_FAILURES: u32 = 4;
 
 /// Pauses that double with each failure in a row, with Kafka's 20% of jitter.
 #[derive(Clone, Copy, Debug)]
@@ -63,6 +65,11 @@ impl Backoff {
     /// After a success.
     pub fn reset(&mut self) {
         self.failures = 0;
+    }
+
+    /// Whether so many attempts in a row have failed that the metadata behind them is suspect.
+    pub(crate) fn is_persistent(&self) -> bool {
+        self.failures >= PERSISTENT_FAILURES
     }
 
     /// The pause that is due, without jitter.

@@ -3,11 +3,12 @@
 //! [`Conn::open`] connects, encrypts, authenticates, and gets the node's API versions. A node that does not know our
 //! version of ApiVersions responds in version 0 with `UNSUPPORTED_VERSION`, and we retry in that version (KIP-511).
 
+mod in_flight;
+
 use std::collections::HashMap;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -15,25 +16,28 @@ use kt_formats::boxed;
 use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use kt_formats::wire::protocol::{Request, StrBytes, VersionRange};
-use parking_lot::Mutex;
-use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use self::in_flight::InFlight;
 use crate::config::{Address, ClientConfig};
 use crate::error::ApiError;
+use crate::net::node_check::NodeIdentity;
 use crate::net::route::Route;
+use crate::net::thread::RuntimeThread;
 use crate::props::Properties;
 use crate::security::{self, Credentials, Security};
 use kt_formats::wire::frame::{self, FrameError, MAX_RESPONSE_BYTES};
 use kt_formats::wire::login::{SendRequest, Server};
-use kt_formats::wire::{ErrorCode, api, throttle};
+use kt_formats::wire::{ErrorCode, api};
 
-/// Of ApiVersions. The next only adds a check that `kt` does not ask for, and would cost older brokers a round trip.
+/// Of ApiVersions. The next would cost older brokers a round trip. `node_check` uses it where a broker supports it.
 const HANDSHAKE_VERSION: i16 = 4;
 /// Of TxnOffsetCommit. Callers name topics, and later versions would drop the names.
 const LAST_WITH_TOPIC_NAMES: i16 = 5;
+/// From this round-trip time on, latency limits throughput more than the broker does.
+const FAR_ROUND_TRIP: Duration = Duration::from_millis(5);
 
 /// A connected byte stream, plain or TLS.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -219,7 +223,7 @@ pub(crate) fn login_server(address: &Address, versions: &NodeVersions) -> Result
     Ok(Server::new(&address.host, |key| versions.get(&key).copied())?)
 }
 
-fn api_versions_request() -> ApiVersionsRequest {
+pub(super) fn api_versions_request() -> ApiVersionsRequest {
     ApiVersionsRequest::default()
         .with_client_software_name(StrBytes::from_static_str("kt"))
         .with_client_software_version(StrBytes::from_static_str(env!("CARGO_PKG_VERSION")))
@@ -234,24 +238,34 @@ fn node_versions(answer: &ApiVersionsResponse) -> NodeVersions {
         .collect()
 }
 
-/// Requests in flight, by correlation id. `None` once the connection is closed.
-type PendingRequests = Arc<Mutex<Option<HashMap<i32, oneshot::Sender<Bytes>>>>>;
+/// The limits on the wait for a response. Exceeding either closes the connection, as in Kafka's clients.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Timeouts {
+    /// How long the connection may make no progress. The time that earlier requests take does not count.
+    pub request: Duration,
+    pub deadline: Option<Instant>,
+}
+
+impl From<Duration> for Timeouts {
+    fn from(request: Duration) -> Self {
+        Self {
+            request,
+            deadline: None,
+        }
+    }
+}
 
 /// An open connection. Dropping it closes the socket.
 pub struct Conn {
-    writer: tokio::sync::Mutex<WriteHalf<Box<dyn Stream>>>,
-    pending: PendingRequests,
-    closed: Arc<AtomicBool>,
-    reader: tokio::task::JoinHandle<()>,
-    next_id: AtomicI32,
+    in_flight: InFlight,
     client_id: String,
     versions: NodeVersions,
     /// When to replace the connection, because its session expires soon. `None` if sessions are unlimited.
     renew_at: Option<Instant>,
-    /// Until then, the node reads no request, because this client has exceeded a quota (KIP-219).
-    throttled_until: Mutex<Option<Instant>>,
-    /// When the last response came.
-    used_at: Mutex<Instant>,
+    /// The cluster and the node at the other end, as far as they have been checked.
+    pub(super) reached: tokio::sync::Mutex<Option<NodeIdentity>>,
+    /// Keeps the thread alive that serves the socket. Without one, the runtime that opened the connection serves it.
+    pub(super) thread: Option<Arc<RuntimeThread>>,
 }
 
 impl std::fmt::Debug for Conn {
@@ -260,12 +274,6 @@ impl std::fmt::Debug for Conn {
             .field("client_id", &self.client_id)
             .field("closed", &self.is_closed())
             .finish()
-    }
-}
-
-impl Drop for Conn {
-    fn drop(&mut self) {
-        self.reader.abort();
     }
 }
 
@@ -288,7 +296,11 @@ impl Conn {
     pub(crate) async fn from_tcp(tcp: TcpStream, address: &Address, settings: &ConnSettings) -> Result<Conn, ApiError> {
         let opening = async {
             let mut handshake = Handshake::start(tcp, address, &settings.security, settings.client_id.clone()).await?;
+
+            let sent_at = Instant::now();
             let versions = handshake.api_versions().await?;
+            let round_trip = sent_at.elapsed();
+
             let renew_at = match &settings.security.credentials {
                 Some(credentials) => {
                     credentials
@@ -297,37 +309,26 @@ impl Conn {
                 }
                 None => None,
             };
-            Ok((handshake, versions, renew_at))
-        };
-        match tokio::time::timeout(settings.request_timeout, opening).await {
-            Ok(Ok((handshake, versions, renew_at))) => Ok(Conn::start(handshake, versions, renew_at)),
-            Ok(Err(e)) => Err(e),
-            Err(_) => Err(ApiError::disconnected(format!("{address} did not answer in time"))),
-        }
-    }
 
-    fn start(handshake: Handshake, versions: NodeVersions, renew_at: Option<Instant>) -> Conn {
-        let (read, write) = tokio::io::split(handshake.stream);
-        let pending: PendingRequests = Arc::new(Mutex::new(Some(HashMap::new())));
-        let closed = Arc::new(AtomicBool::new(false));
-        let reader = tokio::spawn(read_responses(read, pending.clone(), closed.clone()));
-        Conn {
-            writer: tokio::sync::Mutex::new(write),
-            pending,
-            closed,
-            reader,
-            next_id: AtomicI32::new(handshake.next_id),
-            client_id: handshake.client_id,
-            versions,
-            renew_at,
-            throttled_until: Mutex::default(),
-            used_at: Mutex::new(Instant::now()),
+            Ok(Conn {
+                in_flight: InFlight::start(handshake.stream, handshake.next_id, round_trip),
+                client_id: handshake.client_id,
+                versions,
+                renew_at,
+                reached: tokio::sync::Mutex::default(),
+                thread: None,
+            })
+        };
+
+        match tokio::time::timeout(settings.request_timeout, opening).await {
+            Ok(opened) => opened,
+            Err(_) => Err(ApiError::disconnected(format!("{address} did not answer in time"))),
         }
     }
 
     /// Whether the connection is closed, as far as we know.
     pub fn is_closed(&self) -> bool {
-        self.closed.load(Ordering::Acquire)
+        self.in_flight.is_closed()
     }
 
     /// Whether new calls should use another connection, because this one is closed or its session expires soon. Kafka's
@@ -336,14 +337,14 @@ impl Conn {
         self.is_closed() || self.renew_at.is_some_and(|at| Instant::now() >= at)
     }
 
-    /// For how long no request has been in flight.
-    pub(crate) fn idle_time(&self) -> Duration {
-        let is_busy = self.pending.lock().as_ref().is_some_and(|pending| !pending.is_empty());
-        if is_busy {
-            Duration::ZERO
-        } else {
-            self.used_at.lock().elapsed()
-        }
+    /// For how long no request has been in flight. `None` while one is.
+    pub(crate) fn idle_time(&self) -> Option<Duration> {
+        self.in_flight.idle_time()
+    }
+
+    /// Whether even the fastest response took longer than it would within a data center.
+    pub(crate) fn is_far(&self) -> bool {
+        self.in_flight.round_trip() >= FAR_ROUND_TRIP
     }
 
     /// The API versions that the node supports.
@@ -385,82 +386,51 @@ impl Conn {
     /// Sends a request and waits for its response. Other calls may be in flight on the same connection.
     ///
     /// # Errors
-    /// A `DisconnectException` if the connection is lost, or after `timeout`, which closes it, as Kafka does.
+    /// A `DisconnectException` if the connection is lost, or makes no progress for `timeout`, which closes it.
     pub async fn call<R: Request>(
         &self,
         request: &R,
         version: i16,
         timeout: Duration,
     ) -> Result<R::Response, ApiError> {
+        self.call_within(request, version, timeout.into()).await
+    }
+
+    pub(crate) async fn call_within<R: Request>(
+        &self,
+        request: &R,
+        version: i16,
+        timeouts: Timeouts,
+    ) -> Result<R::Response, ApiError> {
         let encode = |id, client_id: &str| frame::encode_request(request, version, id, Some(client_id));
-        let response = self.call_encoded(&encode, timeout).await?;
+        let response = self.call_encoded(&encode, timeouts).await?;
         Ok(frame::decode_response::<R>(response, version)?)
     }
 
-    /// The part of [`Self::call`] that is the same for every API.
-    pub(crate) async fn call_encoded(&self, encode: &Encode<'_>, timeout: Duration) -> Result<Bytes, ApiError> {
+    /// The part of [`Self::call`] that is the same for every API. Requests are written in the order of their `encode`.
+    pub(crate) async fn call_encoded(&self, encode: &Encode<'_>, timeouts: Timeouts) -> Result<Bytes, ApiError> {
         self.wait_while_throttled().await;
-        let response = tokio::time::timeout(timeout, self.exchange(encode)).await;
-        response.unwrap_or_else(|_| {
-            self.close();
-            let text = format!("no response within {} ms", timeout.as_millis());
-            Err(ApiError::disconnected(text))
-        })
+
+        let correlation_id = self.in_flight.next_correlation_id();
+        let request = encode(correlation_id, &self.client_id)?;
+        self.in_flight.exchange(correlation_id, request, timeouts).await
     }
 
-    /// Returns once the node reads requests again. One that is sent earlier would use up its timeout in the socket.
+    /// Returns once the node reads requests again, after this client has exceeded a quota (KIP-219).
     pub(crate) async fn wait_while_throttled(&self) {
-        let until = *self.throttled_until.lock();
-        if let Some(until) = until.filter(|until| *until > Instant::now()) {
+        if let Some(until) = self.in_flight.throttled_until() {
             tokio::time::sleep_until(until).await;
         }
     }
 
-    /// A request is encoded only when it has its turn, so that many of them take no more memory than one.
-    async fn exchange(&self, encode: &Encode<'_>) -> Result<Bytes, ApiError> {
-        let mut writer = self.writer.lock().await;
-        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
-        let out = encode(id, &self.client_id)?;
-        let gone = || ApiError::disconnected("the connection was closed before the response came");
-        let (sender, receiver) = oneshot::channel();
-        match self.pending.lock().as_mut() {
-            Some(pending) => pending.insert(id, sender),
-            None => return Err(gone()),
-        };
-        let write = async {
-            writer.write_all(&out).await?;
-            writer.flush().await
-        };
-        if let Err(e) = write.await {
-            self.close();
-            return Err(io_error(&e));
-        }
-        let api = api_of(&out);
-        drop((writer, out));
-        let response = receiver.await.map_err(|_| gone())?;
-        *self.used_at.lock() = Instant::now();
-        if let Some(time) = api.and_then(|(key, version)| throttle::time(key, version, &response)) {
-            *self.throttled_until.lock() = Some(Instant::now() + time);
-        }
-        Ok(response)
-    }
-
     /// Closes the connection. Calls in flight fail.
     pub fn close(&self) {
-        self.closed.store(true, Ordering::Release);
-        self.pending.lock().take();
-        self.reader.abort();
+        self.in_flight.close();
     }
 }
 
 /// Encodes a request with a correlation id and a client id.
-type Encode<'a> = dyn Fn(i32, &str) -> Result<BytesMut, FrameError> + Sync + 'a;
-
-/// A request starts with its length, API key and version.
-fn api_of(request: &[u8]) -> Option<(ApiKey, i16)> {
-    let number = |at: usize| Some(i16::from_be_bytes(*request.get(at..)?.first_chunk()?));
-    Some((ApiKey::try_from(number(4)?).ok()?, number(6)?))
-}
+pub(super) type Encode<'a> = dyn Fn(i32, &str) -> Result<BytesMut, FrameError> + Sync + 'a;
 
 /// Converts an I/O error. A failed TLS handshake is final, a lost connection can be retried.
 fn io_error(e: &io::Error) -> ApiError {
@@ -487,27 +457,15 @@ async fn connect_tls(
         .map_err(|e| io_error(&e))
 }
 
-async fn read_responses(mut read: ReadHalf<Box<dyn Stream>>, pending: PendingRequests, closed: Arc<AtomicBool>) {
-    // An unexpected correlation id means that the stream is out of step.
-    while let Ok(Some(frame)) = frame::read_frame(&mut read, MAX_RESPONSE_BYTES).await {
-        let sender =
-            frame::correlation_id(&frame).and_then(|id| pending.lock().as_mut().and_then(|all| all.remove(&id)));
-        match sender {
-            // Fails if the caller has given up.
-            Some(sender) => drop(sender.send(frame)),
-            None => break,
-        }
-    }
-    closed.store(true, Ordering::Release);
-    pending.lock().take();
-}
-
 /// Tries each address that the name resolves to, in order (`client.dns.lookup=use_all_dns_ips`).
 pub(crate) async fn connect_tcp(route: &Route, address: &Address, timeout: Duration) -> Result<TcpStream, ApiError> {
     if route.diverts(address) {
         let connected = tokio::time::timeout(timeout, route.connect(address)).await;
         let connected = connected.map_err(|_| unreachable(address, "timed out"))?;
-        return connected.map_err(|e| unreachable(address, &e.to_string()));
+        return connected.map_err(|e| match route.is_rejected() {
+            true => ApiError::kafka(e.to_string()),
+            false => unreachable(address, &e.to_string()),
+        });
     }
     let resolved = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
     let resolved = resolved.map_err(|e| unreachable(address, &e.to_string()))?;

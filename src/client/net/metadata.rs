@@ -14,6 +14,9 @@ use super::router::{Target, Verdict};
 use crate::admin::Admin;
 use crate::error::ApiError;
 
+/// The first Metadata version in which a client can forbid the creation of topics.
+const FIRST_WITH_CREATION_FLAG: i16 = 4;
+
 /// Whether two ids are known to be those of different topics. Before Kafka 2.8, ids are nil.
 pub fn is_other_topic(one: Uuid, other: Uuid) -> bool {
     one != other && !one.is_nil() && !other.is_nil()
@@ -64,6 +67,47 @@ pub(crate) enum Wanted<'a> {
     NamedOrNew(&'a [Arc<str>]),
 }
 
+impl Wanted<'_> {
+    pub fn request(self, version: i16) -> MetadataRequest {
+        let topic = |name: &Arc<str>| {
+            let name = TopicName(StrBytes::from_string(name.to_string()));
+            MetadataRequestTopic::default().with_name(Some(name))
+        };
+        let topics = match self {
+            Wanted::All => None,
+            Wanted::Named(names) | Wanted::NamedOrNew(names) => Some(names.iter().map(topic).collect()),
+        };
+
+        let forbids_creation = matches!(self, Wanted::Named(_)) && version >= FIRST_WITH_CREATION_FLAG;
+        MetadataRequest::default()
+            .with_topics(topics)
+            .with_allow_auto_topic_creation(!forbids_creation)
+    }
+}
+
+/// What a command will need first. A client requests it together with the list of brokers, which saves a round trip.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Prefetch {
+    AllTopics,
+    Topic(Arc<str>),
+    /// A topic that the broker may create, and a producer id if the producer is idempotent.
+    Producer {
+        topic: Arc<str>,
+        is_idempotent: bool,
+    },
+}
+
+impl Prefetch {
+    pub(super) fn wanted(&self) -> Wanted<'_> {
+        match self {
+            Self::AllTopics => Wanted::All,
+            Self::Topic(topic) => Wanted::Named(std::slice::from_ref(topic)),
+            Self::Producer { topic, .. } => Wanted::NamedOrNew(std::slice::from_ref(topic)),
+        }
+    }
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Metadata {
     pub brokers: HashSet<i32>,
@@ -71,26 +115,26 @@ pub(crate) struct Metadata {
 }
 
 impl Metadata {
+    /// Returns `None` unless the cache has recent metadata for all these topics.
+    pub fn cached(admin: &Admin, names: &[Arc<str>]) -> Option<Self> {
+        let view = admin.router.cache().view()?;
+        let topic = |name: &Arc<str>| Some((name.clone(), Answer::Exists(Topic::clone(&*admin.cached_topic(name)?))));
+
+        Some(Self {
+            brokers: view.nodes.keys().copied().collect(),
+            topics: names.iter().map(topic).collect::<Option<_>>()?,
+        })
+    }
+
     pub async fn fetch(admin: &Admin, wanted: Wanted<'_>) -> Result<Self, ApiError> {
-        let topic = |name: &Arc<str>| {
-            let name = TopicName(StrBytes::from_string(name.to_string()));
-            MetadataRequestTopic::default().with_name(Some(name))
-        };
-        let topics = match wanted {
-            Wanted::All => None,
-            Wanted::Named(names) | Wanted::NamedOrNew(names) => Some(names.iter().map(topic).collect()),
-        };
-        let request = MetadataRequest::default()
-            .with_topics(topics)
-            .with_allow_auto_topic_creation(!matches!(wanted, Wanted::Named(_)));
-        let call = admin.request("metadata", Target::Any, |_| request.clone(), |_| Verdict::Done);
-        let response = call.await?;
+        let make = |version| wanted.request(version);
+        let response = admin.request("metadata", Target::Any, make, |_| Verdict::Done).await?;
 
         // A broker that has just started knows neither brokers nor topics.
         if response.brokers.is_empty() {
             return Err(ErrorCode::BROKER_NOT_AVAILABLE.into());
         }
-        admin.router.invalidate_if_moved(&response.brokers);
+        admin.update_cache(&response);
 
         let mut metadata = Self::default();
         metadata.brokers.extend(response.brokers.iter().map(|b| b.node_id.0));

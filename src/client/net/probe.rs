@@ -211,7 +211,7 @@ impl Servers {
             let conn = Conn::from_tcp(tcp, address, &self.settings)
                 .await
                 .map_err(|e| (e, false))?;
-            let view = View::fetch(&conn, self.are_controllers, self.settings.request_timeout).await;
+            let view = View::fetch(&conn, self.are_controllers, self.settings.request_timeout.into()).await;
             view.map_err(|e| (e, true))
         };
         match timeout_at(until, asking).await {

@@ -14,8 +14,11 @@ use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use crate::config::Address;
+use crate::error::ApiError;
 use crate::needs::Need;
-use crate::net::probe::Servers;
+use crate::net::cluster::Clusters;
+use crate::net::metadata::Prefetch;
+use crate::net::probe::{FailedProbe, Refusal, Servers};
 use crate::net::route::Route;
 use crate::too_old::Missed;
 use crate::waits::Waits;
@@ -36,7 +39,8 @@ pub enum Report {
 /// What the clients of one cluster have found out, for whoever tells the user. Clones share it.
 ///
 /// A client gets it with its properties ([`crate::props::Properties::observed_by`]), and passes it on to the clients
-/// inside it. So one process can have many clusters, each with its own.
+/// inside it. So one process can have many clusters, each with its own. Clients with the same observer and the same
+/// credentials share connections and metadata.
 #[derive(Clone, Debug, Default)]
 pub struct Observer(pub(crate) Arc<Observed>);
 
@@ -47,6 +51,9 @@ pub(crate) struct Observed {
     /// Also keeps the tunnels open from one client of a command to the next.
     route: OnceLock<Route>,
     brokers: Mutex<Vec<Address>>,
+    pub clusters: Mutex<Clusters>,
+    pub prefetch: Mutex<Option<Prefetch>>,
+    rejected_credentials: OnceLock<FailedProbe>,
     pub waits: Waits,
     pub needs: Mutex<BTreeSet<Need>>,
     pub gaps: Mutex<BTreeSet<String>>,
@@ -78,6 +85,18 @@ impl Observer {
         self.report(|| Report::Reached);
     }
 
+    /// Has the request that waits for the first answer fetch more than the brokers.
+    #[doc(hidden)]
+    pub fn prefetch(&self, prefetch: Prefetch) {
+        *self.0.prefetch.lock() = Some(prefetch);
+    }
+
+    /// The server that has rejected the credentials before the first answer. Sending them again may lock the account.
+    #[doc(hidden)]
+    pub fn rejected_credentials(&self) -> Option<FailedProbe> {
+        self.0.rejected_credentials.get().cloned()
+    }
+
     /// The brokers that a client learned of last. They may outlive the bootstrap servers.
     pub fn known_brokers(&self) -> Vec<Address> {
         self.0.brokers.lock().clone()
@@ -103,6 +122,23 @@ impl Observer {
     pub(crate) fn started(&self, servers: &Servers, route: &Route) {
         self.0.route.get_or_init(|| route.clone());
         self.report(|| Report::Started(Box::new(servers.clone())));
+    }
+
+    /// Like [`Self::failed`], and notes if the credentials were the reason.
+    pub(crate) fn connection_failed(&self, address: &Address, route: &Route, error: &ApiError) {
+        let text = error.text().to_owned();
+        let refusal = match route.is_rejected() {
+            true => Some(Refusal::Unreachable(text)),
+            false => (error.exception() == "SaslAuthenticationException").then_some(Refusal::Login(text)),
+        };
+
+        if let Some(refusal) = refusal.filter(|_| self.is_awaited()) {
+            let address = address.clone();
+            self.0
+                .rejected_credentials
+                .get_or_init(|| FailedProbe { address, refusal });
+        }
+        self.failed();
     }
 
     pub(crate) fn failed(&self) {

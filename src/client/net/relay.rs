@@ -6,6 +6,7 @@ use std::time::Duration;
 use kt_formats::boxed;
 use kt_formats::wire::frame::{self, MAX_RESPONSE_BYTES};
 use kt_formats::wire::login::{SendRequest, Server};
+use kt_formats::wire::messages::ApiVersionsRequest;
 use kt_formats::wire::protocol::Request;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
@@ -66,12 +67,18 @@ pub async fn open(route: &Route, address: &Address, settings: &ConnSettings) -> 
         return Ok(handshake.into_stream());
     }
     let (near, far) = tokio::io::duplex(BUFFER_BYTES);
-    tokio::spawn(run(Box::new(far), handshake, renewal));
+    tokio::spawn(run(Box::new(far), handshake, renewal, false));
     Ok(Box::new(near) as Box<dyn Stream>)
 }
 
-/// Relays until either side closes the connection.
-pub(crate) async fn run(local: Box<dyn Stream>, handshake: Handshake, mut renewal: Option<Renewal>) {
+/// Relays until either side closes the connection. With `drains`, it then waits until the broker has read what the client
+/// has sent, and fails if it has not.
+pub(crate) async fn run(
+    local: Box<dyn Stream>,
+    handshake: Handshake,
+    mut renewal: Option<Renewal>,
+    drains: bool,
+) -> Result<(), ApiError> {
     let (mut from_client, mut to_client) = tokio::io::split(local);
     let (mut from_broker, mut to_broker) = tokio::io::split(handshake.into_stream());
     let (mut requests, mut responses) = (Pipe::new(), Pipe::new());
@@ -79,8 +86,27 @@ pub(crate) async fn run(local: Box<dyn Stream>, handshake: Handshake, mut renewa
         let renew_at = renewal.as_ref().map(|r| r.at);
         let end = tokio::select! {
             end = requests.run(&mut from_client, &mut to_broker, renew_at) => end,
-            end = responses.run(&mut from_broker, &mut to_client, None) => end,
+            end = responses.run(&mut from_broker, &mut to_client, None) => match end {
+                // The client is gone, but its last requests may not have been read yet.
+                Err(e) if drains && e.kind() == io::ErrorKind::BrokenPipe => {
+                    requests.run(&mut from_client, &mut to_broker, None).await
+                }
+                _ => break,
+            },
         };
+
+        // Tunnels and proxies buffer megabytes, which are lost when they end. A response shows that all has arrived.
+        if drains && !matches!(end, Ok(End::Renew)) && requests.frames.is_complete() {
+            let mut exchange = Interjection {
+                to_broker: &mut to_broker,
+                from_broker: &mut from_broker,
+                to_client: &mut tokio::io::sink(),
+                responses: &mut responses,
+                next_id: FIRST_CORRELATION_ID,
+            };
+            exchange.send_request(&ApiVersionsRequest::default(), 0).await?;
+        }
+
         let (
             Ok(End::Renew),
             Some(Renewal {
@@ -90,7 +116,7 @@ pub(crate) async fn run(local: Box<dyn Stream>, handshake: Handshake, mut renewa
         else {
             break;
         };
-        let mut exchange = Reauthentication {
+        let mut exchange = Interjection {
             to_broker: &mut to_broker,
             from_broker: &mut from_broker,
             to_client: &mut to_client,
@@ -108,6 +134,7 @@ pub(crate) async fn run(local: Box<dyn Stream>, handshake: Handshake, mut renewa
     }
     // Sends TLS's close_notify. Fails if the broker has disconnected.
     let _ = to_broker.shutdown().await;
+    Ok(())
 }
 
 /// Why a [`Pipe`] stopped.
@@ -228,15 +255,15 @@ impl FrameTracker {
 }
 
 /// Sends requests of our own on a connection in use. Brokers answer in order, so responses to the client may come first.
-struct Reauthentication<'a> {
+struct Interjection<'a, W> {
     to_broker: &'a mut WriteHalf<Box<dyn Stream>>,
     from_broker: &'a mut ReadHalf<Box<dyn Stream>>,
-    to_client: &'a mut WriteHalf<Box<dyn Stream>>,
+    to_client: &'a mut W,
     responses: &'a mut Pipe,
     next_id: i32,
 }
 
-impl SendRequest for Reauthentication<'_> {
+impl<W: AsyncWrite + Send + Unpin> SendRequest for Interjection<'_, W> {
     type Error = ApiError;
 
     async fn send_request<R: Request>(&mut self, request: &R, version: i16) -> Result<R::Response, ApiError> {

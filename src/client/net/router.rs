@@ -13,8 +13,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 #[doc(hidden)]
 pub use self::nodes::first_answer;
-use self::nodes::{FirstTopic, Nodes};
+pub(crate) use self::nodes::producer_id_request;
+use self::nodes::{Connected, Nodes};
 use super::backoff::Backoff;
+use super::cache::MetadataCache;
+use super::cluster::Cluster;
 use crate::changes::{Changes, is_change};
 use crate::net::route::Route;
 use crate::waits::{self, Wait};
@@ -22,14 +25,14 @@ use bytes::{Bytes, BytesMut};
 use kt_formats::boxed;
 use kt_formats::wire::login::unblock;
 
-use kt_formats::wire::messages::TopicName;
-use kt_formats::wire::messages::metadata_response::{MetadataResponseBroker, MetadataResponseTopic};
-use kt_formats::wire::protocol::{Request, StrBytes, VersionRange};
+use kt_formats::wire::api::ApiKey;
+use kt_formats::wire::messages::InitProducerIdResponse;
+use kt_formats::wire::protocol::{Request, VersionRange};
 use tokio::time::Instant;
 
 use crate::config::ClientConfig;
 use crate::error::ApiError;
-use crate::net::conn::{ApiRange, Conn, ConnSettings};
+use crate::net::conn::{ApiRange, Conn, ConnSettings, Timeouts};
 use crate::net::probe::Servers;
 use crate::net::reach::Observer;
 pub use crate::net::view::{NodeInfo, View};
@@ -136,12 +139,19 @@ impl Router {
             let text = "No resolvable bootstrap urls given in bootstrap.servers";
             return Err(ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(ApiError::config(text)));
         }
-        Ok(Self::with_settings(config, settings?, route))
+
+        let cluster = observer.0.clusters.lock().join(&config.props);
+        Ok(Self::with_settings(config, settings?, route, cluster))
     }
 
-    pub(crate) fn with_settings(config: ClientConfig, settings: ConnSettings, route: Route) -> Self {
+    pub(crate) fn with_settings(
+        config: ClientConfig,
+        settings: ConnSettings,
+        route: Route,
+        cluster: Arc<Cluster>,
+    ) -> Self {
         Self {
-            nodes: Arc::new(Nodes::new(config, settings, route)),
+            nodes: Arc::new(Nodes::new(config, settings, route, cluster)),
             changes: Arc::default(),
             is_read_only: false,
             tries_once: false,
@@ -153,23 +163,50 @@ impl Router {
     /// timeout.
     pub async fn wait_for_first_answer(&self) {
         let mut backoff = self.backoff().for_connecting();
+        let mut prefetch = self.observer().0.prefetch.lock().take();
+
         while self.observer().is_awaited() {
-            match self.nodes.refresh().await {
-                Err(e) if !e.is_refusal() => self.observer().failed(),
-                // If a node refused, the next call returns its error.
-                _ => return self.observer().reached(),
+            // Directories lock an account after a few wrong passwords. The listener is about to report this one.
+            if self.observer().rejected_credentials().is_none() {
+                match self.nodes.refresh(prefetch.take().as_ref()).await {
+                    Err(e) if !e.is_refusal() => self.observer().failed(),
+                    // If a node refused, the next call returns its error.
+                    _ => return self.observer().reached(),
+                }
             }
+
             backoff.wait().await;
         }
     }
 
-    /// Like [`Self::wait_for_first_answer`]. Returns the topic if that answer has it.
-    pub(crate) async fn first_answer_with(&self, topic: &str) -> Option<MetadataResponseTopic> {
-        let name = TopicName(StrBytes::from_string(topic.to_owned()));
-        *self.nodes.first_topic.lock() = Some(FirstTopic { name, answer: None });
-        self.wait_for_first_answer().await;
-        let answer = self.nodes.first_topic.lock().take()?.answer;
-        answer.filter(|topic| topic.error_code == 0 && self.nodes.cached_view().is_some())
+    /// The broker after the one that serves this client's metadata. A broker that is cut off from the controller keeps
+    /// serving its last metadata, which only another broker can reveal.
+    pub(crate) fn other_broker(&self) -> Option<i32> {
+        let view = self.cache().last_view()?;
+        let current = (*self.nodes.preferred.lock())?;
+
+        let later = view.nodes.keys().filter(|id| **id > current);
+        later.chain(view.nodes.keys()).copied().find(|id| *id != current)
+    }
+
+    /// Sends the next requests for any node to [`Self::other_broker`].
+    pub(crate) fn switch_broker(&self) {
+        if let Some(other) = self.other_broker() {
+            *self.nodes.preferred.lock() = Some(other);
+        }
+    }
+
+    pub(crate) fn cache(&self) -> &MetadataCache {
+        &self.nodes.cluster.cache
+    }
+
+    pub(crate) fn take_prefetched_producer_id(&self) -> Option<InitProducerIdResponse> {
+        self.nodes.prefetched_producer_id.lock().take()
+    }
+
+    /// Whether the cluster responds as fast as within a data center.
+    pub(crate) fn is_near(&self) -> bool {
+        self.nodes.cluster.pool.is_near()
     }
 
     pub fn config(&self) -> &ClientConfig {
@@ -180,9 +217,9 @@ impl Router {
         self.nodes.backoff
     }
 
-    /// Whether a connection of [`Router::dedicated`] should still be used.
+    /// Whether a connection of [`Router::exclusive`] should still be used.
     pub(crate) fn is_usable(&self, conn: &Conn) -> bool {
-        self.nodes.is_usable(conn)
+        self.nodes.borrower.can_use(conn)
     }
 
     pub(crate) fn observer(&self) -> &Observer {
@@ -230,9 +267,9 @@ impl Router {
         }
     }
 
-    pub(crate) fn with_own_connections(&self) -> Self {
+    pub(crate) fn with_separate_connections(&self) -> Self {
         Self {
-            nodes: Arc::new(self.nodes.without_connections()),
+            nodes: Arc::new(self.nodes.with_separate_connections()),
             ..self.clone()
         }
     }
@@ -252,13 +289,13 @@ impl Router {
     #[boxed]
     pub async fn view(&self, spec: &CallSpec) -> Result<Arc<View>, ApiError> {
         self.check_online()?;
-        if let Some(view) = self.nodes.cached_view() {
+        if let Some(view) = self.cache().view() {
             return Ok(view);
         }
         let mut backoff = self.backoff().for_connecting();
         let no_node = || ApiError::timeout(format!("Timed out waiting for a node assignment. Call: {}", spec.name));
         loop {
-            match within(spec.deadline, self.nodes.refresh()).await {
+            match within(spec.deadline, self.nodes.refresh(None)).await {
                 None => return Err(no_node()),
                 Some(Ok(view)) => return Ok(view),
                 Some(Err(e)) if !e.is_retriable() => return Err(e),
@@ -272,21 +309,7 @@ impl Router {
 
     /// Drops the cached metadata. The next call fetches it again.
     pub fn invalidate(&self) {
-        self.nodes.invalidate();
-    }
-
-    /// Drops the cached metadata if one of these brokers has another address in it. A failed connection does not always
-    /// show that: another broker may be listening at the old address.
-    pub(crate) fn invalidate_if_moved(&self, brokers: &[MetadataResponseBroker]) {
-        let Some(view) = self.nodes.cached_view() else { return };
-        let has_moved = |broker: NodeInfo| {
-            let cached = view.nodes.get(&broker.id);
-            cached.is_some_and(|cached| cached.address() != broker.address())
-        };
-
-        if brokers.iter().map(NodeInfo::from_metadata).any(has_moved) {
-            self.invalidate();
-        }
+        self.cache().invalidate_view();
     }
 
     /// Sends a request to the call's target, in the newest version both sides support. Retries after retriable errors,
@@ -353,12 +376,14 @@ impl Router {
         encode: &Encode<'_>,
         wait: &Wait,
     ) -> Result<(Bytes, i16), Failure> {
-        let (node, conn) = self.connection(spec, wait).await?;
+        let connected = self.connection(spec, wait).await?;
+        let Connected { node, conn, .. } = &connected;
+
         let fits = |version| encode(version, 0, "").is_ok();
-        let explain = |e| self.observer().note_missing(too_old::explain(e, &conn, api, &fits));
+        let explain = |e| self.observer().note_missing(too_old::explain(e, conn, api, &fits));
         let version = conn.newest_version(api).map_err(explain).map_err(Failure::Final)?;
         wait.set(
-            || waits::broker(&node),
+            || waits::broker(node),
             || "it throttles this client, which has exceeded a quota".to_owned(),
         );
         if within(spec.deadline, conn.wait_while_throttled()).await.is_none() {
@@ -370,20 +395,53 @@ impl Router {
         } else {
             ""
         };
-        wait.set(|| waits::broker(&node), || format!("no answer to {}{hint}", spec.name));
-        let left = spec.deadline.saturating_duration_since(Instant::now());
-        let timeout = self.config().request_timeout.min(left);
-        let changes = is_change(api.key).then_some(&self.changes);
-        changes.inspect(|changes| changes.count_request());
+        wait.set(|| waits::broker(node), || format!("no answer to {}{hint}", spec.name));
+
+        let timeouts = self.timeouts(spec);
+        let check = self.nodes.check(&connected, timeouts);
         let encode = |id, client_id: &str| encode(version, id, client_id);
-        let response = conn.call_encoded(&encode, timeout);
-        let response = response.await.map_err(explain).map_err(Failure::of)?;
-        changes.inspect(|changes| changes.count_response());
-        Ok((response, version))
+        let exchange = self.exchange(conn, api, &encode, timeouts);
+
+        // A read is pipelined behind the check. A change waits for it, and so does Metadata, which can create topics.
+        let response = if is_change(api.key) || api.key == ApiKey::Metadata as i16 {
+            check.await.map_err(Failure::of)?;
+            exchange.await
+        } else {
+            let (checked, response) = tokio::join!(check, exchange);
+            checked.map_err(Failure::of)?;
+            response
+        };
+
+        Ok((response.map_err(explain).map_err(Failure::of)?, version))
     }
 
-    /// Returns the call's target, and an open connection to it.
-    async fn connection(&self, spec: &CallSpec, wait: &Wait) -> Result<(NodeInfo, Arc<Conn>), Failure> {
+    async fn exchange(
+        &self,
+        conn: &Conn,
+        api: ApiRange,
+        encode: &super::conn::Encode<'_>,
+        timeouts: Timeouts,
+    ) -> Result<Bytes, ApiError> {
+        if !is_change(api.key) {
+            return conn.call_encoded(encode, timeouts).await;
+        }
+
+        self.changes.count_request();
+        let response = conn.call_encoded(encode, timeouts).await;
+        self.cache().invalidate_after(api.key);
+
+        response.inspect(|_| self.changes.count_response())
+    }
+
+    fn timeouts(&self, spec: &CallSpec) -> Timeouts {
+        Timeouts {
+            request: self.config().request_timeout,
+            deadline: Some(spec.deadline),
+        }
+    }
+
+    /// Returns an open connection to the address of the call's target.
+    async fn connection(&self, spec: &CallSpec, wait: &Wait) -> Result<Connected, Failure> {
         let view = self.view(spec).await.map_err(Failure::Final)?;
         let no_assignment =
             || ApiError::timeout(format!("Timed out waiting for a node assignment. Call: {}", spec.name));
@@ -403,8 +461,15 @@ impl Router {
         if candidates.is_empty() {
             return Err(Failure::Lost(no_assignment()));
         }
+
+        let expected = match spec.target {
+            Target::Node(id) => self.nodes.identity(&view, Some(id)),
+            // A broker that is not the controller forwards the request, or responds with NOT_CONTROLLER.
+            Target::Any | Target::Controller => self.nodes.identity(&view, None),
+        };
+
         match within(spec.deadline, self.nodes.connect_any(candidates)).await {
-            Some(Ok(connected)) => Ok(connected),
+            Some(Ok((node, conn))) => Ok(Connected { node, conn, expected }),
             Some(Err(e)) if !e.is_retriable() => Err(Failure::Final(e)),
             // Kafka does not count a failed connection as an attempt: the call goes back to waiting for a node.
             Some(Err(e)) => Err(Failure::Lost(no_assignment().caused_by(e))),
@@ -419,16 +484,38 @@ impl Router {
     pub async fn connection_to(&self, spec: &CallSpec) -> Result<Arc<Conn>, ApiError> {
         self.check_online()?;
         let connected = self.connection(spec, &Wait::begin(self.observer())).await;
-        connected.map(|(_, conn)| conn).map_err(Failure::into_error)
+        let connected = connected.map_err(Failure::into_error)?;
+        self.checked(connected, spec).await
     }
 
-    /// Opens an unshared connection to a node.
-    pub(crate) async fn dedicated(&self, spec: &CallSpec, node: i32) -> Result<Conn, ApiError> {
+    /// Returns a connection to a node that no other client uses while the caller holds it.
+    pub(crate) async fn exclusive(&self, spec: &CallSpec, node_id: i32, reuse: Reuse) -> Result<Arc<Conn>, ApiError> {
         let view = self.view(spec).await?;
-        let unknown = || ApiError::disconnected(format!("node {node} is not in the metadata"));
-        let address = view.nodes.get(&node).map(NodeInfo::address).ok_or_else(unknown)?;
-        self.nodes.open(&address).await
+        let unknown = || ApiError::disconnected(format!("node {node_id} is not in the metadata"));
+        let node = view.nodes.get(&node_id).cloned().ok_or_else(unknown)?;
+
+        let conn = match reuse {
+            Reuse::Pooled => self.nodes.with_separate_connections().connect(&node.address()).await?,
+            Reuse::Never => Arc::new(self.nodes.open(&node.address()).await?),
+        };
+
+        let expected = self.nodes.identity(&view, Some(node_id));
+        self.checked(Connected { node, conn, expected }, spec).await
     }
+
+    async fn checked(&self, connected: Connected, spec: &CallSpec) -> Result<Arc<Conn>, ApiError> {
+        let checked = self.nodes.check(&connected, self.timeouts(spec)).await;
+        checked.inspect_err(|_| self.invalidate())?;
+        Ok(connected.conn)
+    }
+}
+
+/// Whether other clients may use a connection before and after the caller.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Reuse {
+    Pooled,
+    /// For state that the broker ties to the connection, such as a share session.
+    Never,
 }
 
 fn not_sent(spec: &CallSpec) -> Failure {

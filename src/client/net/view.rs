@@ -1,16 +1,15 @@
 //! The nodes of a cluster, as reported by one of them (Kafka: `Node`, `Cluster`).
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use kt_formats::wire::messages::describe_cluster_response::DescribeClusterBroker;
-use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
-use kt_formats::wire::messages::metadata_response::{MetadataResponseBroker, MetadataResponseTopic};
-use kt_formats::wire::messages::{DescribeClusterRequest, MetadataRequest, TopicName};
+use kt_formats::wire::messages::metadata_response::MetadataResponseBroker;
+use kt_formats::wire::messages::{DescribeClusterRequest, MetadataRequest, MetadataResponse};
 
 use crate::config::Address;
 use crate::error::ApiError;
-use crate::net::conn::{ApiRange, Conn};
+use crate::net::conn::{ApiRange, Conn, Timeouts};
+use crate::net::metadata::Wanted;
 use crate::too_old;
 
 /// A broker or controller (Kafka: `org.apache.kafka.common.Node`).
@@ -78,37 +77,26 @@ pub struct View {
 
 impl View {
     /// Asks a node for the brokers of its cluster, or for the controllers.
-    pub(crate) async fn fetch(conn: &Conn, controllers: bool, timeout: Duration) -> Result<Self, ApiError> {
+    pub(crate) async fn fetch(conn: &Conn, controllers: bool, timeouts: Timeouts) -> Result<Self, ApiError> {
         if controllers {
-            Self::fetch_controllers(conn, timeout).await
-        } else {
-            Ok(Self::fetch_with_topic(conn, None, timeout).await?.0)
+            return Self::fetch_controllers(conn, timeouts).await;
+        }
+
+        let version = conn.version_of::<MetadataRequest>()?;
+        let request = Wanted::NamedOrNew(&[]).request(version);
+        Ok(Self::of(&conn.call_within(&request, version, timeouts).await?))
+    }
+
+    pub(crate) fn of(response: &MetadataResponse) -> Self {
+        let nodes = response.brokers.iter().map(NodeInfo::from_metadata);
+        Self {
+            cluster_id: response.cluster_id.as_ref().map(|id| id.to_string()),
+            controller_id: Some(response.controller_id.0).filter(|&id| id >= 0),
+            nodes: nodes.map(|node| (node.id, node)).collect(),
         }
     }
 
-    /// Asks for the brokers, and in the same request for a topic, which the broker may create.
-    pub(crate) async fn fetch_with_topic(
-        conn: &Conn,
-        topic: Option<TopicName>,
-        timeout: Duration,
-    ) -> Result<(Self, Option<MetadataResponseTopic>), ApiError> {
-        let version = conn.version_of::<MetadataRequest>()?;
-        let topic = topic.map(|name| MetadataRequestTopic::default().with_name(Some(name)));
-        // In version 0, an empty list means all topics.
-        let request = MetadataRequest::default()
-            .with_topics(Some(Vec::from_iter(topic)))
-            .with_allow_auto_topic_creation(true);
-        let answer = conn.call(&request, version, timeout).await?;
-        let nodes = answer.brokers.iter().map(NodeInfo::from_metadata);
-        let view = View {
-            cluster_id: answer.cluster_id.as_ref().map(|id| id.to_string()),
-            controller_id: Some(answer.controller_id.0).filter(|&id| id >= 0),
-            nodes: nodes.map(|n| (n.id, n)).collect(),
-        };
-        Ok((view, answer.topics.into_iter().next()))
-    }
-
-    async fn fetch_controllers(conn: &Conn, timeout: Duration) -> Result<Self, ApiError> {
+    async fn fetch_controllers(conn: &Conn, timeouts: Timeouts) -> Result<Self, ApiError> {
         let explain = |e| {
             too_old::explain(e, conn, ApiRange::of::<DescribeClusterRequest>(), &|version| {
                 version >= 1
@@ -116,7 +104,7 @@ impl View {
         };
         let version = conn.version_of::<DescribeClusterRequest>().map_err(explain)?;
         let request = DescribeClusterRequest::default().with_endpoint_type(2);
-        let answer = conn.call(&request, version, timeout).await.map_err(explain)?;
+        let answer = conn.call_within(&request, version, timeouts).await.map_err(explain)?;
         ApiError::check(answer.error_code, answer.error_message.as_deref())?;
         let nodes = answer.brokers.iter().map(NodeInfo::from_describe_cluster);
         Ok(View {

@@ -1,6 +1,5 @@
 //! The topics that producers write to, remembered for `metadata.max.age.ms`, and the choice of a partition.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -9,7 +8,6 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use parking_lot::Mutex;
 
 use super::Error;
 use super::settings::{flag, millis};
@@ -61,17 +59,10 @@ impl Destination {
 }
 
 #[derive(Debug)]
-struct Seen {
-    topic: Arc<Topic>,
-    at: Instant,
-}
-
-#[derive(Debug)]
 struct Known {
     admin: Admin,
     max_age: Duration,
     ignores_keys: bool,
-    topics: Mutex<HashMap<Arc<str>, Seen>>,
     /// Lets records without a key take turns among the partitions, one destination after the other.
     turn: AtomicUsize,
 }
@@ -92,20 +83,21 @@ impl Destinations {
                 .unwrap_or(MAX_AGE)
                 .max(SHORTEST_AGE),
             ignores_keys: has_class || flag(admin, "partitioner.ignore.keys") == Some(true),
-            topics: Mutex::default(),
             turn: AtomicUsize::new(rand::random::<u16>().into()),
         }))
     }
 
     pub(super) fn cached(&self, name: &str) -> Option<Arc<Topic>> {
-        let topics = self.0.topics.lock();
-        let seen = topics.get(name).filter(|seen| seen.at.elapsed() < self.0.max_age)?;
-        Some(seen.topic.clone())
+        self.0.admin.router.cache().topic(name, self.0.max_age)
     }
 
     /// Makes the next write ask the cluster.
     pub(super) fn forget(&self, name: &str) {
-        self.0.topics.lock().remove(name);
+        self.0.admin.router.cache().invalidate_topic(name);
+    }
+
+    pub(super) fn switch_broker(&self) {
+        self.0.admin.router.switch_broker();
     }
 
     pub(super) async fn look_up(&self, names: &[Arc<str>], creates: bool) -> Result<Metadata, ApiError> {
@@ -114,32 +106,10 @@ impl Destinations {
         } else {
             Wanted::Named(names)
         };
-        let metadata = Metadata::fetch(&self.0.admin, wanted).await?;
-        let mut topics = self.0.topics.lock();
-        topics.retain(|_, seen| seen.at.elapsed() < self.0.max_age);
-        for (name, answer) in &metadata.topics {
-            match answer {
-                Answer::Exists(topic) => {
-                    let (topic, at) = (Arc::new(topic.clone()), Instant::now());
-                    topics.insert(name.clone(), Seen { topic, at })
-                }
-                _ => topics.remove(name),
-            };
-        }
-        Ok(metadata)
-    }
-
-    /// Takes an answer that the caller has just got.
-    #[cfg(feature = "librdkafka")]
-    pub(super) fn remember(&self, name: &Arc<str>, answer: Answer) {
-        if let Answer::Exists(topic) = answer {
-            let (topic, at) = (Arc::new(topic), Instant::now());
-            self.0.topics.lock().insert(name.clone(), Seen { topic, at });
-        }
+        Metadata::fetch(&self.0.admin, wanted).await
     }
 
     /// Asks the cluster again once what is known now has become too old.
-    #[cfg(feature = "librdkafka")]
     pub(super) fn renew(&self, name: &Arc<str>) -> BoxFuture<'static, ()> {
         let (known, name) = (self.clone(), name.clone());
         async move {

@@ -1,16 +1,19 @@
-//! Takes the first batch of each queue that is ready one step on: to a lookup, a producer id, the transaction, or a leader.
+//! Takes each queue that is ready one step further: to a lookup, a producer id, the transaction, or its leader (Kafka:
+//! `Sender`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bytes::Bytes;
 use futures_util::FutureExt;
 use kt_formats::TopicPartition;
-use kt_formats::record::{RecordError, batch};
+use kt_formats::record::RecordError;
 use kt_formats::wire::ErrorCode;
+use tokio::time::Instant;
 
-use super::answers::Answer;
+use super::batch::State;
+use super::link::{Lane, Link};
 use super::request::{self, Delivery};
+use super::responses::{Produced, Response, SentBatch};
 use super::{Error, Numbered, Producer, Sequence, transaction};
 use crate::net::metadata::is_other_topic;
 
@@ -21,91 +24,168 @@ const REQUEST_OVERHEAD: usize = 64;
 /// More than it takes for each batch, apart from the topic's name.
 const BATCH_OVERHEAD: usize = 40;
 
+/// What a queue needs before it can send.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Need {
+    Metadata,
+    ProducerId,
+    Transaction,
+    Leader,
+}
+
 enum Step {
-    LookUp,
-    Identify,
-    Join,
-    Send { leader: i32, delivery: Delivery },
-    NoLeader,
+    Get(Need),
+    /// Send the batch with this index.
+    Send(usize, Lane),
+    /// The next response makes the queue ready again.
+    Wait,
 }
 
 /// The batches for one request.
 #[derive(Default)]
 struct Load {
     deliveries: Vec<Delivery>,
+    batches: Vec<SentBatch>,
     bytes: usize,
+    /// The bytes in flight to the leader, up to and including these.
+    backlog_bytes: usize,
 }
 
 impl Producer {
+    /// Takes at most one batch from each queue, because a request can have only one for each partition.
     pub(super) fn dispatch(&mut self) {
-        let (mut unknown, mut nameless, mut outside, mut leaderless) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        let mut loads = BTreeMap::<i32, Vec<Load>>::new();
+        let mut needs = BTreeMap::<Need, Vec<TopicPartition>>::new();
+        let mut loads = BTreeMap::<Lane, Vec<Load>>::new();
+
         for partition in std::mem::take(&mut self.ready) {
-            let step = match self.step(&partition) {
-                Ok(step) => step,
-                Err(e) => {
-                    self.fail(&partition, e);
-                    continue;
+            match self.step(&partition) {
+                Ok(Step::Send(index, lane)) => {
+                    self.load(&partition, index, lane, loads.entry(lane).or_default());
+                    self.ready.insert(partition);
                 }
-            };
-            self.queue(&partition).is_waiting = true;
-            match step {
-                Step::LookUp => unknown.push(partition),
-                Step::Identify => nameless.push(partition),
-                Step::Join => outside.push(partition),
-                Step::NoLeader => leaderless.push((partition, ErrorCode::LEADER_NOT_AVAILABLE.into())),
-                Step::Send { leader, delivery } => self.pack(loads.entry(leader).or_default(), delivery),
+                Ok(Step::Wait) => {}
+                // The batches in flight get their outcomes first.
+                _ if self.queue(&partition).has_in_flight() => {}
+                Ok(Step::Get(need)) => {
+                    let queue = self.queue(&partition);
+                    queue.attempt();
+                    queue.is_waiting = true;
+                    needs.entry(need).or_default().push(partition);
+                }
+                Err(e) => self.fail(&partition, e),
             }
         }
-        self.look_up(unknown);
-        self.identify(nameless);
-        self.join(outside);
-        self.retry(leaderless);
-        for (leader, loads) in loads {
+
+        for (need, partitions) in needs {
+            match need {
+                Need::Metadata => self.look_up(partitions),
+                Need::ProducerId => self.identify(partitions),
+                Need::Transaction => self.join(partitions),
+                Need::Leader => {
+                    let no_leader = |partition| (partition, ErrorCode::LEADER_NOT_AVAILABLE.into());
+                    self.retry(partitions.into_iter().map(no_leader).collect());
+                }
+            }
+        }
+
+        for (lane, loads) in loads {
             for load in loads {
-                self.send(leader, load);
+                self.send(lane, load);
             }
         }
     }
 
     fn step(&mut self, partition: &TopicPartition) -> Result<Step, Error> {
-        let topic = self.destinations.cached(&partition.topic);
+        let max_in_flight = self.settings.max_in_flight;
         let queue = self.queue(partition);
-        queue.attempt();
-        let Some(topic) = topic else {
-            return Ok(Step::LookUp);
+        let Some(index) = queue.next_to_send(max_in_flight) else {
+            return Ok(Step::Wait);
         };
+
+        // While batches are in flight, their responses show whether the leader has changed.
+        let busy_lane = queue.lane.filter(|_| queue.has_in_flight());
+        let leader = match busy_lane {
+            Some(lane) => lane.leader,
+            None => match self.prepare(partition)? {
+                Ok(leader) => leader,
+                Err(need) => return Ok(Step::Get(need)),
+            },
+        };
+
+        let lane = self.choose_lane(partition, leader);
+        if busy_lane.is_some_and(|busy| busy != lane) {
+            return Ok(Step::Wait);
+        }
+
+        let link = self.link(leader);
+        if !link.has_room() {
+            link.blocked.insert(partition.clone());
+            return Ok(Step::Wait);
+        }
+
+        // A batch that may have been written must be sent again exactly as it was.
+        if !self.queue(partition).batches[index].may_be_written {
+            self.fit(partition, index, leader)?;
+        }
+        Ok(Step::Send(index, lane))
+    }
+
+    /// Returns the partition's leader, or what is missing to write to it.
+    fn prepare(&mut self, partition: &TopicPartition) -> Result<Result<i32, Need>, Error> {
+        let Some(topic) = self.destinations.cached(&partition.topic) else {
+            return Ok(Err(Need::Metadata));
+        };
+
+        let queue = self.queue(partition);
         if is_other_topic(queue.topic_id, topic.id) {
             return Err(Error::TopicRecreated(partition.topic.clone()));
         }
         if partition.partition >= topic.partitions() {
-            return Ok(Step::LookUp);
+            return Ok(Err(Need::Metadata));
         }
-        (queue.topic_id, queue.has_seen_topic) = (topic.id, true);
+
+        queue.topic_id = topic.id;
+        queue.has_seen_topic = true;
         let Some(leader) = topic.leader(partition.partition) else {
-            return Ok(Step::NoLeader);
+            return Ok(Err(Need::Leader));
         };
-        let has_sequence = queue.sequence.is_some();
-        if self.settings.is_idempotent && !has_sequence {
+
+        // After an unclean election, the new leader may not know this producer.
+        if queue.lane.is_some_and(|lane| lane.leader != leader.broker) {
+            queue.confirmed_at = None;
+        }
+
+        if queue.sequence.is_none() && self.settings.is_idempotent {
             let Some(producer) = self.id else {
-                return Ok(Step::Identify);
+                return Ok(Err(Need::ProducerId));
             };
             self.queue(partition).sequence = Some(Sequence { producer, number: 0 });
         }
-        if self.settings.transactional_id().is_some() && !self.joined.contains(partition) {
-            return Ok(Step::Join);
+
+        if self.is_transactional() && !self.partitions_in_transaction.contains(partition) {
+            return Ok(Err(Need::Transaction));
         }
-        let bytes = match self.queue(partition).attempt().stamped.clone() {
-            Some(stamped) => stamped,
-            None => {
-                self.fit(partition)?;
-                self.stamp(partition)
-            }
-        };
-        Ok(Step::Send {
-            leader: leader.broker,
-            delivery: (partition.clone(), topic.id, bytes),
-        })
+        Ok(Ok(leader.broker))
+    }
+
+    pub(super) fn link(&mut self, leader: i32) -> &mut Link {
+        self.links.entry(leader).or_insert_with(|| Link::new(&self.settings))
+    }
+
+    fn choose_lane(&mut self, partition: &TopicPartition, leader: i32) -> Lane {
+        // At a distance, a second connection costs round trips, and the broker is not the bottleneck.
+        if self.queue(partition).connection.is_none()
+            && self.second_admin.is_some()
+            && self.link(leader).is_busy_and_fast()
+            && self.admin.is_near()
+        {
+            self.queue(partition).connection = Some(self.link(leader).assign_connection());
+        }
+
+        Lane {
+            leader,
+            connection: self.queue(partition).connection.unwrap_or(0),
+        }
     }
 
     fn request_overhead(&self) -> usize {
@@ -113,22 +193,19 @@ impl Producer {
         REQUEST_OVERHEAD + client_id.len() + self.settings.transactional_id().map_or(0, str::len)
     }
 
-    /// Splits the first batch until it is smaller than all that are known to be too large.
-    fn fit(&mut self, partition: &TopicPartition) -> Result<(), Error> {
-        let (limit, splits) = (self.settings.max_request_bytes, self.settings.splits);
-        let overhead = self.request_overhead() + BATCH_OVERHEAD + partition.topic.len();
-        let room = limit.map_or(usize::MAX, |limit| limit.saturating_sub(overhead));
-        let queue = self.queue(partition);
-        let too_large = queue.too_large_bytes.min(room).max(1);
-        let damaged = |e: RecordError| Error::Record {
-            partition: partition.clone(),
-            cause: e.into(),
-        };
-        let mut bytes = queue.batches[0].bytes.len();
-        while splits && bytes >= too_large && queue.split_first(bytes / too_large + 1).map_err(damaged)? {
-            bytes = queue.batches[0].bytes.len();
+    /// Splits a batch until the topic, the request and the link can take it.
+    fn fit(&mut self, partition: &TopicPartition, index: usize, leader: i32) -> Result<(), Error> {
+        if self.settings.splits {
+            let damaged = |e: RecordError| Error::Record {
+                partition: partition.clone(),
+                cause: e.into(),
+            };
+            self.split_to_limits(partition, index).map_err(damaged)?;
+            self.split_to_link(partition, index, leader).map_err(damaged)?;
         }
-        match limit {
+
+        let bytes = self.queue(partition).batches[index].bytes.len();
+        match self.settings.max_request_bytes {
             Some(limit) if bytes > limit => Err(Error::ExceedsRequestSize {
                 topic: partition.topic.clone(),
                 bytes,
@@ -138,75 +215,126 @@ impl Producer {
         }
     }
 
-    /// Gives the first batch its numbers.
-    fn stamp(&mut self, partition: &TopicPartition) -> Bytes {
+    fn split_to_limits(&mut self, partition: &TopicPartition, index: usize) -> Result<(), RecordError> {
+        let overhead = self.request_overhead() + BATCH_OVERHEAD + partition.topic.len();
+        let room = self
+            .settings
+            .max_request_bytes
+            .unwrap_or(usize::MAX)
+            .saturating_sub(overhead);
+
+        let queue = self.queue(partition);
+        let too_large = queue.too_large_bytes.min(room).max(1);
+        loop {
+            let bytes = queue.batches[index].bytes.len();
+            if bytes < too_large || !queue.split_evenly(index, bytes / too_large + 1)? {
+                return Ok(());
+            }
+        }
+    }
+
+    fn split_to_link(&mut self, partition: &TopicPartition, index: usize, leader: i32) -> Result<(), RecordError> {
+        let link = self.link(leader);
+        if !link.is_limiting() {
+            return Ok(());
+        }
+        let request_bytes = link.request_bytes;
+        let is_measured = link.is_measured();
+
+        // Compressing again is only worth it on a link that has proved to be slow. A batch of an earlier producer is
+        // only recognized as a duplicate with the same records.
+        let queue = self.queue(partition);
+        let batch = &queue.batches[index];
+        if batch.bytes.len() > request_bytes && (is_measured || !batch.is_compressed()) && queue.inherited_records == 0
+        {
+            queue.split_off(index, request_bytes)?;
+        }
+        Ok(())
+    }
+
+    /// Numbers a batch, and adds it to the last request of its lane, or to a new one.
+    fn load(&mut self, partition: &TopicPartition, index: usize, lane: Lane, loads: &mut Vec<Load>) {
         let is_transactional = self.is_transactional();
         let queue = self.queue(partition);
-        let (first, sequence) = (&mut queue.batches[0], queue.sequence);
-        let (producer, number) = match sequence {
-            Some(Sequence { producer, number }) => ((producer.id, producer.epoch), number),
-            // A batch of a copy still has the numbers of its source.
-            None => ((-1, -1), -1),
+        queue.attempt();
+        queue.lane = Some(lane);
+
+        let topic_id = queue.topic_id;
+        let sequence = queue.sequence_of(index);
+        let batch = &mut queue.batches[index];
+        let is_renumbered = batch.stamp(sequence, is_transactional);
+        batch.state = State::InFlight;
+        let part = batch.part(partition);
+
+        let bytes = BATCH_OVERHEAD + partition.topic.len() + part.bytes.len();
+        let overhead = self.request_overhead();
+        let link = self.link(lane.leader);
+        link.bytes_in_flight += bytes;
+
+        let has_room = |load: &mut Load| {
+            overhead + load.bytes + bytes <= link.request_bytes && load.batches.len() < MAX_REQUEST_BATCHES
         };
-        // This copies the bytes only if the caller has kept them, too.
-        let bytes = Vec::from(std::mem::take(&mut first.bytes));
-        first.bytes = batch::stamped(bytes, 0, producer, number, is_transactional).into();
-        let (part, stamped) = (first.part(partition), first.bytes.clone());
-        queue.attempt().stamped = Some(stamped.clone());
-        self.numbered.push(Numbered { part, sequence });
-        stamped
-    }
-
-    /// Adds a batch to the last request for its leader, or to a new one.
-    fn pack(&self, loads: &mut Vec<Load>, delivery: Delivery) {
-        let (partition, _, batch) = &delivery;
-        let bytes = BATCH_OVERHEAD + partition.topic.len() + batch.len();
-        let room = self.settings.request_bytes().saturating_sub(self.request_overhead());
-        let has_room = |load: &Load| load.bytes + bytes <= room && load.deliveries.len() < MAX_REQUEST_BATCHES;
-        let mut load = loads.pop_if(|last| has_room(last)).unwrap_or_default();
+        let mut load = loads.pop_if(has_room).unwrap_or_default();
         load.bytes += bytes;
-        load.deliveries.push(delivery);
+        load.backlog_bytes = link.bytes_in_flight;
+        load.deliveries.push((partition.clone(), topic_id, part.bytes.clone()));
+        load.batches.push(SentBatch {
+            partition: partition.clone(),
+            id: part.batch,
+            first_record: part.records.start,
+        });
         loads.push(load);
+
+        if is_renumbered {
+            self.numbered.push(Numbered { part, sequence });
+        }
     }
 
-    fn send(&mut self, leader: i32, Load { deliveries, bytes }: Load) {
-        let lane = self.lanes.as_mut().map(|lanes| lanes.choose(leader, bytes));
+    fn send(&mut self, lane: Lane, load: Load) {
+        let turn = self.link(lane.leader).next_turn(lane.connection);
+        let second_admin = self.second_admin.as_ref().filter(|_| lane.connection > 0);
         // If the leader is gone, it has to be looked up again.
-        let admin = lane.as_deref().unwrap_or(&self.admin).once();
+        let admin = second_admin.unwrap_or(&self.admin).once();
         let transactional_id = self.settings.transactional_id().map(str::to_owned);
+
         let call = async move {
-            let results = request::produce(&admin, transactional_id.as_deref(), leader, &deliveries).await;
-            drop(lane);
-            let partitions = deliveries.into_iter().map(|(partition, ..)| partition);
-            Answer::Produced(partitions.zip(results).collect())
+            let sent_at = Instant::now();
+            let transactional_id = transactional_id.as_deref();
+            let results = request::produce_in_turn(&admin, transactional_id, lane.leader, &load.deliveries, turn).await;
+
+            Response::Produced(Produced {
+                leader: lane.leader,
+                bytes: load.bytes,
+                backlog_bytes: load.backlog_bytes,
+                latency: sent_at.elapsed(),
+                batches: load.batches,
+                results,
+            })
         };
         self.calls.push(call.boxed());
     }
 
     fn look_up(&mut self, partitions: Vec<TopicPartition>) {
-        if partitions.is_empty() {
-            return;
-        }
         let names = BTreeSet::from_iter(partitions.iter().map(|partition| partition.topic.clone()));
         let names: Vec<Arc<str>> = names.into_iter().collect();
-        let (destinations, creates) = (self.destinations.clone(), self.settings.missing_topics.creates);
-        let call = async move { Answer::LookedUp(partitions, destinations.look_up(&names, creates).await) };
+        let destinations = self.destinations.clone();
+        let creates = self.settings.missing_topics.creates;
+
+        let call = async move { Response::LookedUp(partitions, destinations.look_up(&names, creates).await) };
         self.calls.push(call.boxed());
     }
 
     fn identify(&mut self, partitions: Vec<TopicPartition>) {
-        if !partitions.is_empty() {
-            let admin = self.admin.clone();
-            let call = async move { Answer::Identified(partitions, transaction::new_id(&admin).await) };
-            self.calls.push(call.boxed());
-        }
+        let admin = self.admin.clone();
+        let call = async move { Response::Identified(partitions, transaction::new_id(&admin).await) };
+        self.calls.push(call.boxed());
     }
 
     fn join(&mut self, partitions: Vec<TopicPartition>) {
-        if let Some(transaction) = self.transaction().filter(|_| !partitions.is_empty()) {
+        if let Some(transaction) = self.transaction() {
             let call = async move {
                 let added = transaction.add(&partitions).await;
-                Answer::Joined(partitions, added)
+                Response::Joined(partitions, added)
             };
             self.calls.push(call.boxed());
         }

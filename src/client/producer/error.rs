@@ -133,14 +133,25 @@ pub(super) enum Meaning {
         may_be_written: bool,
     },
     /// The broker has forgotten the producer, as Kafka before 2.4 does once retention has removed its records.
-    Forgotten,
+    UnknownProducerId,
     /// The broker expects other numbers, or another epoch.
-    OutOfStep,
+    OutOfOrderSequence,
+    /// The broker has seen these sequence numbers, but no longer knows their offsets.
+    DuplicateSequence,
     /// The transaction cannot go on.
     Fenced,
     Fatal {
         may_be_written: bool,
     },
+}
+
+impl Meaning {
+    pub fn may_be_written(self) -> bool {
+        match self {
+            Self::Retriable { may_be_written } | Self::Fatal { may_be_written } => may_be_written,
+            other => other == Self::DuplicateSequence,
+        }
+    }
 }
 
 pub(super) fn meaning(error: &ApiError) -> Meaning {
@@ -149,13 +160,12 @@ pub(super) fn meaning(error: &ApiError) -> Meaning {
         E::MESSAGE_TOO_LARGE | E::RECORD_LIST_TOO_LARGE => Meaning::TooLarge,
         // Older brokers call a record corrupt that has no key for a compacted topic.
         E::INVALID_RECORD | E::INVALID_TIMESTAMP | E::CORRUPT_MESSAGE => Meaning::BadRecord,
-        E::UNKNOWN_PRODUCER_ID => Meaning::Forgotten,
-        E::OUT_OF_ORDER_SEQUENCE_NUMBER | E::INVALID_PRODUCER_EPOCH => Meaning::OutOfStep,
-        E::PRODUCER_FENCED
-        | E::INVALID_PRODUCER_ID_MAPPING
-        | E::INVALID_TXN_STATE
-        | E::TRANSACTION_ABORTABLE
-        | E::DUPLICATE_SEQUENCE_NUMBER => Meaning::Fenced,
+        E::UNKNOWN_PRODUCER_ID => Meaning::UnknownProducerId,
+        E::OUT_OF_ORDER_SEQUENCE_NUMBER | E::INVALID_PRODUCER_EPOCH => Meaning::OutOfOrderSequence,
+        E::PRODUCER_FENCED | E::INVALID_PRODUCER_ID_MAPPING | E::INVALID_TXN_STATE | E::TRANSACTION_ABORTABLE => {
+            Meaning::Fenced
+        }
+        E::DUPLICATE_SEQUENCE_NUMBER => Meaning::DuplicateSequence,
         // These come before the batch is appended.
         E::UNKNOWN_TOPIC_OR_PARTITION | E::UNKNOWN_TOPIC_ID | E::NOT_ENOUGH_REPLICAS => {
             Meaning::Retriable { may_be_written: false }
@@ -171,6 +181,6 @@ pub(super) fn meaning(error: &ApiError) -> Meaning {
 pub fn is_about_the_producer(error: &ApiError) -> bool {
     matches!(
         meaning(error),
-        Meaning::Forgotten | Meaning::OutOfStep | Meaning::Fenced
+        Meaning::UnknownProducerId | Meaning::OutOfOrderSequence | Meaning::DuplicateSequence | Meaning::Fenced
     )
 }

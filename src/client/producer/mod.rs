@@ -11,29 +11,35 @@
 //! # }
 //! ```
 //!
-//! Each partition has one batch under way, and a request carries those of all partitions of a leader. So a batch that is
-//! refused can be split, and one that is lost sent again, without changing the order. Records always wait for all in-sync
-//! replicas.
+//! A request carries one batch for each partition of a leader, and an idempotent producer has up to five batches per
+//! partition in flight. Retries and splits keep their order. Records always wait for all in-sync replicas.
 //!
 //! - `outbox` puts records into batches. A copy has batches already, and uses [`Producer::push`].
-//! - `dispatch` sends the first batch of each `queue`, and `answers` acts on what comes back, by the table in `error`.
+//! - `dispatch` sends the batches of each `queue`, as far as the `link` to its leader has room.
+//! - `responses` acts on what comes back, by the table in `error`, and `retries` backs off or gives up.
 //! - `destination` knows the topics and their leaders.
 //! - `stream` takes records one by one, as a console producer does.
+//! - `backlog`, `record`, `record_size` and `topic_wait` also serve the producers on librdkafka.
 
-mod answers;
+pub(crate) mod backlog;
+mod batch;
 mod destination;
 mod dispatch;
 mod error;
-mod lanes;
+mod link;
 mod outbox;
 mod queue;
+pub mod record;
+pub mod record_size;
 pub(crate) mod request;
+mod responses;
+mod retries;
 mod settings;
-#[cfg(feature = "librdkafka")]
 pub mod stream;
+pub(crate) mod topic_wait;
 mod transaction;
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::future::poll_fn;
 use std::ops::Range;
 use std::sync::Arc;
@@ -43,14 +49,17 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
+use indexmap::IndexSet;
 use kt_formats::TopicPartition;
 use uuid::Uuid;
 
-use self::answers::Answer;
+use self::batch::Batch;
 pub use self::destination::{Destination, Destinations, partition_of};
 pub use self::error::{Error, is_about_the_producer};
+use self::link::Link;
 pub use self::outbox::{OnRefusal, Outbox, Outgoing, Receipt};
-use self::queue::{Batch, Queue};
+use self::queue::Queue;
+use self::responses::Response;
 use self::settings::Settings;
 pub use self::settings::{Identity, Options};
 use crate::admin::Admin;
@@ -90,16 +99,47 @@ pub struct Part {
 /// All in-sync replicas have a part.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Written {
-    /// That of its first record.
+    /// That of its first record. See [`Written::known_offset`].
     pub offset: i64,
     /// The time that has replaced the records' own, in a topic with `LogAppendTime`.
     pub log_append_time_ms: Option<i64>,
+}
+
+impl Written {
+    const UNKNOWN_OFFSET: i64 = -1;
+
+    /// `None` if the broker has only confirmed that a retry was a duplicate. `offset` is then -1, as in Java.
+    pub fn known_offset(&self) -> Option<i64> {
+        (self.offset != Self::UNKNOWN_OFFSET).then_some(self.offset)
+    }
+}
+
+/// An entry of a response's `record_errors` (KIP-467).
+#[derive(Clone, Debug)]
+struct InvalidRecord {
+    /// Within its part.
+    index: usize,
+    message: Option<String>,
 }
 
 #[derive(Clone, Debug)]
 pub struct Outcome {
     pub part: Part,
     pub result: Result<Written, Error>,
+    /// Whether the topic may have the records despite an error, for example because a response was lost.
+    pub may_be_written: bool,
+    record_errors: Vec<InvalidRecord>,
+}
+
+impl Outcome {
+    fn written(part: Part, written: Written) -> Self {
+        Self {
+            part,
+            result: Ok(written),
+            may_be_written: true,
+            record_errors: Vec::new(),
+        }
+    }
 }
 
 /// A part with the numbers that it will be sent with. Without idempotence, it has none.
@@ -113,8 +153,8 @@ pub struct Numbered {
 pub enum Progress {
     /// These go out with the next call. A caller that has to find them again after a crash can note them first.
     Numbered(Vec<Numbered>),
-    /// Nothing after these in their partitions goes out before the next call. After a record that is refused, the
-    /// others go on. After any other error, all that were queued for the partition fail, too.
+    /// Nothing that follows a failed part is written before the next call. After a record that is refused, the others
+    /// continue. After any other error, all that were queued for the partition fail, too.
     Done(Vec<Outcome>),
     /// Every batch has its outcomes.
     Idle,
@@ -122,18 +162,19 @@ pub enum Progress {
 
 pub struct Producer {
     admin: Admin,
-    /// Without them, it has one connection to each leader.
-    lanes: Option<lanes::Lanes>,
+    /// Without it, the producer has one connection to each leader.
+    second_admin: Option<Admin>,
+    /// By leader.
+    links: HashMap<i32, Link>,
     settings: Settings,
     destinations: Destinations,
     /// For partitions that have no sequence yet.
     id: Option<ProducerId>,
     queues: HashMap<TopicPartition, Queue>,
-    /// The partitions that have batches, and wait for no call.
-    ready: BTreeSet<TopicPartition>,
-    calls: FuturesUnordered<BoxFuture<'static, Answer>>,
-    /// The partitions of the open transaction.
-    joined: HashSet<TopicPartition>,
+    /// The partitions that may be able to send.
+    ready: IndexSet<TopicPartition>,
+    calls: FuturesUnordered<BoxFuture<'static, Response>>,
+    partitions_in_transaction: HashSet<TopicPartition>,
     /// What the caller has not been told yet.
     numbered: Vec<Numbered>,
     outcomes: Vec<Outcome>,
@@ -162,10 +203,11 @@ impl Producer {
                 settings,
                 id,
                 queues: HashMap::new(),
-                ready: BTreeSet::new(),
-                lanes: None,
+                ready: IndexSet::new(),
+                second_admin: None,
+                links: HashMap::new(),
                 calls: FuturesUnordered::new(),
-                joined: HashSet::new(),
+                partitions_in_transaction: HashSet::new(),
                 numbered: Vec::new(),
                 outcomes: Vec::new(),
                 batches: 0,
@@ -198,7 +240,19 @@ impl Producer {
 
     /// Goes on with the numbers of an earlier producer, whose last batch may still be on its way.
     pub fn resume(&mut self, partition: &TopicPartition, sequence: Sequence) {
-        self.queue(partition).resume(sequence);
+        self.resume_with_unconfirmed(partition, sequence, 1);
+    }
+
+    /// Like [`Self::resume`], if batches with up to so many records in all may still be on their way.
+    pub fn resume_with_unconfirmed(&mut self, partition: &TopicPartition, sequence: Sequence, records: usize) {
+        let queue = self.queue(partition);
+        queue.sequence = Some(sequence);
+        queue.inherited_records = records;
+    }
+
+    /// Lets the producer open a second connection to a nearby leader that gets much data.
+    pub fn allow_second_connections(&mut self) {
+        self.second_admin = Some(self.admin.with_separate_connections());
     }
 
     /// Queues a batch of magic 2. Nothing is sent before [`Producer::next`].
@@ -216,6 +270,12 @@ impl Producer {
         id
     }
 
+    /// Queues a batch in the place of one that has just failed.
+    fn push_front(&mut self, partition: &TopicPartition, id: BatchId, bytes: Bytes) {
+        self.queue(partition).batches.push_front(Batch::new(id, bytes));
+        self.ready.insert(partition.clone());
+    }
+
     /// The partitions that it is told about stay, because it could not know them again.
     fn forget_partitions(&mut self) {
         if self.settings.renews_ids() && self.settings.follows_recreated {
@@ -228,10 +288,15 @@ impl Producer {
         self.ready.is_empty() && self.calls.is_empty() && self.outcomes.is_empty()
     }
 
-    /// Drops the batches that are not under way. They get no outcomes.
+    /// Drops the batches that have not been sent. They get no outcomes.
     pub fn discard_queued(&mut self) {
-        self.ready.clear();
         self.queues.values_mut().for_each(Queue::discard);
+
+        // A retry still has to establish its outcome. What is left of a split batch would follow a refused record.
+        self.ready.retain(|partition| {
+            let queue = &self.queues[partition];
+            !queue.batches.is_empty() && !queue.is_split_in_doubt
+        });
     }
 
     /// Drops all batches, also those that were just numbered. The producer must not be used again.
@@ -260,13 +325,13 @@ impl Producer {
                 continue;
             }
             match ready!(self.calls.poll_next_unpin(context)) {
-                Some(answer) => self.take(answer),
+                Some(response) => self.handle(response),
                 None => return Poll::Ready(Progress::Idle),
             }
         }
     }
 
-    /// Sends all that was pushed, and returns the outcomes. After the first error, it only waits for what is under way.
+    /// Sends all that was pushed, and returns the outcomes. After the first error, it only waits for the batches in flight.
     pub fn flush(&mut self) -> BoxFuture<'_, Vec<Outcome>> {
         async move {
             let mut all = Vec::new();

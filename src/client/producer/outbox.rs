@@ -10,8 +10,8 @@ use kt_formats::record::{BatchOptions, Compression, RecordBatchBuilder, RecordEr
 use kt_java::lang::now_ms;
 use tokio::time::Instant;
 
+use super::batch::parse;
 use super::destination::Destination;
-use super::queue::parse;
 use super::{BatchId, Error, Outcome, Producer, Progress, Written};
 
 /// Well below what brokers take by default.

@@ -1,96 +1,40 @@
-//! The batches that wait for one partition, and its sequence numbers.
+//! The batches of one partition, and their sequence numbers.
+//!
+//! Up to five batches are in flight. If one fails, the broker rejects the later ones, because their sequence numbers leave
+//! a gap. The queue waits for all responses, and then resumes at the batch that failed.
 
 use std::collections::VecDeque;
-use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
-use bytes::Bytes;
-use kt_formats::TopicPartition;
-use kt_formats::record::{self, BatchHeader, BatchOptions, RecordBatchBuilder, RecordError};
+use kt_formats::record::RecordError;
+use kt_formats::record::batch::increment_sequence;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::{BatchId, Part, Sequence};
+use super::Sequence;
+use super::batch::{Batch, State};
+use super::link::Lane;
+use super::request::Rejection;
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
 use crate::waits::Wait;
 
-/// A batch that was pushed, or a part of it.
-#[derive(Debug)]
-pub(super) struct Batch {
-    id: BatchId,
-    pub records: Range<usize>,
-    pub bytes: Bytes,
-}
-
-impl Batch {
-    pub fn new(id: BatchId, bytes: Bytes) -> Self {
-        let count = bytes
-            .first_chunk()
-            .map_or(0, |header| BatchHeader::parse(header).record_count);
-        Self {
-            id,
-            records: 0..usize::try_from(count).unwrap_or(0),
-            bytes,
-        }
-    }
-
-    pub fn part(&self, partition: &TopicPartition) -> Part {
-        Part {
-            batch: self.id,
-            partition: partition.clone(),
-            records: self.records.clone(),
-            bytes: self.bytes.clone(),
-        }
-    }
-
-    /// Deals its records out to about so many batches, in their order.
-    fn split(&self, count: usize) -> Result<Vec<Self>, RecordError> {
-        let whole = parse(&self.bytes)?;
-        let options = BatchOptions {
-            compression: whole.header.compression()?,
-            ..BatchOptions::default()
-        };
-        let (mut records, mut parts) = (whole.records()?, Vec::new());
-        let step = self.records.len().div_ceil(count);
-        for first in self.records.clone().step_by(step) {
-            let own = first..self.records.end.min(first + step);
-            let mut builder = RecordBatchBuilder::new(options.clone());
-            for _ in own.clone() {
-                builder.append_record(&records.next().ok_or_else(cut_off)??);
-            }
-            parts.push(Self {
-                id: self.id,
-                records: own,
-                bytes: builder.build(),
-            });
-        }
-        Ok(parts)
-    }
-}
-
-fn cut_off() -> RecordError {
-    RecordError::Corrupt("a batch is cut off".to_owned())
-}
-
-pub(super) fn parse(bytes: &[u8]) -> Result<record::Batch<'_>, RecordError> {
-    record::Batch::parse(bytes)?.ok_or_else(cut_off)
-}
+/// A broker recognizes a duplicate among the last five batches of a producer.
+pub(super) const MAX_IN_FLIGHT: usize = 5;
+/// After so long without a write, the broker may have expired the producer's state.
+const CONFIRMATION_TIME: Duration = Duration::from_secs(10);
 
 /// The attempts to write the first batch of a queue.
 #[derive(Debug)]
 pub(super) struct Attempt {
     pub since: Instant,
-    /// The batch with its numbers.
-    pub stamped: Option<Bytes>,
-    /// Then it must be sent again exactly as it was.
-    pub may_be_written: bool,
     /// Since when the brokers do not know its topic or partition.
     pub missing_since: Option<Instant>,
-    /// The last error that may pass.
+    /// The last retriable error.
     pub obstacle: Option<ApiError>,
     pub is_logged: bool,
-    /// Shared by the partitions that have failed together, so that the user is told of them in one line.
+    /// Shared by the partitions that have failed together, so that they are reported in one line.
     pub wait: Option<Arc<Wait>>,
 }
 
@@ -98,12 +42,18 @@ pub(super) struct Attempt {
 pub(super) struct Queue {
     pub batches: VecDeque<Batch>,
     pub attempt: Option<Attempt>,
-    /// Whether a call or a pause is under way for it.
+    /// Whether it waits for metadata, a producer id, the transaction coordinator or the end of a backoff.
     pub is_waiting: bool,
+    /// Where the last batch was sent.
+    pub lane: Option<Lane>,
+    /// Which of its leader's two connections it takes, once there are two.
+    pub connection: Option<usize>,
     /// That of the first batch.
     pub sequence: Option<Sequence>,
-    /// Whether an earlier producer may have used that sequence for other records.
-    pub is_inherited: bool,
+    /// When the leader last accepted a batch, unless an error has occurred since.
+    pub confirmed_at: Option<Instant>,
+    /// How many of the next sequence numbers an earlier producer may have used for other batches.
+    pub inherited_records: usize,
     /// Whether the first batches are parts of one that may have been written whole. If it was, the broker rejects their
     /// sequence numbers. If it accepts the first part, it was not.
     pub is_split_in_doubt: bool,
@@ -123,8 +73,11 @@ impl Queue {
             batches: VecDeque::new(),
             attempt: None,
             is_waiting: false,
+            lane: None,
+            connection: None,
             sequence: None,
-            is_inherited: false,
+            confirmed_at: None,
+            inherited_records: 0,
             is_split_in_doubt: false,
             topic_id: Uuid::nil(),
             has_seen_topic: false,
@@ -134,15 +87,9 @@ impl Queue {
         }
     }
 
-    pub fn resume(&mut self, sequence: Sequence) {
-        (self.sequence, self.is_inherited) = (Some(sequence), true);
-    }
-
     pub fn attempt(&mut self) -> &mut Attempt {
         self.attempt.get_or_insert_with(|| Attempt {
             since: Instant::now(),
-            stamped: None,
-            may_be_written: false,
             missing_since: None,
             obstacle: None,
             is_logged: false,
@@ -150,8 +97,62 @@ impl Queue {
         })
     }
 
+    fn window(&self) -> impl Iterator<Item = &Batch> {
+        self.batches.iter().take(MAX_IN_FLIGHT)
+    }
+
+    pub fn has_in_flight(&self) -> bool {
+        self.window().any(|batch| matches!(batch.state, State::InFlight))
+    }
+
+    /// Whether the broker has accepted a batch that comes after the first.
+    pub fn has_later_write(&self) -> bool {
+        self.batches
+            .iter()
+            .any(|batch| matches!(batch.state, State::Written(_)))
+    }
+
+    /// The index of the batch that can be sent now.
+    pub fn next_to_send(&self, max_in_flight: usize) -> Option<usize> {
+        if self.is_waiting || self.window().any(|batch| matches!(batch.state, State::Rejected(_))) {
+            return None;
+        }
+
+        // A broker without state for a producer accepts any sequence number, so the second batch could overtake a first
+        // one that fails (KAFKA-14312).
+        let is_confirmed = self.confirmed_at.is_some_and(|at| at.elapsed() < CONFIRMATION_TIME);
+        let limit = if is_confirmed { max_in_flight } else { 1 };
+
+        self.window()
+            .take(limit)
+            .position(|batch| matches!(batch.state, State::Queued))
+    }
+
+    pub fn sequence_of(&self, index: usize) -> Option<Sequence> {
+        let first = self.sequence?;
+        let counts = self.batches.iter().take(index).map(Batch::record_count);
+
+        Some(Sequence {
+            number: counts.fold(first.number, increment_sequence),
+            ..first
+        })
+    }
+
+    /// Returns the first batch's rejection, and queues all rejected batches again. The later errors follow from it.
+    pub fn take_rejection(&mut self) -> Option<Rejection> {
+        let mut first = None;
+        for batch in self.batches.iter_mut().take(MAX_IN_FLIGHT) {
+            match std::mem::replace(&mut batch.state, State::Queued) {
+                State::Rejected(rejection) => first = first.or(Some(rejection)),
+                other => batch.state = other,
+            }
+        }
+        first
+    }
+
+    /// Whether any of the batches may have been written.
     pub fn may_be_written(&self) -> bool {
-        self.is_split_in_doubt || self.attempt.as_ref().is_some_and(|attempt| attempt.may_be_written)
+        self.is_split_in_doubt || self.batches.iter().any(|batch| batch.may_be_written)
     }
 
     /// Whether the first two batches are parts of one that may have been written whole.
@@ -166,27 +167,45 @@ impl Queue {
         self.batches.pop_front()
     }
 
-    /// Replaces the first batch with about so many. Returns false if it has only one record.
-    pub fn split_first(&mut self, count: usize) -> Result<bool, RecordError> {
-        let Some(first) = self.batches.front().filter(|first| first.records.len() > 1) else {
+    /// Replaces a batch with about so many of equal size. Returns false if it has only one record.
+    pub fn split_evenly(&mut self, index: usize, parts: usize) -> Result<bool, RecordError> {
+        let count = self.batches[index].records.len().div_ceil(parts);
+        self.split(index, count, count)
+    }
+
+    /// Splits about so many bytes off the front of a batch.
+    pub fn split_off(&mut self, index: usize, bytes: usize) -> Result<bool, RecordError> {
+        let batch = &self.batches[index];
+        let count = batch.records.len().div_ceil(batch.bytes.len().div_ceil(bytes));
+        self.split(index, count, batch.records.len())
+    }
+
+    fn split(&mut self, index: usize, first_count: usize, later_count: usize) -> Result<bool, RecordError> {
+        let batch = &self.batches[index];
+        if first_count >= batch.records.len() {
             return Ok(false);
-        };
-        let parts = first.split(count)?;
-        self.is_split_in_doubt = self.may_be_written();
-        self.pop();
+        }
+
+        let parts = batch.split(first_count, later_count)?;
+        self.is_split_in_doubt |= batch.may_be_written;
+
+        self.batches.remove(index);
         for part in parts.into_iter().rev() {
-            self.batches.push_front(part);
+            self.batches.insert(index, part);
         }
         Ok(true)
     }
 
-    /// Keeps only a batch that has been sent.
+    /// Keeps only the batches whose sequence numbers may be taken.
     pub fn discard(&mut self) {
-        let is_sent = self.is_waiting && self.attempt.as_ref().is_some_and(|attempt| attempt.stamped.is_some());
-        if is_sent || self.may_be_written() {
-            self.batches.truncate(1);
-        } else {
-            self.batches.clear();
+        let is_sent = |batch: &Batch| batch.may_be_written || !matches!(batch.state, State::Queued);
+        let kept = match self.is_split_in_doubt {
+            true => 1,
+            false => self.batches.iter().rposition(is_sent).map_or(0, |last| last + 1),
+        };
+
+        self.batches.truncate(kept);
+        if self.batches.is_empty() {
             self.attempt = None;
         }
     }

@@ -4,16 +4,19 @@ use std::collections::{BTreeMap, HashMap};
 
 use bytes::Bytes;
 use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use kt_formats::wire::messages::produce_response::PartitionProduceResponse;
-use kt_formats::wire::messages::{InitProducerIdRequest, ProduceRequest, TopicName, TransactionalId};
+use kt_formats::wire::messages::{InitProducerIdResponse, ProduceRequest, TopicName, TransactionalId};
 use kt_formats::wire::protocol::StrBytes;
+use parking_lot::Mutex;
 use uuid::Uuid;
 
-use super::Written;
+use super::link::Turn;
+use super::{InvalidRecord, Written};
 use crate::ApiError;
 use crate::admin::Admin;
-use crate::net::router::{Target, Verdict};
+use crate::net::router::{Target, Verdict, producer_id_request};
 
 /// The first Produce version that identifies topics by id instead of name.
 const FIRST_VERSION_WITH_TOPIC_IDS: i16 = 13;
@@ -23,20 +26,44 @@ const LAST_VERSION_BEFORE_KIP_890: i16 = 11;
 /// A batch for a partition, with the id of its topic.
 pub type Delivery = (TopicPartition, Uuid, Bytes);
 
+/// Why a batch has not been acknowledged.
+#[derive(Clone, Debug)]
+pub(super) struct Rejection {
+    pub cause: ApiError,
+    /// False if the request never left the client.
+    pub was_sent: bool,
+    pub record_errors: Vec<InvalidRecord>,
+}
+
+impl From<ApiError> for Rejection {
+    fn from(cause: ApiError) -> Self {
+        Self {
+            cause,
+            was_sent: true,
+            record_errors: Vec::new(),
+        }
+    }
+}
+
+/// One for each batch of a request.
+pub(super) type Results = Vec<Result<Written, Rejection>>;
+
 impl Admin {
     /// Gets the id and the epoch of a new idempotent producer.
     ///
     /// # Errors
     /// The cluster refuses, or does not answer.
     pub async fn new_producer(&self) -> Result<(i64, i16), ApiError> {
-        let request = InitProducerIdRequest::default()
-            .with_transactional_id(None)
-            .with_transaction_timeout_ms(i32::MAX);
-        let judge =
-            |response: &kt_formats::wire::messages::InitProducerIdResponse| Verdict::of_code(response.error_code);
-        let response = self
-            .request("initProducerId", Target::Any, |_| request.clone(), judge)
-            .await?;
+        let prefetched = self.router.take_prefetched_producer_id();
+        let response = match prefetched.filter(|response| response.error_code == ErrorCode::NONE.code()) {
+            Some(response) => response,
+            None => {
+                let judge = |response: &InitProducerIdResponse| Verdict::of_code(response.error_code);
+                self.request("initProducerId", Target::Any, |_| producer_id_request(), judge)
+                    .await?
+            }
+        };
+
         ApiError::check(response.error_code, None)?;
         Ok((response.producer_id.0, response.producer_epoch))
     }
@@ -54,8 +81,11 @@ impl Admin {
         leader: i32,
         batches: &[Delivery],
     ) -> Vec<Result<i64, ApiError>> {
-        let results = produce(self, transactional_id, leader, batches).await.into_iter();
-        results.map(|result| result.map(|written| written.offset)).collect()
+        let offset = |result: Result<Written, Rejection>| Ok(result.map_err(|rejection| rejection.cause)?.offset);
+        match produce(self, transactional_id, leader, batches, &|| {}).await {
+            Ok(results) => results.into_iter().map(offset).collect(),
+            Err(e) => vec![Err(e); batches.len()],
+        }
     }
 }
 
@@ -81,22 +111,66 @@ fn request(version: i16, batches: &[Delivery]) -> ProduceRequest {
         .with_topic_data(topics.into_values().collect())
 }
 
-fn written(response: &PartitionProduceResponse) -> Result<Written, ApiError> {
-    ApiError::check(response.error_code, response.error_message.as_deref())?;
+fn written(response: &PartitionProduceResponse) -> Result<Written, Rejection> {
+    if let Err(cause) = ApiError::check(response.error_code, response.error_message.as_deref()) {
+        let record_errors = response.record_errors.iter().filter_map(|error| {
+            Some(InvalidRecord {
+                index: usize::try_from(error.batch_index).ok()?,
+                message: error.batch_index_error_message.as_ref().map(ToString::to_string),
+            })
+        });
+        return Err(Rejection {
+            record_errors: record_errors.collect(),
+            ..cause.into()
+        });
+    }
+
     Ok(Written {
         offset: response.base_offset,
         log_append_time_ms: Some(response.log_append_time_ms).filter(|ms| *ms >= 0),
     })
 }
 
-/// Sends one request, and returns a result for each batch.
-pub(super) async fn produce(
+/// Sends a request after the previous one of its connection. If that one could not be sent, this one fails, too.
+pub(super) async fn produce_in_turn(
     admin: &Admin,
     transactional_id: Option<&str>,
     leader: i32,
     batches: &[Delivery],
-) -> Vec<Result<Written, ApiError>> {
+    turn: Turn,
+) -> Result<Results, Rejection> {
+    // Returns whether the turn was still this request's.
+    let sent = Mutex::new(Some(turn.sent));
+    let pass_turn = |result| sent.lock().take().map(|sent| sent.send(result)).is_some();
+
+    let previous = match turn.previous {
+        Some(previous) => previous.await.unwrap_or(Ok(())),
+        None => Ok(()),
+    };
+    let on_send = || {
+        pass_turn(Ok(()));
+    };
+    let results = match previous {
+        Ok(()) => produce(admin, transactional_id, leader, batches, &on_send).await,
+        Err(e) => Err(e),
+    };
+
+    results.map_err(|cause| Rejection {
+        was_sent: !pass_turn(Err(cause.clone())),
+        ..cause.into()
+    })
+}
+
+/// Calls `on_send` when the request takes its place on the connection.
+async fn produce(
+    admin: &Admin,
+    transactional_id: Option<&str>,
+    leader: i32,
+    batches: &[Delivery],
+    on_send: &(dyn Fn() + Sync),
+) -> Result<Results, ApiError> {
     let make = |version| {
+        on_send();
         let id = transactional_id.map(|id| TransactionalId(StrBytes::from_string(id.to_owned())));
         let request = request(version, batches).with_transactional_id(id);
         request.with_timeout_ms(admin.timeout_ms())
@@ -105,10 +179,8 @@ pub(super) async fn produce(
     if transactional_id.is_some() {
         spec.versions.max = LAST_VERSION_BEFORE_KIP_890;
     }
-    let response = match admin.router.call(spec, make, |_| Verdict::Done).await {
-        Ok(response) => response,
-        Err(e) => return vec![Err(e); batches.len()],
-    };
+    let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+
     // A response names its topics as the request did.
     let (mut by_name, mut by_id) = (HashMap::new(), HashMap::new());
     for topic in &response.responses {
@@ -124,5 +196,5 @@ pub(super) async fn produce(
         let found = named.or_else(|| by_id.get(&(*id, partition.partition)));
         written(found.ok_or_else(|| ApiError::kafka("The broker's response has no result for the batch"))?)
     };
-    batches.iter().map(result).collect()
+    Ok(batches.iter().map(result).collect())
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use kt_formats::record::Compression;
 
 use super::destination::Destinations;
+use super::queue::MAX_IN_FLIGHT;
 use crate::admin::Admin;
 
 /// The size up to which batches share a request, without `max.request.size`.
@@ -51,6 +52,11 @@ pub(super) struct Settings {
     pub missing_topics: MissingTopics,
     pub follows_recreated: bool,
     pub splits: bool,
+    /// Whether a batch with invalid records fails as a whole, for a caller that removes them and pushes it again.
+    pub returns_invalid_batches: bool,
+    /// Batches per partition.
+    pub max_in_flight: usize,
+    pub request_timeout: Duration,
     /// `max.request.size`. Without it, only the broker limits a batch.
     pub max_request_bytes: Option<usize>,
     pub compression: Compression,
@@ -70,9 +76,19 @@ impl Settings {
     pub fn new(admin: &Admin, options: &Options) -> Self {
         let timeout = options.timeout.or(millis(admin, "delivery.timeout.ms"));
         let compression = admin.property("compression.type").and_then(Compression::from_name);
+        let is_idempotent = options.identity != Identity::Own || flag(admin, "enable.idempotence").unwrap_or(true);
+
+        // Without sequence numbers, a retry would land behind the batches that were sent after it.
+        let safe_in_flight = if is_idempotent { MAX_IN_FLIGHT } else { 1 };
+        let given_in_flight = admin.property("max.in.flight.requests.per.connection");
+        let given_in_flight = given_in_flight.and_then(|count| count.parse().ok());
+
         Self {
             identity: options.identity.clone(),
-            is_idempotent: options.identity != Identity::Own || flag(admin, "enable.idempotence").unwrap_or(true),
+            is_idempotent,
+            max_in_flight: given_in_flight.unwrap_or(MAX_IN_FLIGHT).clamp(1, safe_in_flight),
+            request_timeout: admin.request_timeout(),
+            returns_invalid_batches: false,
             timeout: timeout.unwrap_or(admin.timeout()),
             missing_topics: MissingTopics {
                 creates: options.creates_topics.is_some(),

@@ -78,9 +78,12 @@ impl Producer {
     /// Commits the open transaction, if there is one. All batches must have their outcomes.
     pub fn commit(&mut self) -> BoxFuture<'_, Result<(), Error>> {
         async move {
-            if let Some(transaction) = self.transaction().filter(|_| !self.joined.is_empty()) {
+            if let Some(transaction) = self
+                .transaction()
+                .filter(|_| !self.partitions_in_transaction.is_empty())
+            {
                 transaction.commit().await?;
-                self.joined.clear();
+                self.partitions_in_transaction.clear();
             }
             Ok(())
         }
@@ -115,7 +118,7 @@ impl Producer {
             let added = admin.add_offsets_with_metadata(transaction.transactor(), group, offsets, metadata);
             added.await.map_err(refused)?;
             transaction.commit().await?;
-            self.joined.clear();
+            self.partitions_in_transaction.clear();
             Ok(())
         }
         .boxed()

@@ -19,6 +19,7 @@ use crate::admin::Admin;
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
 use crate::net::conn::Conn;
+use crate::net::router::Reuse;
 use kt_formats::wire::ErrorCode;
 
 /// Commands from the driver to a fetcher.
@@ -84,7 +85,7 @@ struct Worker {
     context: Context,
     session: Session,
     topic_partitions: Vec<TopicIdPartition>,
-    conn: Option<Conn>,
+    conn: Option<Arc<Conn>>,
     backoff: Backoff,
     results: Results,
     /// Offsets that the consumer has received but not acknowledged.
@@ -222,7 +223,10 @@ impl Worker {
             Some(conn) if !conn.is_stale() => conn,
             _ => {
                 self.session.reset();
-                self.context.admin.dedicated_connection(self.context.leader).await?
+                self.context
+                    .admin
+                    .exclusive_connection(self.context.leader, Reuse::Never)
+                    .await?
             }
         };
         let version = conn.version_of::<ShareFetchRequest>()?;
@@ -265,7 +269,7 @@ impl Worker {
     /// Sends a fetch and keeps the connection for the next one. Applies commands while it waits.
     async fn call(
         &mut self,
-        conn: Conn,
+        conn: Arc<Conn>,
         request: &ShareFetchRequest,
         version: i16,
     ) -> Result<ShareFetchResponse, ApiError> {

@@ -17,8 +17,8 @@ use crate::account::{Account, Mark};
 use crate::error::{Result, about, refused};
 use crate::shape::count;
 
-/// Version 1 has no accounts, marks and outdated runs.
-const VERSION: u32 = 2;
+/// Version 1 has no accounts, marks and outdated runs. Version 2 has only one batch per partition in flight.
+const VERSION: u32 = 3;
 /// How many topics of one name a ledger remembers in the target. Clusters that were set up alike have the same id.
 const NAMESAKES: usize = 8;
 /// The file is rewritten when it has doubled, and grown by this much.
@@ -50,7 +50,7 @@ pub(super) struct Position {
     /// Its id and epoch.
     pub producer: (i64, i16),
     pub sequence: i32,
-    /// What was sent with that sequence number. At most one of them arrives.
+    /// What was sent with that sequence number or a later one. At most one batch arrives for each number.
     pub unconfirmed: Vec<Sent>,
     #[serde(default)]
     pub account: Account,
@@ -62,6 +62,24 @@ pub(super) struct Position {
 pub(super) struct Sent {
     pub runs: Vec<Range<i64>>,
     pub next: i64,
+    /// How many records lie between the position's sequence number and that of this batch.
+    #[serde(default)]
+    pub ahead: i64,
+}
+
+impl Position {
+    /// The batch with so many records that was sent with the current sequence number.
+    pub fn find_sent(&self, records: i64) -> Option<&Sent> {
+        self.unconfirmed
+            .iter()
+            .rfind(|sent| sent.ahead == 0 && count(&sent.runs) == records)
+    }
+
+    /// How many sequence numbers the unconfirmed batches span.
+    pub fn unconfirmed_records(&self) -> usize {
+        let ends = self.unconfirmed.iter().map(|sent| sent.ahead + count(&sent.runs));
+        usize::try_from(ends.max().unwrap_or(0)).unwrap_or(0)
+    }
 }
 
 /// Records that are consecutive on both sides.
@@ -169,10 +187,13 @@ impl State {
             Entry::Passed(key, next) => self.positions.entry(key).or_default().next = next,
             Entry::Arrived(key, records, mut target) => {
                 let position = self.positions.entry(key).or_default();
-                let unconfirmed = std::mem::take(&mut position.unconfirmed);
-                let Some(sent) = unconfirmed.into_iter().rfind(|sent| count(&sent.runs) == records) else {
-                    return;
-                };
+                let arrived = position.find_sent(records).cloned();
+                position.unconfirmed.retain_mut(|sent| {
+                    sent.ahead -= records;
+                    sent.ahead >= 0
+                });
+
+                let Some(sent) = arrived else { return };
                 for source in sent.runs {
                     let length = source.end - source.start;
                     each(key, Run::new(source, target));

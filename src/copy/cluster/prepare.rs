@@ -9,7 +9,7 @@ use kt_client::admin::{
     ResourcePattern, ResourceType, TopicDescription,
 };
 use kt_client::producer::{self, Producer};
-use kt_client::waits;
+use kt_client::{ApiError, waits};
 use kt_formats::wire::ErrorCode;
 use kt_ops::plan::acls::AddAcls;
 use kt_ops::plan::configs::AlterConfigs;
@@ -161,9 +161,15 @@ impl Prepared {
                 .map(|()| Some(target))?,
             });
         }
-        let copies = survey::copies(&cluster.admin, names, &found).await?;
+
+        let existing: Vec<_> = found.iter().flatten().map(|topic| topic.name.clone()).collect();
+        let (copies, configs) = tokio::join!(
+            survey::copies(&cluster.admin, names, &found),
+            survey::configs(&cluster.admin, ResourceType::Topic, &existing)
+        );
+
         let mut prepared = Self {
-            history: History::read(ledger, (source, inventory), (&cluster, copies), order, tell).await?,
+            history: History::read(ledger, (source, inventory), (&cluster, copies?), order, tell).await?,
             cluster,
             names: names.clone(),
             plans: Plans::default(),
@@ -172,19 +178,25 @@ impl Prepared {
             retentions: Vec::new(),
             are_compacted: Vec::new(),
         };
-        prepared.plan(&inventory.topics, &found, tell).await?;
+        prepared.plan(&inventory.topics, &found, configs, tell).await?;
         Ok(prepared)
     }
 
-    async fn plan(&mut self, topics: &[Topic], found: &[Option<TopicDescription>], tell: &dyn Fn(&str)) -> Result {
+    /// `configs` are those of the topics that were found.
+    async fn plan(
+        &mut self,
+        topics: &[Topic],
+        found: &[Option<TopicDescription>],
+        configs: Vec<Result<Vec<ConfigEntry>, ApiError>>,
+        tell: &dyn Fn(&str),
+    ) -> Result {
         let admin = &self.cluster.admin;
         let defaults = if found.iter().any(Option::is_none) {
             defaults(admin).await?
         } else {
             Vec::new()
         };
-        let existing = Vec::from_iter(found.iter().flatten().map(|topic| topic.name.clone()));
-        let mut configs = survey::configs(admin, ResourceType::Topic, &existing).await.into_iter();
+        let mut configs = configs.into_iter();
         let has_configs = topics
             .iter()
             .any(|topic| topic.configs.iter().flatten().next().is_some());
@@ -326,21 +338,31 @@ impl Prepared {
         }
     }
 
+    /// Applies the plans, and returns the topics of the target as they are then.
+    async fn set_up(&mut self, topics: &[Topic]) -> Result<Vec<Topic>> {
+        let is_complete = |(topic, copy): (&Topic, &Topic)| copy.partitions.len() >= topic.partitions.len();
+        let keeps_partitions = topics.iter().zip(&self.history.copies).all(is_complete);
+
+        refusal(&self.plans.apply(&self.cluster.admin).await)?;
+        let admin = &mut self.cluster.admin;
+        *admin = admin.clone().with_unknown_topic_limit(admin.timeout());
+
+        if keeps_partitions {
+            return Ok(self.history.copies.clone());
+        }
+
+        let described = self.describe(topics).await?;
+        for (topic, target) in topics.iter().zip(&described) {
+            check(topic, target, false, &|_| {})?;
+        }
+
+        let described: Vec<_> = described.into_iter().map(Some).collect();
+        survey::copies(&self.cluster.admin, &self.names, &described).await
+    }
+
     pub async fn start(mut self, topics: &[Topic], work: &Work) -> Result<Writer> {
         self.history.ledger.rewrite()?;
-        refusal(&self.plans.apply(&self.cluster.admin).await)?;
-        let described = self.describe(topics).await?;
-        topics
-            .iter()
-            .zip(&described)
-            .try_for_each(|(topic, target)| check(topic, target, false, &|_| {}))?;
-        self.cluster.admin = self
-            .cluster
-            .admin
-            .clone()
-            .with_unknown_topic_limit(self.cluster.admin.timeout());
-        let described = Vec::from_iter(described.into_iter().map(Some));
-        let copies = survey::copies(&self.cluster.admin, &self.names, &described).await?;
+        let copies = self.set_up(topics).await?;
         self.history.begin(topics, copies, work)?;
         let producer = Producer::start(self.cluster.admin.clone(), producer::Options::default()).await?;
         // The offsets of groups would fill the journal.

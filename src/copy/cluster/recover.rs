@@ -8,7 +8,6 @@ use kt_ops::records::{Cause, Gap, Span};
 
 use super::ledger::{Entry, Key, Ledger, NO_PRODUCER};
 use crate::error::{Result, refused};
-use crate::shape::count;
 use crate::source::{Cluster, Step};
 
 /// Looks for the ledger's producers in what the target has gained. `ends` are those of the target.
@@ -61,7 +60,7 @@ pub(super) async fn recover(
             .filter_map(|bytes| Some(Batch::parse(bytes).ok()??.header));
         for header in headers.filter(|header| header.producer_id == producer_id) {
             let (position, records) = (&ledger.state.positions[&key], i64::from(header.last_offset_delta) + 1);
-            let is_known = position.unconfirmed.iter().any(|sent| count(&sent.runs) == records);
+            let is_known = position.find_sent(records).is_some();
             if !is_known || header.base_sequence != position.sequence {
                 let (partition, offset) = (&load.partition, header.base_offset);
                 return Err(refused(format!(

@@ -64,11 +64,11 @@ pub(crate) async fn inventory(admin: &Admin, names: &[String], with: With, tell:
         kt_formats::topic_name::validate(name).map_err(refused)?;
     }
     let mut topics = Vec::new();
-    let described = admin.describe_topics(names, false).await;
-    for ((name, topic), configs) in described
-        .into_iter()
-        .zip(configs(admin, ResourceType::Topic, names).await)
-    {
+    let (described, configs) = tokio::join!(
+        admin.describe_topics(names, false),
+        configs(admin, ResourceType::Topic, names)
+    );
+    for ((name, topic), configs) in described.into_iter().zip(configs) {
         let topic = topic.map_err(|e| match e.code {
             ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => refused(format!("the source has no topic '{name}'")),
             _ => e.into(),
@@ -106,8 +106,10 @@ pub(crate) async fn inventory(admin: &Admin, names: &[String], with: With, tell:
     read_groups(admin, &mut topics).await?;
     let ask = async |spec, isolation| offsets(admin, partitions_of(&topics), spec, isolation).await;
     let highest = ask(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
-    let ends = ask(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
-    let firsts = ask(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
+    let (ends, firsts) = tokio::try_join!(
+        ask(OffsetSpec::Latest, IsolationLevel::ReadCommitted),
+        ask(OffsetSpec::Earliest, IsolationLevel::ReadCommitted)
+    )?;
     let open = Vec::from_iter(partitions_of(&topics).filter(|tp| ends[tp] < highest[tp]));
     if !open.is_empty() {
         tell(&format!(
@@ -188,7 +190,7 @@ pub(crate) async fn copies(admin: &Admin, names: &[String], found: &[Option<Topi
     };
     let mut topics = Vec::from_iter(names.iter().zip(found).map(topic));
     let ask = async |spec| offsets(admin, partitions_of(&topics), spec, IsolationLevel::ReadUncommitted).await;
-    let (firsts, ends) = (ask(OffsetSpec::Earliest).await?, ask(OffsetSpec::Latest).await?);
+    let (firsts, ends) = tokio::try_join!(ask(OffsetSpec::Earliest), ask(OffsetSpec::Latest))?;
     for topic in &mut topics {
         topic.partitions = offsets_of(topic).map(|(tp, _)| firsts[&tp]..ends[&tp]).collect();
     }

@@ -29,6 +29,8 @@ struct Route {
 struct Queued {
     batch: Option<BatchId>,
     piece: Piece,
+    /// How many of its records have arrived.
+    arrived: usize,
 }
 
 struct Queue {
@@ -65,7 +67,7 @@ impl Writer {
                     producer: ProducerId { id, epoch },
                     number: at.sequence,
                 };
-                producer.resume(&route.to, sequence);
+                producer.resume_with_unconfirmed(&route.to, sequence, at.unconfirmed_records());
             }
             sources.insert(route.to.clone(), from);
             let pieces = VecDeque::new();
@@ -80,6 +82,10 @@ impl Writer {
             queued_bytes: 0,
             failure: None,
         }
+    }
+
+    pub fn is_near(&self) -> bool {
+        self.admin.is_near()
     }
 
     pub fn has_room(&self) -> bool {
@@ -100,7 +106,11 @@ impl Writer {
             .batch
             .clone()
             .map(|bytes| self.producer.push(&queue.route.to, bytes));
-        queue.pieces.push_back(Queued { batch, piece });
+        queue.pieces.push_back(Queued {
+            batch,
+            piece,
+            arrived: 0,
+        });
         self.pass(from)
     }
 
@@ -108,7 +118,7 @@ impl Writer {
     fn pass(&mut self, from: SourcePartition) -> Result<Vec<Written>> {
         let mut passed = Vec::new();
         if let Some(queue) = self.queues.get_mut(&from) {
-            while let Some(Queued { batch: None, piece }) = queue.pieces.front() {
+            while let Some(Queued { batch: None, piece, .. }) = queue.pieces.front() {
                 self.history.ledger.note(Entry::Passed(queue.route.key, piece.next))?;
                 passed.push(Written::of(from, piece));
                 queue.pieces.pop_front();
@@ -154,16 +164,27 @@ impl Writer {
 
     fn note_sent(&mut self, Numbered { part, sequence }: &Numbered) -> Result {
         let queue = self.queue_of(&part.partition);
-        let (key, Some(queued)) = (queue.route.key, queue.pieces.front()) else {
+        let key = queue.route.key;
+        let Some(index) = queue.pieces.iter().position(|queued| queued.batch == Some(part.batch)) else {
             return Ok(());
         };
+
+        let queued = &queue.pieces[index];
+        let earlier: i64 = queue
+            .pieces
+            .range(..index)
+            .map(|queued| count(&queued.piece.runs))
+            .sum();
+        let ahead = earlier + part.records.start as i64 - queue.pieces[0].arrived as i64;
+
         let Piece { runs, next, .. } = queued.piece.part(part);
         let (producer, sequence) = match sequence {
             Some(Sequence { producer, number }) => ((producer.id, producer.epoch), *number),
             None => (NO_PRODUCER, 0),
         };
         let at = &self.history.ledger.state.positions[&key];
-        if at.producer != producer || (producer != NO_PRODUCER && at.sequence != sequence) {
+        let is_renumbered = at.producer != producer || (producer != NO_PRODUCER && at.sequence != sequence);
+        if ahead == 0 && is_renumbered {
             let renumbered = Position {
                 producer,
                 sequence,
@@ -172,16 +193,17 @@ impl Writer {
             };
             self.history.ledger.note(Entry::At(key, Box::new(renumbered)))?;
         }
-        self.history.ledger.note(Entry::Sent(key, Sent { runs, next }))
+        self.history.ledger.note(Entry::Sent(key, Sent { runs, next, ahead }))
     }
 
-    fn conclude(&mut self, Outcome { part, result }: Outcome, written: &mut Vec<Written>) -> Result {
+    fn conclude(&mut self, Outcome { part, result, .. }: Outcome, written: &mut Vec<Written>) -> Result {
         let from = self.sources[&part.partition];
         let Some(queue) = self.queues.get_mut(&from) else {
             return Ok(());
         };
         // After an error, the pieces behind it fail, too.
-        let Some(queued) = queue.pieces.front().filter(|queued| queued.batch == Some(part.batch)) else {
+        let is_next = |queued: &&mut Queued| queued.batch == Some(part.batch) && queued.arrived == part.records.start;
+        let Some(queued) = queue.pieces.front_mut().filter(is_next) else {
             return Ok(());
         };
         let (key, piece) = (queue.route.key, queued.piece.part(&part));
@@ -189,6 +211,12 @@ impl Writer {
             offset: piece.runs.first().map_or(piece.next, |run| run.start),
             cause: Box::new(cause),
         })?;
+        if arrival.known_offset().is_none() {
+            return Err(refused(format!(
+                "partition {} of the target has taken a batch without reporting its offset",
+                part.partition
+            )));
+        }
         if arrival.offset < self.history.ledger.state.positions[&key].target_next {
             return Err(refused(format!(
                 "partition {} of the target has lost records that were copied, or was deleted and created again; \
@@ -200,6 +228,8 @@ impl Writer {
             .ledger
             .note(Entry::Arrived(key, count(&piece.runs), arrival.offset))?;
         written.push(Written::of(from, &piece));
+        queued.arrived = part.records.end;
+
         if queued.piece.ends_with(&part) {
             self.queued_bytes -= queued.piece.size();
             queue.pieces.pop_front();

@@ -34,8 +34,6 @@ const QUEUE_KIB: u32 = 6 << 10;
 const DRAIN_LIMIT: Duration = Duration::from_secs(5);
 /// How many commits may wait for their offset syncs.
 const SYNC_BACKLOG: usize = 256;
-/// A partition has one batch under way. With more than these in a response, joining them is faster than waiting.
-const FEW_BATCHES: usize = 4;
 
 /// A partition of the source.
 pub(super) struct Assigned<'a> {
@@ -275,7 +273,7 @@ impl<'a> Shift<'a> {
                 goal: BATCH_BYTES,
                 keeps_offsets: false,
                 codec: self.flow.codec,
-                joins_compressed: load.batches.len() > FEW_BATCHES,
+                joins_compressed: true,
             };
             let (pieces, from) = (shaper.shape(&load, &mut [])?, load.offsets.start);
             let epochs = Epoch::of(&load);

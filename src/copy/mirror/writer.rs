@@ -238,7 +238,7 @@ impl<'a> Writer<'a> {
         for outcome in trouble::patiently(self.flow, partitions, self.producer.flush()).await {
             let queued = &sent[&outcome.part.batch];
             match outcome.result {
-                Ok(written) => self.advance(queued, &queued.piece.part(&outcome.part), Some(written.offset)),
+                Ok(written) => self.advance(queued, &queued.piece.part(&outcome.part), written.known_offset()),
                 Err(e) => end = end.and(Err(e.into())),
             }
         }

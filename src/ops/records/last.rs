@@ -4,12 +4,11 @@ use std::collections::{BinaryHeap, HashMap, VecDeque};
 use std::ops::ControlFlow;
 
 use kt_client::ApiError;
-use kt_client::admin::OffsetSpec;
 use kt_client::consumer::Follower;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 
-use super::partitions::Partitions;
+use super::partitions::{Bounds, Partitions};
 use super::reader::{Event, Reader, Span};
 use super::selection::{Selection, SelectionError};
 use super::{Cause, Gap};
@@ -76,11 +75,10 @@ struct Tail {
 /// Those of [`Reader::next`], or a filter gives up.
 #[boxed]
 pub async fn find(mut partitions: Partitions, count: usize, selection: &Selection) -> Result<Last, ApiError> {
-    let ends = partitions.offsets(OffsetSpec::Latest).await?;
-    let firsts = partitions.offsets(OffsetSpec::Earliest).await?;
+    let Bounds { starts, ends } = partitions.bounds().await?;
     let mut gaps = partitions.take_gaps();
     let tail = |partition: &TopicPartition| Tail {
-        first: firsts[partition],
+        first: starts[partition],
         read_from: ends[partition],
         records: VecDeque::new(),
         earlier: VecDeque::new(),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
+use kt_client::admin::{Admin, IsolationLevel, Items, OffsetSpec};
 use kt_client::consumer::{Assignment, Follower, KnownTopic, Scope, Settings, Start};
 use kt_client::fetch::FetchSettings;
 use kt_client::props::Properties;
@@ -34,6 +34,19 @@ impl Default for Patience {
             offline: Duration::from_secs(2),
         }
     }
+}
+
+type Offsets = HashMap<TopicPartition, i64>;
+
+pub(super) struct Bounds {
+    pub starts: Offsets,
+    pub ends: Offsets,
+}
+
+struct Ends {
+    answers: Items<TopicPartition, i64>,
+    /// Where an open transaction hides later records.
+    held_back: BTreeMap<TopicPartition, i64>,
 }
 
 /// The partitions to read, and a client to look up their offsets.
@@ -116,7 +129,7 @@ impl Partitions {
         patience: Patience,
     ) -> Result<Self, ApiError> {
         let (mut all, mut offline, mut topics) = (Vec::new(), HashSet::new(), Vec::new());
-        for (name, description) in admin.describe_topics(names, false).await {
+        for (name, description) in admin.describe_leaders(names).await {
             let (name, description): (Arc<str>, _) = (name.into(), description?);
             topics.push(KnownTopic {
                 name: name.clone(),
@@ -187,12 +200,33 @@ impl Partitions {
     ///
     /// # Errors
     /// A leader refuses.
-    pub(super) async fn offsets(&mut self, spec: OffsetSpec) -> Result<HashMap<TopicPartition, i64>, ApiError> {
+    pub(super) async fn offsets(&mut self, spec: OffsetSpec) -> Result<Offsets, ApiError> {
+        if spec == OffsetSpec::Latest {
+            let ends = self.ask_ends().await;
+            self.held_back = ends.held_back;
+            return self.keep_answered(ends.answers);
+        }
+
+        let answers = self.ask(self.all.iter(), spec, self.isolation).await;
+        self.keep_answered(answers)
+    }
+
+    /// Like [`Self::offsets`], for both ends of each log in one round trip.
+    pub(super) async fn bounds(&mut self) -> Result<Bounds, ApiError> {
+        let starts = self.ask(self.all.iter(), OffsetSpec::Earliest, self.isolation);
+        let (ends, mut starts) = tokio::join!(self.ask_ends(), starts);
+
+        self.held_back = ends.held_back;
+        let ends = self.keep_answered(ends.answers)?;
+
+        starts.retain(|(partition, _)| ends.contains_key(partition));
+        let starts = self.keep_answered(starts)?;
+
+        Ok(Bounds { starts, ends })
+    }
+
+    fn keep_answered(&mut self, answers: Items<TopicPartition, i64>) -> Result<Offsets, ApiError> {
         let mut offsets = HashMap::new();
-        let answers = match (spec, self.isolation) {
-            (OffsetSpec::Latest, IsolationLevel::ReadCommitted) => self.stable_ends().await,
-            _ => self.ask(self.all.iter(), spec, self.isolation).await,
-        };
         for (partition, found) in answers {
             match found {
                 Ok(offset) => drop(offsets.insert(partition, offset)),
@@ -207,9 +241,15 @@ impl Partitions {
         Ok(offsets)
     }
 
-    /// Also notes where an open transaction hides later records.
-    async fn stable_ends(&mut self) -> Vec<(TopicPartition, Result<i64, ApiError>)> {
+    async fn ask_ends(&self) -> Ends {
         let ask = |isolation| self.ask(self.all.iter(), OffsetSpec::Latest, isolation);
+        if self.isolation == IsolationLevel::ReadUncommitted {
+            return Ends {
+                answers: ask(self.isolation).await,
+                held_back: BTreeMap::new(),
+            };
+        }
+
         let (ends, stable) = tokio::join!(ask(IsolationLevel::ReadUncommitted), ask(IsolationLevel::ReadCommitted));
         let ends: HashMap<TopicPartition, i64> =
             ends.into_iter().filter_map(|(tp, end)| Some((tp, end.ok()?))).collect();
@@ -225,8 +265,11 @@ impl Partitions {
             let again = self.ask(held_back.keys(), OffsetSpec::Latest, self.isolation).await;
             held_back = behind(&again);
         }
-        self.held_back = held_back;
-        stable
+
+        Ends {
+            answers: stable,
+            held_back,
+        }
     }
 
     /// What to tell the user if open transactions hide records. Known once the ends have been looked up.

@@ -10,7 +10,7 @@ use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
-use super::partitions::Partitions;
+use super::partitions::{Bounds, Partitions};
 use super::{Chunk, Gap, Times};
 
 /// What to read of each partition.
@@ -38,13 +38,19 @@ impl Range {
     #[doc(hidden)]
     #[boxed]
     pub async fn spans(self, partitions: &mut Partitions) -> Result<(Vec<Span>, Vec<Gap>), ApiError> {
-        // The ends come first, so that a record that arrives in between is not skipped.
-        let ends = partitions.offsets(OffsetSpec::Latest).await?;
-        let starts = match (self.offset, self.times.from) {
-            (Some(offset), _) => partitions.all.iter().map(|tp| (tp.clone(), offset)).collect(),
-            (None, Some(ms)) if ms > 0 => partitions.offsets(OffsetSpec::Timestamp(ms)).await?,
-            (None, _) => partitions.offsets(OffsetSpec::Earliest).await?,
+        let Bounds { starts, ends } = match (self.offset, self.times.from) {
+            (Some(offset), _) => Bounds {
+                ends: partitions.offsets(OffsetSpec::Latest).await?,
+                starts: partitions.all.iter().map(|tp| (tp.clone(), offset)).collect(),
+            },
+            // The ends come first, so that a record that arrives in between is not skipped.
+            (None, Some(ms)) if ms > 0 => Bounds {
+                ends: partitions.offsets(OffsetSpec::Latest).await?,
+                starts: partitions.offsets(OffsetSpec::Timestamp(ms)).await?,
+            },
+            (None, _) => partitions.bounds().await?,
         };
+
         let mut spans = Vec::new();
         for partition in &partitions.all {
             let (start, end) = (starts[partition], ends[partition]);

@@ -17,7 +17,7 @@ const NAMINGS: &[&str] = &[
     "waiting for partition",
     "waiting for the coordinator of ",
     "leaving out partition",
-    "records are missing in partition",
+    "missing in partition",
     // status and ready
     " down: ",
     " does not answer: ",

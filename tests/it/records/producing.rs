@@ -113,7 +113,7 @@ fn only_the_record_that_is_too_large_fails() {
     let input = lines(0..100) + &"x".repeat(3000) + "\n" + &lines(100..200);
     let done = b.run("console-producer small", &input);
     assert_eq!(
-        (done.exit, done.err().matches("a record was not sent").count()),
+        (done.exit, done.err().matches("not written: line 101\n").count()),
         (1, 1),
         "{}",
         done.err()

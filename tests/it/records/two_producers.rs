@@ -133,8 +133,8 @@ fn a_record_that_the_topic_refuses_costs_kt_produce_no_other() {
     let (user, _broker) = User::with_broker("");
     user.succeed("kt topics create t --config cleanup.policy=compact");
     user.write("input", "a:1\nNULL:2\nb:3\n");
-    let said = user.fail(&format!("{} < input", PRODUCERS[0]), "failed the validation");
-    assert_eq!(said.matches("a record was not sent").count(), 1);
+    let said = user.fail(&format!("{} < input", PRODUCERS[0]), "without key");
+    assert_eq!(said.matches("not written: line 2\n").count(), 1);
     assert_eq!(user.succeed("kt consume t"), "1\n3\n");
 }
 

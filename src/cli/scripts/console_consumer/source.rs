@@ -11,6 +11,7 @@ use crate::args::time::parse_time;
 use crate::cluster::patience;
 use crate::{CliError, CliResult, Opt, Parsed};
 use kt_client::admin::Admin;
+use kt_client::net::metadata::Prefetch;
 use kt_client::produce::wait_on_metadata;
 use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig};
@@ -182,7 +183,12 @@ pub async fn refusal(props: &Properties, topic: &str) -> Option<ApiError> {
 /// # Errors
 /// See above, or the cluster does not answer.
 pub async fn ensure_exists(props: &Properties, topic: &str, partition: Option<i32>) -> CliResult {
+    props.observer().prefetch(Prefetch::Topic(topic.into()));
     let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;
+    if admin.has_seen_partition(topic, partition.unwrap_or(0)) {
+        return Ok(());
+    }
+
     let described = admin.describe_topics(&[topic.to_owned()], false).await;
     match (described.into_iter().next(), partition) {
         (Some((_, Ok(found))), Some(n)) if found.partitions.iter().all(|p| p.partition != n) => {

@@ -2,7 +2,8 @@
 
 use kt_client::ApiError;
 use kt_client::backlog::Backlog;
-use kt_client::produce::{Destination, FailedRecord, KeyAndValue, OutgoingRecord, Producer};
+use kt_client::produce::{Destination, KeyAndValue, OutgoingRecord, Producer};
+use kt_client::producer::record::Failure;
 use kt_client::producer::stream::{Settings, Stream};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
@@ -18,12 +19,13 @@ pub(super) enum Engine {
 impl Engine {
     /// With `given`, the properties that the user has set, it takes kt's own producer if that obeys them.
     pub fn new(props: &Properties, topic: &str, given: Option<&Properties>) -> Result<Self, ApiError> {
-        Ok(
-            match given.map(|given| Settings::new(props, given)).transpose()?.flatten() {
-                Some(settings) => Self::Own(Box::new(Stream::new(settings, topic))),
-                None => Self::Librdkafka(Box::new(Producer::new(props)?)),
-            },
-        )
+        let Some(given) = given.filter(|given| Settings::are_supported(props, given)) else {
+            return Ok(Self::Librdkafka(Box::new(Producer::new(props)?)));
+        };
+
+        // Both producers reject the same settings.
+        let props = kt_client::librdkafka::producer(props)?.props;
+        Ok(Self::Own(Box::new(Stream::new(Settings::new(&props, given), topic))))
     }
 
     /// For what only that one has, or needs.
@@ -50,10 +52,10 @@ impl Engine {
         }
     }
 
-    pub async fn send(&mut self, record: OutgoingRecord<'_>, headers: &ByteHeaders) {
+    pub async fn send(&mut self, record: OutgoingRecord<'_>, headers: &ByteHeaders, line: u64) {
         match self {
-            Self::Librdkafka(producer) => producer.send_with_headers(record, headers),
-            Self::Own(stream) => stream.send(record, headers).await,
+            Self::Librdkafka(producer) => producer.send_line(record, headers, line),
+            Self::Own(stream) => stream.send(record, headers, line).await,
         }
     }
 
@@ -63,19 +65,24 @@ impl Engine {
         topic: &str,
         partition: Option<i32>,
         records: &[KeyAndValue<'_>],
+        lines: &[u64],
         is_stopped: &dyn Fn() -> bool,
     ) -> usize {
         match self {
-            Self::Librdkafka(producer) => {
-                producer.send_all(topic, partition, records, &|| is_stopped() || producer.is_doomed())
-            }
-            Self::Own(stream) => stream.send_some(partition, records).await,
+            Self::Librdkafka(producer) => producer.send_lines(topic, partition, records, lines, &|| {
+                is_stopped() || producer.is_doomed()
+            }),
+            Self::Own(stream) => stream.send_some(partition, records, lines).await,
         }
     }
 
-    pub async fn flush(&mut self) {
+    /// Returns false if there are failures to take before it can finish.
+    pub async fn flush(&mut self) -> bool {
         match self {
-            Self::Librdkafka(producer) => producer.flush(),
+            Self::Librdkafka(producer) => {
+                producer.flush();
+                true
+            }
             Self::Own(stream) => stream.flush().await,
         }
     }
@@ -88,10 +95,10 @@ impl Engine {
         }
     }
 
-    pub fn take_failed(&mut self) -> Vec<FailedRecord> {
+    pub fn take_failures(&mut self) -> Vec<Failure> {
         match self {
-            Self::Librdkafka(producer) => producer.take_failed(),
-            Self::Own(stream) => stream.take_failed(),
+            Self::Librdkafka(producer) => producer.take_failures(),
+            Self::Own(stream) => stream.take_failures(),
         }
     }
 
@@ -117,9 +124,10 @@ impl Engine {
     }
 
     /// For a process that is about to exit.
-    pub fn abandon(self) {
-        if let Self::Librdkafka(producer) = self {
-            producer.abandon();
+    pub fn close(self) -> Result<(), ApiError> {
+        match self {
+            Self::Librdkafka(producer) => producer.close(),
+            Self::Own(_) => Ok(()),
         }
     }
 }

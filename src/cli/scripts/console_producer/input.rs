@@ -8,6 +8,7 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use tokio::sync::mpsc;
 
+use super::failed_lines::Spool;
 use super::options::opt;
 use super::parser::{Parser, Records};
 use crate::{CliError, CliResult, Parsed, Rules};
@@ -74,7 +75,7 @@ impl Input {
 
     /// Reads on a separate thread, because reading from a terminal cannot be interrupted. Sends the lines that have
     /// arrived together, and never holds one back to wait for more.
-    pub fn spawn(mut self, parser: Parser) -> Blocks {
+    pub fn spawn(mut self, parser: Parser, mut spool: Option<Spool>) -> Blocks {
         let threads = if parser.is_plain() {
             1
         } else {
@@ -86,6 +87,11 @@ impl Input {
             loop {
                 let (first, parser) = (self.lines.number() + 1, parser.clone());
                 let (block, problem) = self.lines.next_block();
+                if let Some(Err(e)) = spool.as_mut().map(|spool| spool.append(&block)) {
+                    let _ = sender.blocking_send(std::future::ready(Err(e)).boxed());
+                    return;
+                }
+
                 let (has_lines, bytes_read) = (block.lines().len() > 0, self.lines.bytes_read());
                 let parse = move || Ok((parser.parse(first, block), bytes_read));
                 let parsing = || match threads {

@@ -4,6 +4,8 @@
 //! `kt console-consumer -o jsonl` without loss, and those of [`record_format`].
 
 mod engine;
+mod failed_lines;
+mod failures;
 mod input;
 pub mod lines;
 pub mod options;
@@ -15,6 +17,7 @@ use std::io::IsTerminal;
 use std::sync::atomic::Ordering;
 
 use self::engine::Engine;
+use self::failed_lines::FailedLines;
 use self::input::Input;
 pub(crate) use self::parser::Fixed;
 use self::parser::Parser;
@@ -72,6 +75,9 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         .map_err(|e| CliError::failed(format!("org.apache.kafka.common.KafkaException: {e}")))?;
     let (mut props, target) = options::producer_props(ui, opts)?;
     let atomic = opts.has(opt::ATOMIC);
+    if fixed.prefers_speed {
+        options::suit_real_networks(&mut props, &target.connect.props, atomic);
+    }
     if atomic {
         props.set_default(
             "transactional.id",
@@ -105,6 +111,12 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         }
     }
     let input = Input::open(rules, opts, &props)?;
+    let (failed_lines, spool) = fixed
+        .failed_lines
+        .as_deref()
+        .map(FailedLines::create)
+        .transpose()?
+        .unzip();
     let prompt = std::io::stdin().is_terminal() && ui.out_is_terminal() && !opts.has(opt::FILE);
     let progress = ui.progress_if(
         opts.has(opt::FILE) || !std::io::stdin().is_terminal(),
@@ -119,7 +131,7 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         skips_blank_lines: !rules.reads_like_java,
     };
     kt_client::allocator::keep_freed_memory();
-    let mut batches = input.spawn(parser);
+    let mut batches = input.spawn(parser, spool);
     let mut stop = ShutdownSignal::listen()?;
     sender.stop = Some(stop.clone());
     if prompt {
@@ -175,6 +187,11 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
     } else {
         sender.finish(ui).await?;
     }
+
+    if let Some(failed_lines) = &failed_lines {
+        failed_lines.save(sender.failures.lines())?;
+    }
+
     let any_failed = sender.any_failed;
     let reordered = sender
         .producer
@@ -185,8 +202,11 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         ui.print_err(&shutdown::summary())?;
     } else if any_failed && atomic {
         ui.print_err("the transaction was aborted, so no record was sent")?;
-    } else if let failed @ [_, ..] = &sender.producer.failed_partitions()[..] {
-        ui.note(&format!("records are missing in {}", waits::list("partition", failed)))?;
+    } else if any_failed && rules.accounts_for_records && !opts.has(opt::SYNC) {
+        sender.print_summary(ui)?;
+    }
+    if let Some(failed_lines) = failed_lines.filter(|_| any_failed) {
+        ui.print_err(&format!("the failed lines are in {}", failed_lines.path.display()))?;
     }
     if !reordered.is_empty() {
         ui.print_err(&format!(
@@ -196,11 +216,12 @@ pub(crate) async fn write(ui: &mut Ui, opts: &Parsed, fixed: Fixed) -> CliResult
         ))?;
     }
     let sent = sender.sent.load(Ordering::Relaxed);
-    sender.producer.abandon();
+    sender.producer.close()?;
     end.map_err(|e| match e {
         CliError::Failed { message, script_exit } if json || atomic || input_failed || rules.accounts_for_records => {
             CliError::Failed {
                 message: match (atomic, sent) {
+                    (false, _) if any_failed => format!("{message}; the rest of the input was not read"),
                     (true, _) | (false, 0) => format!("{message}; no record was sent"),
                     (false, 1) => format!("{message}; the record before it was sent"),
                     (false, _) => format!("{message}; the {sent} records before it were sent"),

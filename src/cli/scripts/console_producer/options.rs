@@ -6,6 +6,7 @@ use crate::args::key_values::{self, merge};
 use crate::cluster::{Access, Choice, ConnectionOptions, Target, properties_file};
 use crate::records::record_format::options as format;
 use crate::{CliError, CliResult, Opt, Parsed, Rules, Ui};
+use kt_client::producer::stream;
 use kt_client::props::Properties;
 
 crate::options! {
@@ -59,6 +60,12 @@ crate::options! {
 }
 
 pub const LINE_READER: &str = "org.apache.kafka.tools.LineMessageReader";
+
+const BULK_BATCH_BYTES: i64 = 512 << 10;
+/// Just below the default `max.message.bytes` of all Kafka releases. A partition gets five batches per round trip.
+const LARGEST_BATCH_BYTES: i64 = 1_000_000;
+/// The default `request.timeout.ms` of Java's producer.
+const REQUEST_TIMEOUT_MS: i64 = 30_000;
 
 /// Deprecated options and their replacements. They cannot be combined, and the old one prints a warning on stdout.
 const RENAMED: &[(&Opt, &Opt)] = &[
@@ -178,11 +185,32 @@ fn suit_bulk_input(props: &mut Properties, options: &Parsed) {
     {
         return;
     }
-    props.set_default("batch.size", (512 << 10).to_string());
+    props.set_default("batch.size", BULK_BATCH_BYTES.to_string());
     props.set_default("buffer.memory", (16 << 20).to_string());
     if !options.has(opt::SOCKET_BUFFER_SIZE) {
         // The kernel sizes it.
         props.set_default("send.buffer.bytes", "-1");
+    }
+}
+
+/// The defaults of `kt produce`. Kafka's script gives up after three retries and waits only 1.5 seconds for a response,
+/// which a leader election or a slow link exceeds. `given` are the properties that the user has set.
+pub(super) fn suit_real_networks(props: &mut Properties, given: &Properties, is_atomic: bool) {
+    let number = |key: &str| props.get(key).and_then(|text| text.trim().parse::<i64>().ok());
+    let mut defaults = vec![("retries", i32::MAX.into())];
+
+    let delivery_ms = number("delivery.timeout.ms").unwrap_or(i64::MAX);
+    let time_to_send_ms = delivery_ms.saturating_sub(number("linger.ms").unwrap_or(0));
+    defaults.push(("request.timeout.ms", time_to_send_ms.clamp(1, REQUEST_TIMEOUT_MS)));
+
+    if number("batch.size") == Some(BULK_BATCH_BYTES) && !is_atomic && stream::Settings::are_supported(props, given) {
+        defaults.push(("batch.size", LARGEST_BATCH_BYTES));
+    }
+
+    for (key, value) in defaults {
+        if !given.contains_key(key) {
+            props.set(key, value.to_string());
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Turns lines into records, as the options say.
 
 use std::ops::Range;
+use std::path::PathBuf;
 
 use kt_client::produce::KeyAndValue;
 use kt_formats::text::Block;
@@ -21,6 +22,8 @@ pub(crate) struct Fixed {
     pub forgives_blank_lines: bool,
     /// Whether kt's own producer may write the records.
     pub prefers_speed: bool,
+    /// `--failed-lines`
+    pub failed_lines: Option<PathBuf>,
 }
 
 impl Fixed {
@@ -37,6 +40,8 @@ pub(super) struct Records {
     /// Where the keys and values of the others are in `bytes`.
     places: Vec<[Option<Range<usize>>; 2]>,
     bytes: Vec<u8>,
+    /// The line number of each record.
+    pub lines: Vec<u64>,
     /// The number of that line, and why.
     pub wrong: Option<(u64, String)>,
 }
@@ -118,6 +123,9 @@ impl Parser {
                 records.wrong = Some((number, why));
                 break;
             }
+
+            // A blank line may have no record.
+            records.lines.resize(records.whole.len() + records.places.len(), number);
         }
         records
     }
@@ -125,13 +133,17 @@ impl Parser {
     fn split_in_place(&self, first: u64, block: Block) -> Records {
         let mut records = Records::default();
         records.places.reserve(block.lines().len());
+        records.lines.reserve(block.lines().len());
         let place = |part: &str| {
             let start = part.as_ptr().addr() - block.text().as_ptr().addr();
             start..start + part.len()
         };
         for (number, line) in (first..).zip(block.lines()) {
             match self.reader.split(number, line) {
-                Ok(parts) => records.places.push([parts.key.map(place), parts.value.map(place)]),
+                Ok(parts) => {
+                    records.places.push([parts.key.map(place), parts.value.map(place)]);
+                    records.lines.push(number);
+                }
                 Err(_) if self.fixed.forgives(line) => {}
                 Err(why) => {
                     records.wrong = Some((number, why));

@@ -2,17 +2,24 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
 
-use kt_client::produce::{FailedRecord, OutgoingRecord};
+use kt_client::produce::OutgoingRecord;
+use kt_client::producer::record::Failure;
 use kt_client::props::Properties;
+use kt_client::{ApiError, waits};
 use kt_formats::wire::ErrorCode;
 
 use super::engine::Engine;
+use super::failures::Failures;
 use super::parser::Records;
 use crate::cluster::log_producer_error;
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::records::json_record::{ByteHeaders, JsonRecord};
 use crate::{CliError, CliResult, Ui};
+
+/// For how long a failed lookup of the topic also fails later records. Otherwise each would wait for `max.block.ms`.
+const LOOKUP_FAILURE_TIME: Duration = Duration::from_secs(10);
 
 pub(super) struct Sender {
     pub producer: Engine,
@@ -22,6 +29,8 @@ pub(super) struct Sender {
     pub partition: Option<i32>,
     sync: bool,
     topic_is_known: bool,
+    lookup_failure: Option<(Instant, ApiError)>,
+    pub failures: Failures,
     pub any_failed: bool,
     pub in_transaction: bool,
     /// How many records were sent.
@@ -40,6 +49,8 @@ impl Sender {
             partition: None,
             sync,
             topic_is_known: false,
+            lookup_failure: None,
+            failures: Failures::default(),
             any_failed: false,
             in_transaction: false,
             sent: Arc::default(),
@@ -74,7 +85,7 @@ impl Sender {
     }
 
     pub async fn send_records(&mut self, ui: &mut Ui, records: &Records) -> CliResult {
-        for JsonRecord { record, headers } in &records.whole {
+        for (JsonRecord { record, headers }, line) in records.whole.iter().zip(&records.lines) {
             if self.is_over() {
                 break;
             }
@@ -85,7 +96,7 @@ impl Sender {
                 timestamp: record.timestamp,
                 ..OutgoingRecord::default()
             };
-            self.send(ui, outgoing, headers).await?;
+            self.send(ui, outgoing, headers, *line).await?;
             self.sent.fetch_add(1, Ordering::Relaxed);
         }
         let (pairs, partition, mut done) = (records.pairs(), self.partition, 0);
@@ -94,7 +105,13 @@ impl Sender {
             let sent = if self.topic_is_known && !self.sync {
                 let is_stopped = || self.stop.as_ref().is_some_and(ShutdownSignal::is_requested);
                 self.producer
-                    .send_some(&self.topic, partition, &pairs[done..], &is_stopped)
+                    .send_some(
+                        &self.topic,
+                        partition,
+                        &pairs[done..],
+                        &records.lines[done..],
+                        &is_stopped,
+                    )
                     .await
             } else {
                 let record = OutgoingRecord {
@@ -103,7 +120,7 @@ impl Sender {
                     value,
                     ..OutgoingRecord::default()
                 };
-                self.send(ui, record, &Vec::new()).await?;
+                self.send(ui, record, &Vec::new(), records.lines[done]).await?;
                 1
             };
             self.sent.fetch_add(sent as u64, Ordering::Relaxed);
@@ -122,7 +139,7 @@ impl Sender {
         })
     }
 
-    async fn send(&mut self, ui: &mut Ui, record: OutgoingRecord<'_>, headers: &ByteHeaders) -> CliResult {
+    async fn send(&mut self, ui: &mut Ui, record: OutgoingRecord<'_>, headers: &ByteHeaders, line: u64) -> CliResult {
         if !self.in_transaction && self.props.contains_key("transactional.id") {
             // Like Kafka's tool, which never begins a transaction.
             return Err(CliError::failed(format!(
@@ -133,7 +150,7 @@ impl Sender {
             )));
         }
         if !self.topic_is_known {
-            let partitions = self.producer.find(&self.props, &self.topic).await;
+            let partitions = self.find_topic(ui).await;
             if let (Some(partition), Ok(count)) = (self.partition, &partitions)
                 && usize::try_from(partition).is_ok_and(|n| n >= *count)
             {
@@ -143,23 +160,39 @@ impl Sender {
                 )));
             }
             if let Err(error) = partitions {
-                let failed = FailedRecord {
-                    topic: self.topic.clone(),
-                    key_len: record.key.map(<[u8]>::len),
-                    value_len: record.value.map(<[u8]>::len),
-                    error,
-                };
-                return self.report(ui, &failed);
+                let failure = Failure::not_written(&self.topic, (record.key, record.value), line, error);
+                return self.report(ui, &failure);
             }
             self.topic_is_known = true;
         }
         let topic = &self.topic;
-        self.producer.send(OutgoingRecord { topic, ..record }, headers).await;
+        self.producer
+            .send(OutgoingRecord { topic, ..record }, headers, line)
+            .await;
         if self.sync {
-            self.producer.flush().await;
-            self.report_failures(ui)?;
+            self.flush(ui).await?;
         }
         Ok(())
+    }
+
+    /// Returns the number of its partitions.
+    async fn find_topic(&mut self, ui: &Ui) -> Result<usize, ApiError> {
+        if let Some((at, error)) = &self.lookup_failure
+            && at.elapsed() < LOOKUP_FAILURE_TIME
+            && ui.rules().accounts_for_records
+        {
+            return Err(error.clone());
+        }
+
+        let found = self.producer.find(&self.props, &self.topic).await;
+        found.inspect_err(|e| self.lookup_failure = Some((Instant::now(), e.clone())))
+    }
+
+    async fn flush(&mut self, ui: &mut Ui) -> CliResult {
+        while !self.producer.flush().await {
+            self.report_failures(ui)?;
+        }
+        self.report_failures(ui)
     }
 
     pub fn report_failures(&mut self, ui: &mut Ui) -> CliResult {
@@ -167,7 +200,7 @@ impl Sender {
         if self.in_transaction {
             return Ok(());
         }
-        for failed in self.producer.take_failed() {
+        for failed in self.producer.take_failures() {
             self.report(ui, &failed)?;
         }
         Ok(())
@@ -182,7 +215,10 @@ impl Sender {
         let is_doomed = self.producer.is_doomed();
         if is_whole && !is_doomed && !self.any_failed && !self.is_interrupted() {
             shutdown::report_progress(|| "the transaction may or may not be committed".to_owned());
-            producer.end_transaction(true)?;
+            if let Err(e) = producer.end_transaction(true) {
+                self.explain_fencing(ui, &e)?;
+                return Err(e.into());
+            }
             shutdown::report_progress(|| "the transaction was committed".to_owned());
             return Ok(());
         }
@@ -190,19 +226,22 @@ impl Sender {
         if is_doomed {
             self.report_abort(ui)?;
         }
+        if let Err(e) = &aborted {
+            self.explain_fencing(ui, e)?;
+        }
         Ok(aborted?)
     }
 
     /// Tells which failure has doomed the transaction.
     fn report_abort(&mut self, ui: &mut Ui) -> CliResult {
-        let failed = self.producer.take_failed();
+        let failed = self.producer.take_failures();
         // These are librdkafka's own.
-        let is_consequence = |failed: &&FailedRecord| failed.error.code == ErrorCode::NETWORK_EXCEPTION;
+        let is_consequence = |failed: &&Failure| failed.record.error.code == ErrorCode::NETWORK_EXCEPTION;
         let Some(cause) = failed.iter().find(|failed| !is_consequence(failed)).or(failed.first()) else {
             return Ok(());
         };
         self.report(ui, cause)?;
-        if cause.error.code == ErrorCode::MESSAGE_TOO_LARGE && !self.is_interrupted() {
+        if cause.record.error.code == ErrorCode::MESSAGE_TOO_LARGE && !self.is_interrupted() {
             ui.print_err(
                 "raise the topic's max.message.bytes; if no single record exceeds it, a batch.size below it will do",
             )?;
@@ -211,8 +250,11 @@ impl Sender {
     }
 
     /// Reports a failed record. With `--sync` it ends the command, otherwise it is only logged.
-    fn report(&mut self, ui: &mut Ui, failed: &FailedRecord) -> CliResult {
+    fn report(&mut self, ui: &mut Ui, failure: &Failure) -> CliResult {
+        let failed = &failure.record;
+        let is_new_cause = self.failures.add(failure);
         self.any_failed = true;
+
         if self.is_interrupted() {
             // The summary counts them.
             return Ok(());
@@ -224,6 +266,19 @@ impl Sender {
                 failed.error
             )));
         }
+
+        if ui.rules().accounts_for_records {
+            // The input may never end, so each cause is reported at once. If stderr is closed, the exit code remains.
+            if is_new_cause {
+                let _ = ui.print_err(&format!(
+                    "writing to {} failed: {}",
+                    failed.topic,
+                    failed.error.full_text()
+                ));
+            }
+            return Ok(());
+        }
+
         let size = |n: Option<usize>| n.map_or("null".to_string(), |n| format!("{n} bytes"));
         let text = format!(
             "Error when sending message to topic {} with key: {}, value: {} with error:",
@@ -235,17 +290,43 @@ impl Sender {
             &text,
             "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback",
         )?;
-        ui.print_err(&ui.worded(
-            failed.error.to_string(),
-            format!("a record was not sent: {}", failed.error.text()),
+        ui.print_err(&failed.error.to_string())
+    }
+
+    pub fn print_summary(&self, ui: &mut Ui) -> CliResult {
+        for line in self.failures.summary(self.producer.acknowledged()()) {
+            ui.print_err(&line)?;
+        }
+
+        let partitions = self.producer.failed_partitions();
+        if !partitions.is_empty() {
+            let verb = if self.failures.has_unknown() { "may be" } else { "are" };
+            ui.note(&format!(
+                "records {verb} missing in {}",
+                waits::list("partition", &partitions)
+            ))?;
+        }
+        Ok(())
+    }
+
+    /// The coordinator aborts a transaction that takes too long by fencing its producer, and gives no other reason.
+    fn explain_fencing(&self, ui: &mut Ui, error: &ApiError) -> CliResult {
+        let is_fenced = kt_client::producer::is_about_the_producer(error) || error.text().starts_with("Fenced");
+        if !is_fenced {
+            return Ok(());
+        }
+
+        let limit_ms = self.props.get("transaction.timeout.ms").unwrap_or("60000");
+        ui.print_err(&format!(
+            "the broker has ended the transaction, probably because it took longer than transaction.timeout.ms \
+             ({limit_ms}); raise that with --command-property, up to the broker's transaction.max.timeout.ms"
         ))
     }
 
     /// Sends all buffered records and logs those that fail.
     pub async fn finish(&mut self, ui: &mut Ui) -> CliResult {
-        self.producer.flush().await;
         let sync = std::mem::replace(&mut self.sync, false);
-        let result = self.report_failures(ui);
+        let result = self.flush(ui).await;
         self.sync = sync;
         result
     }

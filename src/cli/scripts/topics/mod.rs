@@ -16,6 +16,7 @@ use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Tool, Ui, runs};
 use kt_client::ApiError;
 use kt_client::admin::Admin;
+use kt_client::net::metadata::Prefetch;
 use kt_formats::topic_name::is_internal;
 use options::{Action, opt};
 
@@ -63,6 +64,10 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let action = options::check(ui, p)?;
     let access = ui.access(action.is_change(), p.has(opt::DRY_RUN));
     let target = Target::open(ui, p, access)?;
+    if matches!(action, Action::List | Action::Describe) {
+        target.connect.props.observer().prefetch(Prefetch::AllTopics);
+    }
+
     let admin = target.admin(ui).await?;
     let end = match action {
         Action::Create => changes::create(ui, &admin, p).await,

@@ -2,7 +2,7 @@
 //! [`kt_formats::record`]. Kafka: `Fetcher`, `FetchCollector`.
 //!
 //! librdkafka allocates a message for each record, which costs more than the record itself. Here, records are borrowed
-//! from the bytes that the broker sent. A separate thread reads the sockets, one connection per leader, so that the
+//! from the bytes that the broker sent. A separate thread fetches, on one connection per leader, so that the
 //! next fetch is in flight while the caller processes the last one.
 //!
 //! ```no_run
@@ -32,6 +32,7 @@ mod position;
 mod reading;
 pub mod replica;
 mod request;
+mod size;
 mod source;
 #[cfg(test)]
 mod tests;

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use kt_formats::TopicPartition;
 use tokio::sync::{Semaphore, mpsc};
@@ -14,14 +15,15 @@ use super::data::Fetched;
 use super::position::Start;
 use super::source::Source;
 use crate::admin::Admin;
-use crate::consumer::background::{Message, Shared, Task};
+use crate::consumer::background::{Message, Shared};
 use crate::consumer::ledger::Position;
 use crate::consumer::settings::Policy;
 use crate::error::ApiError;
 use crate::needs::Need;
 use crate::net::metadata::{Answer, Metadata, is_other_topic};
+use crate::net::thread::Task;
 use crate::offset_reset::OffsetReset;
-use crate::waits::{self, Wait};
+use crate::waits::Wait;
 
 /// Fetches from some positions on, until it is dropped or fails.
 #[derive(Debug)]
@@ -39,6 +41,8 @@ struct Lost {
 pub(super) struct Context {
     pub shared: Arc<Shared>,
     pub admin: Admin,
+    /// How many brokers have a source.
+    pub brokers: AtomicUsize,
     number: u64,
     lost: mpsc::UnboundedSender<Lost>,
     /// Free buffer space, one permit per KiB.
@@ -87,12 +91,15 @@ async fn read(
     let context = Arc::new(Context {
         shared: shared.clone(),
         admin,
+        brokers: AtomicUsize::new(1),
         number,
         lost,
         buffer: Arc::new(Semaphore::new(buffer_kib as usize)),
         buffer_kib,
     });
     let mut sources = JoinSet::new();
+    let mut inboxes = HashMap::new();
+    let mut may_use_cache = true;
     loop {
         let now = Instant::now();
         let due = Vec::from_iter(
@@ -100,9 +107,18 @@ async fn read(
                 .extract_if(.., |lost| lost.due <= now)
                 .flat_map(|lost| lost.cursors),
         );
-        for (broker, cursors) in context.locate(due).await? {
-            sources.spawn(Source::run(context.clone(), broker, cursors));
+
+        for (broker, cursors) in context.locate(due, std::mem::take(&mut may_use_cache)).await? {
+            let inbox = inboxes.entry(broker).or_insert_with(|| {
+                let (inbox, assigned) = mpsc::unbounded_channel();
+                sources.spawn(Source::run(context.clone(), broker, assigned));
+                inbox
+            });
+            // This fails only if the source has failed, which ends the reading.
+            let _ = inbox.send(cursors);
         }
+        context.brokers.store(inboxes.len(), Ordering::Relaxed);
+
         let next = waiting.iter().map(|lost| lost.due).min();
         tokio::select! {
             Some(lost) = given_up.recv() => waiting.push(lost),
@@ -116,13 +132,27 @@ async fn read(
 
 impl Context {
     /// Sorts cursors by the broker to read from. Those that have none wait for another lookup.
-    async fn locate(&self, cursors: Vec<Cursor>) -> Result<HashMap<i32, Vec<Cursor>>, ApiError> {
-        let names = BTreeSet::from_iter(cursors.iter().map(|cursor| cursor.partition.topic.clone()));
-        let metadata = match self.shared.look_up(&Vec::from_iter(names)).await {
-            // Like Java's consumer, waits for the cluster however long it is away.
-            Err(e) if e.is_retriable() => Metadata::default(),
-            found => found?,
+    async fn locate(&self, cursors: Vec<Cursor>, may_use_cache: bool) -> Result<HashMap<i32, Vec<Cursor>>, ApiError> {
+        let names: BTreeSet<_> = cursors.iter().map(|cursor| cursor.partition.topic.clone()).collect();
+        let names: Vec<_> = names.into_iter().collect();
+
+        if cursors
+            .iter()
+            .any(|cursor| cursor.is_noted && cursor.backoff.is_persistent())
+        {
+            self.admin.router.switch_broker();
+        }
+
+        let cached = may_use_cache.then(|| self.cached_metadata(&names, &cursors));
+        let metadata = match cached.flatten() {
+            Some(cached) => cached,
+            None => match self.shared.look_up(&names).await {
+                // Like Java's consumer, waits for the cluster however long it is away.
+                Err(e) if e.is_retriable() => Metadata::default(),
+                found => found?,
+            },
         };
+
         let (mut brokers, mut waiting) = (HashMap::<i32, Vec<Cursor>>::new(), Vec::new());
         for mut cursor in cursors {
             match self.route(&mut cursor, &metadata)? {
@@ -137,6 +167,20 @@ impl Context {
         }
         self.give_up(waiting, None);
         Ok(brokers)
+    }
+
+    /// The cache only serves topics that the caller has described. For others, it could predate their recreation.
+    fn cached_metadata(&self, names: &[Arc<str>], cursors: &[Cursor]) -> Option<Metadata> {
+        let metadata = Metadata::cached(&self.admin, names)?;
+        let catalog = self.shared.catalog();
+
+        let is_described = |cursor: &Cursor| match metadata.topics.get(&cursor.partition.topic) {
+            Some(Answer::Exists(topic)) => {
+                !topic.id.is_nil() && catalog.id(&cursor.partition.topic, cursor.incarnation) == Some(topic.id)
+            }
+            _ => false,
+        };
+        cursors.iter().all(is_described).then_some(metadata)
     }
 
     fn route(&self, cursor: &mut Cursor, metadata: &Metadata) -> Result<Route, ApiError> {
@@ -205,11 +249,8 @@ impl Context {
     /// Notes why a fetch has failed, so that the user is told if it goes on failing.
     pub fn note_failure(&self, cursors: &mut [Cursor], cause: &ApiError) {
         let earlier = cursors.iter().find_map(|cursor| cursor.wait.clone());
-        let wait = earlier.unwrap_or_else(|| Arc::new(Wait::begin(self.admin.observer())));
-
-        let mut partitions: Vec<_> = cursors.iter().map(|cursor| &cursor.partition).collect();
-        partitions.sort();
-        wait.set(|| waits::list("partition", &partitions), || waits::obstacle(cause));
+        let partitions = cursors.iter().map(|cursor| &cursor.partition).collect();
+        let wait = Wait::for_partitions(earlier, self.admin.observer(), partitions, cause);
 
         for cursor in cursors {
             cursor.wait = Some(wait.clone());

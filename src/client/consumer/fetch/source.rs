@@ -1,7 +1,8 @@
-//! Fetches from one broker, on a connection of its own, until it has no partitions left.
+//! Fetches from one broker, on a connection that it holds while it has partitions.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -10,6 +11,7 @@ use kt_formats::wire::messages::fetch_request::FetchPartition;
 use kt_formats::wire::messages::fetch_response::{AbortedTransaction, PartitionData};
 use kt_formats::wire::messages::{FetchRequest, FetchResponse};
 use kt_formats::wire::protocol::{StrBytes, VersionRange};
+use tokio::sync::mpsc;
 
 use super::cursor::{Cursor, PreferredReplica, Reset, Trust};
 use super::data::{Aborted, End, Fetched, NO_EPOCH, end_of};
@@ -17,11 +19,13 @@ use super::evidence::Mark;
 use super::position;
 use super::reading::Context;
 use super::request::{Answers, FIRST_WITH_FETCHED_EPOCH, FIRST_WITH_IDS, FIRST_WITH_RACK, FetchTopics};
+use super::size::FetchSize;
 use super::{FetchSettings, corrupt, validation};
 use crate::admin::IsolationLevel;
 use crate::error::ApiError;
 use crate::net::conn::{ApiRange, Conn};
 use crate::net::metadata::refusal;
+use crate::net::router::Reuse;
 
 /// How long to read from a preferred replica before the leader chooses again (`metadata.max.age.ms` by default).
 const REPLICA_LEASE: Duration = Duration::from_secs(300);
@@ -30,7 +34,8 @@ const INTERRUPTION: Duration = Duration::from_millis(200);
 
 pub(super) struct Source {
     pub context: Arc<Context>,
-    conn: Conn,
+    conn: Option<Arc<Conn>>,
+    size: FetchSize,
     pub version: i16,
     pub cursors: Vec<Cursor>,
     /// The shortest time that an answer has taken, apart from those that the broker held back.
@@ -57,37 +62,73 @@ enum Outcome {
 }
 
 impl Source {
-    pub async fn run(context: Arc<Context>, broker: i32, cursors: Vec<Cursor>) -> Result<(), ApiError> {
-        let cursors = validation::validate(&context, cursors).await?;
-        let mut cursors = position::resolve(&context, cursors).await?;
+    /// Fetches the partitions that arrive in `assigned`. Only ends with an error, or together with its reading.
+    pub async fn run(
+        context: Arc<Context>,
+        broker: i32,
+        mut assigned: mpsc::UnboundedReceiver<Vec<Cursor>>,
+    ) -> Result<(), ApiError> {
+        let mut source = Self {
+            size: FetchSize::new(&context.shared.settings),
+            context,
+            conn: None,
+            version: 0,
+            cursors: Vec::new(),
+            round_trip: None,
+        };
+
+        while let Some(cursors) = assigned.recv().await {
+            source.add(broker, cursors).await?;
+
+            while !source.cursors.is_empty() {
+                if source.is_by_name() {
+                    source.check_logs().await?;
+                }
+                source.fetch().await?;
+                source.release_if_idle();
+
+                while let Ok(cursors) = assigned.try_recv() {
+                    source.add(broker, cursors).await?;
+                }
+            }
+        }
+
+        Ok(())
+    }
+
+    async fn add(&mut self, broker: i32, cursors: Vec<Cursor>) -> Result<(), ApiError> {
+        let cursors = validation::validate(&self.context, cursors).await?;
+        let mut cursors = position::resolve(&self.context, cursors).await?;
         if cursors.is_empty() {
             return Ok(());
         }
-        let conn = match context.admin.dedicated_connection(broker).await {
-            Ok(conn) => conn,
+
+        let connected = match self.conn.take() {
+            Some(conn) => Ok(conn),
+            None => self.context.admin.exclusive_connection(broker, Reuse::Pooled).await,
+        };
+        let conn = match connected {
+            Ok(conn) => self.conn.insert(conn),
             Err(e) => {
                 // `needs` reports a broker that cannot be reached.
                 cursors.iter_mut().for_each(|cursor| cursor.wait = None);
-                return lose(&context, cursors, e);
+                return lose(&self.context, cursors, e);
             }
         };
-        let has_ids = cursors.iter().all(|cursor| !cursor.topic_id.is_nil());
+
+        self.cursors.append(&mut cursors);
+
+        let has_ids = self.cursors.iter().all(|cursor| !cursor.topic_id.is_nil());
         let max = if has_ids { i16::MAX } else { FIRST_WITH_IDS - 1 };
-        let version = conn.newest_version(ApiRange::of::<FetchRequest>().within(VersionRange { min: 0, max }))?;
-        let mut source = Self {
-            context,
-            conn,
-            version,
-            cursors,
-            round_trip: None,
-        };
-        while !source.cursors.is_empty() {
-            if source.is_by_name() {
-                source.check_logs().await?;
-            }
-            source.fetch().await?;
-        }
+        self.version = conn.newest_version(ApiRange::of::<FetchRequest>().within(VersionRange { min: 0, max }))?;
         Ok(())
+    }
+
+    /// Returns the connection to the pool if there is nothing left to fetch.
+    fn release_if_idle(&mut self) {
+        if self.cursors.is_empty() {
+            self.conn = None;
+        }
     }
 
     fn settings(&self) -> &FetchSettings {
@@ -101,18 +142,16 @@ impl Source {
     /// Returns `None` if all partitions had to be given up.
     pub async fn call(&mut self, request: FetchRequest) -> Result<Option<Answers>, ApiError> {
         let admin = &self.context.admin;
-        if !admin.is_usable(&self.conn) {
+        let Some(conn) = self.conn.as_ref().filter(|conn| admin.is_usable(conn)) else {
             self.context
                 .give_up(without_replicas(std::mem::take(&mut self.cursors)), None);
             return Ok(None);
-        }
-        let request = request.with_max_bytes(self.settings().response_bytes);
+        };
+
+        let request = request.with_max_bytes(self.size.response_bytes());
         let wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
         let sent_at = Instant::now();
-        let response = self
-            .conn
-            .call(&request, self.version, admin.request_timeout() + wait)
-            .await;
+        let response = conn.call(&request, self.version, admin.request_timeout() + wait).await;
         if wait.is_zero() {
             self.round_trip = Some(sent_at.elapsed().min(self.round_trip.unwrap_or(Duration::MAX)));
         }
@@ -150,7 +189,7 @@ impl Source {
             let partition = FetchPartition::default()
                 .with_fetch_offset(cursor.offset)
                 .with_last_fetched_epoch(if is_compared { cursor.fetched_epoch } else { NO_EPOCH })
-                .with_partition_max_bytes(settings.partition_bytes);
+                .with_partition_max_bytes(self.size.partition_bytes());
             topics.add(cursor, partition);
         }
         let rack = self.context.admin.property("client.rack");
@@ -178,18 +217,27 @@ impl Source {
 
         let (mut idle, mut served, mut lost) = (Vec::new(), Vec::new(), Vec::new());
         let mut failed = BTreeMap::<i16, Vec<Cursor>>::new();
+        let mut received = Vec::new();
         for mut cursor in std::mem::take(&mut self.cursors) {
             let outcome = match answers.take(&cursor) {
-                Some(data) => self.classify(data, &cursor)?,
-                None => Outcome::Nothing,
+                Some(data) => self.classify(data, &cursor),
+                None => Ok(Outcome::Nothing),
             };
+            let outcome = match outcome {
+                Ok(outcome) => outcome,
+                Err(e) => {
+                    self.deliver(received).await;
+                    return Err(e);
+                }
+            };
+
             cursor.trust = Trust::Trusted;
             match outcome {
                 Outcome::Data(fetched, epoch) => {
                     (cursor.offset, cursor.fetched_epoch) = (fetched.next_offset, epoch);
                     cursor.start_epoch = None;
                     self.note_success(&mut cursor, &fetched.records);
-                    self.context.deliver(fetched).await;
+                    received.push(fetched);
                     served.extend((!cursor.is_finished()).then_some(cursor));
                 }
                 Outcome::Nothing if self.is_deposed(&cursor) => {
@@ -235,10 +283,26 @@ impl Source {
         // Partitions with data move to the end, so that the others come first next time.
         idle.append(&mut served);
         self.cursors = idle;
+
+        if self.conn.as_ref().is_some_and(|conn| conn.is_far()) {
+            let brokers = self.context.brokers.load(Ordering::Relaxed);
+            self.size.adapt(&received, sent_at.elapsed(), brokers);
+        }
+
+        // The caller may need the connection as soon as it has the last records.
+        self.release_if_idle();
+        self.deliver(received).await;
+
         if answered_at.elapsed() > INTERRUPTION {
             self.cursors.iter_mut().for_each(|cursor| cursor.trust = Trust::Doubted);
         }
         Ok(())
+    }
+
+    async fn deliver(&self, received: Vec<Fetched>) {
+        for fetched in received {
+            self.context.deliver(fetched).await;
+        }
     }
 
     /// A leader that is cut off from the controller does not know that it has been replaced. Its responses have neither

@@ -6,6 +6,7 @@
 use std::collections::HashMap;
 
 use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
 
 use super::cursor::Cursor;
 use super::data::End;
@@ -35,13 +36,15 @@ pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<
                 rewind(context, &mut cursor, &divergence)?;
                 validated.push(cursor);
             }
-            Some(Err(e)) if e.is_retriable() => {
+            Some(Err(e)) if e.is_retriable() || e.code == ErrorCode::UNKNOWN_SERVER_ERROR => {
                 obstacle = Some(e);
                 waiting.push(cursor);
             }
             // Before Kafka 2.3, the request needs a broker's permissions, and Java's consumer does without it, too. If the
             // topic itself is denied, the fetch reports that.
-            Some(Ok(_) | Err(_)) | None => validated.push(cursor),
+            Some(Err(e)) if e.is_authorization() || admin.tolerates(&e) => validated.push(cursor),
+            Some(Err(e)) => return Err(e.about(format!("cannot validate the offset of {}", cursor.partition))),
+            Some(Ok(_)) | None => validated.push(cursor),
         }
     }
 

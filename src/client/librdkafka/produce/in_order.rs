@@ -14,9 +14,9 @@ use rdkafka::producer::{BaseRecord, Producer as _};
 
 use super::reports::RefusedRecord;
 use super::{Destination, OutgoingRecord, Producer, flush, queue};
-use crate::librdkafka::batch_size::KAFKAS_BATCH_BYTES;
 use crate::librdkafka::partitioner::{METADATA_TIMEOUT, partition_of};
 use crate::librdkafka::record_size;
+use crate::producer::record::KAFKAS_BATCH_BYTES;
 
 /// librdkafka's `batch.num.messages`.
 const BATCH_RECORDS: usize = 10_000;
@@ -102,7 +102,7 @@ impl Producer {
             return;
         }
         // librdkafka can only pause the partitions that it knows.
-        if sending.can_resend && client.fetch_metadata(Some(topic), METADATA_TIMEOUT).is_ok() {
+        if sending.can_resend() && client.fetch_metadata(Some(topic), METADATA_TIMEOUT).is_ok() {
             *self.round.lock() = Some(Round {
                 topic: topic.to_owned(),
                 partitions: i32::try_from(destination.partitions()).unwrap_or(i32::MAX).max(1),
@@ -228,18 +228,18 @@ impl Producer {
     fn resend_round(&self, waiting: &mut VecDeque<RefusedRecord>) {
         let (mut round, room) = (Round::default(), self.room());
         round.topic = waiting.front().map_or("", |first| first.message.topic()).to_owned();
-        while let Some(RefusedRecord { message, header_bytes }) = waiting.front() {
+        while let Some(RefusedRecord { message, tag }) = waiting.front() {
             let partition = Some(message.partition());
-            let bytes = RECORD_OVERHEAD + fields(message.key(), message.payload()) + header_bytes;
+            let bytes = RECORD_OVERHEAD + fields(message.key(), message.payload()) + tag.header_bytes;
             if message.topic() != round.topic || !round.has_room(&room, partition, bytes) {
                 break;
             }
             self.hold(&mut round, partition, bytes);
-            let mut base = BaseRecord::with_opaque_to(message.topic(), *header_bytes);
+            let mut base = BaseRecord::with_opaque_to(message.topic(), tag.pack());
             (base.partition, base.key, base.payload) = (partition, message.key(), message.payload());
             (base.timestamp, base.headers) = (message.timestamp().to_millis(), message.headers().cloned());
             if let Err(e) = queue(&self.inner, base, record_size::of_value(bytes)) {
-                self.reports.fail(message, e);
+                self.reports.fail(message, *tag, e, false);
             }
             waiting.pop_front();
         }

@@ -8,14 +8,11 @@ use rdkafka::producer::Producer as _;
 use rdkafka::types::RDKafkaRespErr::{RD_KAFKA_RESP_ERR__QUEUE_FULL, RD_KAFKA_RESP_ERR_NO_ERROR};
 use rdkafka_sys::{RD_KAFKA_MSG_F_COPY, rd_kafka_message_t};
 
-use super::{FailedRecord, OutgoingRecord, Producer, to_api_error};
+use super::{Failure, KeyAndValue, OutgoingRecord, Producer, Tag, to_api_error};
 use crate::error::ApiError;
 use crate::librdkafka::partitioner::partition_of;
 use crate::librdkafka::record_size;
 use crate::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
-
-/// A record without headers. `None` is null.
-pub type KeyAndValue<'a> = (Option<&'a [u8]>, Option<&'a [u8]>);
 
 /// How long records that are sorted by partition may still wait for room once the caller wants to stop.
 const LAST_WAIT: Duration = Duration::from_secs(1);
@@ -37,6 +34,29 @@ impl Producer {
         records: &[KeyAndValue<'_>],
         is_over: &dyn Fn() -> bool,
     ) -> usize {
+        self.send_lines(name, partition, records, &[], is_over)
+    }
+
+    /// Like [`Producer::send_all`], with the numbers by which [`Producer::take_failures`] names the records.
+    #[doc(hidden)]
+    pub fn send_lines(
+        &self,
+        name: &str,
+        partition: Option<i32>,
+        records: &[KeyAndValue<'_>],
+        lines: &[u64],
+        is_over: &dyn Fn() -> bool,
+    ) -> usize {
+        let line = |index: usize| lines.get(index).copied().unwrap_or(0);
+        let message_at = |index: usize| {
+            let (key, value) = records[index];
+            let tag = Tag {
+                line: line(index),
+                header_bytes: 0,
+            };
+            topic::message(key, value, tag.pack())
+        };
+
         let record = |&(key, value): &KeyAndValue<'_>| {
             record_size::upper_bound(&OutgoingRecord {
                 key,
@@ -51,9 +71,7 @@ impl Producer {
                 topic,
             },
             Err(e) => {
-                records
-                    .iter()
-                    .for_each(|&(key, value)| self.fail(name, &topic::message(key, value, 0), e.clone()));
+                (0..records.len()).for_each(|index| self.fail(name, &message_at(index), e.clone()));
                 return records.len();
             }
         };
@@ -63,13 +81,14 @@ impl Producer {
         while done < records.len() && !is_over() {
             if self.is_in_rounds() {
                 let (key, value) = records[done];
-                self.send(OutgoingRecord {
+                let record = OutgoingRecord {
                     topic: name,
                     partition,
                     key,
                     value,
                     ..OutgoingRecord::default()
-                });
+                };
+                self.send_line(record, record.headers, line(done));
                 done += 1;
                 continue;
             }
@@ -82,8 +101,9 @@ impl Producer {
                 usize::MAX
             };
             run.clear();
-            for next @ &(key, value) in records[done..].iter().take_while(|next| is_free(next) == first_is_free) {
-                let (message, size) = (topic::message(key, value, 0), record(next));
+            for next in records[done..].iter().take_while(|next| is_free(next) == first_is_free) {
+                let message = message_at(done);
+                let size = record(next);
                 match sending.limits.error(size) {
                     Some(e) => self.fail(name, &message, e),
                     None => run.push(message),
@@ -104,12 +124,12 @@ impl Producer {
     }
 
     fn fail(&self, topic: &str, message: &rd_kafka_message_t, error: ApiError) {
-        self.reports.push(FailedRecord {
-            topic: topic.to_owned(),
-            key_len: (!message.key.is_null()).then_some(message.key_len),
-            value_len: (!message.payload.is_null()).then_some(message.len),
-            error,
-        });
+        let line = Tag::unpack(message._private.addr()).line;
+
+        let mut failure = Failure::not_written(topic, (None, None), line, error);
+        failure.record.key_len = (!message.key.is_null()).then_some(message.key_len);
+        failure.record.value_len = (!message.payload.is_null()).then_some(message.len);
+        self.reports.push(failure);
     }
 }
 

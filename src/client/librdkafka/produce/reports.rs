@@ -8,15 +8,39 @@ use parking_lot::Mutex;
 use rdkafka::message::{BorrowedMessage, Message, OwnedMessage};
 use tokio::sync::Notify;
 
-use super::FailedRecord;
+use super::Failure;
 use crate::error::ApiError;
 
 /// The least that a record takes in a batch besides its key, value and headers.
 const RECORD_OVERHEAD: usize = 7;
 
+/// What travels with a record to its delivery report. It is packed into the opaque pointer, to avoid an allocation.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Tag {
+    pub line: u64,
+    /// Only serves to estimate batch sizes, so it may saturate.
+    pub header_bytes: usize,
+}
+
+impl Tag {
+    const HEADER_BITS: u32 = 24;
+    const MAX_HEADER_BYTES: usize = (1 << Self::HEADER_BITS) - 1;
+
+    pub fn pack(self) -> usize {
+        ((self.line as usize) << Self::HEADER_BITS) | self.header_bytes.min(Self::MAX_HEADER_BYTES)
+    }
+
+    pub fn unpack(opaque: usize) -> Self {
+        Self {
+            line: (opaque >> Self::HEADER_BITS) as u64,
+            header_bytes: opaque & Self::MAX_HEADER_BYTES,
+        }
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Reports {
-    pub failed: Mutex<Vec<FailedRecord>>,
+    pub failed: Mutex<Vec<Failure>>,
     pub new_failure: Notify,
     pub acknowledged: AtomicU64,
     pub failed_partitions: Mutex<BTreeSet<TopicPartition>>,
@@ -31,7 +55,7 @@ pub(super) struct Reports {
 /// A record whose batch was too large, and that waits to be sent again.
 pub(super) struct RefusedRecord {
     pub message: OwnedMessage,
-    pub header_bytes: usize,
+    pub tag: Tag,
 }
 
 #[derive(Default)]
@@ -43,20 +67,18 @@ struct Refused {
 }
 
 impl Reports {
-    pub fn push(&self, failed: FailedRecord) {
+    pub fn push(&self, failed: Failure) {
         self.failed.lock().push(failed);
         self.has_failed.store(true, Ordering::Release);
         self.new_failure.notify_one();
     }
 
-    pub fn fail(&self, m: &impl Message, error: ApiError) {
+    pub fn fail(&self, m: &impl Message, tag: Tag, error: ApiError, may_be_written: bool) {
         let partition = (m.partition() >= 0).then(|| TopicPartition::new(m.topic(), m.partition()));
         self.failed_partitions.lock().extend(partition);
-        self.push(FailedRecord {
-            topic: m.topic().to_string(),
-            key_len: m.key().map(<[u8]>::len),
-            value_len: m.payload().map(<[u8]>::len),
-            error,
+        self.push(Failure {
+            may_be_written,
+            ..Failure::not_written(m.topic(), (m.key(), m.payload()), tag.line, error)
         });
     }
 
@@ -65,11 +87,11 @@ impl Reports {
         self.has_failed.load(Ordering::Acquire)
     }
 
-    pub fn refuse(&self, m: &BorrowedMessage<'_>, header_bytes: usize) {
+    pub fn refuse(&self, m: &BorrowedMessage<'_>, tag: Tag) {
         let mut refused = self.refused.lock();
         refused.partitions.insert(TopicPartition::new(m.topic(), m.partition()));
         let message = m.detach();
-        refused.records.push(RefusedRecord { message, header_bytes });
+        refused.records.push(RefusedRecord { message, tag });
         self.has_refused.store(true, Ordering::Release);
         self.new_failure.notify_one();
     }

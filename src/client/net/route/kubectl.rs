@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use super::program::{Complaints, Program, Tunnel};
+use super::program::{LastOutput, Program, StartError, Tunnel};
 use crate::config::Address;
 use crate::security::system::stdout_of;
 use crate::tie;
@@ -44,7 +44,7 @@ impl Kubectl {
         command
     }
 
-    fn start(&self, target: &Address) -> Result<Program, String> {
+    fn start(&self, target: &Address) -> Result<Program, StartError> {
         let mut list = self.command(&[
             "get",
             "pods",
@@ -53,12 +53,21 @@ impl Kubectl {
         ]);
         list.args([
             "--no-headers",
-            "--output=custom-columns=NAME:.metadata.name,IP:.status.podIP",
+            "--output=custom-columns=NAME:.metadata.name,IP:.status.podIP,HOSTNAME:.spec.hostname,SUBDOMAIN:.spec.subdomain",
         ]);
-        let resource = resource(&target.host, &self.namespace, &stdout_of(&mut list)?)?;
+        let pods = stdout_of(&mut list).map_err(StartError::Failed)?;
+
+        let resource = resource(&target.host, &self.namespace, &pods).ok_or_else(|| {
+            StartError::Failed(format!(
+                "{host} is no running pod or service of namespace {}; if it is, name it with --map '{host}=POD'",
+                self.namespace,
+                host = target.host
+            ))
+        })?;
+
         let mut forward = self.command(&["port-forward", "--address=127.0.0.1"]);
         tie::leave_terminal(forward.args(["--", &resource, &format!(":{}", target.port)]));
-        Program::start(&mut forward, &Complaints::default(), |line| {
+        Program::start(forward, LastOutput::default(), |line| {
             line.strip_prefix("Forwarding from 127.0.0.1:")?
                 .split(' ')
                 .next()?
@@ -68,30 +77,67 @@ impl Kubectl {
     }
 }
 
-/// The pod or service that a host stands for. Each line of `pods` has a name and an address.
-fn resource(host: &str, namespace: &str, pods: &str) -> Result<String, String> {
-    let host = host.to_ascii_lowercase();
-    let labels = Vec::from_iter(host.split('.'));
-    let mut pods = pods.lines().filter_map(|line| line.split_once(' '));
-    if host.parse::<IpAddr>().is_ok() {
-        let pod = pods
-            .find(|(_, ip)| ip.trim() == host)
-            .map(|(name, _)| format!("pod/{name}"));
-        return pod.ok_or_else(|| {
-            format!("no pod in namespace {namespace} has the address {host}; name it with --map '{host}=POD'")
-        });
+struct Pod<'a> {
+    name: &'a str,
+    ip: &'a str,
+    /// The first label of its DNS name.
+    hostname: &'a str,
+    /// The headless service that gives it that name.
+    subdomain: Option<&'a str>,
+}
+
+impl<'a> Pod<'a> {
+    fn parse(line: &'a str) -> Option<Self> {
+        let mut columns = line.split_whitespace();
+        let mut next = || columns.next().filter(|column| *column != "<none>");
+
+        let name = next()?;
+        Some(Self {
+            name,
+            ip: next().unwrap_or_default(),
+            hostname: next().unwrap_or(name),
+            subdomain: next(),
+        })
     }
-    let is_pod = pods.any(|(name, _)| name == labels[0]);
+
+    /// DNS also knows a pod by its address, with dashes.
+    fn has_ip_label(&self, label: &str) -> bool {
+        self.ip.replace(['.', ':'], "-") == label
+    }
+
+    fn has_name(&self, label: &str, service: &str) -> bool {
+        self.has_ip_label(label) || (self.hostname == label && self.subdomain.is_none_or(|name| name == service))
+    }
+}
+
+/// The pod or service that a host stands for. `pods` is kubectl's table.
+fn resource(host: &str, namespace: &str, pods: &str) -> Option<String> {
+    let host = host.trim_end_matches('.').to_ascii_lowercase();
+    let labels: Vec<&str> = host.split('.').collect();
+
+    let pod = |matches: &dyn Fn(&Pod<'_>) -> bool| {
+        let matching = pods.lines().filter_map(Pod::parse).filter(matches);
+        let best = matching.min_by_key(|pod| pod.subdomain.is_none())?;
+        Some(format!("pod/{}", best.name))
+    };
+    let service = |name: &str| Some(format!("service/{name}"));
+
+    if host.parse::<IpAddr>().is_ok() {
+        return pod(&|pod| pod.ip == host);
+    }
+
     // Another namespace may have a cluster with the very same names.
-    match labels.split(|label| *label == "svc").next().unwrap_or_default() {
-        [pod, _, own] if *own == namespace => Ok(format!("pod/{pod}")),
-        [pod] if is_pod => Ok(format!("pod/{pod}")),
-        [pod, _] if is_pod && labels.len() == 2 => Ok(format!("pod/{pod}")),
-        [service] => Ok(format!("service/{service}")),
-        [service, own] if *own == namespace => Ok(format!("service/{service}")),
-        _ => Err(format!(
-            "{host} is no running pod or service of namespace {namespace}; if it is, name it with --map '{host}=POD'"
-        )),
+    match *labels.split(|label| *label == "svc").next()? {
+        [label, space, "pod", ..] if space == namespace => pod(&|pod| pod.has_ip_label(label)),
+        [label, subdomain, space] if space == namespace => pod(&|pod| pod.has_name(label, subdomain)),
+        [name] => pod(&|pod| pod.name == name)
+            .or_else(|| pod(&|pod| pod.hostname == name))
+            .or(service(name)),
+        [first, second] => {
+            let by_subdomain = pod(&|pod| labels.len() == 2 && pod.has_name(first, second));
+            by_subdomain.or(service(first).filter(|_| second == namespace))
+        }
+        _ => None,
     }
 }
 
@@ -113,9 +159,17 @@ mod tests {
             ("bootstrap.other", None),
             ("k-0.example.com", None),
             ("10.1.0.9", None),
+            ("k-0.brokers.shop.", Some("pod/k-0")),
+            ("kafka.blue.shop.svc", Some("pod/blue-7d9f")),
+            ("kafka.green.shop.svc", Some("pod/green-5c2a")),
+            ("kafka.red.shop.svc", None),
+            ("10-1-0-8.brokers.shop.svc", Some("pod/k-1")),
+            ("10-1-0-8.shop.pod.cluster.local", Some("pod/k-1")),
         ] {
-            let found = resource(host, "shop", "k-0   10.1.0.7\r\nk-1   10.1.0.8");
-            assert_eq!(found.ok().as_deref(), wanted, "{host}");
+            let pods = "k-0 10.1.0.7 k-0 brokers\r\nk-1 10.1.0.8 <none> <none>\n\
+                        blue-7d9f 10.1.0.1 kafka blue\ngreen-5c2a 10.1.0.2 kafka green";
+            let found = resource(host, "shop", pods);
+            assert_eq!(found.as_deref(), wanted, "{host}");
         }
     }
 }

@@ -81,6 +81,17 @@ impl Route {
         self.via.is_some() || self.map.apply(address).ok().as_ref() != Some(address)
     }
 
+    /// Whether a proxy has rejected the password, so that no connection can succeed any more.
+    pub(crate) fn is_rejected(&self) -> bool {
+        let login = self.via.as_deref().and_then(Via::login);
+        login.is_some_and(proxy::Login::is_rejected)
+    }
+
+    /// The address that this machine connects to for a server. `None` if the connection goes through a tunnel or proxy.
+    pub fn direct_target(&self, address: &Address) -> Option<Address> {
+        self.map.apply(address).ok().filter(|_| self.via.is_none())
+    }
+
     /// Opens the tunnel to one of the servers, before any timeout runs: a person may have to type a password. Blocks.
     pub(crate) fn prepare(&self, servers: &[Address]) -> Result<(), ApiError> {
         let Some(via) = &self.via else { return Ok(()) };

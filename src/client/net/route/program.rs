@@ -1,35 +1,35 @@
 //! A program that keeps a local port open. It is started when the port is needed, and again if it has ended.
 
-use std::collections::VecDeque;
-use std::io::{self, BufRead, BufReader, Read};
+use std::io;
 use std::process::{Child, Command, Stdio};
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use kt_formats::Backoff;
 use parking_lot::Mutex;
 
+use crate::prompts::Output;
 use crate::tie::Tie;
 
 /// Long enough to type a password and find a second factor.
 const START_LIMIT: Duration = Duration::from_secs(120);
-/// A child of the program may keep its stderr open.
-const LAST_WORDS_LIMIT: Duration = Duration::from_secs(1);
-const KEPT_LINES: usize = 20;
+const FIRST_BACKOFF: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(60);
+/// A tunnel that ends sooner counts as a failed attempt.
+const STABLE_TIME: Duration = Duration::from_secs(90);
 
-/// The end of a program's stderr.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Complaints(pub Arc<Mutex<VecDeque<String>>>);
-
-impl Complaints {
-    fn add(&self, line: String) {
-        let mut lines = self.0.lock();
-        if lines.len() == KEPT_LINES {
-            lines.pop_front();
-        }
-        lines.push_back(line);
-    }
+#[derive(Clone, Debug, thiserror::Error)]
+pub(super) enum StartError {
+    #[error("{0}")]
+    Failed(String),
+    /// Another attempt could lock the account.
+    #[error("{0}")]
+    PasswordRejected(String),
 }
+
+/// What a program has printed last.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LastOutput(pub Arc<Mutex<String>>);
 
 /// Ends when it is dropped, or when this process does.
 #[derive(Debug)]
@@ -37,60 +37,66 @@ pub(super) struct Program {
     child: Child,
     _tie: Option<Tie>,
     port: u16,
-}
-
-fn lines(pipe: Option<impl Read>) -> impl Iterator<Item = String> {
-    let lines = BufReader::new(pipe.expect("it is piped"))
-        .split(b'\n')
-        .map_while(Result::ok);
-    lines.map(|line| String::from_utf8_lossy(&line).trim().to_owned())
+    /// What it printed until the port was open.
+    pub start_output: String,
 }
 
 impl Program {
-    /// Waits for the line on stdout in which `port_in` finds the port.
+    /// Waits for the line of output in which `port_in` finds the port.
     pub fn start(
-        command: &mut Command,
-        complaints: &Complaints,
+        mut command: Command,
+        last_output: LastOutput,
         port_in: impl Fn(&str) -> Option<u16>,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, StartError> {
         let name = command.get_program().display().to_string();
-        // Our own input may be records to produce.
-        let spawned = command
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn();
-        let mut child = spawned.map_err(|e| format!("cannot run {name}: {e}; is it on PATH?"))?;
-        let (said, complained) = (lines(child.stdout.take()), lines(child.stderr.take()));
+
+        // One pipe keeps stdout and stderr in order. Our own input may be records to produce.
+        let spawned = io::pipe().and_then(move |(reader, writer)| {
+            command.stdin(Stdio::null()).stdout(writer.try_clone()?).stderr(writer);
+            Ok((command.spawn()?, reader))
+        });
+        let (child, pipe) =
+            spawned.map_err(|e| StartError::Failed(format!("cannot run {name}: {e}; is it on PATH?")))?;
+
         let mut program = Self {
             _tie: Tie::of(&child).ok(),
             child,
             port: 0,
+            start_output: String::new(),
         };
-
-        // Both pipes are read to their end, or the program would block on them.
-        let (tell, told) = mpsc::channel();
-        std::thread::spawn(move || said.for_each(|line| drop(tell.send(line))));
-        let ((finish, finished), kept) = (mpsc::channel::<()>(), complaints.clone());
-        complaints.0.lock().clear();
-        std::thread::spawn(move || {
-            complained.for_each(|line| kept.add(line));
-            drop(finish);
+        let mut output = Output::follow(pipe, move |chunk| {
+            *last_output.0.lock() = String::from_utf8_lossy(chunk).into_owned();
         });
 
         let deadline = Instant::now() + START_LIMIT;
-        while let Ok(line) = told.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
-            if let Some(port) = port_in(&line) {
+        while Instant::now() < deadline && output.wait(|| program.has_ended()) {
+            program.start_output = output.text();
+
+            let mut whole_lines = program
+                .start_output
+                .split_inclusive('\n')
+                .filter(|line| line.ends_with('\n'));
+            if let Some(port) = whole_lines.find_map(|line| port_in(line.trim())) {
                 program.port = port;
                 return Ok(program);
             }
         }
-        let _ = finished.recv_timeout(LAST_WORDS_LIMIT);
-        let why = complaints.0.lock().make_contiguous().join("\n");
-        Err(format!(
-            "{name} could not open the tunnel: {}",
-            if why.is_empty() { "it gave no reason" } else { &why }
-        ))
+
+        let reason = match program.start_output.trim() {
+            "" => "it gave no reason",
+            printed => printed,
+        };
+        Err(StartError::Failed(format!(
+            "{name} could not open the tunnel: {reason}"
+        )))
+    }
+
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
+    fn has_ended(&mut self) -> bool {
+        !matches!(self.child.try_wait(), Ok(None))
     }
 }
 
@@ -102,52 +108,52 @@ impl Drop for Program {
     }
 }
 
-#[derive(Debug, Default)]
-enum State {
-    #[default]
-    Unused,
-    Open(Program),
-    Failed {
-        why: String,
-        retry_at: Instant,
-        failures: u32,
-    },
+#[derive(Debug)]
+struct Attempt {
+    result: Result<Program, StartError>,
+    finished_at: Instant,
+    /// How many attempts in a row had failed before it.
+    earlier_failures: u32,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Tunnel(Mutex<State>);
+pub(super) struct Tunnel(Mutex<Option<Attempt>>);
 
 impl Tunnel {
-    /// Clients reconnect many times a second, and a bastion bans those who log in that often. So a failure stands for a while.
-    pub fn port(&self, start: impl FnOnce() -> Result<Program, String>) -> io::Result<u16> {
-        let mut state = self.0.lock();
-        let failures = match &mut *state {
-            State::Unused => 0,
-            State::Open(program) => match program.child.try_wait()? {
-                None => return Ok(program.port),
-                Some(_) => 0,
-            },
-            State::Failed { why, retry_at, .. } if Instant::now() < *retry_at => {
-                return Err(io::Error::other(why.clone()));
-            }
-            State::Failed { failures, .. } => *failures,
-        };
-        *state = State::Unused;
-        match start() {
-            Ok(program) => {
-                let port = program.port;
-                *state = State::Open(program);
-                Ok(port)
-            }
-            Err(why) => {
-                let pause = Backoff::new(Duration::from_secs(1), Duration::from_secs(15)).before(failures);
-                *state = State::Failed {
-                    why: why.clone(),
-                    retry_at: Instant::now() + pause,
-                    failures: failures + 1,
-                };
-                Err(io::Error::other(why))
+    /// Clients reconnect many times a second, and a bastion bans those who log in that often. So attempts back off.
+    pub fn port(&self, start: impl FnOnce() -> Result<Program, StartError>) -> io::Result<u16> {
+        let mut last = self.0.lock();
+        let mut earlier_failures = 0;
+
+        if let Some(attempt) = last.as_mut() {
+            let age = attempt.finished_at.elapsed();
+            let is_too_soon = age < Backoff::new(FIRST_BACKOFF, MAX_BACKOFF).before(attempt.earlier_failures);
+            let has_ended = attempt.result.as_mut().is_ok_and(Program::has_ended);
+
+            match &attempt.result {
+                Ok(program) if !has_ended => return Ok(program.port),
+                Ok(_) if is_too_soon => return Err(io::Error::other("the tunnel has closed")),
+                Ok(_) if age >= STABLE_TIME => {}
+                Err(e) if is_too_soon || matches!(e, StartError::PasswordRejected(_)) => {
+                    return Err(io::Error::other(e.clone()));
+                }
+                Ok(_) | Err(_) => earlier_failures = attempt.earlier_failures + 1,
             }
         }
+
+        // The old program's id may be reused while the new one waits for a password.
+        *last = None;
+        let result = start();
+        let port = result
+            .as_ref()
+            .map(Program::port)
+            .map_err(|e| io::Error::other(e.clone()));
+
+        *last = Some(Attempt {
+            result,
+            finished_at: Instant::now(),
+            earlier_failures,
+        });
+        port
     }
 }

@@ -1,6 +1,9 @@
 //! Asks a proxy for a connection. The proxy resolves the name.
 
 use std::io;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -11,10 +14,52 @@ use tokio_socks::tcp::Socks5Stream;
 use crate::config::Address;
 
 const MAX_HEAD_BYTES: usize = 16 << 10;
+/// How long connections wait for the first one to try the password. Its target may be unreachable.
+const FIRST_ATTEMPT_TIME: Duration = Duration::from_secs(2);
 
 pub(super) struct Login {
-    pub user: String,
-    pub password: String,
+    user: String,
+    password: String,
+    first_attempt: tokio::sync::Mutex<()>,
+    is_accepted: AtomicBool,
+    rejection: OnceLock<String>,
+}
+
+impl Login {
+    pub fn new(user: String, password: String) -> Self {
+        Self {
+            user,
+            password,
+            first_attempt: tokio::sync::Mutex::default(),
+            is_accepted: AtomicBool::new(false),
+            rejection: OnceLock::new(),
+        }
+    }
+
+    pub fn is_rejected(&self) -> bool {
+        self.rejection.get().is_some()
+    }
+
+    /// Runs an attempt to connect, unless the proxy has rejected the password. Directories lock an account after a few
+    /// wrong passwords.
+    pub async fn guard(&self, attempt: impl Future<Output = io::Result<TcpStream>>) -> io::Result<TcpStream> {
+        let mut alone = tokio::time::timeout(FIRST_ATTEMPT_TIME, self.first_attempt.lock())
+            .await
+            .ok();
+        alone.take_if(|_| self.is_accepted.load(Ordering::Relaxed));
+
+        match self.rejection.get() {
+            Some(reason) => Err(io::Error::other(reason.clone())),
+            None => attempt
+                .await
+                .inspect(|_| self.is_accepted.store(true, Ordering::Relaxed)),
+        }
+    }
+
+    fn reject(&self, response: impl std::fmt::Display) -> io::Error {
+        let reason = || format!("it rejects the user name or password ({response})");
+        io::Error::other(self.rejection.get_or_init(reason).clone())
+    }
 }
 
 /// Omits the password.
@@ -29,17 +74,21 @@ impl std::fmt::Debug for Login {
 pub(super) async fn socks(proxy: TcpStream, login: Option<&Login>, target: &Address) -> io::Result<TcpStream> {
     let target = (target.host.as_str(), target.port);
     let opened = match login {
-        Some(Login { user, password }) => {
+        Some(Login { user, password, .. }) => {
             Socks5Stream::connect_with_password_and_socket(proxy, target, user, password).await
         }
         None => Socks5Stream::connect_with_socket(proxy, target).await,
     };
-    opened.map(Socks5Stream::into_inner).map_err(io::Error::other)
+
+    opened.map(Socks5Stream::into_inner).map_err(|e| match (e, login) {
+        (e @ tokio_socks::Error::PasswordAuthFailure(_), Some(login)) => login.reject(e),
+        (e, _) => io::Error::other(e),
+    })
 }
 
 pub(super) async fn http(mut proxy: TcpStream, login: Option<&Login>, target: &Address) -> io::Result<TcpStream> {
     let mut request = format!("CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n");
-    if let Some(Login { user, password }) = login {
+    if let Some(Login { user, password, .. }) = login {
         request += &format!(
             "Proxy-Authorization: Basic {}\r\n",
             STANDARD.encode(format!("{user}:{password}"))
@@ -55,10 +104,11 @@ pub(super) async fn http(mut proxy: TcpStream, login: Option<&Login>, target: &A
             (Ok(httparse::Status::Partial), _) => {}
             (Ok(_), Some(200..300)) => return Ok(proxy),
             (Ok(_), Some(code)) => {
-                return Err(io::Error::other(format!(
-                    "it answers {code} {}",
-                    answer.reason.unwrap_or_default()
-                )));
+                let status = format!("{code} {}", answer.reason.unwrap_or_default());
+                return Err(match (code, login) {
+                    (401 | 407, Some(login)) => login.reject(status),
+                    _ => io::Error::other(format!("it answers {status}")),
+                });
             }
             _ => break,
         }

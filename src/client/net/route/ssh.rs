@@ -4,15 +4,21 @@ use std::io;
 use std::net::{Ipv4Addr, TcpListener};
 use std::process::Command;
 
-use super::program::{Complaints, Program, Tunnel};
+use super::program::{LastOutput, Program, StartError, Tunnel};
 use crate::tie;
 
 /// What ssh's `LocalCommand` prints. It runs after the login, once the port is open.
 const READY: &str = "kt-tunnel-is-open";
 
 /// These win over the user's configuration.
-const OPTIONS: [&str; 6] = [
-    "ExitOnForwardFailure=yes",
+const OPTIONS: [&str; 9] = [
+    // Another session may hold the ports of the user's `LocalForward` and `RemoteForward`.
+    "ExitOnForwardFailure=no",
+    // The default. A quieter ssh would not report that it cannot open our port.
+    "LogLevel=INFO",
+    // OpenSSH before 8.7 does not know the next option. This replaces the user's list, so it has to match any name.
+    "IgnoreUnknown=*",
+    "ForkAfterAuthentication=no",
     "ClearAllForwardings=no",
     "PermitLocalCommand=yes",
     // A shared connection would keep the port open after the command.
@@ -28,7 +34,7 @@ pub(super) struct Ssh {
     host: String,
     port: Option<u16>,
     tunnel: Tunnel,
-    complaints: Complaints,
+    last_output: LastOutput,
 }
 
 impl Ssh {
@@ -38,21 +44,28 @@ impl Ssh {
             host,
             port,
             tunnel: Tunnel::default(),
-            complaints: Complaints::default(),
+            last_output: LastOutput::default(),
         }
     }
 
     pub fn port(&self) -> io::Result<u16> {
-        self.tunnel.port(|| match self.start() {
-            // ssh cannot choose a port itself, and another program has taken ours during the login.
-            Err(why) if why.contains("cannot listen to port") => self.start(),
-            started => started,
+        self.tunnel.port(|| {
+            for _ in 0..2 {
+                // ssh cannot choose a port itself, and another program may take ours during the login.
+                let program = self.start().map_err(recognize_rejected_password)?;
+                let taken = format!("cannot listen to port: {}\n", program.port());
+                if !program.start_output.contains(&taken) {
+                    return Ok(program);
+                }
+            }
+            Err(StartError::Failed("ssh cannot listen on a local port".to_owned()))
         })
     }
 
-    fn start(&self) -> Result<Program, String> {
+    fn start(&self) -> Result<Program, StartError> {
         let free = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|listener| listener.local_addr());
-        let free = free.map_err(|e| format!("there is no free port for ssh: {e}"))?;
+        let free = free.map_err(|e| StartError::Failed(format!("there is no free port for ssh: {e}")))?;
+
         let mut command = Command::new("ssh");
         command.args([
             "-N",
@@ -76,17 +89,30 @@ impl Ssh {
             command.env_remove("SHELL");
         }
         tie::ignore_interrupts(command.args(["--", &self.host]));
-        Program::start(&mut command, &self.complaints, |line| {
-            (line == READY).then_some(free.port())
+        Program::start(command, self.last_output.clone(), |line| {
+            line.ends_with(READY).then_some(free.port())
         })
     }
 
     /// Why a connection was not passed on. ssh only hangs up, and gives the reason on stderr.
     pub fn refusal(&self) -> String {
-        let complaints = self.complaints.0.lock();
-        match complaints.back().and_then(|line| line.split_once("open failed: ")) {
+        let output = self.last_output.0.lock();
+        match output.lines().last().and_then(|line| line.split_once("open failed: ")) {
             Some((_, why)) => format!("{} cannot reach it: {why}", self.host),
             None => format!("{} cannot reach it", self.host),
         }
+    }
+}
+
+/// ssh ends with `Permission denied (publickey,password)`. A rejected key is worth another attempt, as it may be renewed.
+fn recognize_rejected_password(error: StartError) -> StartError {
+    let text = error.to_string();
+    let methods = text
+        .rsplit_once("Permission denied (")
+        .map_or("", |(_, methods)| methods);
+
+    match methods.contains("password") || methods.contains("keyboard-interactive") {
+        true => StartError::PasswordRejected(text),
+        false => error,
     }
 }

@@ -61,10 +61,9 @@ impl Via {
         let address = address_of(&url, 1080).filter(|address| is_plain_host(&address.host))?;
         let decode = |part| percent_decode_str(part).decode_utf8_lossy().into_owned();
         let user = Some(decode(url.username())).filter(|user| !user.is_empty());
-        let login = user.clone().map(|user| Login {
-            user,
-            password: decode(url.password().unwrap_or_default()),
-        });
+        let login = user
+            .clone()
+            .map(|user| Login::new(user, decode(url.password().unwrap_or_default())));
         let is_bare = user.is_none() && url.port().is_none();
         Some(match (url.scheme(), &Vec::from_iter(url.query_pairs())[..]) {
             ("socks5" | "socks5h", []) => Self::Socks(address, login),
@@ -76,6 +75,13 @@ impl Via {
             }
             _ => return None,
         })
+    }
+
+    pub fn login(&self) -> Option<&Login> {
+        match self {
+            Self::Socks(_, login) | Self::Http(_, login) => login.as_ref(),
+            Self::Ssh(_) | Self::Kubectl(_) => None,
+        }
     }
 
     /// Where the way to `target` begins. Blocks while a program starts.
@@ -105,7 +111,12 @@ impl Via {
                 Self::Kubectl(_) => Ok(stream),
             }
         };
-        passing.await.map_err(|e| {
+
+        let passed = match self.login() {
+            Some(login) => login.guard(passing).await,
+            None => passing.await,
+        };
+        passed.map_err(|e| {
             io::Error::other(match &**self {
                 Self::Socks(..) | Self::Http(..) => format!("through the proxy {entrance}: {e}"),
                 Self::Ssh(ssh) => ssh.refusal(),

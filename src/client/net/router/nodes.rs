@@ -1,39 +1,48 @@
-//! The nodes of a cluster as a client knows them, and its connections to them (Kafka: `AdminMetadataManager`).
-//!
-//! Connections are cached by address, so a bootstrap server that turns out to be a broker is connected only once.
+//! How one client finds the nodes of its cluster and connects to them (Kafka: `AdminMetadataManager`).
 
 use std::collections::HashMap;
 use std::future::Future;
-use std::sync::Arc;
+use std::net::IpAddr;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use indexmap::IndexSet;
-use kt_formats::wire::messages::TopicName;
-use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
+use kt_formats::wire::ErrorCode;
+use kt_formats::wire::messages::{InitProducerIdRequest, InitProducerIdResponse, MetadataRequest, MetadataResponse};
 use parking_lot::Mutex;
+use tokio::sync::OnceCell;
 
 use crate::config::{Address, ClientConfig};
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
-use crate::net::conn::{Conn, ConnSettings};
+use crate::net::cluster::Cluster;
+use crate::net::conn::{Conn, ConnSettings, Timeouts};
+use crate::net::metadata::Prefetch;
+use crate::net::node_check::{NodeCheck, NodeIdentity};
+use crate::net::pool::Borrower;
 use crate::net::reach::Observer;
 use crate::net::route::Route;
 use crate::net::view::{NodeInfo, View};
-use kt_formats::wire::ErrorCode;
 
 /// How long a node is asked alone, where any node would do. After that, the next one is asked as well.
 const HEAD_START: Duration = Duration::from_millis(300);
 
-/// The connection to one address. One task connects while the others wait for the lock.
-type Slot = Arc<tokio::sync::Mutex<Option<Arc<Conn>>>>;
+/// An attempt to connect. Concurrent requests share its result, so that a rejected password is sent only once.
+type Connecting = OnceCell<Result<Arc<Conn>, ApiError>>;
 
-/// A topic to ask for along with the nodes.
-#[derive(Debug)]
-pub(super) struct FirstTopic {
-    pub name: TopicName,
-    pub answer: Option<MetadataResponseTopic>,
+/// A connection to the address of a node. [`Nodes::check`] shows whether it has reached that node.
+pub(super) struct Connected {
+    pub node: NodeInfo,
+    pub conn: Arc<Conn>,
+    /// `None` if the cluster has no id, or the check is turned off.
+    pub expected: Option<NodeIdentity>,
+}
+
+struct Refreshed {
+    view: View,
+    prefetched: Option<MetadataResponse>,
 }
 
 #[derive(Debug)]
@@ -41,136 +50,235 @@ pub(super) struct Nodes {
     pub config: ClientConfig,
     pub observer: Observer,
     pub backoff: Backoff,
-    pub first_topic: Mutex<Option<FirstTopic>>,
-    /// `connections.max.idle.ms`
-    max_idle: Duration,
+    pub cluster: Arc<Cluster>,
+    pub borrower: Borrower,
+    /// See [`Prefetch::Producer`].
+    pub prefetched_producer_id: Mutex<Option<InitProducerIdResponse>>,
+    /// The node that gets the requests for any node. Staying with one keeps metadata from going back in time.
+    pub preferred: Mutex<Option<i32>>,
     settings: ConnSettings,
     route: Route,
-    slots: Mutex<HashMap<Address, Slot>>,
-    /// Shared with the copies that have connections of their own.
-    view: Arc<Mutex<Option<Arc<View>>>>,
-    /// The nodes in the last metadata, even if it is out of date. They may outlive the bootstrap servers.
-    known: Mutex<Vec<Address>>,
+    connecting: Mutex<HashMap<Address, Weak<Connecting>>>,
     /// Allows one metadata request at a time.
     refreshing: tokio::sync::Mutex<()>,
 }
 
+/// The request for the id of an idempotent producer without transactions.
+pub(crate) fn producer_id_request() -> InitProducerIdRequest {
+    InitProducerIdRequest::default()
+        .with_transactional_id(None)
+        .with_transaction_timeout_ms(i32::MAX)
+}
+
 impl Nodes {
-    pub fn new(config: ClientConfig, settings: ConnSettings, route: Route) -> Self {
-        let (slots, view, known, refreshing) = Default::default();
+    pub fn new(config: ClientConfig, settings: ConnSettings, route: Route, cluster: Arc<Cluster>) -> Self {
         Self {
             observer: config.props.observer(),
             backoff: Backoff::of_effective(&config.props),
-            max_idle: config.max_idle(),
-            first_topic: Mutex::default(),
+            borrower: cluster.pool.new_borrower(config.max_idle()),
+            cluster,
             config,
             settings,
             route,
-            slots,
-            view,
-            known,
-            refreshing,
+            prefetched_producer_id: Mutex::default(),
+            preferred: Mutex::default(),
+            connecting: Mutex::default(),
+            refreshing: tokio::sync::Mutex::default(),
         }
     }
 
-    pub fn without_connections(&self) -> Self {
-        Self {
-            view: self.view.clone(),
-            known: Mutex::new(self.known.lock().clone()),
-            ..Self::new(self.config.clone(), self.settings.clone(), self.route.clone())
-        }
-    }
-
-    pub fn cached_view(&self) -> Option<Arc<View>> {
-        self.view.lock().clone()
-    }
-
-    pub fn invalidate(&self) {
-        self.view.lock().take();
+    /// Returns a copy whose requests never wait behind those of this one.
+    pub fn with_separate_connections(&self) -> Self {
+        Self::new(
+            self.config.clone(),
+            self.settings.clone(),
+            self.route.clone(),
+            self.cluster.clone(),
+        )
     }
 
     /// Fetches metadata from the first node that answers: connected nodes first, then the bootstrap servers, then the
     /// other nodes that were known.
-    pub async fn refresh(&self) -> Result<Arc<View>, ApiError> {
+    pub async fn refresh(&self, prefetch: Option<&Prefetch>) -> Result<Arc<View>, ApiError> {
+        let cache = &self.cluster.cache;
         let _one_at_a_time = self.refreshing.lock().await;
-        if let Some(view) = self.cached_view() {
+        if let Some(view) = cache.view() {
             return Ok(view);
         }
-        let mut addresses: IndexSet<Address> = self.slots.lock().keys().cloned().collect();
-        addresses.retain(|address| self.is_connected(address));
+
+        let mut addresses: IndexSet<Address> = self.cluster.pool.connected(self.borrower).into_iter().collect();
         addresses.extend(self.config.bootstrap.iter().cloned());
-        addresses.extend(self.known.lock().iter().cloned());
-        let view = Arc::new(first_answer(addresses, |address| self.ask_metadata(address)).await?);
+        if let Some(last) = cache.last_view() {
+            addresses.extend(last.nodes.values().map(NodeInfo::address));
+        }
+
+        let refreshed = first_answer(addresses, |address| self.refresh_from(address, prefetch)).await?;
+        let view = Arc::new(refreshed.view);
+
         let known: Vec<Address> = view.nodes.values().map(NodeInfo::address).collect();
         // With TLS, a gateway can tell brokers apart by their names.
         if self.settings.security.tls.is_none() {
             self.route.check_distinct(&known)?;
         }
         self.observer.learned(&known);
-        *self.known.lock() = known;
-        *self.view.lock() = Some(view.clone());
+
+        cache.set_view(&view);
+        if let Some((prefetch, response)) = prefetch.zip(refreshed.prefetched) {
+            cache.set_prefetched(prefetch.clone(), response);
+        }
         Ok(view)
     }
 
-    async fn ask_metadata(&self, address: Address) -> Result<View, ApiError> {
+    async fn refresh_from(&self, address: Address, prefetch: Option<&Prefetch>) -> Result<Refreshed, ApiError> {
         let conn = self.connect(&address).await?;
-        let view = self.fetch_view(&conn).await;
-        let view = view.map_err(|e| self.observer.note_missing(e))?;
-        match view.nodes.is_empty() {
-            true => Err(ErrorCode::LEADER_NOT_AVAILABLE.into()),
-            false => Ok(view),
+        let fetched = self.fetch_view(&conn, prefetch).await;
+        let refreshed = fetched.map_err(|e| self.observer.note_missing(e))?;
+
+        if refreshed.view.nodes.is_empty() {
+            return Err(ErrorCode::LEADER_NOT_AVAILABLE.into());
+        }
+
+        // Only the servers that the user has named can introduce another cluster.
+        let last_view = self.cluster.cache.last_view();
+        let is_other_cluster = last_view.is_some_and(|last| last.cluster_id != refreshed.view.cluster_id);
+        if is_other_cluster && self.checks_nodes() && !self.config.bootstrap.contains(&address) {
+            conn.close();
+            return Err(ApiError::disconnected(format!("{address} belongs to another cluster")));
+        }
+
+        let mut reached = conn.reached.lock().await;
+        if reached.is_none() {
+            *reached = self.identity(&refreshed.view, None);
+        }
+        Ok(refreshed)
+    }
+
+    async fn fetch_view(&self, conn: &Conn, prefetch: Option<&Prefetch>) -> Result<Refreshed, ApiError> {
+        let timeout = self.config.request_timeout;
+        let Some(prefetch) = prefetch.filter(|_| !self.config.to_controllers) else {
+            let view = View::fetch(conn, self.config.to_controllers, timeout.into()).await?;
+            return Ok(Refreshed { view, prefetched: None });
+        };
+
+        let version = conn.version_of::<MetadataRequest>()?;
+        let request = prefetch.wanted().request(version);
+        let (response, ()) = tokio::join!(
+            conn.call(&request, version, timeout),
+            self.prefetch_producer_id(conn, prefetch)
+        );
+
+        let response = response?;
+        Ok(Refreshed {
+            view: View::of(&response),
+            prefetched: Some(response),
+        })
+    }
+
+    /// After an error, the producer requests its id as usual, and reports what is wrong.
+    async fn prefetch_producer_id(&self, conn: &Conn, prefetch: &Prefetch) {
+        if let Prefetch::Producer {
+            is_idempotent: true, ..
+        } = prefetch
+            && let Ok(version) = conn.version_of::<InitProducerIdRequest>()
+        {
+            let response = conn
+                .call(&producer_id_request(), version, self.config.request_timeout)
+                .await;
+            *self.prefetched_producer_id.lock() = response.ok();
         }
     }
 
-    async fn fetch_view(&self, conn: &Conn) -> Result<View, ApiError> {
-        let topic = self.first_topic.lock().as_ref().map(|first| first.name.clone());
-        if topic.is_none() {
-            return View::fetch(conn, self.config.to_controllers, self.config.request_timeout).await;
+    fn checks_nodes(&self) -> bool {
+        let setting = self.config.props.get("metadata.cluster.check.enable");
+        !setting.is_some_and(|value| value.eq_ignore_ascii_case("false"))
+    }
+
+    /// What a connection has to reach, if a request is for this node, or for any.
+    pub fn identity(&self, view: &View, node_id: Option<i32>) -> Option<NodeIdentity> {
+        // Controllers do not check node ids.
+        let has_other_brokers = view.nodes.len() > 1 && !self.config.to_controllers;
+
+        Some(NodeIdentity {
+            cluster_id: view.cluster_id.clone().filter(|_| self.checks_nodes())?,
+            node_id: node_id.filter(|_| has_other_brokers),
+        })
+    }
+
+    /// Fails, and closes the connection, if it has reached another cluster or node.
+    pub async fn check(&self, connected: &Connected, timeouts: Timeouts) -> Result<(), ApiError> {
+        let Connected { node, conn, expected } = connected;
+        let Some(expected) = expected else { return Ok(()) };
+
+        let is_local = node.host == "localhost" || node.host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+        let check = NodeCheck {
+            conn,
+            expected,
+            is_controller: self.config.to_controllers,
+            is_forwarded: is_local || !self.route.is_direct(),
+            timeouts,
+        };
+
+        if let Some(mismatch) = check.find_mismatch().await? {
+            // The next connection resolves the host name again.
+            conn.close();
+            return Err(self.cluster.mismatches.error(node, expected.clone(), &mismatch));
         }
-        let (view, answer) = View::fetch_with_topic(conn, topic, self.config.request_timeout).await?;
-        if let Some(first) = self.first_topic.lock().as_mut() {
-            first.answer = answer;
-        }
-        Ok(view)
+
+        self.cluster.mismatches.note_match(node, expected.clone());
+        Ok(())
     }
 
     /// Returns a connection to the first of these nodes that answers. Prefers those that are connected.
     pub async fn connect_any(&self, mut nodes: Vec<NodeInfo>) -> Result<(NodeInfo, Arc<Conn>), ApiError> {
-        nodes.sort_by_key(|node| !self.is_connected(&node.address()));
+        let has_choice = nodes.len() > 1;
+        if has_choice {
+            let preferred = *self.preferred.lock();
+            let connected = self.cluster.pool.connected(self.borrower);
+            nodes.sort_by_cached_key(|node| (Some(node.id) != preferred, !connected.contains(&node.address())));
+        }
+
         let connect = |node: NodeInfo| async move {
             let conn = self.connect(&node.address()).await?;
             Ok((node, conn))
         };
-        first_answer(nodes, connect).await
-    }
+        let (node, conn) = first_answer(nodes, connect).await?;
 
-    /// Gateways drop idle connections without telling either end, so a request on one would wait for its timeout.
-    pub fn is_usable(&self, conn: &Conn) -> bool {
-        !conn.is_stale() && conn.idle_time() <= self.max_idle
-    }
-
-    fn is_connected(&self, address: &Address) -> bool {
-        let slots = self.slots.lock();
-        let conn = slots.get(address).and_then(|slot| slot.try_lock().ok()?.clone());
-        conn.is_some_and(|conn| self.is_usable(&conn))
-    }
-
-    /// Returns the connection to an address, opening it if needed.
-    async fn connect(&self, address: &Address) -> Result<Arc<Conn>, ApiError> {
-        let slot = self.slots.lock().entry(address.clone()).or_default().clone();
-        let mut slot = slot.lock().await;
-        if let Some(conn) = slot.as_ref().filter(|conn| self.is_usable(conn)) {
-            return Ok(conn.clone());
+        if has_choice {
+            *self.preferred.lock() = Some(node.id);
         }
-        let conn = Arc::new(self.open(address).await?);
-        *slot = Some(conn.clone());
-        Ok(conn)
+        Ok((node, conn))
     }
 
-    /// Opens a connection that is not shared.
+    /// Returns a connection of the pool, opening one if needed.
+    pub async fn connect(&self, address: &Address) -> Result<Arc<Conn>, ApiError> {
+        let pool = &self.cluster.pool;
+        if let Some(conn) = pool.borrow(address, self.borrower) {
+            return Ok(conn);
+        }
+
+        let open = || async { Ok(pool.add(address, self.open(address).await?, self.borrower)) };
+        self.attempt_to_connect(address).get_or_init(open).await.clone()
+    }
+
+    fn attempt_to_connect(&self, address: &Address) -> Arc<Connecting> {
+        let mut attempts = self.connecting.lock();
+        attempts.retain(|_, attempt| attempt.upgrade().is_some_and(|attempt| !attempt.initialized()));
+
+        let entry = attempts.entry(address.clone()).or_default();
+        let attempt = entry.upgrade().unwrap_or_default();
+        *entry = Arc::downgrade(&attempt);
+        attempt
+    }
+
+    /// Opens a connection that is not in the pool.
     pub async fn open(&self, address: &Address) -> Result<Conn, ApiError> {
-        let opened = Conn::open_by(&self.route, address, &self.settings).await;
-        opened.inspect_err(|_| self.observer.failed())
+        let opening = self
+            .cluster
+            .pool
+            .open(self.route.clone(), address.clone(), self.settings.clone());
+        opening
+            .await
+            .inspect_err(|e| self.observer.connection_failed(address, &self.route, e))
     }
 }
 

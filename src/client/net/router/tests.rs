@@ -67,7 +67,7 @@ async fn a_topic_lookup_shows_that_a_broker_has_moved() {
     *advertised.lock() = old_port;
     let admin = admin(format!("127.0.0.1:{old_port}")).await;
     assert_eq!(admin.cluster().await.unwrap().nodes[&1].port, old_port);
-    let second_connections = admin.with_own_connections();
+    let second_connections = admin.with_separate_connections();
 
     // The old address keeps responding.
     *advertised.lock() = new_port;

@@ -19,6 +19,8 @@ struct Slot {
     /// Of the records that are closed, and have no outcome yet.
     closed_records: usize,
     closed_bytes: usize,
+    /// The line numbers of all records without an outcome, in their order.
+    lines: VecDeque<u64>,
 }
 
 pub(super) struct Batches {
@@ -52,7 +54,13 @@ impl Batches {
 
     /// Lets `write` append a record of at most `size` bytes. Returns how many it has taken.
     #[inline]
-    pub fn append(&mut self, partition: i32, size: usize, write: impl FnOnce(&mut RecordBatchBuilder)) -> usize {
+    pub fn append(
+        &mut self,
+        partition: i32,
+        line: u64,
+        size: usize,
+        write: impl FnOnce(&mut RecordBatchBuilder),
+    ) -> usize {
         let index = partition as usize;
         if index >= self.slots.len() {
             self.slots.resize_with(index + 1, Slot::default);
@@ -65,6 +73,8 @@ impl Batches {
             self.close(index);
         }
         let slot = &mut self.slots[index];
+        slot.lines.push_back(line);
+
         let before = slot.open.as_ref().map_or(0, RecordBatchBuilder::estimated_size);
         let open = slot.open.get_or_insert_with(|| {
             RecordBatchBuilder::new(BatchOptions {
@@ -93,22 +103,22 @@ impl Batches {
     /// Closes the batches that can be sent at once. The others may as well grow while they wait.
     pub fn close_idle(&mut self) {
         for index in 0..self.slots.len() {
-            match &mut self.slots[index] {
-                Slot {
-                    closed_records: 1.., ..
-                } => {}
-                Slot {
-                    open: None,
-                    expected_bytes,
-                    ..
-                } => *expected_bytes = 0,
-                _ => self.close(index),
+            let slot = &mut self.slots[index];
+            if slot.lines.is_empty() {
+                *slot = Slot::default();
+            } else if slot.closed_records == 0 {
+                self.close(index);
             }
         }
     }
 
     pub fn close_all(&mut self) {
         (0..self.slots.len()).for_each(|index| self.close(index));
+    }
+
+    /// The line numbers of a partition's records. The caller removes those that it releases.
+    pub fn lines(&mut self, partition: i32) -> &mut VecDeque<u64> {
+        &mut self.slots[partition as usize].lines
     }
 
     /// So many closed records have their outcome.

@@ -1,34 +1,32 @@
 //! Writes records to one topic as they come. It builds their batches in place, so a record costs no allocation.
 //!
-//! To a user it is like [`crate::produce::Producer`], with the same settings and errors. It only works while one of its
+//! To a user it is like the producer on librdkafka, with the same settings and errors. It only works while one of its
 //! futures is polled, and all of these are cancel safe.
 
 mod batches;
+mod outcomes;
 mod settings;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
 use futures_util::future::BoxFuture;
 use kt_formats::TopicPartition;
-use kt_formats::wire::ErrorCode;
 use kt_java::lang::now_ms;
-use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use self::batches::Batches;
 pub use self::settings::Settings;
-use super::{Destination, Error, Options, Outcome, Producer, Progress, queue};
+use super::backlog::Backlog;
+use super::record::{self, Failure, KAFKAS_BATCH_BYTES, KeyAndValue, OutgoingRecord};
+use super::topic_wait::await_topic;
+use super::{Destination, Options, Outcome, Producer, Progress, record_size};
 use crate::admin::Admin;
-use crate::backlog::Backlog;
 use crate::error::ApiError;
-use crate::librdkafka::batch_size::KAFKAS_BATCH_BYTES;
-use crate::librdkafka::destination::await_topic;
-use crate::net::metadata;
-use crate::produce::{self, FailedRecord, KeyAndValue, OutgoingRecord};
+use crate::net::metadata::Prefetch;
 use crate::{ConnectConfig, needs};
 
 type Header = (Vec<u8>, Option<Vec<u8>>);
@@ -56,13 +54,13 @@ pub struct Stream {
     settings: Settings,
     topic: Arc<str>,
     link: Option<Link>,
-    /// Why it may not have a producer id. It does not ask again for each record.
-    refusal: Option<ApiError>,
     batches: Batches,
     /// When the open batches have lingered enough.
     due: Option<Instant>,
     shared: Arc<Shared>,
-    failed: Vec<FailedRecord>,
+    /// They are concluded one at a time, because the failures of a whole buffer would take much memory.
+    outcomes: VecDeque<Outcome>,
+    failed: Vec<Failure>,
     failed_partitions: BTreeSet<TopicPartition>,
 }
 
@@ -71,18 +69,6 @@ impl std::fmt::Debug for Stream {
         f.debug_struct("Stream")
             .field("topic", &self.topic)
             .finish_non_exhaustive()
-    }
-}
-
-/// The error that librdkafka has for the same cause.
-fn as_in_librdkafka(e: &Error) -> ApiError {
-    let own = |code| produce::to_api_error(&KafkaError::MessageProduction(code));
-    match e {
-        Error::TimedOut { .. } => own(RDKafkaErrorCode::MessageTimedOut),
-        Error::NoPartition(_) => own(RDKafkaErrorCode::UnknownPartition),
-        Error::NoTopic(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into(),
-        Error::Record { cause, .. } => cause.code.into(),
-        other => other.cause().cloned().unwrap_or_else(|| other.clone().into()),
     }
 }
 
@@ -115,9 +101,9 @@ impl Stream {
             settings,
             topic: topic.into(),
             link: None,
-            refusal: None,
             due: None,
             shared: Arc::default(),
+            outcomes: VecDeque::new(),
             failed: Vec::new(),
             failed_partitions: BTreeSet::new(),
         }
@@ -126,11 +112,8 @@ impl Stream {
     /// Waits for the topic, and returns the number of its partitions. It has to succeed before the first record.
     ///
     /// # Errors
-    /// Those of [`produce::wait_on_metadata`], or the cluster gives no producer id.
+    /// The topic does not appear within `max.block.ms`, access is denied, or the cluster gives no producer id.
     pub async fn connect(&mut self) -> Result<usize, ApiError> {
-        if let Some(refusal) = &self.refusal {
-            return Err(refusal.clone());
-        }
         let Settings {
             props,
             max_block,
@@ -138,27 +121,25 @@ impl Stream {
             ..
         } = &self.settings;
         needs::add_writes(props, &self.topic);
-        let (admin, found) = Admin::connect_to_topic(&ConnectConfig::of_client(props), &self.topic).await?;
-        let found = match found {
-            Some(found) => found,
-            None => await_topic(&admin.with_timeout(*max_block), &self.topic).await?,
-        };
+        props.observer().prefetch(Prefetch::Producer {
+            topic: self.topic.clone(),
+            is_idempotent: self.settings.is_idempotent,
+        });
+
+        let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;
+        if admin.cached_topic(&self.topic).is_none() {
+            await_topic(&admin.with_timeout(*max_block), &self.topic).await?;
+        }
+
         let options = Options {
             timeout: Some(*delivery_timeout),
             creates_topics: Some(*max_block),
             ..Options::default()
         };
-        let started = Producer::start(admin, options).await.map_err(ApiError::from);
-        self.refusal = started
-            .as_ref()
-            .err()
-            .filter(|e| e.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
-            .cloned();
-        let mut producer = started?;
+        let mut producer = Producer::start(admin, options).await?;
         producer.allow_second_connections();
-        producer
-            .destinations
-            .remember(&self.topic, metadata::answer(&self.topic, &found));
+        producer.settings.returns_invalid_batches = true;
+
         let to = producer.destination(&self.topic, None).await?;
         let (partitions, renewal) = (to.partitions(), producer.destinations.renew(&self.topic));
         self.link = Some(Link {
@@ -170,37 +151,40 @@ impl Stream {
         Ok(partitions)
     }
 
-    /// Queues a record. While the buffer is full, it waits, for `max.block.ms` at most.
-    pub async fn send(&mut self, record: OutgoingRecord<'_>, headers: &[Header]) {
-        if self.has_room() || self.make_room(&record, headers).await {
-            let is_added = self.add(&record, headers, now_ms());
+    /// Queues a record, and waits while the buffer is full. A failure names the record by `line`.
+    pub async fn send(&mut self, record: OutgoingRecord<'_>, headers: &[Header], line: u64) {
+        if self.has_room() || self.make_room(&record, headers, line).await {
+            let is_added = self.add(&record, headers, line, now_ms());
             self.shared.pending.fetch_add(is_added.into(), Relaxed);
         }
     }
 
     /// The same for as many as there is room for, and at least one. Returns their number.
-    pub async fn send_some(&mut self, partition: Option<i32>, records: &[KeyAndValue<'_>]) -> usize {
-        let mut records = records
-            .iter()
-            .map(|&(key, value)| OutgoingRecord {
-                partition,
-                key,
-                value,
-                ..OutgoingRecord::default()
-            })
-            .peekable();
-        if let Some(first) = records.peek()
-            && !self.make_room(first, &[]).await
+    pub async fn send_some<'a>(&mut self, partition: Option<i32>, records: &[KeyAndValue<'a>], lines: &[u64]) -> usize {
+        let outgoing = |(key, value): KeyAndValue<'a>| OutgoingRecord {
+            partition,
+            key,
+            value,
+            ..OutgoingRecord::default()
+        };
+
+        if let Some((first, line)) = records.first().zip(lines.first())
+            && !self.make_room(&outgoing(*first), &[], *line).await
         {
             return 1;
         }
-        let (now, mut taken, mut added) = (now_ms(), 0, 0);
-        while self.has_room()
-            && let Some(record) = records.next()
-        {
-            added += u64::from(self.add(&record, &[], now));
+
+        let now = now_ms();
+        let mut taken = 0;
+        let mut added = 0;
+        for (record, line) in records.iter().zip(lines) {
+            if !self.has_room() {
+                break;
+            }
+            added += u64::from(self.add(&outgoing(*record), &[], *line, now));
             taken += 1;
         }
+
         self.shared.pending.fetch_add(added, Relaxed);
         taken
     }
@@ -210,8 +194,8 @@ impl Stream {
     }
 
     /// Returns false if the record has failed for lack of it.
-    async fn make_room(&mut self, record: &OutgoingRecord<'_>, headers: &[Header]) -> bool {
-        let limit = self.settings.max_block;
+    async fn make_room(&mut self, record: &OutgoingRecord<'_>, headers: &[Header], line: u64) -> bool {
+        let limit = self.settings.max_buffer_wait;
         let room = async {
             while !self.has_room() {
                 self.step().await;
@@ -219,34 +203,40 @@ impl Stream {
         };
         let has_room = tokio::time::timeout(limit, room).await.is_ok();
         if !has_room {
-            let size = crate::record_size::with_headers(record, headers);
-            self.fail((record.key, record.value), produce::buffer_exhausted(size, limit));
+            let size = record_size::with_headers(record, headers);
+            self.fail(record, line, record::buffer_exhausted(size, limit));
         }
         has_room
     }
 
     /// Returns false if the record has failed at once.
     #[inline(always)]
-    fn add(&mut self, record: &OutgoingRecord<'_>, headers: &[Header], now: i64) -> bool {
-        self.try_add(record, headers, now)
-            .map_err(|e| self.fail((record.key, record.value), e))
+    fn add(&mut self, record: &OutgoingRecord<'_>, headers: &[Header], line: u64, now: i64) -> bool {
+        self.try_add(record, headers, line, now)
+            .map_err(|e| self.fail(record, line, e))
             .is_ok()
     }
 
     #[inline(always)]
-    fn try_add(&mut self, record: &OutgoingRecord<'_>, headers: &[Header], now: i64) -> Result<(), ApiError> {
+    fn try_add(
+        &mut self,
+        record: &OutgoingRecord<'_>,
+        headers: &[Header],
+        line: u64,
+        now: i64,
+    ) -> Result<(), ApiError> {
         let link = self.link.as_mut().expect("the topic is known");
         let goes_anywhere = record.partition.is_none() && (record.key.is_none() || link.to.ignores_keys);
         if goes_anywhere && link.sticky_bytes == 0 {
             link.turn(self.settings.batch_bytes.min(KAFKAS_BATCH_BYTES));
         }
-        let size = produce::checked_size(&self.settings.limits, record, headers)?;
+        let size = record::checked_size(&self.settings.limits, record, headers)?;
         let partition = link
             .to
             .choose(record.partition, record.key)
-            .map_err(|e| as_in_librdkafka(&e))?;
+            .map_err(|_| record::unknown_partition())?;
         let timestamp = record.timestamp.unwrap_or(now);
-        let bytes = self.batches.append(partition, size, |batch| match headers {
+        let bytes = self.batches.append(partition, line, size, |batch| match headers {
             [] => batch.append(timestamp, record.key, record.value),
             _ => batch.append_with_any_headers(
                 timestamp,
@@ -262,22 +252,21 @@ impl Stream {
     }
 
     #[cold]
-    fn fail(&mut self, (key, value): KeyAndValue<'_>, error: ApiError) {
-        let (key_len, value_len) = (key.map(<[u8]>::len), value.map(<[u8]>::len));
-        self.failed.push(FailedRecord {
-            topic: self.topic.to_string(),
-            key_len,
-            value_len,
-            error,
-        });
+    fn fail(&mut self, record: &OutgoingRecord<'_>, line: u64, error: ApiError) {
+        let failure = Failure::not_written(&self.topic, (record.key, record.value), line, error);
+        self.failed.push(failure);
     }
 
     /// Waits until something has happened, and acts on it.
     async fn step(&mut self) {
+        if !self.outcomes.is_empty() {
+            return self.conclude_until_failure();
+        }
+
         let (Some(link), batches) = (&mut self.link, &mut self.batches) else {
             return std::future::pending().await;
         };
-        // The other half is filled while this one is under way.
+        // The other half is filled while this one is in flight.
         if batches.open_bytes > self.settings.buffer_bytes / 2 {
             batches.close_idle();
         }
@@ -296,7 +285,8 @@ impl Stream {
             progress = link.producer.next(), if !link.producer.is_idle() => {
                 link.refresh();
                 if let Progress::Done(outcomes) = progress {
-                    outcomes.into_iter().for_each(|outcome| self.conclude(outcome));
+                    self.outcomes.extend(outcomes);
+                    self.conclude_until_failure();
                 }
             }
             () = &mut link.renewal => {
@@ -310,47 +300,27 @@ impl Stream {
         }
     }
 
-    fn conclude(&mut self, Outcome { part, result }: Outcome) {
-        let count = part.records.len();
-        match (result, &mut self.link) {
-            (Ok(_), _) => {
-                self.shared.acknowledged.fetch_add(count as u64, Relaxed);
-            }
-            // All batches of the partition come back together, so they keep their order.
-            (Err(Error::TopicRecreated(_)), Some(link)) => {
-                link.producer.push(&part.partition, part.bytes);
-                return;
-            }
-            (Err(e), _) => {
-                let mut records = queue::parse(&part.bytes)
-                    .and_then(|batch| batch.records())
-                    .expect("a batch that was built here");
-                while let Some(Ok(record)) = records.next() {
-                    self.fail((record.key, record.value), as_in_librdkafka(&e));
-                }
-                self.failed_partitions.insert(part.partition.clone());
-            }
-        }
-        self.batches.release(part.partition.partition, count);
-        self.shared.pending.fetch_sub(count as u64, Relaxed);
-    }
-
-    /// Waits until every record has its outcome.
-    pub async fn flush(&mut self) {
+    /// Waits until every record has its outcome. Returns false if there are failures to take first.
+    pub async fn flush(&mut self) -> bool {
         self.batches.close_all();
+
         while self.shared.pending.load(Relaxed) > 0 {
+            if !self.failed.is_empty() {
+                return false;
+            }
             self.step().await;
         }
+        true
     }
 
-    /// Works until [`Stream::take_failed`] has something to return.
+    /// Works until [`Stream::take_failures`] has something to return.
     pub async fn wait_for_failure(&mut self) {
         while self.failed.is_empty() {
             self.step().await;
         }
     }
 
-    pub fn take_failed(&mut self) -> Vec<FailedRecord> {
+    pub fn take_failures(&mut self) -> Vec<Failure> {
         std::mem::take(&mut self.failed)
     }
 

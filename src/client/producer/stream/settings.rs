@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use kt_formats::record::Compression;
 
-use crate::error::ApiError;
-use crate::librdkafka::batch_size::KAFKAS_BATCH_BYTES;
-use crate::librdkafka::record_size::Limits;
-use crate::librdkafka::{self, destination};
+use crate::config;
+use crate::producer::record::KAFKAS_BATCH_BYTES;
+use crate::producer::record_size::Limits;
+use crate::producer::topic_wait::max_block;
 use crate::props::Properties;
 
 /// Only librdkafka obeys these.
@@ -23,8 +23,6 @@ const OF_LIBRDKAFKA: [&str; 10] = [
     "send.buffer.bytes",
     "transactional.id",
 ];
-/// Java's default. A request may wait behind others with a whole buffer of records, so the console producer's is too short.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// A batch takes up to three times its size: it grows by doubling, and leaves gaps in the heap. So a stream fills only a
 /// third of a large `buffer.memory`, and this much of a usual one.
 const USUAL_BUFFER_BYTES: usize = 12 << 20;
@@ -39,36 +37,44 @@ pub struct Settings {
     pub(super) buffer_bytes: usize,
     pub(super) linger: Duration,
     pub(super) max_block: Duration,
+    /// How long a record waits for room in the buffer.
+    pub(super) max_buffer_wait: Duration,
+    pub(super) is_idempotent: bool,
     pub(super) delivery_timeout: Duration,
 }
 
 impl Settings {
-    /// `given` are those of `props` that the user has set. Returns `None` if they need librdkafka.
-    ///
-    /// # Errors
-    /// The same as for a producer on librdkafka.
-    pub fn new(props: &Properties, given: &Properties) -> Result<Option<Self>, ApiError> {
+    /// Whether a stream obeys these properties. `given` are those that the user has set.
+    pub fn are_supported(props: &Properties, given: &Properties) -> bool {
         let awaits_replicas = props.get("acks").is_none_or(|acks| matches!(acks.trim(), "all" | "-1"));
-        if !awaits_replicas || OF_LIBRDKAFKA.iter().any(|key| given.contains_key(key)) {
-            return Ok(None);
-        }
-        let config = librdkafka::producer(props)?;
-        let number = |key| config.rdkafka.get(key).and_then(|text| text.parse::<u32>().ok());
-        let millis = |key| Duration::from_millis(number(key).unwrap_or(0).into());
-        let (mut props, delivery_timeout) = (config.props.clone(), millis("delivery.timeout.ms"));
-        if !given.contains_key("request.timeout.ms") {
-            props.set(
-                "request.timeout.ms",
-                REQUEST_TIMEOUT.min(delivery_timeout).as_millis().to_string(),
-            );
-        }
+        awaits_replicas && !OF_LIBRDKAFKA.iter().any(|key| given.contains_key(key))
+    }
+
+    /// `props` have been resolved and validated as those of a producer.
+    pub fn new(props: &Properties, given: &Properties) -> Self {
+        let mut props = props.clone();
+        let linger = config::millis(&props, "linger.ms", 5);
+        let request_timeout = config::millis(&props, "request.timeout.ms", 30_000);
+        let delivery_timeout = config::millis(&props, "delivery.timeout.ms", 120_000).max(linger + request_timeout);
+
         if !props.contains_key("metadata.max.age.ms") {
             // Java's default.
             props.set("metadata.max.age.ms", "300000");
         }
         let limits = Limits::new(&props);
-        let batch_bytes = number("batch.size").map_or(KAFKAS_BATCH_BYTES, |bytes| bytes as usize);
-        Ok(Some(Self {
+        let batch_bytes = config::int(&props, "batch.size").map_or(KAFKAS_BATCH_BYTES, |bytes| bytes.max(1) as usize);
+
+        // Java's default would drop a record after a minute, while the records before it are still being retried.
+        let max_buffer_wait = match given.contains_key("max.block.ms") {
+            true => max_block(&props),
+            false => Duration::MAX,
+        };
+
+        Self {
+            max_buffer_wait,
+            is_idempotent: props
+                .get("enable.idempotence")
+                .is_none_or(|value| value.eq_ignore_ascii_case("true")),
             limits,
             compression: props
                 .get("compression.type")
@@ -78,10 +84,10 @@ impl Settings {
             buffer_bytes: USUAL_BUFFER_BYTES
                 .clamp(limits.buffer_memory() / 3, limits.buffer_memory())
                 .max(1),
-            linger: millis("linger.ms"),
-            max_block: destination::max_block(&props),
+            linger,
+            max_block: max_block(&props),
             delivery_timeout,
             props,
-        }))
+        }
     }
 }

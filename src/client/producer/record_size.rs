@@ -2,7 +2,7 @@
 //! (`KafkaProducer.ensureValidRecordSize`).
 
 use crate::error::ApiError;
-use crate::librdkafka::produce::OutgoingRecord;
+use crate::producer::record::OutgoingRecord;
 use crate::props::Properties;
 use kt_formats::record::varint;
 

@@ -1,0 +1,140 @@
+//! The metadata that the clients of a cluster have received (Kafka: `Metadata`).
+//!
+//! The cache routes requests: if it is out of date, a broker says so. What a command reports comes from a request that
+//! the command has made.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use kt_formats::wire::api::ApiKey;
+use kt_formats::wire::messages::MetadataResponse;
+use parking_lot::Mutex;
+
+use super::metadata::{self, Answer, Prefetch, Topic};
+use super::view::{NodeInfo, View};
+
+/// How long metadata is used by default. A leader that has vanished costs a whole timeout, and a lookup only a round trip.
+pub(crate) const RECENT: Duration = Duration::from_secs(2);
+/// Topics are evicted after the default of Java's `metadata.max.idle.ms`.
+const MAX_IDLE: Duration = Duration::from_secs(300);
+
+#[derive(Debug)]
+struct Received<T> {
+    value: T,
+    at: Instant,
+}
+
+impl<T> Received<T> {
+    fn now(value: T) -> Self {
+        Self {
+            value,
+            at: Instant::now(),
+        }
+    }
+
+    fn is_within(&self, max_age: Duration) -> bool {
+        self.at.elapsed() < max_age
+    }
+}
+
+#[derive(Debug, Default)]
+struct State {
+    view: Option<Received<Arc<View>>>,
+    /// Stays when `view` is invalidated. Its brokers may outlive the bootstrap servers.
+    last_view: Option<Arc<View>>,
+    topics: HashMap<Arc<str>, Received<Arc<Topic>>>,
+    prefetched: Option<(Prefetch, Received<MetadataResponse>)>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct MetadataCache(Mutex<State>);
+
+impl MetadataCache {
+    pub fn view(&self) -> Option<Arc<View>> {
+        self.0.lock().view.as_ref().map(|view| view.value.clone())
+    }
+
+    pub fn last_view(&self) -> Option<Arc<View>> {
+        self.0.lock().last_view.clone()
+    }
+
+    pub fn set_view(&self, view: &Arc<View>) {
+        let mut state = self.0.lock();
+        state.view = Some(Received::now(view.clone()));
+
+        let before = state.last_view.replace(view.clone());
+        if before.is_some_and(|before| before.cluster_id != view.cluster_id) {
+            state.topics.clear();
+        }
+    }
+
+    pub fn invalidate_view(&self) {
+        self.0.lock().view = None;
+    }
+
+    /// A new client must not report brokers that another one saw long ago.
+    pub fn invalidate_old_view(&self) {
+        self.0.lock().view.take_if(|view| !view.is_within(RECENT));
+    }
+
+    pub fn topic(&self, name: &str, max_age: Duration) -> Option<Arc<Topic>> {
+        let state = self.0.lock();
+        let topic = state.topics.get(name).filter(|topic| topic.is_within(max_age))?;
+        Some(topic.value.clone())
+    }
+
+    pub fn set_topic(&self, name: &str, topic: Topic) {
+        let topics = &mut self.0.lock().topics;
+        if topics.len() == topics.capacity() && !topics.contains_key(name) {
+            topics.retain(|_, topic| topic.is_within(MAX_IDLE));
+        }
+
+        topics.insert(name.into(), Received::now(Arc::new(topic)));
+    }
+
+    pub fn invalidate_topic(&self, name: &str) {
+        self.0.lock().topics.remove(name);
+    }
+
+    /// Drops the topics if a request of this API may have changed them.
+    pub fn invalidate_after(&self, api_key: i16) {
+        use ApiKey::{AlterPartitionReassignments, CreatePartitions, CreateTopics, DeleteTopics, ElectLeaders};
+
+        if let Ok(AlterPartitionReassignments | CreatePartitions | CreateTopics | DeleteTopics | ElectLeaders) =
+            ApiKey::try_from(api_key)
+        {
+            let mut state = self.0.lock();
+            state.topics.clear();
+            state.prefetched = None;
+        }
+    }
+
+    pub fn update(&self, response: &MetadataResponse) {
+        for topic in &response.topics {
+            let Some(name) = &topic.name else { continue };
+            match metadata::answer(name, topic) {
+                Answer::Exists(topic) => self.set_topic(name, topic),
+                Answer::Absent | Answer::Pending | Answer::Refused(_) => self.invalidate_topic(name),
+            }
+        }
+
+        // A failed connection does not always show that a broker has moved: another may listen at its old address.
+        let Some(view) = self.view() else { return };
+        let is_known = |broker: NodeInfo| view.nodes.get(&broker.id).map(NodeInfo::address) == Some(broker.address());
+        if !response.brokers.iter().map(NodeInfo::from_metadata).all(is_known) {
+            self.invalidate_view();
+        }
+    }
+
+    pub fn set_prefetched(&self, prefetch: Prefetch, response: MetadataResponse) {
+        self.update(&response);
+        self.0.lock().prefetched = Some((prefetch, Received::now(response)));
+    }
+
+    /// A prefetched response replaces one request.
+    pub fn take_prefetched(&self, wanted: &Prefetch) -> Option<MetadataResponse> {
+        let (_, response) = self.0.lock().prefetched.take_if(|(prefetch, _)| prefetch == wanted)?;
+        response.is_within(RECENT).then_some(response.value)
+    }
+}

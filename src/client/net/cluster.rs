@@ -1,0 +1,89 @@
+//! What the Admin clients, consumers and producers of one cluster share: a connection pool and a metadata cache.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+
+use super::cache::MetadataCache;
+use super::node_check::Mismatches;
+use super::pool::Pool;
+use crate::config_def;
+use crate::props::Properties;
+
+/// Of Kafka's keys, those with these prefixes decide where a connection leads, and as whom.
+const CONNECTION_KEYS: [&str; 6] = ["bootstrap.", "client.id", "client.dns.", "sasl.", "security.", "ssl."];
+
+#[derive(Debug, Default)]
+pub(crate) struct Cluster {
+    pub(super) pool: Pool,
+    pub(super) cache: MetadataCache,
+    pub(super) mismatches: Mismatches,
+}
+
+/// The properties in which clients must agree to share connections.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct SharingKey(BTreeMap<String, String>);
+
+impl SharingKey {
+    fn of(props: &Properties) -> Self {
+        // Tunnels and the login modules of cloud providers have keys that Kafka does not define.
+        let matters =
+            |key: &str| !config_def::is_defined(key) || CONNECTION_KEYS.iter().any(|prefix| key.starts_with(prefix));
+
+        let entries = props.iter().filter(|(key, _)| matters(key));
+        Self(entries.map(|(key, value)| (key.to_owned(), value.to_owned())).collect())
+    }
+}
+
+/// Omits the properties, which include passwords.
+impl std::fmt::Debug for SharingKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("SharingKey").finish_non_exhaustive()
+    }
+}
+
+/// The clusters of the clients that have the same [`super::reach::Observer`].
+#[derive(Debug, Default)]
+pub(crate) struct Clusters {
+    in_use: BTreeMap<SharingKey, Weak<Cluster>>,
+    /// Keeps connections open from one client of a command to the next.
+    latest: Option<Arc<Cluster>>,
+}
+
+impl Clusters {
+    pub fn join(&mut self, props: &Properties) -> Arc<Cluster> {
+        self.in_use.retain(|_, cluster| cluster.strong_count() > 0);
+
+        let entry = self.in_use.entry(SharingKey::of(props)).or_default();
+        let cluster = entry.upgrade().unwrap_or_default();
+        *entry = Arc::downgrade(&cluster);
+
+        cluster.cache.invalidate_old_view();
+        self.latest.insert(cluster).clone()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn clients_share_connections_only_if_they_authenticate_alike() {
+        let mut clusters = Clusters::default();
+        let plain = clusters.join(&Properties::new());
+        let mut shares = |key| Arc::ptr_eq(&plain, &clusters.join(&[(key, "x")].into_iter().collect()));
+
+        for key in ["auto.offset.reset", "group.id", "request.timeout.ms"] {
+            assert!(shares(key), "{key}");
+        }
+        for key in [
+            "bootstrap.servers",
+            "client.id",
+            "sasl.jaas.config",
+            "ssl.keystore.location",
+            "kt.via",
+            "azure.credential.client-id",
+        ] {
+            assert!(!shares(key), "{key}");
+        }
+    }
+}

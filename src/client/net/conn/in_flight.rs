@@ -1,0 +1,280 @@
+//! The requests in flight on a connection, and the task that writes them and reads their responses (Kafka:
+//! `InFlightRequests`).
+//!
+//! A broker handles the requests of a connection one at a time. A request therefore times out only if the connection
+//! makes no progress, and not because it waits behind others on a slow link.
+
+use std::collections::VecDeque;
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI32, Ordering};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use bytes::{Buf, Bytes, BytesMut};
+use kt_formats::wire::api::ApiKey;
+use kt_formats::wire::frame::{self, MAX_RESPONSE_BYTES};
+use kt_formats::wire::throttle;
+use parking_lot::Mutex;
+use tokio::io::{AsyncRead, AsyncWriteExt, ReadBuf, ReadHalf, WriteHalf};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::time::Instant;
+
+use super::{Stream, Timeouts};
+use crate::error::ApiError;
+use crate::net::thread::Task;
+
+/// Reading pauses while callers have not collected this much, so that deep pipelines take little memory.
+const MAX_UNCOLLECTED_BYTES: usize = 4 << 20;
+
+struct Request {
+    correlation_id: i32,
+    frame: BytesMut,
+}
+
+struct Response {
+    frame: Bytes,
+    _memory: Option<OwnedSemaphorePermit>,
+}
+
+struct Pending {
+    correlation_id: i32,
+    /// With its version.
+    api: Option<(ApiKey, i16)>,
+    queued_at: Instant,
+    caller: oneshot::Sender<Response>,
+}
+
+struct State {
+    /// The oldest first.
+    pending: VecDeque<Pending>,
+    is_closed: bool,
+    /// When bytes of the oldest request or of a response last moved.
+    progress_at: Instant,
+    throttled_until: Option<Instant>,
+    /// The shortest time that a response has taken.
+    round_trip: Duration,
+}
+
+impl State {
+    fn close(&mut self) {
+        self.is_closed = true;
+        self.pending.clear();
+    }
+
+    /// Returns the request that a response belongs to.
+    fn complete(&mut self, response: &Bytes) -> Option<Pending> {
+        let id = frame::correlation_id(response)?;
+        let index = self.pending.iter().position(|request| request.correlation_id == id)?;
+        let request = self.pending.remove(index)?;
+
+        self.round_trip = self.round_trip.min(request.queued_at.elapsed());
+        if let Some((key, version)) = request.api
+            && let Some(time) = throttle::time(key, version, response)
+        {
+            self.throttled_until = Some(Instant::now() + time);
+        }
+
+        Some(request)
+    }
+}
+
+/// Closes the connection when its task ends, also if the task's runtime shuts down.
+struct CloseOnDrop(Arc<Mutex<State>>);
+
+impl Drop for CloseOnDrop {
+    fn drop(&mut self) {
+        self.0.lock().close();
+    }
+}
+
+pub(super) struct InFlight {
+    state: Arc<Mutex<State>>,
+    requests: mpsc::UnboundedSender<Request>,
+    next_correlation_id: AtomicI32,
+    task: Task<()>,
+}
+
+impl InFlight {
+    pub fn start(stream: Box<dyn Stream>, next_correlation_id: i32, round_trip: Duration) -> Self {
+        let state = Arc::new(Mutex::new(State {
+            pending: VecDeque::new(),
+            is_closed: false,
+            progress_at: Instant::now(),
+            throttled_until: None,
+            round_trip,
+        }));
+
+        let (requests, queued) = mpsc::unbounded_channel();
+        let task = tokio::spawn(serve(stream, queued, CloseOnDrop(state.clone())));
+
+        Self {
+            state,
+            requests,
+            next_correlation_id: AtomicI32::new(next_correlation_id),
+            task: Task(task),
+        }
+    }
+
+    pub fn is_closed(&self) -> bool {
+        self.state.lock().is_closed
+    }
+
+    pub fn idle_time(&self) -> Option<Duration> {
+        let state = self.state.lock();
+        state.pending.is_empty().then(|| state.progress_at.elapsed())
+    }
+
+    pub fn round_trip(&self) -> Duration {
+        self.state.lock().round_trip
+    }
+
+    pub fn throttled_until(&self) -> Option<Instant> {
+        let until = self.state.lock().throttled_until;
+        until.filter(|until| *until > Instant::now())
+    }
+
+    pub fn next_correlation_id(&self) -> i32 {
+        self.next_correlation_id.fetch_add(1, Ordering::Relaxed)
+    }
+
+    pub fn close(&self) {
+        self.state.lock().close();
+        self.task.0.abort();
+    }
+
+    /// Sends a request and waits for its response. If the caller gives up, the request is still written in full.
+    pub async fn exchange(&self, correlation_id: i32, frame: BytesMut, timeouts: Timeouts) -> Result<Bytes, ApiError> {
+        let queued_at = Instant::now();
+        let mut response = self.enqueue(Request { correlation_id, frame })?;
+
+        loop {
+            match tokio::time::timeout(self.time_left(queued_at, timeouts), &mut response).await {
+                Ok(Ok(response)) => return Ok(response.frame),
+                Ok(Err(_)) => return Err(closed()),
+                Err(_) if self.time_left(queued_at, timeouts).is_zero() => break,
+                Err(_) => {}
+            }
+        }
+
+        self.close();
+
+        let until_deadline = timeouts.deadline.map_or(Duration::MAX, |deadline| deadline - queued_at);
+        let limit_ms = timeouts.request.min(until_deadline).as_millis();
+        Err(ApiError::disconnected(format!("no response within {limit_ms} ms")))
+    }
+
+    fn enqueue(&self, request: Request) -> Result<oneshot::Receiver<Response>, ApiError> {
+        let mut state = self.state.lock();
+        if state.is_closed {
+            return Err(closed());
+        }
+
+        let (caller, response) = oneshot::channel();
+        state.pending.push_back(Pending {
+            correlation_id: request.correlation_id,
+            api: api_of(&request.frame),
+            queued_at: Instant::now(),
+            caller,
+        });
+        self.requests.send(request).map_err(|_| closed())?;
+
+        Ok(response)
+    }
+
+    fn time_left(&self, queued_at: Instant, timeouts: Timeouts) -> Duration {
+        let state = self.state.lock();
+        let readable_at = state.throttled_until.unwrap_or(queued_at);
+        let stalled_since = queued_at.max(state.progress_at).max(readable_at);
+        let left = timeouts.request.saturating_sub(stalled_since.elapsed());
+
+        match timeouts.deadline {
+            Some(deadline) => left.min(deadline - Instant::now()),
+            None => left,
+        }
+    }
+}
+
+fn closed() -> ApiError {
+    ApiError::disconnected("the connection was closed before the response came")
+}
+
+/// A request starts with its length, API key and version.
+fn api_of(request: &[u8]) -> Option<(ApiKey, i16)> {
+    let number = |at: usize| Some(i16::from_be_bytes(*request.get(at..)?.first_chunk()?));
+    Some((ApiKey::try_from(number(4)?).ok()?, number(6)?))
+}
+
+async fn serve(stream: Box<dyn Stream>, requests: mpsc::UnboundedReceiver<Request>, guard: CloseOnDrop) {
+    let (reader, writer) = tokio::io::split(stream);
+
+    tokio::select! {
+        biased;
+        () = read_responses(reader, &guard.0) => {}
+        _ = write_requests(writer, requests, &guard.0) => {}
+    }
+}
+
+async fn write_requests(
+    mut writer: WriteHalf<Box<dyn Stream>>,
+    mut requests: mpsc::UnboundedReceiver<Request>,
+    state: &Mutex<State>,
+) -> io::Result<()> {
+    while let Some(mut request) = requests.recv().await {
+        while request.frame.has_remaining() {
+            if writer.write_buf(&mut request.frame).await? == 0 {
+                return Err(io::ErrorKind::WriteZero.into());
+            }
+
+            // The socket's buffer takes later requests even if the broker is gone, so they show no progress.
+            let mut state = state.lock();
+            let oldest = state.pending.front().map(|oldest| oldest.correlation_id);
+            if oldest == Some(request.correlation_id) {
+                state.progress_at = Instant::now();
+            }
+        }
+
+        writer.flush().await?;
+    }
+
+    Ok(())
+}
+
+async fn read_responses(socket: ReadHalf<Box<dyn Stream>>, state: &Mutex<State>) {
+    let mut reader = ProgressReader { socket, state };
+    let uncollected = Arc::new(Semaphore::new(MAX_UNCOLLECTED_BYTES));
+
+    while let Ok(Some(frame)) = frame::read_frame(&mut reader, MAX_RESPONSE_BYTES).await {
+        let bytes = frame.len().min(MAX_UNCOLLECTED_BYTES) as u32;
+        let memory = uncollected.clone().acquire_many_owned(bytes).await.ok();
+
+        // After an unexpected correlation id, no later response can be trusted.
+        let Some(request) = state.lock().complete(&frame) else {
+            return;
+        };
+
+        // This fails if the caller has given up.
+        let _ = request.caller.send(Response { frame, _memory: memory });
+    }
+}
+
+/// Notes the time of each read.
+struct ProgressReader<'a> {
+    socket: ReadHalf<Box<dyn Stream>>,
+    state: &'a Mutex<State>,
+}
+
+impl AsyncRead for ProgressReader<'_> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let read = Pin::new(&mut self.socket).poll_read(context, buffer);
+        if read.is_ready() {
+            self.state.lock().progress_at = Instant::now();
+        }
+        read
+    }
+}

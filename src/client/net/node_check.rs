@@ -1,0 +1,164 @@
+//! Checks that a connection has reached the cluster and the node that the metadata advertises at its address (KIP-1242).
+//!
+//! A wrong port forward or a reused address leads to another broker, which responds without an error: it lists only the
+//! groups that it coordinates, or deletes its own cluster's topic.
+//!
+//! The check follows authentication, because brokers reveal nothing about themselves before it.
+
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+
+use kt_formats::wire::ErrorCode;
+use kt_formats::wire::messages::describe_configs_request::DescribeConfigsResource;
+use kt_formats::wire::messages::{ApiVersionsRequest, DescribeConfigsRequest};
+use kt_formats::wire::protocol::StrBytes;
+use parking_lot::Mutex;
+
+use super::conn::{Conn, Timeouts, api_versions_request};
+use super::view::{NodeInfo, View};
+use crate::admin::ResourceType;
+use crate::error::ApiError;
+
+/// The version of ApiVersions in which a client names the cluster and the node that it expects.
+const FIRST_WITH_NODE_ID: i16 = 5;
+/// Metadata lists a dead broker for 9 seconds by default, and another broker may take its address meanwhile.
+const STALE_METADATA_TIME: Duration = Duration::from_secs(10);
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct NodeIdentity {
+    pub cluster_id: String,
+    /// `None` stands for any node of the cluster.
+    pub node_id: Option<i32>,
+}
+
+impl NodeIdentity {
+    fn satisfies(&self, expected: &Self) -> bool {
+        self.cluster_id == expected.cluster_id && (expected.node_id.is_none() || self.node_id == expected.node_id)
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Mismatch {
+    #[error("another cluster ({found}, not {expected})")]
+    Cluster { expected: String, found: String },
+    #[error("another broker")]
+    Node,
+}
+
+pub(super) struct NodeCheck<'a> {
+    pub conn: &'a Conn,
+    pub expected: &'a NodeIdentity,
+    pub is_controller: bool,
+    /// Whether the connection goes through a tunnel, an address map or a local port.
+    pub is_forwarded: bool,
+    pub timeouts: Timeouts,
+}
+
+impl NodeCheck<'_> {
+    /// Sends no request if the connection has passed before.
+    pub async fn find_mismatch(&self) -> Result<Option<Mismatch>, ApiError> {
+        let mut reached = self.conn.reached.lock().await;
+        if reached.as_ref().is_some_and(|reached| reached.satisfies(self.expected)) {
+            return Ok(None);
+        }
+
+        let supports_check = self.conn.version_of::<ApiVersionsRequest>().unwrap_or(0) >= FIRST_WITH_NODE_ID;
+        let mismatch = match self.expected.node_id {
+            Some(node_id) if supports_check => self.by_api_versions(node_id).await?,
+            Some(node_id) if self.is_forwarded => {
+                let (cluster, node) = tokio::join!(self.by_metadata(), self.by_broker_config(node_id));
+                cluster?.or(node?)
+            }
+            Some(_) | None => self.by_metadata().await?,
+        };
+
+        if mismatch.is_none() {
+            *reached = Some(self.expected.clone());
+        }
+        Ok(mismatch)
+    }
+
+    async fn by_api_versions(&self, node_id: i32) -> Result<Option<Mismatch>, ApiError> {
+        let request = api_versions_request()
+            .with_cluster_id(Some(StrBytes::from_string(self.expected.cluster_id.clone())))
+            .with_node_id(node_id);
+        let response = self
+            .conn
+            .call_within(&request, FIRST_WITH_NODE_ID, self.timeouts)
+            .await?;
+
+        match ErrorCode::from(response.error_code) {
+            ErrorCode::NONE => Ok(None),
+            // The error does not say which of the two ids differs.
+            ErrorCode::REBOOTSTRAP_REQUIRED => Ok(self.by_metadata().await.unwrap_or(None).or(Some(Mismatch::Node))),
+            // A gateway may allow only one ApiVersions request on a connection.
+            _ => self.by_metadata().await,
+        }
+    }
+
+    async fn by_metadata(&self) -> Result<Option<Mismatch>, ApiError> {
+        let view = View::fetch(self.conn, self.is_controller, self.timeouts).await?;
+        let other_id = view.cluster_id.filter(|id| *id != self.expected.cluster_id);
+
+        Ok(other_id.map(|found| Mismatch::Cluster {
+            expected: self.expected.cluster_id.clone(),
+            found,
+        }))
+    }
+
+    /// An older broker refuses to describe another broker's configuration. The request needs a permission, and a denial
+    /// shows up in audit logs, so it is only sent where an address is likely to be wrong.
+    async fn by_broker_config(&self, node_id: i32) -> Result<Option<Mismatch>, ApiError> {
+        let Ok(version) = self.conn.version_of::<DescribeConfigsRequest>() else {
+            return Ok(None);
+        };
+
+        let resource = DescribeConfigsResource::default()
+            .with_resource_type(ResourceType::Broker as i8)
+            .with_resource_name(StrBytes::from_string(node_id.to_string()))
+            .with_configuration_keys(Some(vec![StrBytes::from_static_str("broker.id")]));
+        let request = DescribeConfigsRequest::default().with_resources(vec![resource]);
+        let response = self.conn.call_within(&request, version, self.timeouts).await?;
+
+        // The code is INVALID_REQUEST, which services that hide their brokers' configuration use as well.
+        let mut messages = response
+            .results
+            .iter()
+            .filter_map(|result| result.error_message.as_ref());
+        let is_other_node = messages.any(|message| message.starts_with("Unexpected broker id"));
+        Ok(is_other_node.then_some(Mismatch::Node))
+    }
+}
+
+#[derive(Debug)]
+enum History {
+    Matched,
+    NeverMatched { since: Instant },
+}
+
+/// Distinguishes a broker that is moving, which is worth waiting for, from an address that has never been right.
+#[derive(Debug, Default)]
+pub(super) struct Mismatches(Mutex<HashMap<(i32, NodeIdentity), History>>);
+
+impl Mismatches {
+    pub fn note_match(&self, node: &NodeInfo, expected: NodeIdentity) {
+        self.0.lock().insert((node.id, expected), History::Matched);
+    }
+
+    /// The error is retriable while newer metadata may resolve the mismatch.
+    pub fn error(&self, node: &NodeInfo, expected: NodeIdentity, mismatch: &Mismatch) -> ApiError {
+        let text = format!(
+            "broker {} advertises {}, but that address leads to {mismatch}; check advertised.listeners, port forwards \
+             and --map",
+            node.id,
+            node.address()
+        );
+
+        let mut histories = self.0.lock();
+        let first = History::NeverMatched { since: Instant::now() };
+        match histories.entry((node.id, expected)).or_insert(first) {
+            History::NeverMatched { since } if since.elapsed() >= STALE_METADATA_TIME => ApiError::config(text),
+            History::NeverMatched { .. } | History::Matched => ApiError::disconnected(text),
+        }
+    }
+}

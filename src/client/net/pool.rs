@@ -1,0 +1,139 @@
+//! The connections to a cluster.
+//!
+//! A broker handles the requests of a connection one at a time, so a long poll or a stuck write would block other
+//! clients. A client therefore pipelines its requests on one connection per broker, and another client takes that
+//! connection over only while it is idle.
+//!
+//! One thread serves all sockets, because clients run on different runtimes, which may block or end.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+
+use super::conn::{Conn, ConnSettings};
+use super::route::Route;
+use super::thread::{RuntimeThread, Task};
+use crate::config::Address;
+use crate::error::ApiError;
+
+/// A client, as the pool knows it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Borrower {
+    id: u64,
+    /// `connections.max.idle.ms`
+    max_idle: Duration,
+}
+
+impl Borrower {
+    /// Gateways drop idle connections without notifying either end, so a request on one would wait for its timeout.
+    pub fn can_use(&self, conn: &Conn) -> bool {
+        !conn.is_stale() && conn.idle_time().is_none_or(|idle| idle <= self.max_idle)
+    }
+}
+
+#[derive(Debug)]
+struct Entry {
+    conn: Arc<Conn>,
+    /// The client that used the connection last.
+    borrower: Borrower,
+}
+
+impl Entry {
+    fn is_borrowed(&self) -> bool {
+        Arc::strong_count(&self.conn) > 1
+    }
+
+    /// Whether a request is in flight that nobody waits for. Its response may take any time.
+    fn is_abandoned(&self) -> bool {
+        !self.is_borrowed() && self.conn.idle_time().is_none()
+    }
+
+    fn is_available_to(&self, borrower: Borrower) -> bool {
+        let is_free = self.borrower == borrower || !(self.is_borrowed() || self.is_abandoned());
+        is_free && borrower.can_use(&self.conn)
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Pool {
+    /// By address, so that a bootstrap server that turns out to be a broker is connected only once.
+    entries: Mutex<HashMap<Address, Vec<Entry>>>,
+    /// Starts with the first connection.
+    thread: Mutex<Option<Arc<RuntimeThread>>>,
+    borrowers: AtomicU64,
+}
+
+impl Pool {
+    pub fn new_borrower(&self, max_idle: Duration) -> Borrower {
+        Borrower {
+            id: self.borrowers.fetch_add(1, Ordering::Relaxed),
+            max_idle,
+        }
+    }
+
+    /// Returns the connection that this client has used last, or else an idle one.
+    pub fn borrow(&self, address: &Address, borrower: Borrower) -> Option<Arc<Conn>> {
+        let mut all = self.entries.lock();
+        let entries = all.get_mut(address)?;
+        entries.retain(|entry| entry.borrower.can_use(&entry.conn));
+
+        let available = entries.iter_mut().filter(|entry| entry.is_available_to(borrower));
+        let entry = available.min_by_key(|entry| entry.borrower != borrower)?;
+
+        entry.borrower = borrower;
+        Some(entry.conn.clone())
+    }
+
+    /// The addresses to which this client can send without connecting.
+    pub fn connected(&self, borrower: Borrower) -> Vec<Address> {
+        let all = self.entries.lock();
+        let connected = all
+            .iter()
+            .filter(|(_, entries)| entries.iter().any(|entry| entry.is_available_to(borrower)));
+        connected.map(|(address, _)| address.clone()).collect()
+    }
+
+    /// Whether some broker responds as fast as within a data center.
+    pub fn is_near(&self) -> bool {
+        self.entries.lock().values().flatten().any(|entry| !entry.conn.is_far())
+    }
+
+    pub fn add(&self, address: &Address, conn: Conn, borrower: Borrower) -> Arc<Conn> {
+        let mut all = self.entries.lock();
+        all.retain(|_, entries| {
+            entries.retain(|entry| entry.borrower.can_use(&entry.conn) && !entry.is_abandoned());
+            !entries.is_empty()
+        });
+
+        let conn = Arc::new(conn);
+        all.entry(address.clone()).or_default().push(Entry {
+            conn: conn.clone(),
+            borrower,
+        });
+        conn
+    }
+
+    /// Opens a connection on the pool's thread, without adding it.
+    pub async fn open(&self, route: Route, address: Address, settings: ConnSettings) -> Result<Conn, ApiError> {
+        let thread = self.thread()?;
+        let opening = async move { Conn::open_by(&route, &address, &settings).await };
+        let mut task = Task(thread.handle.spawn(opening));
+
+        let opened = (&mut task.0).await;
+        let mut conn = opened.map_err(|e| ApiError::kafka(format!("The network thread has failed: {e}")))??;
+
+        conn.thread = Some(thread);
+        Ok(conn)
+    }
+
+    fn thread(&self) -> Result<Arc<RuntimeThread>, ApiError> {
+        let mut thread = self.thread.lock();
+        match &*thread {
+            Some(running) => Ok(running.clone()),
+            None => Ok(thread.insert(Arc::new(RuntimeThread::start("kt-network")?)).clone()),
+        }
+    }
+}

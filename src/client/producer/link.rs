@@ -1,0 +1,120 @@
+//! The requests in flight to one leader: their order, their connections, and how large they may be.
+
+use std::time::Duration;
+
+use indexmap::IndexSet;
+use kt_formats::TopicPartition;
+use tokio::sync::oneshot;
+
+use super::settings::Settings;
+use crate::error::ApiError;
+
+/// The slowest uplink over which the first request arrives within `request.timeout.ms`.
+const SLOWEST_BYTES_PER_SECOND: f64 = 8192.0;
+/// Requests do not shrink below Kafka's default `batch.size`.
+const MIN_REQUEST_BYTES: usize = 16 << 10;
+/// A request should take this share of `request.timeout.ms`, which leaves room for other brokers on the same uplink.
+const SHARE_OF_TIMEOUT: f64 = 0.125;
+/// How many requests of full size may be in flight.
+const WINDOW_REQUESTS: usize = 6;
+/// Less data is not worth a second connection.
+const SECOND_CONNECTION_BYTES: usize = 2 << 20;
+
+/// The connection that a partition's batches take. It changes only while none is in flight.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Lane {
+    pub leader: i32,
+    /// 0 or 1. A broker handles one request of a connection at a time. With two, it reads one while it appends another.
+    pub connection: usize,
+}
+
+/// Keeps the requests of a connection in order, although each waits for that connection separately.
+pub(super) struct Turn {
+    /// Whether the previous request was sent.
+    pub previous: Option<oneshot::Receiver<Result<(), ApiError>>>,
+    pub sent: oneshot::Sender<Result<(), ApiError>>,
+}
+
+#[derive(Debug)]
+pub(super) struct Link {
+    /// How much one request should carry.
+    pub request_bytes: usize,
+    pub bytes_in_flight: usize,
+    /// The partitions that wait for room, the oldest first.
+    pub blocked: IndexSet<TopicPartition>,
+    max_request_bytes: usize,
+    target_time: Duration,
+    delivered_bytes: usize,
+    last_sent: [Option<oneshot::Receiver<Result<(), ApiError>>>; 2],
+    assigned_partitions: usize,
+}
+
+impl Link {
+    pub fn new(settings: &Settings) -> Self {
+        let initial_bytes = settings.request_timeout.as_secs_f64() * SLOWEST_BYTES_PER_SECOND;
+
+        let mut link = Self {
+            request_bytes: 0,
+            bytes_in_flight: 0,
+            blocked: IndexSet::new(),
+            max_request_bytes: settings.request_bytes(),
+            target_time: settings.request_timeout.mul_f64(SHARE_OF_TIMEOUT),
+            delivered_bytes: 0,
+            last_sent: [None, None],
+            assigned_partitions: 0,
+        };
+        link.resize(initial_bytes as usize);
+        link
+    }
+
+    fn resize(&mut self, bytes: usize) {
+        self.request_bytes = bytes.max(MIN_REQUEST_BYTES).min(self.max_request_bytes);
+    }
+
+    pub fn has_room(&self) -> bool {
+        self.bytes_in_flight
+            < self
+                .request_bytes
+                .max(MIN_REQUEST_BYTES)
+                .saturating_mul(WINDOW_REQUESTS)
+    }
+
+    pub fn is_measured(&self) -> bool {
+        self.delivered_bytes > 0
+    }
+
+    /// Whether the link, and not the configuration, limits the size of requests.
+    pub fn is_limiting(&self) -> bool {
+        self.request_bytes < self.max_request_bytes
+    }
+
+    pub fn is_busy_and_fast(&self) -> bool {
+        self.delivered_bytes >= SECOND_CONNECTION_BYTES && !self.is_limiting()
+    }
+
+    /// Spreads partitions over both connections.
+    pub fn assign_connection(&mut self) -> usize {
+        self.assigned_partitions += 1;
+        (self.assigned_partitions - 1) % 2
+    }
+
+    pub fn next_turn(&mut self, connection: usize) -> Turn {
+        let (sent, is_sent) = oneshot::channel();
+        let mut previous = self.last_sent[connection].replace(is_sent);
+
+        // A request that has already failed must not fail its own retry.
+        previous.take_if(|previous| previous.try_recv() != Err(oneshot::error::TryRecvError::Empty));
+        Turn { previous, sent }
+    }
+
+    /// Adapts the size of requests to a response. `bytes` were in flight up to and including its request.
+    pub fn note_response(&mut self, bytes: usize, latency: Duration) {
+        self.delivered_bytes = self.delivered_bytes.saturating_add(bytes);
+        let fitting_bytes = (bytes as f64 * self.target_time.div_duration_f64(latency)) as usize;
+
+        // A quick response to a small request does not show that the link is slow.
+        if latency > self.target_time || fitting_bytes > self.request_bytes {
+            self.resize(fitting_bytes);
+        }
+    }
+}

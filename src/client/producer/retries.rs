@@ -1,0 +1,176 @@
+//! Backs off after retriable errors, and fails the batches that cannot be written.
+
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+use super::batch::State;
+use super::queue::Queue;
+use super::responses::Response;
+use super::{Error, InvalidRecord, Outcome, Producer};
+use crate::error::ApiError;
+use crate::waits::{self, Wait};
+
+/// Longer than it takes Kafka to replace a dead leader. A batch that fails for so long is logged.
+const SLOW_WRITE: Duration = Duration::from_secs(15);
+
+impl Producer {
+    /// Has partitions look up their leaders again after a backoff, unless their time is up.
+    pub(super) fn retry(&mut self, failures: Vec<(TopicPartition, ApiError)>) {
+        let timeout = self.settings.timeout;
+        let request_timeout = self.settings.request_timeout;
+        let mut waiting = Vec::new();
+        let mut slow = Vec::new();
+        let mut backoff = Duration::MAX;
+        let mut first_cause = None;
+        let mut is_persistent = false;
+
+        for (partition, cause) in failures {
+            self.destinations.forget(&partition.topic);
+            let queue = self.queue(&partition);
+            let attempt = queue.attempt();
+
+            if attempt.since.elapsed() >= timeout {
+                self.fail(&partition.clone(), Error::TimedOut { partition, cause });
+                continue;
+            }
+            if attempt.since.elapsed() >= SLOW_WRITE && !std::mem::replace(&mut attempt.is_logged, true) {
+                slow.push(partition.clone());
+            }
+
+            attempt.obstacle = Some(cause.clone());
+            is_persistent |= attempt.since.elapsed() >= request_timeout || queue.backoff.is_persistent();
+            backoff = backoff.min(queue.backoff.next_pause(Some(&cause)));
+            queue.is_waiting = true;
+            waiting.push(partition);
+            first_cause.get_or_insert(cause);
+        }
+
+        let Some(cause) = first_cause else { return };
+        if is_persistent {
+            self.destinations.switch_broker();
+        }
+        if !slow.is_empty() {
+            slow.sort();
+            let partitions = waits::list("partition", &slow);
+            tracing::warn!(
+                "cannot write to {partitions}: {}; trying again",
+                waits::obstacle(&cause)
+            );
+        }
+
+        let earlier = self.queue(&waiting[0]).attempt().wait.clone();
+        let wait = Wait::for_partitions(earlier, self.admin.observer(), waiting.iter().collect(), &cause);
+        for partition in &waiting {
+            self.queue(partition).attempt().wait = Some(wait.clone());
+        }
+
+        let call = tokio::time::sleep(backoff).map(|()| Response::BackedOff(waiting));
+        self.calls.push(call.boxed());
+    }
+
+    /// The next batch of a partition then begins under a new id, so that no broker takes it for an earlier one.
+    pub(super) fn forget_sequence(&mut self, partition: &TopicPartition) {
+        let queue = self.queue(partition);
+        queue.inherited_records = 0;
+        queue.is_split_in_doubt = false;
+        queue.confirmed_at = None;
+
+        if queue.sequence.take().is_some() {
+            self.id = None;
+        }
+    }
+
+    /// Fails the first batch of a queue, and all others unless a record is at fault.
+    pub(super) fn fail(&mut self, partition: &TopicPartition, error: Error) {
+        if error.is_about_the_record() {
+            self.fail_first(partition, error, Vec::new());
+        } else {
+            self.fail_all(partition, &error);
+        }
+    }
+
+    pub(super) fn fail_first(&mut self, partition: &TopicPartition, error: Error, record_errors: Vec<InvalidRecord>) {
+        // Under a new producer id, the broker could not reject the other parts of a batch that it already has.
+        let queue = self.queue(partition);
+        let may_be_taken = queue.may_be_written() && !queue.has_more_parts_in_doubt();
+
+        if let Some(batch) = queue.pop() {
+            self.outcomes.push(Outcome {
+                part: batch.part(partition),
+                result: Err(error),
+                may_be_written: false,
+                record_errors,
+            });
+        }
+
+        if may_be_taken && self.settings.renews_ids() {
+            self.forget_sequence(partition);
+
+            // The broker cannot have accepted the later batches without the first.
+            for batch in &mut self.queue(partition).batches {
+                batch.may_be_written = false;
+            }
+        }
+        self.release(partition);
+    }
+
+    fn fail_all(&mut self, partition: &TopicPartition, error: &Error) {
+        let is_recreated = matches!(error, Error::TopicRecreated(_));
+        let queue = self.queue(partition);
+        let may_be_taken = queue.may_be_written() || queue.has_later_write();
+        let split_in_doubt = queue
+            .batches
+            .front()
+            .map(|batch| batch.id)
+            .filter(|_| queue.is_split_in_doubt);
+
+        while let Some(batch) = self.queue(partition).pop() {
+            let part = batch.part(partition);
+            self.outcomes.push(match batch.state {
+                State::Written(written) => Outcome::written(part, written),
+                _ => Outcome {
+                    part,
+                    result: Err(error.clone()),
+                    may_be_written: batch.may_be_written || split_in_doubt == Some(batch.id),
+                    record_errors: Vec::new(),
+                },
+            });
+        }
+
+        if self.settings.renews_ids() && (is_recreated || may_be_taken) {
+            self.forget_sequence(partition);
+        }
+        if is_recreated {
+            *self.queue(partition) = Queue::new(self.admin.backoff());
+            self.partitions_in_transaction.remove(partition);
+        }
+        self.release(partition);
+    }
+
+    /// Gives up all batches, including those in flight.
+    pub(super) fn time_out(&mut self) {
+        self.calls.clear();
+        self.ready.clear();
+        self.links.clear();
+
+        let busy = self
+            .queues
+            .iter()
+            .filter(|(_, queue)| queue.is_waiting || !queue.batches.is_empty());
+        let busy: Vec<_> = busy.map(|(partition, _)| partition.clone()).collect();
+
+        for partition in busy {
+            let queue = self.queue(&partition);
+            for batch in &mut queue.batches {
+                batch.may_be_written |= matches!(batch.state, State::InFlight);
+            }
+
+            let obstacle = queue.attempt().obstacle.take();
+            let cause = obstacle.unwrap_or_else(|| ErrorCode::REQUEST_TIMED_OUT.into());
+            self.fail(&partition.clone(), Error::TimedOut { partition, cause });
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Shows what a helper program has printed while kt waits for it, such as a sign-on link or a device code.
+//!
+//! The output of a program that ends promptly is not shown, unless it becomes part of an error.
+
+use std::io::{ErrorKind, Read};
+use std::sync::OnceLock;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::time::{Duration, Instant};
+
+/// A program that takes longer may be waiting for a person.
+const DELAY: Duration = Duration::from_secs(1);
+/// How much of a program's output is kept.
+const KEPT_BYTES: usize = 16 << 10;
+
+/// A process has one terminal, so this is process-wide. Without it, prompts are logged.
+static SHOW: OnceLock<fn(&str)> = OnceLock::new();
+
+pub fn show_with(show: fn(&str)) {
+    SHOW.get_or_init(|| show);
+}
+
+/// A pipe from a program. It is read to its end, so that the program never blocks on it.
+pub(crate) struct Output {
+    chunks: Receiver<Vec<u8>>,
+    kept: Vec<u8>,
+    /// How much of `kept` has been shown.
+    shown_bytes: usize,
+    show_at: Instant,
+}
+
+impl Output {
+    /// `observe` gets all output, also after this value has been dropped.
+    pub fn follow(mut pipe: impl Read + Send + 'static, observe: impl Fn(&[u8]) + Send + 'static) -> Self {
+        let (sender, chunks) = mpsc::channel();
+
+        // A prompt need not end with a line break.
+        std::thread::spawn(move || {
+            let mut buffer = [0; 4096];
+            loop {
+                match pipe.read(&mut buffer) {
+                    Err(e) if e.kind() == ErrorKind::Interrupted => {}
+                    Ok(0) | Err(_) => return,
+                    Ok(length) => {
+                        observe(&buffer[..length]);
+                        let _ = sender.send(buffer[..length].to_vec());
+                    }
+                }
+            }
+        });
+
+        Self {
+            chunks,
+            kept: Vec::new(),
+            shown_bytes: 0,
+            show_at: Instant::now() + DELAY,
+        }
+    }
+
+    /// Waits up to a second for more output. Returns false at the end of the pipe, or if the program has ended.
+    pub fn wait(&mut self, has_ended: impl FnOnce() -> bool) -> bool {
+        match self
+            .chunks
+            .recv_timeout(self.show_at.saturating_duration_since(Instant::now()))
+        {
+            Ok(chunk) => {
+                self.kept.extend(chunk);
+                let excess = self.kept.len().saturating_sub(KEPT_BYTES);
+                self.kept.drain(..excess);
+                self.shown_bytes = self.shown_bytes.saturating_sub(excess);
+            }
+            Err(RecvTimeoutError::Timeout) => {
+                if has_ended() {
+                    return false;
+                }
+                self.show();
+            }
+            Err(RecvTimeoutError::Disconnected) => return false,
+        }
+        true
+    }
+
+    fn show(&mut self) {
+        let text = String::from_utf8_lossy(&self.kept[self.shown_bytes..]);
+        for line in text.lines().map(str::trim_end).filter(|line| !line.is_empty()) {
+            match SHOW.get() {
+                Some(show) => show(line),
+                None => tracing::warn!("{line}"),
+            }
+        }
+
+        self.shown_bytes = self.kept.len();
+        self.show_at = Instant::now() + DELAY;
+    }
+
+    pub fn text(&self) -> String {
+        String::from_utf8_lossy(&self.kept).replace("\r\n", "\n")
+    }
+}
