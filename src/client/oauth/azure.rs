@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::process::Command;
 
 use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use kt_formats::wire::jaas::JaasEntry;
 use kt_formats::wire::tls::TlsMaterial;
 use kt_java::lang::now_ms;
@@ -41,6 +41,35 @@ enum Proof<'a> {
     Password(&'a str),
     /// The file of a workload identity.
     Federated(&'a str),
+}
+
+/// The members of `DefaultAzureCredential`'s chain that kt has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Credential {
+    Environment,
+    WorkloadIdentity,
+    ManagedIdentity,
+    AzureCli,
+}
+
+impl Credential {
+    /// The credentials that a value of `AZURE_TOKEN_CREDENTIALS` allows.
+    fn chain(selection: &str) -> Option<&'static [Self]> {
+        Some(match selection.trim().to_ascii_lowercase().as_str() {
+            "" => &[
+                Self::Environment,
+                Self::WorkloadIdentity,
+                Self::ManagedIdentity,
+                Self::AzureCli,
+            ],
+            "prod" => &[Self::Environment, Self::WorkloadIdentity, Self::ManagedIdentity],
+            "dev" | "azureclicredential" => &[Self::AzureCli],
+            "environmentcredential" => &[Self::Environment],
+            "workloadidentitycredential" => &[Self::WorkloadIdentity],
+            "managedidentitycredential" => &[Self::ManagedIdentity],
+            _ => return None,
+        })
+    }
 }
 
 struct Entra {
@@ -119,20 +148,56 @@ impl Entra {
             .own("credential.managed-identity-enabled")
             .is_some_and(|value| value.eq_ignore_ascii_case("true"))
         {
-            return self.ask_machine();
+            return self
+                .federated()
+                .map_or_else(|| self.ask_machine(), |proof| self.ask_issuer(&proof));
         }
-        let federated = self
-            .environment
+
+        let selection = self.environment.variable("AZURE_TOKEN_CREDENTIALS").unwrap_or_default();
+        let chain = Credential::chain(selection).ok_or_else(|| {
+            format!(
+                "AZURE_TOKEN_CREDENTIALS={selection} is not supported; use prod, dev, EnvironmentCredential, \
+                 WorkloadIdentityCredential, ManagedIdentityCredential or AzureCliCredential"
+            )
+        })?;
+
+        let mut reasons = Vec::new();
+        for credential in chain {
+            // A credential that is configured and fails must not fall back to another identity.
+            let proof = match credential {
+                Credential::Environment => proof_in(|name| self.get(name)),
+                Credential::WorkloadIdentity | Credential::ManagedIdentity => self.federated(),
+                Credential::AzureCli => None,
+            };
+            let response = match (proof, credential) {
+                (Some(proof), _) => return self.ask_issuer(&proof),
+                (None, Credential::ManagedIdentity) => self.ask_machine(),
+                (None, Credential::AzureCli) => self.ask_az(),
+                (None, Credential::Environment | Credential::WorkloadIdentity) => continue,
+            };
+
+            match response {
+                Ok(token) => return Ok(token),
+                Err(reason) => reasons.push(reason),
+            }
+        }
+
+        if !selection.is_empty() {
+            reasons.push(format!(
+                "AZURE_TOKEN_CREDENTIALS={selection} excludes other credentials"
+            ));
+        }
+        Err(format!(
+            "there are no credentials for Azure; run 'az login', or set AZURE_CLIENT_SECRET and its siblings ({})",
+            reasons.join("; ")
+        ))
+    }
+
+    /// In a pod with a workload identity, that is also the managed identity. The metadata service has the node's.
+    fn federated(&self) -> Option<Proof<'_>> {
+        self.environment
             .variable("AZURE_FEDERATED_TOKEN_FILE")
-            .map(Proof::Federated);
-        if let Some(proof) = proof_in(|name| self.get(name)).or(federated) {
-            return self.ask_issuer(&proof);
-        }
-        self.ask_machine().or_else(|machine| {
-            self.ask_az().map_err(|az| {
-                format!("there are no credentials for Azure; run 'az login', or set AZURE_CLIENT_SECRET and its siblings ({machine}; {az})")
-            })
-        })
+            .map(Proof::Federated)
     }
 
     fn authority(&self) -> Result<&str, String> {
@@ -195,7 +260,18 @@ impl Entra {
         let identity = material.map_err(|e| e.with_cause())?.identity.ok_or_else(unfit)?;
         let thumbprint = digest(&SHA1_FOR_LEGACY_USE_ONLY, identity.chain.first().ok_or_else(unfit)?);
         let (now, id) = (now_ms() / 1000, uuid::Uuid::new_v4().to_string());
-        let header = json!({"alg": "RS256", "typ": "JWT", "x5t": URL_SAFE_NO_PAD.encode(thumbprint)});
+        let mut header = json!({"alg": "RS256", "typ": "JWT", "x5t": URL_SAFE_NO_PAD.encode(thumbprint)});
+
+        // An application that is registered by subject name and issuer needs the whole chain.
+        let sends_chain = self.environment.variable("AZURE_CLIENT_SEND_CERTIFICATE_CHAIN");
+        if sends_chain.is_some_and(|value| value == "1" || value.eq_ignore_ascii_case("true")) {
+            header["x5c"] = identity
+                .chain
+                .iter()
+                .map(|certificate| STANDARD.encode(certificate))
+                .collect();
+        }
+
         let claims = json!({"aud": url, "iss": client, "sub": client, "jti": id, "nbf": now, "exp": now + 600});
         let signed = format!("{}.{}", jwt_part(&header), jwt_part(&claims));
         let signature = system::sign_rs256(&identity.key, signed.as_bytes()).ok_or_else(unfit)?;

@@ -190,3 +190,75 @@ fn a_command_takes_the_place_of_any_handler() {
     );
     assert!(!run("echo your token is hunter2").unwrap_err().contains("hunter2"));
 }
+
+#[test]
+fn azure_follows_the_variables_of_its_identity_library() {
+    let dir = tempfile::tempdir().unwrap();
+    let server = HttpServer::start(&[(200, ACCESS)]);
+    let federated = file(&dir, "jwt", JWT);
+    let certificate = format!("{KEYS}/client.p12");
+
+    let ask = |options: &str, selection: &str| {
+        let variables = [
+            ("AZURE_CLIENT_ID", "app"),
+            ("AZURE_TENANT_ID", "t"),
+            ("AZURE_FEDERATED_TOKEN_FILE", &federated),
+            ("AZURE_CLIENT_CERTIFICATE_PATH", &certificate),
+            ("AZURE_CLIENT_CERTIFICATE_PASSWORD", "secret"),
+            ("AZURE_CLIENT_SEND_CERTIFICATE_CHAIN", "true"),
+            ("AZURE_TOKEN_CREDENTIALS", selection),
+        ];
+        azure(&server, options, &variables).map(|_| server.requests()[0].form["client_assertion"].clone())
+    };
+
+    assert!(
+        part(&ask("", "prod").unwrap(), 0)["x5c"][0]
+            .as_str()
+            .unwrap()
+            .starts_with("MII")
+    );
+    assert_eq!(ask("azure.credential.managed-identity-enabled=true", "").unwrap(), JWT);
+    assert_eq!(ask("", "WorkloadIdentityCredential").unwrap(), JWT);
+    assert!(ask("", "dev").unwrap_err().contains("cannot run az"));
+    assert!(ask("", "staging").unwrap_err().contains("use prod, dev"));
+}
+
+#[cfg(unix)]
+#[test]
+fn google_takes_executable_and_workforce_credentials() {
+    let dir = tempfile::tempdir().unwrap();
+    let issuer = HttpServer::start(&[(200, ACCESS)]);
+    let with = |json: &Value, allows_executables| {
+        google(&[
+            (
+                "GOOGLE_APPLICATION_CREDENTIALS",
+                &file(&dir, "adc.json", &json.to_string()),
+            ),
+            ("GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL", "ci"),
+            ("GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES", allows_executables),
+        ])
+    };
+
+    let kind = "urn:ietf:params:oauth:token-type:jwt";
+    let printed = json!({"version": 1, "success": true, "token_type": kind, "id_token": JWT});
+    let command = format!("cat {}", file(&dir, "printed", &printed.to_string()));
+    let executable = json!({
+        "type": "external_account", "audience": "pool", "subject_token_type": kind, "token_url": issuer.url(),
+        "workforce_pool_user_project": "shop", "credential_source": {"executable": {"command": command}},
+    });
+    assert!(with(&executable, "").unwrap_err().contains("ALLOW_EXECUTABLES"));
+
+    with(&executable, "1").unwrap();
+    let exchange = issuer.requests().remove(0).form;
+    assert_eq!(exchange["subject_token"], JWT);
+    assert_eq!(exchange["options"], r#"{"userProject":"shop"}"#);
+
+    let user = json!({
+        "type": "external_account_authorized_user", "token_url": issuer.url(),
+        "client_id": "i", "client_secret": "s", "refresh_token": "r",
+    });
+    with(&user, "").unwrap();
+    let refresh = issuer.requests().remove(0);
+    assert_eq!(refresh.form["refresh_token"], "r");
+    assert_eq!(refresh.headers["authorization"], "Basic aTpz");
+}

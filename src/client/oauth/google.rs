@@ -4,13 +4,16 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use bytes::Bytes;
 use kt_java::lang::now_ms;
-use reqsign_core::ProvideCredential;
+use reqsign_core::{Context, HttpSend, ProvideCredential};
 use reqsign_google::{Credential, FileCredentialProvider, ServiceAccountTokenCredentialProvider};
 use serde_json::{Value, json};
+use ureq::http::{Request, Response};
 
-use super::endpoint::{Endpoint, Form};
+use super::endpoint::{Endpoint, Form, url_encode};
 use super::{Retriever, Token, claims_of, jwt_part, read_text, token_in};
+use crate::net::thread::RuntimeThread;
 use crate::security::{Environment, system};
 
 const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
@@ -18,17 +21,34 @@ const ISSUER: &str = "https://oauth2.googleapis.com/token";
 const CREDENTIALS: &str = "GOOGLE_APPLICATION_CREDENTIALS";
 const PRINCIPAL: &str = "GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL";
 
-pub(super) fn retriever(environment: &Environment) -> Retriever {
+/// The access token itself, which Google's schema registry takes.
+pub(super) fn access_token_retriever(environment: &Environment) -> Retriever {
     let mut environment = environment.clone();
     environment.variables.retain(|_, value| !value.is_empty());
-    Box::new(move || {
-        let access = match credentials_file(&environment).map(|path| path.display().to_string()) {
-            Some(path) => of_file(&path, &read_text(&path)?, &environment).map_err(|why| format!("{path}: {why}"))?,
+
+    Box::new(
+        move || match credentials_file(&environment).map(|path| path.display().to_string()) {
+            Some(path) => of_file(&path, &read_text(&path)?, &environment).map_err(|why| format!("{path}: {why}")),
             None => of_machine(&environment).map_err(|why| {
-                format!("there are no credentials for Google ({why}); set {CREDENTIALS}, or run 'gcloud auth application-default login'")
-            })?,
-        };
-        let principal = environment.variable(PRINCIPAL).map_or(access.principal, str::to_owned);
+                format!(
+                    "there are no credentials for Google ({why}); set {CREDENTIALS}, or run \
+                 'gcloud auth application-default login'"
+                )
+            }),
+        },
+    )
+}
+
+pub(super) fn retriever(environment: &Environment) -> Retriever {
+    let access_token = access_token_retriever(environment);
+    let given_principal = environment
+        .variable(PRINCIPAL)
+        .filter(|name| !name.is_empty())
+        .map(str::to_owned);
+
+    Box::new(move || {
+        let access = access_token()?;
+        let principal = given_principal.clone().unwrap_or(access.principal);
         if principal.is_empty() {
             return Err(format!("the credentials name no account; set {PRINCIPAL}"));
         }
@@ -64,25 +84,48 @@ fn of_file(path: &str, text: &str, environment: &Environment) -> Result<Token, S
     let file: Value = serde_json::from_str(text).map_err(|e| format!("line {} is not valid JSON", e.line()))?;
     let issuer = file["token_uri"].as_str().unwrap_or(ISSUER);
     let provider = FileCredentialProvider::new(path).with_scope(SCOPE);
+
+    let user_project = file["workforce_pool_user_project"].as_str().map(str::to_owned);
+    let context = system::context(environment)
+        .with_command_execute(system::Executables)
+        .with_http_send(WorkforceHttp { user_project });
+
     match file["type"].as_str() {
+        Some("external_account_authorized_user") => of_workforce_user(&file),
         Some("authorized_user") => of_user(&file, issuer),
         Some("service_account") => {
             let exchange = ServiceAccountTokenCredentialProvider::from_provider(provider).with_scope(SCOPE);
-            of_provider(
-                &exchange.with_token_uri(issuer).map_err(|e| e.to_string())?,
-                environment,
-            )
+            of_provider(&exchange.with_token_uri(issuer).map_err(|e| e.to_string())?, &context)
         }
-        _ => of_provider(&provider, environment),
+        _ => of_provider(&provider, &context),
     }
 }
 
-fn of_provider(
-    provider: &impl ProvideCredential<Credential = Credential>,
-    environment: &Environment,
-) -> Result<Token, String> {
-    let found =
-        pollster::block_on(provider.provide_credential(&system::context(environment))).map_err(|e| e.to_string())?;
+/// Names the project that a workforce pool's token exchange is billed to. reqsign ignores that setting.
+#[derive(Debug)]
+struct WorkforceHttp {
+    user_project: Option<String>,
+}
+
+impl HttpSend for WorkforceHttp {
+    async fn http_send(&self, mut request: Request<Bytes>) -> reqsign_core::Result<Response<Bytes>> {
+        let is_exchange = form_urlencoded::parse(request.body()).any(|(name, _)| name == "subject_token");
+
+        if let Some(project) = self.user_project.as_ref().filter(|_| is_exchange) {
+            let options = url_encode(&json!({"userProject": project}).to_string());
+            *request.body_mut() = [request.body(), &b"&options="[..], options.as_bytes()].concat().into();
+        }
+        system::System.http_send(request).await
+    }
+}
+
+fn of_provider(provider: &impl ProvideCredential<Credential = Credential>, context: &Context) -> Result<Token, String> {
+    // Executable credentials need a timer. The caller may be inside a runtime, and those cannot be nested.
+    let timers = RuntimeThread::start("kt-credentials").map_err(|e| e.text().to_owned())?;
+    let provide = || timers.handle.block_on(provider.provide_credential(context));
+    let found = std::thread::scope(|scope| scope.spawn(provide).join()).expect("reqsign does not panic");
+    let found = found.map_err(|e| e.to_string())?;
+
     let Some(Credential {
         token: Some(token),
         signer_email,
@@ -112,6 +155,22 @@ fn of_user(file: &Value, issuer: &str) -> Result<Token, String> {
     Ok(Token {
         principal,
         ..token_in(&answer)?
+    })
+}
+
+/// What `gcloud auth application-default login` stores for a user of a workforce pool.
+fn of_workforce_user(file: &Value) -> Result<Token, String> {
+    let field = |name: &str| file[name].as_str().ok_or_else(|| format!("{name} is missing"));
+
+    let response = Endpoint::public(field("token_url")?)?.ask(|| {
+        let mut form = Form::default().with("grant_type", "refresh_token");
+        form.client = Some((field("client_id")?.to_owned(), field("client_secret")?.to_owned()));
+        Ok(form.with("refresh_token", field("refresh_token")?))
+    })?;
+
+    Ok(Token {
+        principal: String::new(),
+        ..token_in(&response)?
     })
 }
 

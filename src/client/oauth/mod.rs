@@ -103,6 +103,17 @@ impl TokenSource {
         Ok(Self(Arc::new(Source::new(entry, props, &Environment::of_process())?)))
     }
 
+    /// Access tokens of Google's application default credentials, for HTTP services.
+    #[doc(hidden)]
+    pub fn of_google() -> Self {
+        Self(Arc::new(Source {
+            retrieve: google::access_token_retriever(&Environment::of_process()),
+            iam: None,
+            extensions: Vec::new(),
+            current: Mutex::default(),
+        }))
+    }
+
     /// Like [`Self::new`], but shares its tokens with other clients that have these settings.
     pub(crate) fn shared(entry: &JaasEntry, props: &Properties, environment: &Environment) -> Result<Self, ApiError> {
         shared::login(entry, props, || Source::new(entry, props, environment)).map(Self)

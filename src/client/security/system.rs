@@ -1,7 +1,8 @@
 //! Gives reqsign and the other logins to clouds the environment, files, programs, HTTP and hashes. All of it blocks: logins have threads of their own.
 
+use std::io;
 use std::net::IpAddr;
-use std::process::{Command, Stdio};
+use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -14,6 +15,7 @@ use ring::{digest, hmac};
 use rustls::pki_types::PrivateKeyDer;
 use ureq::http::{Request, Response};
 
+use crate::prompts;
 use crate::security::Environment;
 
 /// The system properties of AWS's SDK that override a variable.
@@ -64,13 +66,30 @@ pub(crate) fn context(environment: &Environment) -> Context {
         .with_crypto(System)
 }
 
+/// Like [`Command::output`], but shows the program's prompts while it waits.
+fn output_of(command: &mut Command) -> io::Result<Output> {
+    // Our own input may be records to produce.
+    let command = command
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
+    let mut child = command.spawn()?;
+
+    let mut stderr = prompts::Output::follow(child.stderr.take().expect("it is piped"), |_| {});
+    let running = std::thread::spawn(move || child.wait_with_output());
+
+    // A browser that the program has started may keep its stderr open.
+    while stderr.wait(|| running.is_finished()) {}
+
+    let mut output = running.join().expect("waiting does not panic")?;
+    output.stderr = stderr.text().into_bytes();
+    Ok(output)
+}
+
 /// Runs a program to its end. The error has the program's own message.
 pub(crate) fn stdout_of(command: &mut Command) -> std::result::Result<String, String> {
     let name = command.get_program().display().to_string();
-    let output = command
-        .stdin(Stdio::null())
-        .output()
-        .map_err(|e| format!("cannot run {name}: {e}; is it on PATH?"))?;
+    let output = output_of(command).map_err(|e| format!("cannot run {name}: {e}; is it on PATH?"))?;
     let text = |bytes| {
         String::from_utf8_lossy(bytes)
             .trim_start_matches('\u{feff}')
@@ -114,7 +133,7 @@ pub(crate) fn sign_rs256(key: &PrivateKeyDer<'_>, message: &[u8]) -> Option<Vec<
 }
 
 #[derive(Debug)]
-struct System;
+pub(crate) struct System;
 
 impl FileRead for System {
     async fn file_read(&self, path: &str) -> Result<Vec<u8>> {
@@ -129,15 +148,30 @@ pub(super) struct Shell(pub String);
 
 impl CommandExecute for Shell {
     async fn command_execute(&self, _: &str, _: &[&str]) -> Result<CommandOutput> {
-        // Our own input may be records to produce.
-        let output = crate::tie::shell(&self.0).stdin(Stdio::null()).output();
-        let output = output.map_err(|e| Error::config_invalid(format!("cannot run a shell: {e}")))?;
-        Ok(CommandOutput {
-            status: output.status.code().unwrap_or(-1),
-            stdout: output.stdout,
-            stderr: output.stderr,
-        })
+        run_for_reqsign(&mut crate::tie::shell(&self.0))
     }
+}
+
+/// Runs the shell commands of Google's executable credentials. Needs a runtime, in which reqsign limits their time.
+#[derive(Debug)]
+pub(crate) struct Executables;
+
+impl CommandExecute for Executables {
+    async fn command_execute(&self, _shell: &str, arguments: &[&str]) -> Result<CommandOutput> {
+        let mut command = crate::tie::shell(arguments.last().unwrap_or(&""));
+        let running = tokio::task::spawn_blocking(move || run_for_reqsign(&mut command));
+        running.await.map_err(|e| Error::unexpected(e.to_string()))?
+    }
+}
+
+fn run_for_reqsign(command: &mut Command) -> Result<CommandOutput> {
+    let output = output_of(command).map_err(|e| Error::config_invalid(format!("cannot run a shell: {e}")))?;
+
+    Ok(CommandOutput {
+        status: output.status.code().unwrap_or(-1),
+        stdout: output.stdout,
+        stderr: output.stderr,
+    })
 }
 
 impl HttpSend for System {

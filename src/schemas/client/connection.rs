@@ -14,12 +14,13 @@ use super::{ClientError, Settings};
 use kt_formats::Backoff;
 
 /// The settings that are obeyed. Each may also begin with [`PREFIX`].
-const OBEYED: [&str; 18] = [
+const OBEYED: [&str; 19] = [
     "basic.auth.credentials.source",
     "basic.auth.user.info",
     "bearer.auth.client.id",
     "bearer.auth.client.secret",
     "bearer.auth.credentials.source",
+    "bearer.auth.custom.provider.class",
     "bearer.auth.identity.pool.id",
     "bearer.auth.issuer.endpoint.url",
     "bearer.auth.logical.cluster",

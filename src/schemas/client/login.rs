@@ -12,6 +12,8 @@ use super::{ClientError, Settings};
 
 const BASIC: &str = "basic.auth.credentials.source";
 const BEARER: &str = "bearer.auth.credentials.source";
+const PROVIDER_CLASS: &str = "bearer.auth.custom.provider.class";
+const GOOGLE_PROVIDER: &str = "com.google.cloud.hosted.kafka.auth.GcpBearerAuthCredentialProvider";
 const ISSUER: &str = "bearer.auth.issuer.endpoint.url";
 const SASL_ISSUER: &str = "sasl.oauthbearer.token.endpoint.url";
 
@@ -62,10 +64,14 @@ impl Login {
             }
             Some("OAUTHBEARER") => Self::Tokens(own_tokens(props)?),
             Some("SASL_OAUTHBEARER_INHERIT") => Self::Tokens(inherited_tokens(props)?),
+            Some("GCP") => Self::Tokens(TokenSource::of_google()),
+            Some("CUSTOM") if setting(props, PROVIDER_CLASS) == Some(GOOGLE_PROVIDER) => {
+                Self::Tokens(TokenSource::of_google())
+            }
             Some(other) => {
                 return Err(ClientError::Settings(format!(
                     "credentials from {other} are not supported: set {BASIC} to URL, USER_INFO or SASL_INHERIT, or \
-                     {BEARER} to STATIC_TOKEN, OAUTHBEARER or SASL_OAUTHBEARER_INHERIT"
+                     {BEARER} to STATIC_TOKEN, OAUTHBEARER, SASL_OAUTHBEARER_INHERIT or GCP"
                 )));
             }
         };
