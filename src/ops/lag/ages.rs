@@ -1,6 +1,6 @@
 //! The oldest record that a group has not read yet: whether there is one, and how old it is.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use kt_client::admin::{Admin, Ahead, IsolationLevel};
 use kt_formats::TopicPartition;
@@ -33,35 +33,25 @@ pub async fn look_ahead(
     unread: impl IntoIterator<Item = (TopicPartition, i64)>,
     isolation: IsolationLevel,
 ) -> HashMap<(TopicPartition, i64), Unread> {
-    // A request can look up only one offset per partition, but groups may have committed different ones.
-    let mut rounds: Vec<HashMap<TopicPartition, i64>> = Vec::new();
-    let mut offsets: HashMap<TopicPartition, HashSet<i64>> = HashMap::new();
-    for (tp, offset) in unread {
-        let known = offsets.entry(tp.clone()).or_default();
-        if known.insert(offset) {
-            rounds.resize_with(rounds.len().max(known.len()), HashMap::new);
-            rounds[known.len() - 1].insert(tp, offset);
-        }
-    }
+    let lookups: Vec<_> = unread.into_iter().collect();
+    let found = admin.look_ahead(&lookups, isolation).await;
+    let now_ms = chrono::Utc::now().timestamp_millis();
+
     let mut all = HashMap::new();
-    for round in rounds {
-        let lookups: Vec<_> = round.iter().map(|(tp, offset)| (tp.clone(), *offset)).collect();
-        let found = admin.look_ahead(&lookups, isolation).await;
-        let now_ms = chrono::Utc::now().timestamp_millis();
-        for (tp, ahead) in found {
-            let (next, time_ms) = match ahead {
-                Ok(Ahead::Record { offset, time_ms, .. }) => (offset, Some(time_ms)),
-                Ok(Ahead::Nothing { until: next } | Ahead::Unseen { from: next }) => (next, None),
-                Err(_) => continue,
-            };
-            let unread = Unread {
-                from: round[&tp],
-                next,
-                is_record: time_ms.is_some(),
-                time_ms: time_ms.filter(|time_ms| is_plausible(*time_ms, now_ms)),
-            };
-            all.insert((tp, unread.from), unread);
-        }
+    for ((partition, from), (_, ahead)) in lookups.into_iter().zip(found) {
+        let (next, time_ms) = match ahead {
+            Ok(Ahead::Record { offset, time_ms, .. }) => (offset, Some(time_ms)),
+            Ok(Ahead::Nothing { until: next } | Ahead::Unseen { from: next }) => (next, None),
+            Err(_) => continue,
+        };
+
+        let unread = Unread {
+            from,
+            next,
+            is_record: time_ms.is_some(),
+            time_ms: time_ms.filter(|time_ms| is_plausible(*time_ms, now_ms)),
+        };
+        all.insert((partition, from), unread);
     }
     all
 }

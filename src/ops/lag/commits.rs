@@ -1,10 +1,11 @@
 //! Reads commits from `__consumer_offsets`.
 
+use std::collections::hash_map::Entry;
 use std::collections::{BTreeSet, HashMap};
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
-use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
+use kt_client::admin::IsolationLevel;
 use kt_client::consumer::{Assignment, Chunk, Event, Follower, Scope, Settings, Start};
 use kt_client::fetch::FetchSettings;
 use kt_client::{ApiError, ConnectConfig};
@@ -50,6 +51,7 @@ pub enum Happening {
 #[derive(Debug, Default)]
 pub struct CommitLog {
     follower: Option<Follower>,
+    has_read: bool,
     positions: HashMap<i32, Read>,
     /// Whether the cluster places groups in another way than Kafka, as Redpanda does.
     pub is_placed_otherwise: bool,
@@ -111,33 +113,32 @@ impl CommitLog {
     /// Above all, the lack of the right to read the topic.
     pub async fn catch_up(
         &mut self,
-        (admin, connect): (&Admin, &ConnectConfig),
+        connect: &ConnectConfig,
         (topic, wanted): (&Topic, &BTreeSet<i32>),
         deadline: Instant,
         mut each: impl FnMut(Logged),
     ) -> Result<(), ApiError> {
-        let end = |number: i32| topic.partitions.get(usize::try_from(number).ok()?)?.end;
-        let tp = |number: i32| TopicPartition::new(topic.name.clone(), number);
-        let new = wanted
-            .iter()
-            .copied()
-            .filter(|n| !self.positions.contains_key(n) && end(*n).is_some());
-        let lookups = Vec::from_iter(new.map(|n| (tp(n), OffsetSpec::Earliest)));
+        let partition = |number: i32| topic.partitions.get(usize::try_from(number).ok()?);
+        let end = |number: i32| partition(number)?.end;
         let tail = (TAIL_RECORDS / wanted.len().max(1) as i64).max(MIN_TAIL_RECORDS);
-        for (tp, start) in admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await {
-            if let Some((start, end)) = start.ok().zip(end(tp.partition)) {
-                let next = start.offset.max(end - tail);
-                self.positions.insert(
-                    tp.partition,
-                    Read {
-                        next,
-                        is_from_start: next == start.offset,
-                        ..Read::default()
-                    },
-                );
+
+        for &number in wanted {
+            if let Entry::Vacant(entry) = self.positions.entry(number)
+                && let Some((start, end)) = partition(number).and_then(|partition| partition.start.zip(partition.end))
+            {
+                let next = start.max(end - tail);
+                entry.insert(Read {
+                    next,
+                    is_from_start: next == start,
+                    ..Read::default()
+                });
                 self.follower = None;
             }
         }
+
+        // A command often has only one round. A long poll would keep its connection from the requests that follow.
+        let is_first_round = !std::mem::replace(&mut self.has_read, true);
+
         while self
             .positions
             .iter()
@@ -145,12 +146,12 @@ impl CommitLog {
         {
             let mut follower = match self.follower.take() {
                 Some(follower) => follower,
-                None => self.follow(connect, &topic.name)?,
+                None => self.follow(connect, &topic.name, |number| end(number).filter(|_| is_first_round))?,
             };
             let event = tokio::time::timeout_at(deadline, follower.next()).await;
             self.follower = Some(follower);
             let Ok(event) = event else { break };
-            match event? {
+            match event.inspect_err(|_| self.follower = None)? {
                 Event::Records(chunk) => {
                     let read = self.positions.entry(chunk.partition().partition).or_default();
                     read.take(&chunk, &mut each)?;
@@ -166,12 +167,23 @@ impl CommitLog {
                 Event::NewPartition(_) | Event::NewTopic(_) | Event::Assigned(_) | Event::End => {}
             }
         }
+
+        if is_first_round {
+            self.follower = None;
+        }
         Ok(())
     }
 
-    fn follow(&self, connect: &ConnectConfig, topic: &Arc<str>) -> Result<Follower, ApiError> {
-        let start = |(number, read): (&i32, &Read)| {
-            Assignment::new(TopicPartition::new(topic.clone(), *number), Start::Offset(read.next))
+    fn follow(
+        &self,
+        connect: &ConnectConfig,
+        topic: &Arc<str>,
+        end: impl Fn(i32) -> Option<i64>,
+    ) -> Result<Follower, ApiError> {
+        let start = |(number, read): (&i32, &Read)| Assignment {
+            partition: TopicPartition::new(topic.clone(), *number),
+            start: Start::Offset(read.next),
+            end: end(*number),
         };
         let settings = Settings {
             fetch: FetchSettings {

@@ -39,6 +39,8 @@ pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report
 
 pub async fn with_identity(admin: &Admin) -> Result<(Report, Identity), ApiError> {
     let answer = identity::metadata(admin, None).await?;
+    admin.update_cache(&answer);
+
     let identity = Identity::of(&answer);
     let brokers = answer.brokers.iter().map(|broker| NodeInfo {
         id: broker.node_id.0,

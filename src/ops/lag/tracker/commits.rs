@@ -101,7 +101,7 @@ impl Tracker {
             }
         };
         let deadline = Instant::now() + self.options.limit;
-        let read = log.catch_up((&self.admin, connect), (topic, &partitions), deadline, note);
+        let read = log.catch_up(connect, (topic, &partitions), deadline, note);
         if read.await.is_err_and(|e| !e.is_retriable()) {
             self.log = Err(Instant::now());
         }

@@ -21,6 +21,8 @@ use crate::identity::Identity;
 
 /// How long it takes until the user's rights are looked at again.
 const RETRY_AFTER: Duration = Duration::from_secs(600);
+/// Each round starts with fresh metadata, and uses its leaders throughout.
+const LEADER_MAX_AGE: Duration = Duration::from_secs(60);
 
 pub struct Options {
     pub rules: Rules,
@@ -99,7 +101,7 @@ impl Tracker {
     /// One that finds lags and losses, but not how they develop.
     pub(crate) fn of_amounts(admin: &Admin, options: Options) -> Self {
         Self {
-            admin: admin.with_timeout(options.limit),
+            admin: admin.with_timeout(options.limit).with_leader_max_age(LEADER_MAX_AGE),
             connect: None,
             options,
             policy: Arc::default(),
@@ -135,8 +137,11 @@ impl Tracker {
     pub async fn round(&mut self) -> Result<Report, ApiError> {
         let (mut report, identity) = survey::with_identity(&self.admin).await?;
         self.forget_replaced(identity);
-        report.sight = self.sight().await?;
-        let names = self.group_names(&mut report).await?;
+
+        let (sight, names) = tokio::join!(self.sight(), self.group_names(&mut report));
+        report.sight = self.sight.insert(sight?).1;
+        let names = names?;
+
         groups::add(&self.admin, names, &self.policy, &mut report).await;
         // The ends come after the commits, so that an offset is beyond its end only if something is wrong.
         let wanted = (!self.options.is_monitor).then(|| {
@@ -187,13 +192,12 @@ impl Tracker {
         }
     }
 
-    async fn sight(&mut self) -> Result<Sight, ApiError> {
-        if let Some((_, sight)) = self.sight.filter(|(at, _)| at.elapsed() < RETRY_AFTER) {
-            return Ok(sight);
+    /// What the user may see, and when that was checked.
+    async fn sight(&self) -> Result<(Instant, Sight), ApiError> {
+        match self.sight.filter(|(at, _)| at.elapsed() < RETRY_AFTER) {
+            Some(recent) => Ok(recent),
+            None => Ok((Instant::now(), Sight::of(&self.admin).await?)),
         }
-        let sight = Sight::of(&self.admin).await?;
-        self.sight = Some((Instant::now(), sight));
-        Ok(sight)
     }
 
     async fn group_names(&self, report: &mut Report) -> Result<Vec<String>, ApiError> {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use futures_util::{StreamExt, stream};
 use kt_client::admin::{IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
 use tokio::time::Instant;
@@ -16,8 +17,11 @@ use crate::lag::{Cause, Group, PartitionLag, Report, Verdict};
 
 /// How far back Burrow's end offsets reach. A consumer that was at the end then is idle, not stopped.
 const RECENT_MS: i64 = 100_000;
-/// How many records are asked for at once, and how many a monitor reads in a round only for their age.
+/// How many records a monitor reads in a round only for their age.
 const MAX_READS: usize = 1000;
+/// How many offsets or timestamps are looked up at once. Each takes memory while its request is in flight.
+const LOOKUPS_AT_ONCE: usize = 10_000;
+const MAX_IN_FLIGHT: usize = 2000;
 
 /// By partition and time. `None` if no record has come since.
 type EarlierEnds = HashMap<(TopicPartition, i64), Option<i64>>;
@@ -130,30 +134,46 @@ impl Tracker {
                 times.entry(&p.partition).or_default().extend(wanted.filter(is_needed));
             }
         }
+
+        let in_flight = (LOOKUPS_AT_ONCE / times.len().max(1)).clamp(1, MAX_IN_FLIGHT);
+
         // A request takes one time for each partition.
-        let (mut found, deadline) = (EarlierEnds::new(), Instant::now() + self.options.limit);
-        while Instant::now() < deadline {
-            let next = times
-                .iter_mut()
-                .filter_map(|(tp, times)| Some(((*tp).clone(), times.pop_last()?)));
-            let next = Vec::from_iter(next);
-            if next.is_empty() {
-                break;
+        let mut requests = Vec::<Vec<(TopicPartition, i64)>>::new();
+        for (partition, times) in times {
+            requests.resize_with(requests.len().max(times.len()), Vec::new);
+            for (request, time_ms) in requests.iter_mut().zip(times.into_iter().rev()) {
+                request.push((partition.clone(), time_ms));
             }
-            let lookup = |(tp, time_ms): &(TopicPartition, i64)| {
-                (tp.clone(), OffsetSpec::Timestamp(time_ms.saturating_add(1).max(0)))
-            };
-            let lookups = Vec::from_iter(next.iter().map(lookup));
-            let answers = self.admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
-            let answered_ms = chrono::Utc::now().timestamp_millis();
-            for (key, (_, answer)) in next.into_iter().zip(answers) {
-                found.extend(match answer {
-                    Ok(none) if none.offset < 0 => Some((key, None)),
-                    Ok(first) if is_plausible(first.timestamp, answered_ms) => Some((key, Some(first.offset))),
-                    // A record from the future is found for every time, however early it came.
-                    _ => None,
-                });
-            }
+        }
+
+        let found: Vec<EarlierEnds> = stream::iter(requests)
+            .take_until(tokio::time::sleep(self.options.limit))
+            .map(|times| self.ends_at(times))
+            .buffer_unordered(in_flight)
+            .collect()
+            .await;
+        found.into_iter().flatten().collect()
+    }
+
+    async fn ends_at(&self, times: Vec<(TopicPartition, i64)>) -> EarlierEnds {
+        let lookup = |(partition, time_ms): &(TopicPartition, i64)| {
+            (
+                partition.clone(),
+                OffsetSpec::Timestamp(time_ms.saturating_add(1).max(0)),
+            )
+        };
+        let lookups: Vec<_> = times.iter().map(lookup).collect();
+        let answers = self.admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+        let answered_ms = chrono::Utc::now().timestamp_millis();
+
+        let mut found = EarlierEnds::new();
+        for (key, (_, answer)) in times.into_iter().zip(answers) {
+            found.extend(match answer {
+                Ok(none) if none.offset < 0 => Some((key, None)),
+                Ok(first) if is_plausible(first.timestamp, answered_ms) => Some((key, Some(first.offset))),
+                // A record from the future is found for every time, however early it came.
+                _ => None,
+            });
         }
         found
     }
@@ -218,7 +238,11 @@ impl Tracker {
         others.truncate(if self.options.is_monitor { MAX_READS } else { usize::MAX });
         let open = Vec::from_iter(deciding.into_iter().chain(others.into_iter().map(|(_, row)| row)));
         let deadline = Instant::now() + self.options.limit;
-        for some in open.chunks(MAX_READS) {
+        for some in open.chunks(LOOKUPS_AT_ONCE) {
+            let Some(time_left) = deadline.checked_duration_since(Instant::now()) else {
+                break;
+            };
+
             // A search goes on where the last one has found nothing.
             let from = |row: &&Row| {
                 let (group, p) = (&groups[row.group], &groups[row.group].partitions[row.partition]);
@@ -227,10 +251,9 @@ impl Tracker {
                 (p.partition.clone(), searched.max(start).unwrap_or(0).max(p.offset))
             };
             let places = Vec::from_iter(some.iter().map(from));
-            let search = look_ahead(&self.admin, places.clone(), IsolationLevel::ReadCommitted);
-            let Ok(found) = tokio::time::timeout_at(deadline, search).await else {
-                break;
-            };
+            let admin = self.admin.with_timeout(time_left);
+            let found = look_ahead(&admin, places.clone(), IsolationLevel::ReadCommitted).await;
+
             for (row, place) in some.iter().zip(places) {
                 let group = &groups[row.group];
                 let known = self.groups.entry(group.name.clone()).or_default();
