@@ -1,9 +1,11 @@
 //! The port for bootstrapping, and one for each broker that an answer has named.
 
 use std::io::ErrorKind;
+use std::net::{IpAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_client::ApiError;
 use kt_client::config::Address;
 use kt_client::conn::Stream;
 use kt_client::net::relay;
@@ -93,8 +95,35 @@ impl Proxy {
                 addresses.push(broker.address.clone());
             }
         }
-        let open = |address: Address| async move { relay::open(&self.route, &address, &self.settings).await };
+        let open = |address: Address| async move {
+            if self.listens_at(&address).await {
+                let text =
+                    format!("{address} is a port of this proxy, not a broker; choose another --port, or use --map");
+                return Err(ApiError::disconnected(text));
+            }
+            relay::open(&self.route, &address, &self.settings).await
+        };
         Ok(first_answer(addresses, open).await?)
+    }
+
+    /// Each connection to one of its own ports would open another, until the process has no files left.
+    async fn listens_at(&self, address: &Address) -> bool {
+        let Some(target) = self.route.direct_target(address) else {
+            return false;
+        };
+
+        let is_broker_port = self.brokers.lock().values().any(|broker| broker.port == target.port);
+        if !is_broker_port && target.port != self.address.port() {
+            return false;
+        }
+
+        // A socket can be bound only to an address of this machine.
+        let reaches_listener = |ip: IpAddr| match self.address.ip().is_unspecified() {
+            true => UdpSocket::bind((ip, 0)).is_ok(),
+            false => ip == self.address.ip() || ip.is_unspecified(),
+        };
+        let resolved = tokio::net::lookup_host((target.host, target.port)).await;
+        resolved.is_ok_and(|mut sockets| sockets.any(|socket| reaches_listener(socket.ip())))
     }
 }
 
