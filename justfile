@@ -63,7 +63,7 @@ golden-replay PICK='' CORNER='kt_on_kt_broker':
 
 # Compare kt with Apache Kafka and kcat: prints tables and writes target/bench*.json. Needs Java and Maven.
 bench:
-    cargo bench --bench ratios --bench console --bench control --bench copies --bench crowd --bench proxy
+    cargo bench --bench ratios --bench console --bench control --bench copies --bench crowd --bench distance --bench proxy
 
 # Measure many connections, topics, partitions and groups on one broker: a table and target/bench-crowd.json.
 bench-crowd:

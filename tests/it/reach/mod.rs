@@ -1,4 +1,6 @@
 //! Clusters that cannot be reached directly.
 
+mod credentials;
 mod proxy;
 mod tunnels;
+mod wrong_address;

@@ -200,3 +200,21 @@ fn two_clusters_with_one_name_stay_apart() {
         user.run("cat out").out() == "x\n"
     });
 }
+
+#[kt_needs::tunnels]
+#[test]
+fn the_users_forwards_and_forking_do_not_break_a_tunnel() {
+    let mut bastion = Bastion::start("--topic t");
+    let via = bastion.ssh();
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let taken = listener.local_addr().unwrap();
+
+    let settings = format!(
+        "ExitOnForwardFailure yes\nForkAfterAuthentication yes\nLocalForward {taken} {taken}\nRemoteForward {taken} {taken}"
+    );
+    bastion.user.succeed(&format!("echo '{settings}' >> ssh_config"));
+
+    assert_eq!(bastion.user.succeed(&format!("kt topics list --via {via}")), "t\n");
+    assert_eq!(bastion.user.succeed("wc -l < pids"), "1\n");
+    bastion.wait_until_closed();
+}

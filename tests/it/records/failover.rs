@@ -1,5 +1,9 @@
 //! kt's own consumer and producer while leaders change and brokers fail.
 
+use std::io::Write;
+
+use super::start_with_input;
+use crate::support::network::Network;
 use crate::support::user::{LIMIT, User};
 use crate::support::wait_until;
 
@@ -33,22 +37,47 @@ fn a_group_resumes_where_a_truncated_log_diverges() {
 }
 
 #[test]
-fn a_consumer_leaves_a_deposed_leader() {
-    let (mut user, broker) = User::with_broker("--nodes 3");
-    user.servers = broker.bootstrap().split(',').next().expect("broker 1").to_owned();
-    user.succeed("kt topics create t --replica-assignment 3:2:1 && echo before | kt produce t");
-    let mut consumer = user.start("kt consume t -F");
-    consumer.wait_for("before");
+fn clients_leave_a_deposed_leader_even_if_it_serves_their_metadata() {
+    for bootstrap_index in [0, 2] {
+        let (mut user, broker) = User::with_broker("--nodes 3");
+        user.succeed("kt topics create t --replica-assignment 3:2:1 && kt broker-ctl wait in-sync t");
+        user.servers = broker.bootstrap().split(',').nth(bootstrap_index).unwrap().to_owned();
 
-    user.succeed("kt broker-ctl isolate 3");
-    wait_until(LIMIT, "another broker leads", || {
-        user.run("kt topics describe t --jq '.[].leader'")
-            .out()
-            .starts_with(['1', '2'])
+        let (_producer, mut input) = start_with_input(&user, "kt produce t -X request.timeout.ms=2000");
+        let mut consumer = user.start("kt consume t -F");
+        writeln!(input, "before").unwrap();
+        consumer.wait_for("before");
+
+        user.succeed("kt broker-ctl isolate 3");
+        writeln!(input, "after").unwrap();
+
+        consumer.wait_for("after");
+    }
+}
+
+#[test]
+fn leader_moves_do_not_leak_connections() {
+    let (user, _broker) = User::with_broker("--nodes 2");
+    user.succeed(&format!(
+        "kt topics create t --replica-assignment {}",
+        ["1:2"; 12].join(",")
+    ));
+    let network = Network::to(&user.servers);
+    let mut consumer = user.start(&format!(
+        "kt consume t -F -X fetch.max.wait.ms=50 --map {}",
+        network.map
+    ));
+
+    for partition in 0..12 {
+        user.succeed(&format!("kt broker-ctl move leader t-{partition} 2"));
+        user.succeed(&format!("echo record{partition} | kt produce t -p {partition}"));
+        consumer.wait_for(&format!("record{partition}"));
+    }
+
+    // For each broker: fetches, metadata, and the check of what the command waits for.
+    wait_until(LIMIT, "few connections are open", || {
+        network.state().open_connections <= 6
     });
-    user.succeed("echo after | kt produce t");
-
-    consumer.wait_for("after");
 }
 
 #[test]
@@ -118,7 +147,10 @@ fn a_validation_that_keeps_failing_is_reported_and_retried() {
     let (user, _broker) = User::with_broker("--nodes 2");
     user.succeed("kt topics create t --replica-assignment 1:2 && seq -f record%g 2 | kt produce t");
     user.succeed("kt consume t -g g -n 1 && kt broker-ctl move leader t-0 2");
-    user.succeed("kt broker-ctl fail OffsetForLeaderEpoch KAFKA_STORAGE_ERROR");
+
+    user.succeed("kt broker-ctl fail OffsetForLeaderEpoch INVALID_REQUEST");
+    user.fail("kt consume t -g g -n 1", "cannot validate the offset of t-0");
+    user.succeed("kt broker-ctl heal && kt broker-ctl fail OffsetForLeaderEpoch KAFKA_STORAGE_ERROR");
 
     let mut consumer = user.start("kt consume t -g g -n 1");
     consumer.wait_for("waiting for partition t-0");

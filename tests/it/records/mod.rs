@@ -1,14 +1,19 @@
 //! Records through the console tools: none is lost, changed, repeated or committed unread without a word.
 
 mod decoding;
+mod differential;
+mod distance;
+mod failed_writes;
 mod failover;
 mod groups;
+mod in_flight;
 mod producing;
 mod ranges;
 mod round_trip;
 mod short_forms;
 mod two_producers;
 
+use std::fs::File;
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, ChildStdout, Command, Stdio};
 
@@ -16,6 +21,8 @@ use serde_json::Value;
 
 use crate::support::broker::Broker;
 use crate::support::process::kt_with;
+use crate::support::running::Running;
+use crate::support::user::User;
 use crate::support::{Outcome, kt};
 
 struct Setup {
@@ -81,6 +88,15 @@ impl Setup {
         let rows: Value = serde_json::from_slice(&described.stdout).unwrap_or_default();
         rows[0]["current_offset"].as_i64()
     }
+}
+
+/// Starts a command whose input the test writes while it runs.
+fn start_with_input(user: &User, line: &str) -> (Running, File) {
+    let pipe = uuid::Uuid::new_v4().to_string();
+    user.succeed(&format!("mkfifo {pipe}"));
+
+    let running = user.start(&format!("{line} < {pipe}"));
+    (running, File::create(user.path(&pipe)).expect("a pipe"))
 }
 
 /// A line for each number.

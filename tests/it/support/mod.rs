@@ -5,6 +5,7 @@ pub mod broker;
 pub mod http;
 pub mod kafka;
 pub mod load;
+pub mod network;
 pub mod nodes;
 pub mod process;
 pub mod rdkafka;

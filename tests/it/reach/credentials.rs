@@ -1,0 +1,130 @@
+//! Passwords that are rejected, and programs that wait for a person.
+
+use std::io::{BufRead, BufReader, Write};
+use std::net::{TcpListener, TcpStream};
+use std::thread::JoinHandle;
+
+use kt_formats::wire::api::ApiKey::SaslAuthenticate;
+
+use crate::support::network::Network;
+use crate::support::user::User;
+
+#[test]
+fn a_rejected_sasl_password_is_not_repeated() {
+    let (user, _broker) = User::with_broker("--sasl plain:ann:secret");
+    user.write(
+        "client",
+        "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=ann\nsasl.password=old\n",
+    );
+    let network = Network::to(&user.servers);
+
+    user.fail(
+        &format!("kt topics list --command-config client --map {}", network.map),
+        "check sasl.mechanism",
+    );
+
+    assert_eq!(network.count(SaslAuthenticate), 1);
+}
+
+#[test]
+fn a_rejected_proxy_password_is_not_repeated() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let proxy = std::thread::spawn(move || {
+        let reject = |mut client: &TcpStream| {
+            let head = BufReader::new(client)
+                .lines()
+                .map_while(Result::ok)
+                .take_while(|line| !line.is_empty());
+            head.count() > 0 && client.write_all(b"HTTP/1.1 407 Denied\r\n\r\n").is_ok()
+        };
+        listener.incoming().flatten().take_while(reject).count()
+    });
+
+    let user = User::of("127.0.0.1:1,127.0.0.1:2,127.0.0.1:3");
+    user.fail(
+        &format!("kt topics list --via http://ann:old@{address}"),
+        "user name or password (407 Denied)",
+    );
+
+    // A connection without a request ends the proxy.
+    drop(TcpStream::connect(address));
+    assert_eq!(proxy.join().unwrap(), 1);
+}
+
+#[test]
+fn prompts_of_ssh_and_token_commands_are_shown_while_they_wait() {
+    let user = User::of("127.0.0.1:1");
+    user.write(
+        "ssh",
+        "#!/bin/sh\nprintf 'enter the code A1B2: ' >&2\nread -r line < answer\nexit 1\n",
+    );
+    user.write(
+        "client",
+        "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\nkt.token.command=sh ssh\n",
+    );
+    user.succeed("install -D -t bin ssh && mkfifo answer");
+
+    for options in ["--via ssh://bastion", "--command-config client"] {
+        let mut command = user.start(&format!("kt topics list {options}"));
+        command.wait_for("enter the code A1B2");
+
+        user.succeed("echo > answer");
+        assert_eq!(command.finish().0, 1);
+    }
+}
+
+/// Responds to one HTTP request with this JSON. Returns the URL, and a thread that yields the request's headers.
+fn serve_once(json: &'static str) -> (String, JoinHandle<Vec<String>>) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+
+    let server = std::thread::spawn(move || {
+        let (client, _) = listener.accept().unwrap();
+        let mut lines = BufReader::new(&client).lines().map_while(Result::ok);
+        let headers = lines.by_ref().take_while(|line| !line.is_empty()).collect();
+
+        let length = json.len();
+        write!(
+            &client,
+            "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n{json}"
+        )
+        .unwrap();
+
+        // Closing with an unread body would reset the connection.
+        lines.for_each(drop);
+        headers
+    });
+    (url, server)
+}
+
+#[test]
+fn googles_registry_gets_the_plain_access_token() {
+    let custom =
+        "CUSTOM\nbearer.auth.custom.provider.class=com.google.cloud.hosted.kafka.auth.GcpBearerAuthCredentialProvider";
+
+    for source in ["GCP", custom] {
+        let (issuer_url, _issuer) = serve_once(r#"{"access_token":"ya29.abc","expires_in":3600}"#);
+        let (registry_url, registry) = serve_once("[]");
+        let credentials = serde_json::json!({
+            "type": "authorized_user",
+            "token_uri": issuer_url,
+            "client_id": "id",
+            "client_secret": "secret",
+            "refresh_token": "refresh",
+        });
+
+        let user = User::of("127.0.0.1:1");
+        user.write("google.json", credentials.to_string());
+        user.write("client", format!("bearer.auth.credentials.source={source}\n"));
+        user.succeed(&format!(
+            "GOOGLE_APPLICATION_CREDENTIALS=google.json kt schema list --schema-registry {registry_url} --command-config client"
+        ));
+
+        let headers = registry.join().unwrap();
+        assert!(
+            headers.iter().any(|header| header.ends_with(": Bearer ya29.abc")),
+            "{headers:?}"
+        );
+    }
+}

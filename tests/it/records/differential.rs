@@ -1,0 +1,247 @@
+//! kt's producer and consumer, and those of librdkafka, go through the same seeded schedule of faults.
+//!
+//! kt has to deliver every record once and in order. Wherever librdkafka finishes, it must have the same records.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::Write;
+use std::time::{Duration, Instant};
+
+use kt_client::librdkafka::{self, DataContext};
+use rand::rngs::StdRng;
+use rand::seq::SliceRandom;
+use rand::{RngExt, SeedableRng};
+use rdkafka::consumer::{BaseConsumer, Consumer};
+use rdkafka::{Offset, TopicPartitionList};
+
+use super::start_with_input;
+use crate::support::network::Network;
+use crate::support::running::Running;
+use crate::support::user::{LIMIT, User};
+use crate::support::{in_parallel, is_nightly, wait_until};
+
+/// After so long, librdkafka counts as stuck, and kt continues alone.
+const PEER_LIMIT: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Copy, Debug)]
+enum Fault {
+    Kill,
+    Isolation,
+    LeaderMove,
+    SwappedAddresses,
+    Truncation,
+    LostResponses,
+    Delay,
+    Throttling,
+}
+
+struct Run<'a> {
+    user: &'a User,
+    network: Network,
+    random: StdRng,
+    /// Those of both producers.
+    inputs: [File; 2],
+    written: Vec<String>,
+    consumer: Running,
+    consumed: Vec<String>,
+    peer: Option<BaseConsumer<DataContext>>,
+    consumed_by_peer: Vec<String>,
+}
+
+/// Values are `record KEY NUMBER`. Only those with the same key have an order.
+fn by_key(values: &[String]) -> BTreeMap<&str, Vec<&str>> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for (key, number) in values.iter().filter_map(|value| value.rsplit_once(' ')) {
+        all.entry(key).or_default().push(number);
+    }
+    all
+}
+
+fn librdkafka_consumer(user: &User, network: &Network) -> BaseConsumer<DataContext> {
+    let props = [
+        ("bootstrap.servers", user.servers.as_str()),
+        ("kt.map", &network.map),
+        ("group.id", "peer"),
+        ("enable.auto.commit", "false"),
+        ("auto.offset.reset", "earliest"),
+        ("metadata.max.age.ms", "1000"),
+    ];
+    let config = librdkafka::consumer(&props.into_iter().collect()).unwrap();
+    let consumer = config
+        .create(config.context().unwrap(), |c: &BaseConsumer<DataContext>| c.client())
+        .unwrap();
+
+    let mut partitions = TopicPartitionList::new();
+    partitions.add_partition_range("peer", 0, 1);
+    partitions.set_all_offsets(Offset::Beginning).unwrap();
+    consumer.assign(&partitions).unwrap();
+    consumer
+}
+
+impl Run<'_> {
+    fn control(&self, command: &str) {
+        self.user.succeed(&format!("kt broker-ctl {command}"));
+    }
+
+    fn write(&mut self) {
+        let mut text = String::new();
+        for _ in 0..self.random.random_range(50..150) {
+            let key = self.random.random_range(0..8);
+            let value = format!("record {key} {}", self.written.len());
+            text += &format!("{key}:{value}\n");
+            self.written.push(value);
+        }
+
+        self.inputs[0].write_all(text.as_bytes()).unwrap();
+        // librdkafka's producer may have ended with a fatal error.
+        let _ = self.inputs[1].write_all(text.as_bytes());
+    }
+
+    fn compare(&mut self) {
+        while self.consumed.len() < self.written.len() {
+            self.consumed.push(self.consumer.value_of("consumed"));
+        }
+        assert_eq!(by_key(&self.consumed), by_key(&self.written));
+
+        let Some(peer) = self.peer.take() else { return };
+        let deadline = Instant::now() + PEER_LIMIT;
+        while self.consumed_by_peer.len() < self.written.len() {
+            if let Some(Ok(message)) = peer.poll(Duration::from_millis(100)) {
+                self.consumed_by_peer
+                    .push(crate::support::rdkafka::text(&message.detach()));
+            } else if Instant::now() > deadline {
+                return println!("librdkafka is stuck");
+            }
+        }
+
+        assert_eq!(by_key(&self.consumed), by_key(&self.consumed_by_peer));
+        self.peer = Some(peer);
+    }
+
+    fn inject(&mut self, fault: Fault) {
+        let node = self.random.random_range(2..=3);
+        let other_node = 5 - node;
+        println!("{fault:?}, node {node}");
+
+        match fault {
+            Fault::Kill => self.control(&format!("kill {node}")),
+            Fault::Isolation => self.control(&format!("isolate {node}")),
+            Fault::LostResponses => self.control("drop Produce times=6"),
+            Fault::Delay => self.network.state().round_trip = Duration::from_millis(100),
+            Fault::LeaderMove => {
+                for topic in ["kt", "peer"] {
+                    self.control(&format!("move leader {topic}-0 {node}"));
+                    self.control(&format!("move leader {topic}-1 {other_node}"));
+                }
+            }
+            Fault::Throttling => {
+                let quotas = "producer_byte_rate=500,consumer_byte_rate=500";
+                self.user
+                    .succeed(&format!("kt configs alter --client-defaults --add-config {quotas}"));
+            }
+            Fault::SwappedAddresses => {
+                let connections = self.network.state().requests.len();
+                self.swap_addresses();
+                self.write();
+                wait_until(LIMIT, "clients reconnect", || {
+                    self.network.state().requests.len() > connections + 10
+                });
+                self.swap_addresses();
+            }
+            Fault::Truncation => {
+                self.compare();
+                self.control(&format!("stop {other_node}"));
+                self.write();
+                self.compare();
+
+                self.control(&format!("stop {node}"));
+                self.control(&format!("restart {other_node}"));
+            }
+        }
+    }
+
+    fn swap_addresses(&self) {
+        self.network.state().targets.swap(1, 2);
+        self.network.cut();
+    }
+
+    fn repair(&self, fault: Fault) {
+        match fault {
+            Fault::Kill | Fault::Truncation => self.control("restart"),
+            Fault::Isolation | Fault::LostResponses => self.control("heal"),
+            Fault::Delay => self.network.state().round_trip = Duration::ZERO,
+            Fault::Throttling => {
+                self.user.succeed(
+                    "kt configs alter --client-defaults --delete-config producer_byte_rate,consumer_byte_rate",
+                );
+            }
+            Fault::LeaderMove | Fault::SwappedAddresses => {}
+        }
+        self.control("wait in-sync timeout=2m");
+    }
+}
+
+fn run(seed: u64) {
+    let (mut user, _broker) = User::with_broker("--nodes 3");
+    let network = Network::to(&user.servers);
+    user.servers = network.state().targets[0].clone();
+
+    // Only librdkafka obeys `retries`, so that setting selects it.
+    let [(mut producer, input), (_peer_producer, peer_input)] =
+        [("kt", ""), ("peer", "-X retries=1000000")].map(|(topic, options)| {
+            user.succeed(&format!(
+                "kt topics create {topic} --replica-assignment 2:3,3:2 --config min.insync.replicas=1 \
+             --config unclean.leader.election.enable=true"
+            ));
+            let options = format!(
+                "-K : -X batch.size=400 -X request.timeout.ms=3000 --map {} {options}",
+                network.map
+            );
+            start_with_input(&user, &format!("kt produce {topic} {options}"))
+        });
+
+    let mut run = Run {
+        user: &user,
+        random: StdRng::seed_from_u64(seed),
+        inputs: [input, peer_input],
+        written: Vec::new(),
+        consumer: user.start(&format!("kt consume kt -F -f 'consumed=%s\\n' --map {}", network.map)),
+        consumed: Vec::new(),
+        peer: Some(librdkafka_consumer(&user, &network)),
+        consumed_by_peer: Vec::new(),
+        network,
+    };
+    run.write();
+    run.compare();
+    assert!(run.peer.is_some(), "librdkafka works without faults");
+
+    let mut faults = [
+        Fault::Kill,
+        Fault::Isolation,
+        Fault::LeaderMove,
+        Fault::SwappedAddresses,
+        Fault::Truncation,
+        Fault::LostResponses,
+        Fault::Delay,
+        Fault::Throttling,
+    ];
+    faults.shuffle(&mut run.random);
+
+    for fault in faults {
+        run.write();
+        run.inject(fault);
+        run.write();
+        run.compare();
+        run.repair(fault);
+    }
+
+    drop(run.inputs);
+    let (exit, output) = producer.finish();
+    assert_eq!(exit, 0, "seed {seed}: {output}");
+}
+
+#[test]
+fn kt_delivers_what_librdkafka_delivers() {
+    let seeds: Vec<u64> = (0..if is_nightly() { 24 } else { 2 }).collect();
+    in_parallel(&seeds, 4, |seed| run(*seed));
+}

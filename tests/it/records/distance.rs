@@ -1,0 +1,141 @@
+//! What commands cost far from their cluster, and on a slow link. `tests/benches/distance.rs` has the times.
+
+use std::time::Duration;
+
+use kt_formats::wire::api::ApiKey::{ApiVersions, Fetch, InitProducerId, ListOffsets, Metadata, Produce};
+
+use crate::support::network::Network;
+use crate::support::user::User;
+
+fn distant(user: &User, round_trip_ms: u64) -> Network {
+    let network = Network::to(&user.servers);
+    network.state().round_trip = Duration::from_millis(round_trip_ms);
+    network
+}
+
+#[test]
+fn short_commands_send_no_request_twice_and_share_one_connection() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("echo first | kt produce t");
+
+    let reading = [ApiVersions, Metadata, ListOffsets, ListOffsets, ListOffsets, Fetch];
+    for (line, requests) in [
+        ("kt topics list", &[ApiVersions, Metadata][..]),
+        (
+            "echo x | kt produce t",
+            &[ApiVersions, Metadata, InitProducerId, Produce],
+        ),
+        ("kt consume t", &reading),
+        ("kt consume t -l 10", &reading),
+    ] {
+        let network = Network::to(&user.servers);
+        user.succeed(&format!("{line} --map {}", network.map));
+
+        assert_eq!(network.state().requests[0], requests, "{line}");
+    }
+}
+
+#[test]
+fn fetches_grow_at_a_distance_unless_their_size_is_set() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("seq -f %09999g 1600 | tee input | kt produce t");
+
+    let fetches = |options: &str| {
+        let network = distant(&user, 10);
+        user.succeed(&format!("kt consume t --map {} {options} | cmp - input", network.map));
+        network.count(Fetch)
+    };
+
+    assert!(fetches("-X max.partition.fetch.bytes=1048576") >= 16);
+    assert!(fetches("") <= 8);
+}
+
+#[test]
+fn a_copy_to_a_distant_cluster_joins_small_compressed_batches() {
+    let (source, _source) = User::with_broker("--topic t:1");
+    let (target, _target) = User::with_broker("");
+    let input = source.succeed("seq 200 | tee input");
+    source.succeed("kt produce t -z lz4 -X batch.size=1 < input");
+
+    let network = distant(&target, 10);
+    target.succeed(&format!(
+        "kt copy --from {} --topic t --map {}",
+        source.servers, network.map
+    ));
+
+    assert_eq!(network.count(Produce), 1);
+    assert_eq!(target.succeed("kt consume t"), input);
+}
+
+#[test]
+fn lag_and_status_take_fewer_round_trips_than_there_are_groups() {
+    const GROUPS: usize = 60;
+
+    let (user, _broker) = User::with_broker("--topic t:1");
+    let record = |n: usize| format!("{{\"value\": \"v\", \"timestamp\": {}}}\n", (n + 1) * 3_600_000);
+    user.write("input", (0..GROUPS).map(record).collect::<String>());
+    user.succeed("kt produce t --input-format jsonl -X batch.size=300 < input");
+
+    let commit = |n| format!("consumer-groups reset-offsets g{n} --topic t --to-offset {n} --execute\n");
+    user.write("commits", (0..GROUPS).map(commit).collect::<String>());
+    user.succeed("kt batch commits");
+
+    for command in ["status", "lag"] {
+        let network = distant(&user, 100);
+        let output = user
+            .run(&format!("kt {command} --wait 60s -o json --map {}", network.map))
+            .out();
+
+        let round_trips = network.state().round_trips;
+        assert!(output.contains("g0"), "{output}");
+        assert!(round_trips <= GROUPS / 2, "{command}: {round_trips}");
+        assert!(
+            network.count(Fetch) <= GROUPS / 2,
+            "groups in the same batch share a fetch"
+        );
+    }
+
+    // Each group has the age of its own next record, which is an hour younger than the one before.
+    let ages =
+        user.run("kt lag --jq 'sort_by(.lag) | .[0].lag_ms as $least | .[] | (.lag_ms - $least) / 3600000 | round'");
+    assert_eq!(ages.out(), super::lines(0..GROUPS as i64));
+}
+
+#[test]
+fn requests_do_not_time_out_while_a_slow_link_makes_progress() {
+    let (user, _broker) = User::with_broker("--topic t:24");
+    user.succeed("seq -f %099g 15000 > input");
+
+    // The input takes five seconds each way.
+    let network = Network::to(&user.servers);
+    network.state().bytes_per_second = Some(300_000);
+    let options = format!("-X request.timeout.ms=3000 --map {}", network.map);
+
+    user.succeed(&format!("kt produce t {options} < input"));
+    user.succeed(&format!("kt consume t {options} | sort | cmp - input"));
+
+    for api in [Produce, Fetch] {
+        let connections = network
+            .state()
+            .requests
+            .iter()
+            .filter(|keys| keys.contains(&api))
+            .count();
+        assert_eq!(connections, 1, "{api:?}");
+    }
+}
+
+#[test]
+fn records_without_acknowledgements_leave_the_tunnel_before_the_command_ends() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    let network = Network::to(&user.servers);
+    network.state().bytes_per_second = Some(500_000);
+
+    user.succeed(&format!(
+        "seq -f %0999g 1000 | kt produce t -X acks=0 --map {}",
+        network.map
+    ));
+    network.cut();
+
+    assert_eq!(user.succeed("kt get-offsets --topic t"), "t:0:1000\n");
+}

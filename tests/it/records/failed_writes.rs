@@ -1,0 +1,88 @@
+//! What a producer reports about records that fail.
+
+use kt_formats::wire::api::ApiKey::Produce;
+
+use crate::support::network::Network;
+use crate::support::user::User;
+
+#[test]
+fn invalid_records_are_summarized_with_the_brokers_reason_and_saved() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed("kt topics create t --config cleanup.policy=compact");
+    user.write("input", "a:1\nNULL:2\nNULL:3\n\nb:5\nNULL:6\r\nc:7");
+
+    let network = Network::to(&user.servers);
+    let line = format!(
+        "kt produce t -K : --null NULL --failed-lines failed -X linger.ms=60000 --map {}",
+        network.map
+    );
+    let said = user.fail(
+        &format!("{line} < input"),
+        "3 records written, 3 not written, 0 unknown\n  not written: lines 2-3, 6\n",
+    );
+
+    assert_eq!(said.matches("cannot accept message without key").count(), 1, "{said}");
+    assert_eq!(network.count(Produce), 2);
+    assert_eq!(user.succeed("kt consume t"), "1\n5\n7\n");
+
+    user.fail(&format!("{line} < failed"), "failed is not empty");
+    assert_eq!(user.succeed("cat failed"), "NULL:2\nNULL:3\nNULL:6\n");
+}
+
+#[test]
+fn only_records_whose_response_was_lost_are_unknown() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+
+    // With acks=1, librdkafka writes the records.
+    for acks in ["all", "1"] {
+        let line = format!("seq 3 | kt produce t -X acks={acks} -X delivery.timeout.ms=3000");
+
+        user.succeed("kt broker-ctl heal && kt broker-ctl drop Produce");
+        user.fail(
+            &line,
+            "0 records written, 0 not written, 3 unknown\n  unknown: lines 1-3\n",
+        );
+
+        user.succeed("kt broker-ctl heal && kt broker-ctl fail Produce TOPIC_AUTHORIZATION_FAILED");
+        user.fail(
+            &line,
+            "0 records written, 3 not written, 0 unknown\n  not written: lines 1-3\n",
+        );
+    }
+}
+
+#[test]
+fn a_missing_topic_is_waited_for_once_and_not_for_each_line() {
+    let (user, _broker) = User::with_broker("--override auto.create.topics.enable=false");
+
+    let said = user.fail(
+        "seq 5000 | kt produce t -X max.block.ms=500",
+        "not written: lines 1-5000\n",
+    );
+
+    assert_eq!(said.lines().count(), 3, "{said}");
+}
+
+#[test]
+fn kt_produce_retries_more_often_than_the_script_with_either_producer() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+
+    for options in ["", "-X acks=1", "--atomic"] {
+        user.succeed("kt broker-ctl fail Produce NOT_ENOUGH_REPLICAS times=6");
+        user.succeed(&format!("echo x | kt produce t -X retry.backoff.ms=1 {options}"));
+    }
+
+    assert_eq!(user.succeed("kt consume t -F -n 3"), "x\nx\nx\n");
+}
+
+#[test]
+fn a_transaction_that_takes_too_long_names_its_limit() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    let expire = "kt consume t -F -n 1 --isolation-level read_uncommitted && kt broker-ctl step 2m \
+                  && echo later | kt produce t && kt consume t -F -n 1";
+
+    user.fail(
+        &format!("(echo 1; ({expire}) >&2; echo 2) | kt produce t --atomic"),
+        "longer than transaction.timeout.ms (60000)",
+    );
+}
