@@ -30,6 +30,10 @@ pub(crate) async fn run(node: Arc<Node>) {
         () = lead(&node) => {}
         () = shutdown.begun() => {}
     }
+
+    // The node may have won an election while its shutdown began. Its changes would wait forever for a majority.
+    node.quorum().resign();
+
     if node.quorum().has_failed() {
         node.log("the metadata log cannot be written, so this node takes no part in the quorum until it restarts");
     }
