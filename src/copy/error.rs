@@ -29,7 +29,7 @@ pub enum Error {
         why: String,
         advice: &'static str,
     },
-    #[error("the same copy is running already; it holds {}", .0.display())]
+    #[error("the same copy is running already, maybe for other topics; copies with the same sides and filters share {}", .0.display())]
     Running(PathBuf),
     #[error("another process has changed {}, so this one gives way; the backup is not harmed", .0.display())]
     Overtaken(PathBuf),

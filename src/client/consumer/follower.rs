@@ -322,8 +322,22 @@ fn ask_for_ends(
             return Vec::new();
         };
         let specs = Vec::from_iter(partitions.into_iter().map(|partition| (partition, OffsetSpec::Latest)));
-        let admin = admin.with_timeout(patience);
-        let ends = admin.list_offsets(&specs, shared.settings.fetch.isolation).await;
+        let list = async |limit| {
+            admin
+                .with_timeout(limit)
+                .list_offsets(&specs, shared.settings.fetch.isolation)
+                .await
+        };
+
+        // A timeout closes the connection. If that was half-open, as after a VPN has reconnected, the next attempt succeeds.
+        let mut ends = list(patience / 2).await;
+        if ends
+            .iter()
+            .any(|(_, end)| end.as_ref().is_err_and(ApiError::is_retriable))
+        {
+            ends = list(patience / 2).await;
+        }
+
         let offsets = ends
             .into_iter()
             .map(|(partition, end)| (partition, end.map(|end| end.offset)));

@@ -141,6 +141,7 @@ fn may_be_written(message: &BorrowedMessage<'_>) -> bool {
 pub fn to_api_error(e: &KafkaError) -> ApiError {
     match e.rdkafka_error_code() {
         Some(RDKafkaErrorCode::MessageTimedOut) => expired(),
+        Some(RDKafkaErrorCode::UnknownPartition) => crate::producer::record::unknown_partition(),
         Some(code) => match i16::try_from(code as i32) {
             Ok(n) if n > 0 => ApiError::new(n, None),
             _ => ApiError::with_text(ErrorCode::NETWORK_EXCEPTION, code.to_string()),

@@ -59,6 +59,10 @@ impl MetadataCache {
         self.0.lock().last_view.clone()
     }
 
+    pub fn cluster_id(&self) -> Option<String> {
+        self.last_view()?.cluster_id.clone()
+    }
+
     pub fn set_view(&self, view: &Arc<View>) {
         let mut state = self.0.lock();
         state.view = Some(Received::now(view.clone()));

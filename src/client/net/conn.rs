@@ -427,6 +427,11 @@ impl Conn {
     pub fn close(&self) {
         self.in_flight.close();
     }
+
+    /// All requests on the connection fail with this error.
+    pub(crate) fn close_because(&self, reason: ApiError) {
+        self.in_flight.close_because(reason);
+    }
 }
 
 /// Encodes a request with a correlation id and a client id.

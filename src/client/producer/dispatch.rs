@@ -15,6 +15,7 @@ use super::link::{Lane, Link};
 use super::request::{self, Delivery};
 use super::responses::{Produced, Response, SentBatch};
 use super::{Error, Numbered, Producer, Sequence, transaction};
+use crate::error::ApiError;
 use crate::net::metadata::is_other_topic;
 
 /// Keeps a request from taking long to answer.
@@ -132,6 +133,8 @@ impl Producer {
 
     /// Returns the partition's leader, or what is missing to write to it.
     fn prepare(&mut self, partition: &TopicPartition) -> Result<Result<i32, Need>, Error> {
+        self.check_cluster(&partition.topic)?;
+
         let Some(topic) = self.destinations.cached(&partition.topic) else {
             return Ok(Err(Need::Metadata));
         };
@@ -166,6 +169,35 @@ impl Producer {
             return Ok(Err(Need::Transaction));
         }
         Ok(Ok(leader.broker))
+    }
+
+    /// Another cluster gives the same producer ids to other clients, and would discard this one's batches as duplicates.
+    /// A service continues there under a new id. Anything else fails, so that its records do not end up in two clusters.
+    fn check_cluster(&mut self, topic: &Arc<str>) -> Result<(), Error> {
+        let Some(current) = self.admin.router.cache().cluster_id() else {
+            return Ok(());
+        };
+        let original = self.cluster_id.get_or_insert_with(|| current.clone());
+        if *original == current {
+            return Ok(());
+        }
+
+        let text = format!("the bootstrap servers now lead to another cluster ({current}, not {original})");
+        if !(self.settings.follows_recreated && self.settings.renews_ids()) {
+            let cause = ApiError::with_text(ErrorCode::INCONSISTENT_CLUSTER_ID, text);
+            return Err(Error::Lookup {
+                topic: topic.clone(),
+                cause,
+            });
+        }
+
+        tracing::warn!("{text}");
+        self.cluster_id = Some(current);
+        self.id = None;
+
+        let partitions: Vec<_> = self.queues.keys().cloned().collect();
+        partitions.iter().for_each(|partition| self.forget_sequence(partition));
+        Ok(())
     }
 
     pub(super) fn link(&mut self, leader: i32) -> &mut Link {
@@ -239,13 +271,13 @@ impl Producer {
             return Ok(());
         }
         let request_bytes = link.request_bytes;
-        let is_measured = link.is_measured();
+        let may_be_slow = link.is_measured() || !self.admin.is_near();
 
-        // Compressing again is only worth it on a link that has proved to be slow. A batch of an earlier producer is
+        // Compressing again is only worth it if the link may be slow. A batch of an earlier producer is
         // only recognized as a duplicate with the same records.
         let queue = self.queue(partition);
         let batch = &queue.batches[index];
-        if batch.bytes.len() > request_bytes && (is_measured || !batch.is_compressed()) && queue.inherited_records == 0
+        if batch.bytes.len() > request_bytes && (may_be_slow || !batch.is_compressed()) && queue.inherited_records == 0
         {
             queue.split_off(index, request_bytes)?;
         }

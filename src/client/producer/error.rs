@@ -149,7 +149,7 @@ impl Meaning {
     pub fn may_be_written(self) -> bool {
         match self {
             Self::Retriable { may_be_written } | Self::Fatal { may_be_written } => may_be_written,
-            other => other == Self::DuplicateSequence,
+            _ => false,
         }
     }
 }

@@ -170,6 +170,8 @@ pub struct Producer {
     destinations: Destinations,
     /// For partitions that have no sequence yet.
     id: Option<ProducerId>,
+    /// The cluster that has issued the producer ids.
+    cluster_id: Option<String>,
     queues: HashMap<TopicPartition, Queue>,
     /// The partitions that may be able to send.
     ready: IndexSet<TopicPartition>,
@@ -199,6 +201,7 @@ impl Producer {
             let id = transaction::identify(&admin, &settings).await?;
             Ok(Self {
                 destinations: options.destinations.unwrap_or_else(|| Destinations::new(&admin)),
+                cluster_id: admin.router.cache().cluster_id(),
                 admin,
                 settings,
                 id,

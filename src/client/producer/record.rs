@@ -97,8 +97,5 @@ pub(crate) fn expired() -> ApiError {
 }
 
 pub(crate) fn unknown_partition() -> ApiError {
-    ApiError::with_text(
-        ErrorCode::NETWORK_EXCEPTION,
-        "UnknownPartition (Local: Unknown partition)",
-    )
+    ApiError::with_text(ErrorCode::NETWORK_EXCEPTION, "the topic has no such partition")
 }

@@ -55,7 +55,10 @@ impl Range {
         for partition in &partitions.all {
             let (start, end) = (starts[partition], ends[partition]);
             if self.offset.is_some() && start > end {
-                let text = format!("there is no offset {start} in partition {partition}; it ends at {end}");
+                let text = match partitions.open_transactions() {
+                    Some(note) => format!("offset {start} of partition {partition} cannot be read: {note}"),
+                    None => format!("there is no offset {start} in partition {partition}; it ends at {end}"),
+                };
                 return Err(ApiError::with_text(ErrorCode::OFFSET_OUT_OF_RANGE, text));
             }
             spans.push(Span {

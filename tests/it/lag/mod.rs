@@ -41,9 +41,19 @@ fn live_groups_get_their_verdicts_without_a_warm_up() {
         let (user, _broker) = User::with_broker(&format!("--topic t {release}"));
         let _groups = start_groups(&user);
         wait_until(LIMIT, "each group has its verdict", || verdicts(&user, "") == VERDICTS);
-        let problems = user.fail("kt lag", "in error: rewinding, stalled, stopped");
-        assert!(!problems.contains("asks again"), "{problems}");
-        let behind = user.rows("kt lag behind keeping").remove(0);
+
+        // If a busy machine holds up the committing loop for two seconds, its groups rightly count as stopped for a moment.
+        wait_until(LIMIT, "exactly the failing groups are named", || {
+            let problems = user.fail("kt lag", "in error: ");
+            assert!(!problems.contains("asks again"), "{problems}");
+            problems.contains("in error: rewinding, stalled, stopped")
+        });
+        let mut behind = serde_json::Value::Null;
+        wait_until(LIMIT, "the moving groups pass", || {
+            let done = user.run("kt lag behind keeping --jq '.[0]'");
+            behind = serde_json::from_str(&done.out()).unwrap();
+            done.exit == 0
+        });
         assert!(
             behind["lag"].as_i64() > Some(9000)
                 && behind["lag_ms"].as_i64() > Some(0)

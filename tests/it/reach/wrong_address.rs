@@ -1,5 +1,6 @@
 //! Addresses that lead to another broker or cluster than the metadata says (KIP-1242).
 
+use crate::support::http::ask_with;
 use crate::support::network::Network;
 use crate::support::user::User;
 use crate::support::{free_port_range, in_parallel};
@@ -60,4 +61,32 @@ fn the_proxy_does_not_connect_to_itself() {
     let _client = user.start(&format!("kt topics list --bootstrap-server {address}"));
 
     proxy.wait_for("is a port of this proxy");
+}
+
+#[test]
+fn a_service_takes_a_new_producer_id_in_a_replaced_cluster() {
+    let (user, broker) = User::with_broker("--topic a:1");
+    let mut proxy = user.start("kt rest-proxy --port 0");
+    let url = proxy.value_of("rest.proxy.url");
+    let post = |topic: &str| {
+        let content_type = "Content-Type: application/vnd.kafka.json.v2+json\r\n";
+        let response = ask_with(
+            &url,
+            &format!("POST /topics/{topic}"),
+            content_type,
+            r#"{"records":[{"value":2}]}"#,
+        );
+        assert_eq!(response.unwrap().status, 200);
+    };
+    post("a");
+
+    // The new cluster gives the proxy's producer id to `kt produce`.
+    drop(broker);
+    let (_, port) = user.servers.rsplit_once(':').unwrap();
+    let mut replacement = user.start(&format!("kt broker --port {port} --topic b:1"));
+    replacement.value_of("bootstrap.servers");
+    user.succeed("echo 1 | kt produce b");
+    post("b");
+
+    assert_eq!(user.succeed("kt consume b"), "1\n2\n");
 }

@@ -139,3 +139,35 @@ fn records_without_acknowledgements_leave_the_tunnel_before_the_command_ends() {
 
     assert_eq!(user.succeed("kt get-offsets --topic t"), "t:0:1000\n");
 }
+
+#[test]
+fn a_compressed_batch_is_split_for_a_slow_link() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.write(
+        "input",
+        (0..20_000)
+            .map(|_| uuid::Uuid::new_v4().to_string() + "\n")
+            .collect::<String>(),
+    );
+
+    // As one request, the input would take longer than the timeout.
+    let network = Network::to(&user.servers);
+    network.state().bytes_per_second = Some(150_000);
+    network.state().round_trip = Duration::from_millis(20);
+
+    user.succeed(&format!(
+        "kt produce t -z lz4 -X request.timeout.ms=3000 --map {} < input",
+        network.map
+    ));
+    user.succeed("kt consume t | cmp - input");
+}
+
+#[test]
+fn a_quota_that_blocks_a_consumer_is_reported() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("seq -f %099g 5000 | kt produce t");
+    user.succeed("kt configs --alter --entity-type clients --entity-default --add-config consumer_byte_rate=1000");
+
+    user.start("kt consume t > /dev/null")
+        .wait_for("the broker throttles this client");
+}

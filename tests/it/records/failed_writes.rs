@@ -1,7 +1,10 @@
 //! What a producer reports about records that fail.
 
+use std::io::Write;
+
 use kt_formats::wire::api::ApiKey::Produce;
 
+use super::start_with_input;
 use crate::support::network::Network;
 use crate::support::user::User;
 
@@ -85,4 +88,60 @@ fn a_transaction_that_takes_too_long_names_its_limit() {
         &format!("(echo 1; ({expire}) >&2; echo 2) | kt produce t --atomic"),
         "longer than transaction.timeout.ms (60000)",
     );
+}
+
+#[test]
+fn one_input_does_not_end_up_in_two_clusters() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    let (other, _other) = User::with_broker("--topic t:1");
+    let network = Network::to(&user.servers);
+    let (mut producer, mut input) = start_with_input(&user, &format!("kt produce t --map {}", network.map));
+    writeln!(input, "first").unwrap();
+    user.succeed("kt consume t -F -n 1");
+
+    network.state().targets[0].clone_from(&other.servers);
+    network.cut();
+    writeln!(input, "second").unwrap();
+    drop(input);
+
+    producer.wait_for("now lead to another cluster");
+    assert_eq!(producer.finish().0, 1);
+    assert_eq!(other.succeed("kt consume t"), "");
+}
+
+#[test]
+fn records_for_a_deleted_topic_do_not_enter_one_with_other_partitions() {
+    let (user, _broker) = User::with_broker("--topic t:1 --override auto.create.topics.enable=false");
+    let (mut producer, mut input) = start_with_input(&user, "kt produce t -K : -X metadata.max.age.ms=600000");
+    writeln!(input, "key:first").unwrap();
+    user.succeed("kt consume t -F -n 1 && kt topics delete t && kt topics create t --partitions 7");
+
+    writeln!(input, "key:second").unwrap();
+    drop(input);
+
+    producer.wait_for("was deleted and created again");
+    assert_eq!(producer.finish().0, 1);
+    assert_eq!(user.succeed("kt consume t"), "");
+}
+
+#[test]
+fn errors_that_pass_lose_nothing() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+
+    user.succeed("kt broker-ctl fail Produce DUPLICATE_SEQUENCE_NUMBER times=2 && echo x | kt produce t");
+    user.succeed("kt broker-ctl fail Fetch UNKNOWN_SERVER_ERROR times=2");
+
+    assert_eq!(user.succeed("kt consume t"), "x\n");
+}
+
+#[test]
+fn a_run_that_never_started_leaves_no_file_of_failed_lines() {
+    let user = User::of("127.0.0.1:1");
+
+    user.fail(
+        "echo x | kt produce t --failed-lines failed --wait 100ms",
+        "127.0.0.1:1",
+    );
+
+    assert!(!user.path("failed").exists());
 }

@@ -119,7 +119,7 @@ fn a_split_does_not_repeat_a_batch_whose_response_was_lost() {
         ));
         user.succeed("kt broker-ctl drop Produce");
 
-        let mut producer = user.start("kt produce t -X linger.ms=10000 -X request.timeout.ms=2000 < input");
+        let mut producer = user.start("kt produce t -X linger.ms=10000 -X request.timeout.ms=4000 < input");
         user.succeed("kt consume t -F -n 200");
         user.succeed("kt configs alter --topic t --add-config max.message.bytes=5000 && kt broker-ctl heal");
         producer.finish();

@@ -114,8 +114,18 @@ fn both_write_and_say_the_same_for_seeded_input() {
 fn both_fail_alike() {
     let (user, _broker) = User::with_broker("");
     user.write("input", "NULL:1\n");
+
+    // librdkafka does not pass on the broker's record_errors, so only the summaries agree.
+    user.succeed("kt topics create t --config cleanup.policy=compact");
+    for producer in PRODUCERS {
+        user.fail(
+            &format!("{producer} < input"),
+            "0 records written, 1 not written, 0 unknown",
+        );
+    }
+    user.succeed("kt expect t --none && kt topics delete t");
+
     for (topic, options) in [
-        ("--config cleanup.policy=compact", ""),
         ("--config max.message.bytes=10", ""),
         ("", "--command-property linger.ms=soon"),
         ("", "--command-property acks=2"),

@@ -25,7 +25,6 @@ impl Spool {
 
 pub(super) struct FailedLines {
     pub path: PathBuf,
-    output: File,
     spooled: File,
 }
 
@@ -39,11 +38,17 @@ impl FailedLines {
             )));
         }
 
-        let output = File::create(path).with_context(|| path.display().to_string())?;
+        // This only tests the path. If the command is cut short, an empty file would claim that nothing has failed.
+        if !path.exists() {
+            let tested = File::create_new(path)
+                .map(drop)
+                .and_then(|()| std::fs::remove_file(path));
+            tested.with_context(|| path.display().to_string())?;
+        }
+
         let spool = tempfile::NamedTempFile::new().context("--failed-lines: cannot create a temporary file")?;
         let failed_lines = Self {
             path: path.to_owned(),
-            output,
             spooled: spool.reopen()?,
         };
 
@@ -58,7 +63,7 @@ impl FailedLines {
 
     fn copy(&self, numbers: impl Iterator<Item = u64>) -> io::Result<()> {
         let mut input = BufReader::new(&self.spooled);
-        let mut output = BufWriter::new(&self.output);
+        let mut output = BufWriter::new(File::create(&self.path)?);
         let mut line = Vec::new();
         let mut lines_read = 0;
 

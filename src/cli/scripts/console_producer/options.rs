@@ -64,7 +64,8 @@ pub const LINE_READER: &str = "org.apache.kafka.tools.LineMessageReader";
 const BULK_BATCH_BYTES: i64 = 512 << 10;
 /// Just below the default `max.message.bytes` of all Kafka releases. A partition gets five batches per round trip.
 const LARGEST_BATCH_BYTES: i64 = 1_000_000;
-/// The default `request.timeout.ms` of Java's producer.
+/// The defaults of Java's producer.
+const DELIVERY_TIMEOUT_MS: i64 = 120_000;
 const REQUEST_TIMEOUT_MS: i64 = 30_000;
 
 /// Deprecated options and their replacements. They cannot be combined, and the old one prints a warning on stdout.
@@ -199,9 +200,16 @@ pub(super) fn suit_real_networks(props: &mut Properties, given: &Properties, is_
     let number = |key: &str| props.get(key).and_then(|text| text.trim().parse::<i64>().ok());
     let mut defaults = vec![("retries", i32::MAX.into())];
 
-    let delivery_ms = number("delivery.timeout.ms").unwrap_or(i64::MAX);
-    let time_to_send_ms = delivery_ms.saturating_sub(number("linger.ms").unwrap_or(0));
-    defaults.push(("request.timeout.ms", time_to_send_ms.clamp(1, REQUEST_TIMEOUT_MS)));
+    let delivery_ms = number("delivery.timeout.ms").unwrap_or(DELIVERY_TIMEOUT_MS);
+    let time_to_send_ms = delivery_ms.saturating_sub(number("linger.ms").unwrap_or(0)).max(1);
+
+    // acks=1 has no idempotence, so retrying a request that is merely slow would duplicate its records.
+    let request_timeout_ms = if number("acks") == Some(1) {
+        time_to_send_ms
+    } else {
+        time_to_send_ms.min(REQUEST_TIMEOUT_MS)
+    };
+    defaults.push(("request.timeout.ms", request_timeout_ms));
 
     if number("batch.size") == Some(BULK_BATCH_BYTES) && !is_atomic && stream::Settings::are_supported(props, given) {
         defaults.push(("batch.size", LARGEST_BATCH_BYTES));

@@ -26,6 +26,7 @@ use crate::error::ApiError;
 use crate::net::conn::{ApiRange, Conn};
 use crate::net::metadata::refusal;
 use crate::net::router::Reuse;
+use crate::waits::Wait;
 
 /// How long to read from a preferred replica before the leader chooses again (`metadata.max.age.ms` by default).
 const REPLICA_LEASE: Duration = Duration::from_secs(300);
@@ -40,6 +41,8 @@ pub(super) struct Source {
     pub cursors: Vec<Cursor>,
     /// The shortest time that an answer has taken, apart from those that the broker held back.
     round_trip: Option<Duration>,
+    /// Reports a quota for as long as it keeps the responses empty.
+    throttled: Option<Arc<Wait>>,
 }
 
 /// The result for one partition in a response.
@@ -75,6 +78,7 @@ impl Source {
             version: 0,
             cursors: Vec::new(),
             round_trip: None,
+            throttled: None,
         };
 
         while let Some(cursors) = assigned.recv().await {
@@ -128,6 +132,7 @@ impl Source {
     fn release_if_idle(&mut self) {
         if self.cursors.is_empty() {
             self.conn = None;
+            self.throttled = None;
         }
     }
 
@@ -157,6 +162,7 @@ impl Source {
         }
         let checked = response.and_then(|response| {
             self.count(&response, sent_at.elapsed());
+            self.note_throttling(&response);
             ApiError::check(response.error_code, None).map(|()| response)
         });
         match checked {
@@ -165,6 +171,22 @@ impl Source {
                 self.context.note_failure(&mut self.cursors, &e);
                 lose(&self.context, std::mem::take(&mut self.cursors), e).map(|()| None)
             }
+        }
+    }
+
+    fn note_throttling(&mut self, response: &FetchResponse) {
+        let earlier = self.throttled.take();
+
+        if response.throttle_time_ms > 0 {
+            let cause =
+                ApiError::kafka("the broker throttles this client; check its consumer_byte_rate and request quotas");
+            let partitions = self.cursors.iter().map(|cursor| &cursor.partition).collect();
+            self.throttled = Some(Wait::for_partitions(
+                earlier,
+                self.context.admin.observer(),
+                partitions,
+                &cause,
+            ));
         }
     }
 
@@ -347,7 +369,7 @@ impl Source {
             ErrorCode::OFFSET_OUT_OF_RANGE => self.context.reset_of(cursor).map(Outcome::Reset),
             ErrorCode::CORRUPT_MESSAGE => Err(corrupt(&cursor.partition, cursor.offset, "the broker finds it corrupt")),
             // Java's consumer asks again and again. A range has to reach its end or fail.
-            code @ ErrorCode::UNKNOWN_SERVER_ERROR if cursor.end.is_some() => {
+            code @ ErrorCode::UNKNOWN_SERVER_ERROR if cursor.end.is_some() && cursor.backoff.is_persistent() => {
                 let (offset, partition) = (cursor.offset, &cursor.partition);
                 let text = format!("The broker cannot read {partition} at offset {offset}. See its log.");
                 Err(ApiError::with_text(code, text))

@@ -50,6 +50,8 @@ struct State {
     /// The oldest first.
     pending: VecDeque<Pending>,
     is_closed: bool,
+    /// Why this side has closed the connection, if its other users should know.
+    close_reason: Option<ApiError>,
     /// When bytes of the oldest request or of a response last moved.
     progress_at: Instant,
     throttled_until: Option<Instant>,
@@ -61,6 +63,11 @@ impl State {
     fn close(&mut self) {
         self.is_closed = true;
         self.pending.clear();
+    }
+
+    fn closed_error(&self) -> ApiError {
+        let reason = self.close_reason.clone();
+        reason.unwrap_or_else(|| ApiError::disconnected("the connection was closed before the response came"))
     }
 
     /// Returns the request that a response belongs to.
@@ -101,6 +108,7 @@ impl InFlight {
         let state = Arc::new(Mutex::new(State {
             pending: VecDeque::new(),
             is_closed: false,
+            close_reason: None,
             progress_at: Instant::now(),
             throttled_until: None,
             round_trip,
@@ -144,6 +152,11 @@ impl InFlight {
         self.task.0.abort();
     }
 
+    pub fn close_because(&self, reason: ApiError) {
+        self.state.lock().close_reason = Some(reason);
+        self.close();
+    }
+
     /// Sends a request and waits for its response. If the caller gives up, the request is still written in full.
     pub async fn exchange(&self, correlation_id: i32, frame: BytesMut, timeouts: Timeouts) -> Result<Bytes, ApiError> {
         let queued_at = Instant::now();
@@ -152,7 +165,7 @@ impl InFlight {
         loop {
             match tokio::time::timeout(self.time_left(queued_at, timeouts), &mut response).await {
                 Ok(Ok(response)) => return Ok(response.frame),
-                Ok(Err(_)) => return Err(closed()),
+                Ok(Err(_)) => return Err(self.state.lock().closed_error()),
                 Err(_) if self.time_left(queued_at, timeouts).is_zero() => break,
                 Err(_) => {}
             }
@@ -168,7 +181,7 @@ impl InFlight {
     fn enqueue(&self, request: Request) -> Result<oneshot::Receiver<Response>, ApiError> {
         let mut state = self.state.lock();
         if state.is_closed {
-            return Err(closed());
+            return Err(state.closed_error());
         }
 
         let (caller, response) = oneshot::channel();
@@ -178,7 +191,7 @@ impl InFlight {
             queued_at: Instant::now(),
             caller,
         });
-        self.requests.send(request).map_err(|_| closed())?;
+        self.requests.send(request).map_err(|_| state.closed_error())?;
 
         Ok(response)
     }
@@ -194,10 +207,6 @@ impl InFlight {
             None => left,
         }
     }
-}
-
-fn closed() -> ApiError {
-    ApiError::disconnected("the connection was closed before the response came")
 }
 
 /// A request starts with its length, API key and version.

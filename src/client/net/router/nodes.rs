@@ -219,9 +219,11 @@ impl Nodes {
         };
 
         if let Some(mismatch) = check.find_mismatch().await? {
+            let error = self.cluster.mismatches.error(node, expected.clone(), &mismatch);
+
             // The next connection resolves the host name again.
-            conn.close();
-            return Err(self.cluster.mismatches.error(node, expected.clone(), &mismatch));
+            conn.close_because(error.clone());
+            return Err(error);
         }
 
         self.cluster.mismatches.note_match(node, expected.clone());

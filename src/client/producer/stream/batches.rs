@@ -121,6 +121,10 @@ impl Batches {
         &mut self.slots[partition as usize].lines
     }
 
+    pub fn last_line(&self) -> Option<u64> {
+        self.slots.iter().filter_map(|slot| slot.lines.back()).max().copied()
+    }
+
     /// So many closed records have their outcome.
     pub fn release(&mut self, partition: i32, records: usize) {
         let slot = &mut self.slots[partition as usize];

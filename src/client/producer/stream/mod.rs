@@ -26,7 +26,7 @@ use super::topic_wait::await_topic;
 use super::{Destination, Options, Outcome, Producer, Progress, record_size};
 use crate::admin::Admin;
 use crate::error::ApiError;
-use crate::net::metadata::Prefetch;
+use crate::net::metadata::{Prefetch, Topic, is_other_topic};
 use crate::{ConnectConfig, needs};
 
 type Header = (Vec<u8>, Option<Vec<u8>>);
@@ -48,6 +48,10 @@ struct Link {
     renewal: BoxFuture<'static, ()>,
     /// What the current partition still gets of the records that may go anywhere.
     sticky_bytes: usize,
+    /// The topic as of the last refresh.
+    last_seen: Arc<Topic>,
+    /// The records up to this line were partitioned for a deleted topic that had another number of partitions.
+    misplaced_until: Option<u64>,
 }
 
 pub struct Stream {
@@ -83,8 +87,13 @@ impl Link {
         self.sticky_bytes = sticky_bytes;
     }
 
-    fn refresh(&mut self) {
+    fn refresh(&mut self, batches: &Batches) {
         if let Some(topic) = self.producer.destinations.cached(&self.to.name) {
+            let before = std::mem::replace(&mut self.last_seen, topic.clone());
+            if is_other_topic(before.id, topic.id) && before.partitions() != topic.partitions() {
+                self.misplaced_until = batches.last_line();
+            }
+
             self.to.topic = topic;
             if self.to.any >= self.to.topic.partitions() || self.to.topic.leader(self.to.any).is_none() {
                 self.sticky_bytes = 0;
@@ -144,6 +153,8 @@ impl Stream {
         let (partitions, renewal) = (to.partitions(), producer.destinations.renew(&self.topic));
         self.link = Some(Link {
             producer,
+            last_seen: to.topic.clone(),
+            misplaced_until: None,
             to,
             renewal,
             sticky_bytes: 0,
@@ -283,14 +294,14 @@ impl Stream {
                 batches.close_all();
             }
             progress = link.producer.next(), if !link.producer.is_idle() => {
-                link.refresh();
+                link.refresh(batches);
                 if let Progress::Done(outcomes) = progress {
                     self.outcomes.extend(outcomes);
                     self.conclude_until_failure();
                 }
             }
             () = &mut link.renewal => {
-                link.refresh();
+                link.refresh(batches);
                 link.renewal = link.producer.destinations.renew(&self.topic);
             }
             () = tokio::time::sleep_until(self.due.unwrap_or_else(Instant::now)), if self.due.is_some() => {

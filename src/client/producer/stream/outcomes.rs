@@ -38,6 +38,7 @@ impl Stream {
     fn conclude(&mut self, outcome: Outcome) {
         let partition = outcome.part.partition.partition;
         let count = outcome.part.records.len();
+        let first_line = self.batches.lines(partition).front().copied();
 
         let concluded = match (&outcome.result, &mut self.link) {
             (Ok(_), _) => {
@@ -46,7 +47,7 @@ impl Stream {
                 count
             }
             // All batches of the partition come back together, so they keep their order.
-            (Err(Error::TopicRecreated(_)), Some(link)) => {
+            (Err(Error::TopicRecreated(_)), Some(link)) if first_line > link.misplaced_until => {
                 link.producer.push(&outcome.part.partition, outcome.part.bytes);
                 return;
             }
