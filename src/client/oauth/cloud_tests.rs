@@ -241,7 +241,10 @@ fn google_takes_executable_and_workforce_credentials() {
 
     let kind = "urn:ietf:params:oauth:token-type:jwt";
     let printed = json!({"version": 1, "success": true, "token_type": kind, "id_token": JWT});
-    let command = format!("cat {}", file(&dir, "printed", &printed.to_string()));
+    let output = dir.path().join("printed");
+    std::fs::write(&output, printed.to_string()).unwrap();
+
+    let command = format!("cat {}", output.display());
     let executable = json!({
         "type": "external_account", "audience": "pool", "subject_token_type": kind, "token_url": issuer.url(),
         "workforce_pool_user_project": "shop", "credential_source": {"executable": {"command": command}},
