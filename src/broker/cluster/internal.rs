@@ -3,11 +3,11 @@
 
 use kt_formats::wire::sasl::random_text;
 
-use crate::config::{Props, SecurityProtocol};
+use crate::config::Props;
+use crate::config::node_authentication::{self, USER};
 
-/// The listener for brokers, and the user that all nodes log in as.
+/// The listener for brokers.
 const LISTENER: &str = "BROKERS";
-const USER: &str = "kt-node";
 
 /// If any of these is set, the user has decided how nodes talk to each other.
 const INTER_NODE_KEYS: &[&str] = &[
@@ -33,21 +33,9 @@ pub(super) fn secure(props: &mut Props) {
     set("sasl.mechanism.inter.broker.protocol", "PLAIN".to_owned());
     set("sasl.mechanism.controller.protocol", "PLAIN".to_owned());
     for listener in [LISTENER, "CONTROLLER"] {
-        let scope = format!("listener.name.{}", listener.to_ascii_lowercase());
-        let jaas = format!(
-            "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"{USER}\" \
-             password=\"{password}\" user_{USER}=\"{password}\";"
-        );
-        set(&format!("{scope}.sasl.enabled.mechanisms"), "PLAIN".to_owned());
-        set(&format!("{scope}.plain.sasl.jaas.config"), jaas);
+        node_authentication::require_on(props, listener, &password);
     }
-    let default_map = SecurityProtocol::ALL.map(|p| format!("{p}:{p}")).join(",");
-    let map = props
-        .get("listener.security.protocol.map")
-        .cloned()
-        .unwrap_or(default_map);
-    let map = format!("{map},{LISTENER}:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT");
-    props.insert("listener.security.protocol.map".to_owned(), map);
+
     let mut users = props.get("super.users").cloned().unwrap_or_default();
     if !users.is_empty() {
         users.push(';');

@@ -171,7 +171,7 @@ impl Member {
         let roles = Roles::of(&config);
         let mut quorum = RaftNode::open(&quorum_options(&config, &storage, controller_endpoint.as_ref())?)?;
         // A controller behind ZooKeeper's port advertises an address that only its own process uses.
-        let is_behind_relay = !roles.is_controller && config.is_set("zookeeper.connect");
+        let is_behind_relay = !roles.is_controller && config.is_for_zookeeper();
         if shared.has_own_voters || is_behind_relay {
             quorum.pin_addresses();
         }

@@ -142,7 +142,7 @@ impl Cluster {
     pub fn ignored_configs(&self) -> Vec<(&'static str, Vec<String>)> {
         let config = self.node().config();
         let (mut removed, unknown) = config.unknown_keys();
-        if !self.node().roles().is_controller {
+        if config.is_for_zookeeper() && !self.node().roles().is_controller {
             // It has led this broker to its controller.
             removed.retain(|key| *key != "zookeeper.connect");
         }

@@ -9,6 +9,8 @@ pub mod def;
 pub mod describe;
 pub mod dynamic_keys;
 pub mod listeners;
+#[doc(hidden)]
+pub mod node_authentication;
 pub mod properties;
 pub(crate) mod releases;
 pub mod topic;
@@ -124,6 +126,18 @@ impl std::fmt::Display for Key {
     }
 }
 
+/// The listener of the controller that stands in for ZooKeeper. Not `CONTROLLER`, which some files use for an ordinary
+/// listener.
+#[doc(hidden)]
+pub const ZOOKEEPER_STAND_IN_LISTENER: &str = "KTQUORUM";
+
+fn is_for_zookeeper(props: &Props) -> bool {
+    let value = |key: &str| props.get(key).map_or("", |value| value.trim());
+
+    let is_single_node = !value("zookeeper.connect").is_empty() && value("process.roles").is_empty();
+    is_single_node || value("controller.listener.names") == ZOOKEEPER_STAND_IN_LISTENER
+}
+
 /// The effective configuration of a broker.
 #[derive(Debug, Clone)]
 pub struct BrokerConfig {
@@ -132,6 +146,7 @@ pub struct BrokerConfig {
     dynamic_broker: Props,
     values: HashMap<&'static str, Value>,
     releases: releases::Releases,
+    is_for_zookeeper: bool,
 }
 
 impl BrokerConfig {
@@ -142,6 +157,7 @@ impl BrokerConfig {
     /// A value is invalid. The message is Kafka's.
     pub fn new(static_props: Props) -> Result<Self, ConfigError> {
         let empty = Self {
+            is_for_zookeeper: is_for_zookeeper(&static_props),
             static_props,
             dynamic_default: Props::new(),
             dynamic_broker: Props::new(),
@@ -224,6 +240,12 @@ impl BrokerConfig {
 
     pub fn dynamic_broker(&self) -> &Props {
         &self.dynamic_broker
+    }
+
+    /// Whether the settings were written for a cluster with ZooKeeper. A KRaft file in which `zookeeper.connect` is left
+    /// over does not count.
+    pub(crate) fn is_for_zookeeper(&self) -> bool {
+        self.is_for_zookeeper
     }
 
     /// Whether a key is set in any layer.
@@ -360,6 +382,17 @@ mod tests {
             5
         );
         assert_eq!(config(&[("log.retention.ms", "-1")]).log_retention_ms(), -1);
+    }
+
+    #[test]
+    fn a_leftover_zookeeper_address_does_not_affect_a_kraft_node() {
+        let address = ("zookeeper.connect", "z");
+        let roles = ("process.roles", "broker");
+        let stand_in = ("controller.listener.names", ZOOKEEPER_STAND_IN_LISTENER);
+
+        assert!(config(&[address]).is_for_zookeeper());
+        assert!(config(&[address, roles, stand_in]).is_for_zookeeper());
+        assert!(!config(&[address, roles]).is_for_zookeeper());
     }
 
     #[test]

@@ -254,7 +254,7 @@ fn check_values(
 
             // With ZooKeeper, a running broker could change its addresses. Its next heartbeat registers them.
             if per_broker
-                && config.is_set("zookeeper.connect")
+                && config.is_for_zookeeper()
                 && changed.remove("advertised.listeners").is_some()
                 && resource.is_asked
                 && let Err(e) = config.with_dynamic(&Props::new(), change.next).endpoints()

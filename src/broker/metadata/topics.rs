@@ -146,7 +146,7 @@ fn automatic_assignment(
     check_total(partitions as usize)?;
 
     // Kafka starts at a random broker. Courses kill a topic's leader, and go on with the first broker's address.
-    let first = i32::from(config.is_set("zookeeper.connect"));
+    let first = i32::from(config.is_for_zookeeper());
     place(image, first..first + partitions, factor).map_err(|why| {
         let text = format!("Unable to replicate the partition {factor} time(s): {why}");
         RequestError::new(ErrorCode::INVALID_REPLICATION_FACTOR, text)

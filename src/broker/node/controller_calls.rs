@@ -139,7 +139,7 @@ fn auto_topic(config: &BrokerConfig, name: &str, brokers: usize) -> NewTopic {
         let configured = i16::try_from(config.i64(key)).unwrap_or(1);
 
         // A course uses copies of one file, first for one broker and then for three.
-        let adapts = config.is_set("zookeeper.connect") && !config.is_set(key.name());
+        let adapts = config.is_for_zookeeper() && !config.is_set(key.name());
         if adapts {
             configured.min(i16::try_from(brokers).unwrap_or(i16::MAX))
         } else {

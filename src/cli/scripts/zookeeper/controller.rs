@@ -124,9 +124,6 @@ impl State {
         set(&mut props, "listeners", format!("{LISTENER}://127.0.0.1:0"));
         settings::add_quorum(&mut props, "127.0.0.1:0", &self.password);
 
-        // This key allows the dynamic configs that only clusters with ZooKeeper had.
-        set(&mut props, settings::CONNECT, "self");
-
         let super_users: Vec<_> = props
             .remove("super.users")
             .into_iter()

@@ -1,18 +1,16 @@
 //! Translates the settings of a cluster with ZooKeeper to KRaft.
 
-use kt_broker::config::Props;
-use kt_formats::wire::SecurityProtocol;
+use kt_broker::config::{Props, node_authentication};
 
 pub const CONNECT: &str = "zookeeper.connect";
 
 /// Far above the ids that brokers are given.
 pub(super) const CONTROLLER_ID: i32 = 1_000_000;
 
-/// Not `CONTROLLER`, which some files use for an ordinary listener.
-pub(super) const LISTENER: &str = "KTQUORUM";
+pub(super) const LISTENER: &str = kt_broker::config::ZOOKEEPER_STAND_IN_LISTENER;
 
 /// Brokers authenticate to the controller, so that ACLs can tell them from anonymous clients.
-pub(super) const USER: &str = "kt-node";
+pub(super) const USER: &str = node_authentication::USER;
 
 pub const AUTHORIZER: &str = "authorizer.class.name";
 pub const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
@@ -93,24 +91,8 @@ pub(super) fn add_quorum(props: &mut Props, address: &str, password: &str) {
     set(props, "controller.quorum.voters", format!("{CONTROLLER_ID}@{address}"));
     set(props, "controller.listener.names", LISTENER);
 
-    let default_map = SecurityProtocol::ALL
-        .map(|protocol| format!("{protocol}:{protocol}"))
-        .join(",");
-    let map = props.remove("listener.security.protocol.map").unwrap_or(default_map);
-    set(
-        props,
-        "listener.security.protocol.map",
-        format!("{map},{LISTENER}:SASL_PLAINTEXT"),
-    );
-
-    let scope = format!("listener.name.{}", LISTENER.to_lowercase());
-    let login = format!(
-        "org.apache.kafka.common.security.plain.PlainLoginModule required \
-         username=\"{USER}\" password=\"{password}\" user_{USER}=\"{password}\";"
-    );
     set(props, "sasl.mechanism.controller.protocol", "PLAIN");
-    set(props, &format!("{scope}.sasl.enabled.mechanisms"), "PLAIN");
-    set(props, &format!("{scope}.plain.sasl.jaas.config"), login);
+    node_authentication::require_on(props, LISTENER, password);
 
     // A lesson that kills a leader shows the next one within seconds.
     set(props, "broker.heartbeat.interval.ms", 300);
