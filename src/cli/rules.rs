@@ -14,7 +14,8 @@ pub struct Rules {
     /// words without dashes. Also directories in `dump-log`, and `quit` in `metadata-shell`.
     pub has_extensions: bool,
     /// Chooses values that Kafka's tool requires: the size of a perf test, and batches that suit a file in
-    /// `console-producer`. Without this, a command line without words prints the help.
+    /// `console-producer`. It also chooses the `client.id` of a tool that only reads. Without this, a command line without
+    /// words prints the help.
     pub has_defaults: bool,
     /// Needs no option to find a cluster: it knows contexts and `KT_CLIENT_CONFIG`, which may hold the settings of a
     /// schema registry as well.
@@ -48,6 +49,8 @@ pub struct Rules {
     /// - `console-consumer` leaves deserializers to Kafka's formatter, with its ways with nulls and errors.
     /// - `console-producer` overrides the property `compression.type`.
     /// - `delegation-tokens --describe` shows nothing unless an owner is named.
+    /// - `jmx` takes `false` for `true`, retries a wrong password, does not verify host names, drops nulls from a row,
+    ///   and prints nothing if an attribute is missing.
     /// - `metadata-shell` refuses the files of a running broker.
     /// - `streams-application-reset` misses a running application with the streams protocol, and removes members in
     ///   a dry run.

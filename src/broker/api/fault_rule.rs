@@ -72,12 +72,19 @@ impl Rule {
         })
     }
 
+    /// Whether it stands for a slow network, and so must not hide the faults that are set later.
+    pub fn is_permanent_delay(&self) -> bool {
+        matches!(self.action, Action::Effect(Effect::Delay(_))) && self.times.is_none()
+    }
+
     fn matches(&self, call: Call<'_>) -> bool {
         let is_node = call.client_id.starts_with(NODE_CLIENT_ID);
         let is_for_the_application = self.times.is_some() || self.after > 0 || matches!(self.action, Action::Hold(_));
         let is_meant = match &self.client {
+            // Earlier releases of the observing commands sent the Admin client's default id.
+            Some(client) if client == "adminclient-1" && call.client_id == OBSERVER_CLIENT_ID => true,
             Some(client) => call.client_id == client,
-            None if call.client_id == OBSERVER_CLIENT_ID => !is_for_the_application,
+            None if [OBSERVER_CLIENT_ID, "GetOffsetShell"].contains(&call.client_id) => !is_for_the_application,
             None => !is_node && call.client_id != CLIENT_ID,
         };
 

@@ -201,7 +201,13 @@ impl ApiFaults {
         }
 
         let mut faults = self.faults.lock();
-        let at = faults.iter_mut().position(|fault| fault.fire(call))?;
+        let mut fire_first = |among_delays: bool| {
+            faults
+                .iter_mut()
+                .position(|fault| fault.rule.is_permanent_delay() == among_delays && fault.fire(call))
+        };
+        let at = fire_first(false).or_else(|| fire_first(true))?;
+
         self.is_active
             .store(faults.iter().any(ArmedRule::is_active), Ordering::Relaxed);
         Some((faults[at].rule.action, faults[at].barrier.clone()))

@@ -233,6 +233,14 @@ impl Choice {
         self
     }
 
+    /// Like [`Self::open`], for an administrative tool. As `kt TOOL`, it is [observing](Self::observing) if it only reads.
+    pub(crate) fn open_for_admin(self, ui: &Ui, access: Access) -> CliResult<Target> {
+        if ui.rules().has_defaults && access == Access::Read {
+            return self.observing().open(ui, access);
+        }
+        self.open(ui, access)
+    }
+
     pub(crate) fn origin(&self) -> Origin {
         Origin {
             servers: self.bootstrap_servers().to_owned(),

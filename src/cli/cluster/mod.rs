@@ -205,7 +205,7 @@ impl Target {
     /// # Errors
     /// See [`ConnectionOptions::of`], [`Choice::new`] and [`Choice::open`].
     pub fn open(ui: &Ui, options: &Parsed, access: Access) -> CliResult<Self> {
-        Choice::new(ui, ConnectionOptions::of(options)?)?.open(ui, access)
+        Choice::new(ui, ConnectionOptions::of(options)?)?.open_for_admin(ui, access)
     }
 
     /// Like [`Target::open`], for tools whose `--bootstrap-server` also replaces `bootstrap.controllers` in the
@@ -214,7 +214,7 @@ impl Target {
     /// # Errors
     /// See [`Target::open`].
     pub fn open_over_controllers(ui: &Ui, options: &Parsed, access: Access) -> CliResult<Self> {
-        Choice::over_controllers(ui, options)?.open(ui, access)
+        Choice::over_controllers(ui, options)?.open_for_admin(ui, access)
     }
 
     /// Creates an Admin client, and logs the warnings that Java's client logs.

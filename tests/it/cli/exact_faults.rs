@@ -13,6 +13,7 @@ fn a_fault_counts_only_the_applications_requests_for_its_topic() {
 
     user.succeed("kt broker-ctl drop Metadata times=1 && kt broker-ctl drop Fetch times=1");
     user.succeed("kt expect a --count 2 && kt lag && kt status && kt ready");
+    user.succeed("kt topics describe a && kt groups describe && kt get-offsets a && kt analyze a && kt brokers list");
     assert_eq!(user.succeed("kt broker-ctl show fired --jq '.[].fired'"), "1\n0\n0\n");
 
     user.fail("kt broker-ctl drop EndTxn topic=a", "applies only to Produce");
@@ -66,4 +67,14 @@ fn a_step_ages_only_the_records_before_it() {
     user.succeed("echo old | kt produce t && kt broker-ctl step 8d && echo new | kt produce t");
     assert_eq!(user.succeed("kt broker-ctl step 6d && kt consume t"), "new\n");
     assert_eq!(user.succeed("kt broker-ctl step 2d && kt consume t"), "");
+}
+
+#[test]
+fn a_permanent_delay_does_not_hide_a_later_fault() {
+    let (user, _broker) = User::with_broker("--topic t");
+    user.succeed("kt broker-ctl delay Produce 1ms && kt broker-ctl fail Produce TOPIC_AUTHORIZATION_FAILED times=1");
+
+    user.fail("echo 1 | kt produce t", "uthoriz");
+    user.succeed("echo 2 | kt produce t");
+    assert_eq!(user.succeed("kt broker-ctl show fired --jq '.[].fired'"), "1\n1\n");
 }

@@ -51,7 +51,7 @@ impl Proposal {
             return Ok(Self::default());
         };
         Ok(Self {
-            admin: Some(choice.clone().open(ui, access)?.admin(ui).await?),
+            admin: Some(choice.clone().open_for_admin(ui, access)?.admin(ui).await?),
             servers: choice.bootstrap_servers().to_owned(),
             ..Self::default()
         })

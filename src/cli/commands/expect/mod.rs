@@ -212,7 +212,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 }
 
 async fn check(ui: &mut Ui, choice: Choice, task: Task<'_>, judge: &mut Judge) -> CliResult<Vec<Finding>> {
-    let Clients { admin, props } = Clients::open(ui, choice.observing(), Access::Read).await?;
+    let Clients { admin, props } = Clients::open(ui, choice, Access::Read).await?;
     let admin = admin.with_timeout(patience::limit(&ui.common, &props)?);
     let mut watch = Watch::begin(admin, &props, task.place).await?;
     if let [program, words @ ..] = task.command {
