@@ -41,6 +41,10 @@ fn not_json(record: &Received<'_>, part: Part, bytes: &[u8]) -> Reason {
 /// Only the start is examined, where numbers and lengths show.
 fn is_binary(bytes: &[u8]) -> bool {
     let start = &bytes[..bytes.len().min(16)];
+    if start.iter().all(|byte| (b'\t'..0x80).contains(byte)) {
+        return false;
+    }
+
     start.iter().any(|byte| *byte < b'\t') || std::str::from_utf8(start).is_err_and(|e| e.error_len().is_some())
 }
 
@@ -145,6 +149,15 @@ impl Test {
     }
 
     fn of_whole(&self, record: &Received<'_>, part: Part, bytes: &[u8]) -> Outcome {
+        // The most common filter, `key=TEXT`, needs none of the diagnoses below for ordinary text.
+        if let Self::Equals { texts, .. } = self
+            && !is_binary(bytes)
+            && !is_date(bytes)
+            && !is_undecoded(record, part, bytes)
+        {
+            return Truth::known(texts.iter().any(|text| bytes == text.as_bytes()));
+        }
+
         let outcome = self.of_part(Some(bytes));
 
         match self {

@@ -194,6 +194,21 @@ impl Filter {
 
     /// `counts_shown` is false if the records that pass will be tested again.
     pub(super) fn shows(filters: &[Self], r: &Received<'_>, counts_shown: bool) -> Result<bool, String> {
+        filters.iter().for_each(|filter| filter.look_for_field(r));
+
+        for filter in filters {
+            match filter.condition.evaluate(r) {
+                Truth::Yes => {}
+                Truth::No => return Ok(false),
+                Truth::Unknown(_) => return Self::shows_unevaluated(filters, r, counts_shown),
+            }
+        }
+        Ok(true)
+    }
+
+    /// Apart from [`Self::shows`], because carrying a reason along slows down every record.
+    #[cold]
+    fn shows_unevaluated(filters: &[Self], r: &Received<'_>, counts_shown: bool) -> Result<bool, String> {
         let (filter, reason) = match Self::evaluate_all(filters, r) {
             Truth::Yes => return Ok(true),
             Truth::No => return Ok(false),
