@@ -205,7 +205,8 @@ async fn run(ui: &mut Ui, mut line: Line, action: &str) -> CliResult {
         ));
     }
 
-    if let Some(kind) = kinds.first().filter(|_| by_kind.len() == 1 || action != "describe") {
+    let is_one_run = by_kind.len() == 1 || action != "describe";
+    if is_one_run && let Some(kind) = kinds.first() {
         let line = kind.line(&line, action, by_kind.into_values().flatten().collect())?;
         return (line.tool.run)(ui, line).await;
     }

@@ -178,3 +178,26 @@ fn the_topics_of_connect_are_rehearsed_created_and_never_taken_for_granted() {
     write(&user);
     user.fail(create, "Unable to create topic(s) 'offset'");
 }
+
+#[test]
+fn the_verbs_of_groups_apply_to_a_streams_group() {
+    let (user, _broker) = User::with_broker("--topic t");
+    user.succeed("seq 3 | kt produce t && kt groups reset app --topic t --to-latest --execute");
+    join_streams_group(&user);
+    assert_eq!(user.rows("kt groups describe app --state")[0]["assignor"], "sticky");
+    assert_eq!(user.run("kt groups delete app").exit, 1);
+
+    let leave = StreamsGroupHeartbeatRequest::default()
+        .with_group_id(GroupId(text("app")))
+        .with_member_id(text("m"))
+        .with_member_epoch(-1);
+    assert_eq!(group_coordinator(&user.servers, "app").call(&leave, 1).error_code, 0);
+
+    user.succeed("kt groups reset app --topic t --to-offset 2 --execute");
+    assert_eq!(user.rows("kt groups describe app")[0]["lag"], 1);
+    user.succeed("kt groups reset app --to-earliest --execute");
+    assert_eq!(user.rows("kt groups describe app")[0]["lag"], 3);
+
+    user.succeed("kt groups delete app");
+    assert_eq!(user.rows("kt groups list").len(), 0);
+}

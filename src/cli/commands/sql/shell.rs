@@ -57,7 +57,7 @@ async fn run_script(ui: &mut Ui, args: &Args, script: &str) -> CliResult {
     // Before the first one runs.
     shell.check_protection(ui, &statements)?;
     if statements.iter().any(Statement::writes) {
-        shutdown::report_progress(|| "each job goes on from its last commit when it runs again".to_owned());
+        shutdown::report_progress(|| "each job resumes from its last commit when it runs again".to_owned());
     }
     let has_several = statements.len() > 1;
     let mut end = Ok(());

@@ -46,7 +46,7 @@ pub(super) const STEPS: &[Step] = &[
         &["broker-ctl", "show", "partitions", "orders"],
     ),
     Step {
-        description: "Writes go on, because two replicas are enough.",
+        description: "Writes continue, because two replicas are enough.",
         words: &[
             "console-producer",
             "--topic",

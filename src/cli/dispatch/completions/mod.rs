@@ -81,10 +81,41 @@ pub fn answer(argv: &[OsString]) -> bool {
         return true;
     }
     let program = argv.iter().take(1).cloned().chain(["--".into()]);
-    let done = CompleteEnv::with_factory(native::command)
+    let done = CompleteEnv::with_factory(command)
         .var(VARIABLE)
         .try_complete(program.chain(words.into_iter().map(OsString::from)), here.as_deref());
     done.unwrap_or(true)
+}
+
+/// The commands, with the forms that are handled before clap's parser runs.
+fn command() -> clap::Command {
+    let root = native::command();
+    let visible = root.get_subcommands().filter(|command| !command.is_hide_set());
+    let names: Vec<String> = visible.map(|command| command.get_name().to_owned()).collect();
+
+    let help = clap::Command::new("help")
+        .about("Show a command's help, or search the manual")
+        .arg(clap::Arg::new("WORD").value_parser(names))
+        .arg(clap::arg!(--all "List all commands"))
+        .arg(clap::arg!(--json "Describe all commands as JSON"));
+
+    let is_global = |arg: &&clap::Arg| {
+        arg.get_long()
+            .is_some_and(|long| long != "help" && super::grammar::vocabulary::is_global(&format!("--{long}")))
+    };
+    let typical = root.find_subcommand("brokers").into_iter();
+    let globals: Vec<_> = typical
+        .flat_map(clap::Command::get_arguments)
+        .filter(is_global)
+        .cloned()
+        .collect();
+
+    root.disable_help_subcommand(true)
+        .subcommand(help)
+        .args(globals)
+        .mut_subcommand("broker", |broker| {
+            broker.subcommand(clap::Command::new("list").about("The same as 'kt brokers list'"))
+        })
 }
 
 /// The words of the command line that is being completed, with the command first and in full.
@@ -127,7 +158,7 @@ fn answer_bash(words: &[String], here: Option<&Path>) -> std::io::Result<()> {
     // The script that clap writes for bash, which users may have installed, passes these instead.
     let index = variable("_CLAP_COMPLETE_INDEX").and_then(|index| index.parse().ok());
     let separator = variable("_CLAP_IFS").unwrap_or_else(|| "\n".to_owned());
-    let mut command = native::command();
+    let mut command = command();
     command.build();
     let args = words.iter().map(OsString::from).collect();
     let found = clap_complete::engine::complete(&mut command, args, index.unwrap_or(words.len() - 1), here)?;
@@ -162,7 +193,7 @@ fn values_of(option: &str) -> Option<Values> {
         "group" | "caught-up" => Values::Groups,
         "broker" | "broker-list" | "broker-id" | "broker-logger" => Values::Brokers,
         "user" => Values::Users,
-        "context" => Values::Contexts,
+        "context" | "cluster" => Values::Contexts,
         "output" => Values::Words(&["kafka", "table", "json", "jsonl", "csv"]),
         "isolation-level" => Values::Words(&["read_uncommitted", "read_committed"]),
         "entity-type" => Values::EntityTypes,

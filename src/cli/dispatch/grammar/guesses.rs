@@ -54,15 +54,22 @@ const KCAT_MODES: [(&str, &str); 3] = [("-C", "consume"), ("-P", "produce"), ("-
 
 /// A command line that is ready to paste, unless it has passwords: those are hidden.
 pub(in crate::dispatch) fn suggest(words: &[String], is_usage_error: bool) -> Option<String> {
+    if is_usage_error && let Some(pipeline) = pipe_value(words) {
+        return Some(pipeline);
+    }
+
     let meant = match rephrase(words).or_else(|| correct_command(words)) {
         Some(rephrased) => correct_arguments(&rephrased).unwrap_or(rephrased),
         None if is_usage_error => correct_arguments(words)?,
         None => return None,
     };
+    Some(for_shell(&meant))
+}
 
+fn for_shell(words: &[String]) -> String {
     let mut line = "kt".to_owned();
     let mut previous = "";
-    for word in &meant {
+    for word in words {
         line.push(' ');
         if may_be_secret(previous, word) {
             line += "HIDDEN";
@@ -71,7 +78,44 @@ pub(in crate::dispatch) fn suggest(words: &[String], is_usage_error: bool) -> Op
         }
         previous = word;
     }
-    Some(line)
+    line
+}
+
+/// kafkactl takes a record's value as an option, whereas `kt produce` reads it from stdin.
+fn pipe_value(words: &[String]) -> Option<String> {
+    let line = Line::of(&lookup::find(words).ok()?)?;
+    if line.syntax.name != "produce" {
+        return None;
+    }
+
+    let (index, value) = line.tokens.iter().enumerate().find_map(|(index, token)| match token {
+        Token::Option(option) if option.spelling == "--value" => Some((index, option.value.as_deref()?)),
+        _ => None,
+    })?;
+
+    let command = for_shell(&with_command("produce", line.without(index)));
+    Some(format!(r"printf '%s\n' {} | {command}", shell_word(value)))
+}
+
+/// `topics purge` takes whole topics. With partitions, the command is `delete-records`.
+fn purge_partitions(line: &Line) -> Option<Vec<String>> {
+    let (verb_index, verb) = line.verb()?;
+    if line.syntax.name != "topics" || verb != "purge" {
+        return None;
+    }
+
+    let mut tokens = line.tokens.clone();
+    tokens.remove(verb_index);
+    let (index, partitions) = tokens.iter().enumerate().find_map(|(index, token)| match token {
+        Token::Option(option) if ["-p", "--partition"].contains(&option.spelling.as_str()) => {
+            Some((index, option.value.clone()?))
+        }
+        _ => None,
+    })?;
+
+    tokens[index] = Token::option("partition", Some(partitions));
+    tokens.push(Token::option("before-offset", Some("-1".to_owned())));
+    Some(with_command("delete-records", tokens::join(tokens)))
 }
 
 fn may_be_secret(previous: &str, word: &str) -> bool {
@@ -180,6 +224,9 @@ fn correct_arguments(words: &[String]) -> Option<Vec<String>> {
     let mut line = Line::of(&lookup::find(words).ok()?)?;
     if let Some(other_command) = line.redirect() {
         return correct_arguments(&other_command);
+    }
+    if let Some(other_command) = purge_partitions(&line) {
+        return Some(other_command);
     }
 
     let mut is_corrected = false;

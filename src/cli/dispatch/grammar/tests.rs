@@ -148,6 +148,11 @@ fn a_wrong_guess_gets_a_command_with_the_users_arguments() {
             "group seek g --to 5 --topics a,b",
             "kt groups reset g --to-offset 5 --topic a --topic b",
         ),
+        ("produce t --value a;b", r"printf '%s\n' 'a;b' | kt produce t"),
+        (
+            "topics purge t -p 1",
+            "kt delete-records t --partition 1 '--before-offset=-1'",
+        ),
         ("tpoics lsit --jq .", "kt topics list --jq ."),
         ("topics create t --partitoins 3", "kt topics create t --partitions 3"),
         ("-C -t t -o beginning -e", "kt consume -t t --offset beginning"),

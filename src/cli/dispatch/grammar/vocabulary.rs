@@ -148,7 +148,7 @@ pub(super) fn is_password(spelling: &str) -> bool {
 }
 
 /// Whether an option is about the connection or the output, and not about the command's work.
-pub(super) fn is_global(spelling: &str) -> bool {
+pub(in crate::dispatch) fn is_global(spelling: &str) -> bool {
     let mut common = COMMON.iter().chain([BOOTSTRAP_SERVER, COMMAND_CONFIG]);
     ["-b", "-X", "-o", "-v", "--json"].contains(&spelling)
         || common.any(|option| spelling.strip_prefix("--") == Some(option.name))

@@ -31,7 +31,7 @@ impl Finder<'_> {
     pub(super) fn note_spared_users(&mut self) {
         if !self.spared_users.is_empty() {
             self.drift.notes.push(format!(
-                "not pruned, as what lets kt itself in: the password or rights of {}; --users deletes them only by the exact name",
+                "not pruned, because kt itself connects with them: the password or ACLs of {}; --users deletes them only by the exact name",
                 list("user", &Vec::from_iter(&self.spared_users))
             ));
         }
