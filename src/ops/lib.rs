@@ -12,7 +12,15 @@
 use kt_test_env as _;
 
 pub mod apply;
+#[doc(hidden)]
+pub mod broker_load;
+#[doc(hidden)]
+pub mod configs;
 pub mod connect;
+#[doc(hidden)]
+pub mod diff;
+#[doc(hidden)]
+pub mod explain;
 pub mod groups;
 pub mod health;
 #[doc(hidden)]
@@ -25,6 +33,8 @@ pub mod plan;
 pub mod reassign;
 pub mod records;
 mod released;
+#[doc(hidden)]
+pub mod restart;
 pub mod rows;
 #[doc(hidden)]
 pub mod spreadsheet;

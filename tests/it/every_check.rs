@@ -76,6 +76,27 @@ const CHECKS: &[Check] = &[
         passes_despite: &[UndecodableRecord],
     },
     Check {
+        line: "brokers can-restart 2 --ignore-topics t --wait 8s",
+        // `cli::on_call` has a topic that is hidden on the broker in question.
+        passes_despite: &[
+            MissingTopic,
+            MissingPermission,
+            OpenTransaction,
+            NoCommit,
+            NewPartition,
+            UndecodableRecord,
+            RegistryDown,
+        ],
+    },
+    Check {
+        line: "groups explain g --for 100ms",
+        passes_despite: &[UndecodableRecord, RegistryDown],
+    },
+    Check {
+        line: "cluster diff $KT_BOOTSTRAP_SERVER there --topics t --skip brokers,acls,min.insync.replicas",
+        passes_despite: &[NoLeader, OpenTransaction, NoCommit, UndecodableRecord, RegistryDown],
+    },
+    Check {
         line: "apply exported --check --wait 5s",
         passes_despite: &[NoLeader, OpenTransaction, NoCommit, UndecodableRecord],
     },

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use kt_client::admin::{
-    AclBinding, AclResourceType, Admin, ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions,
-    IsolationLevel, ListGroupsOptions, OffsetSpec, PatternType, ResourceType, TopicDescription,
+    AclBinding, AclResourceType, Admin, ConfigEntry, ConfigSource, IsolationLevel, ListGroupsOptions, OffsetSpec,
+    PatternType, ResourceType, TopicDescription,
 };
 use kt_client::{ApiError, waits};
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
+pub(crate) use kt_ops::configs::{configs, setting};
 use kt_ops::lag::Sight;
 pub(crate) use kt_ops::storage::{describe_new, offsets};
 
@@ -35,22 +36,6 @@ pub(crate) async fn offsets_at(admin: &Admin, topics: &[Topic], ms: i64) -> Resu
         (partition, found.unwrap_or(offsets.end))
     };
     Ok(topics.iter().flat_map(offsets_of).map(start).collect())
-}
-
-pub(crate) async fn configs(
-    admin: &Admin,
-    kind: ResourceType,
-    names: &[String],
-) -> Vec<Result<Vec<ConfigEntry>, ApiError>> {
-    let resources = Vec::from_iter(names.iter().map(|name| ConfigResource::new(kind, name)));
-    let all = admin
-        .describe_configs(&resources, DescribeConfigsOptions::default())
-        .await;
-    all.into_iter().map(|(_, configs)| configs).collect()
-}
-
-pub(crate) fn setting<'a>(configs: &'a [ConfigEntry], name: &str) -> Option<&'a str> {
-    configs.iter().find(|entry| entry.name == name)?.value.as_deref()
 }
 
 pub(crate) async fn acls(admin: &Admin) -> Result<BTreeSet<AclBinding>> {

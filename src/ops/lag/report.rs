@@ -318,7 +318,7 @@ impl Group {
 }
 
 impl PartitionLag {
-    pub(super) fn unknown(partition: TopicPartition, offset: i64) -> Self {
+    pub(crate) fn unknown(partition: TopicPartition, offset: i64) -> Self {
         Self {
             partition,
             offset,

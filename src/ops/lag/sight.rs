@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 
 use kt_client::ApiError;
 use kt_client::admin::{AclOperation, Admin, DescribeClusterOptions};
+use kt_client::waits::brief;
 use kt_formats::boxed;
 use kt_formats::check::Truth;
+use kt_formats::topic_name::CLUSTER_METADATA;
 use kt_formats::wire::ErrorCode;
 
 use crate::identity;
@@ -36,7 +38,7 @@ impl Sight {
         let rights = told.filter(|rights| *rights != i32::MIN);
         Ok(Self {
             lacks_topics: !hidden?.is_empty(),
-            lacks_groups: rights.is_some_and(|rights| rights & (1 << AclOperation::Describe as i32) == 0),
+            lacks_groups: rights.is_some_and(|rights| !allows(rights, AclOperation::Describe)),
         })
     }
 
@@ -82,4 +84,49 @@ pub(crate) async fn hidden_topics(admin: &Admin, names: &BTreeSet<String>) -> Re
         .iter()
         .filter_map(|topic| Some(topic.name.as_ref()?.to_string()))
         .collect())
+}
+
+/// Reads the bit field of authorized operations in a response (KIP-430).
+pub(crate) fn allows(operations: i32, operation: AclOperation) -> bool {
+    operations & (1 << operation as i32) != 0
+}
+
+/// Whether the user may describe all topics on these brokers for which `matters` is true.
+///
+/// Log directories name every topic, so they also reveal one that a Deny rule hides. Managed clusters do not show them.
+pub(crate) async fn sees_topics_on(admin: &Admin, brokers: &[i32], matters: impl Fn(&str) -> bool) -> Truth {
+    let dirs = admin
+        .with_timeout(crate::health::ANSWER_LIMIT)
+        .describe_log_dirs(brokers)
+        .await;
+
+    let mut names = BTreeSet::new();
+    for (_, dirs) in dirs {
+        let dirs = dirs.unwrap_or_default();
+        if dirs.is_empty() {
+            names.insert(UNLIKELY_NAME.to_owned());
+        }
+
+        let topics = dirs
+            .iter()
+            .flat_map(|dir| &dir.replicas)
+            .map(|(partition, _)| &*partition.topic);
+        names.extend(
+            topics
+                .filter(|name| *name != CLUSTER_METADATA && matters(name))
+                .map(str::to_owned),
+        );
+    }
+
+    match hidden_topics(admin, &names).await {
+        Ok(hidden) if hidden.is_empty() => Truth::Yes,
+        Ok(hidden) if hidden.contains(UNLIKELY_NAME) => {
+            Truth::Unknown("this user is not allowed to describe all topics".to_owned())
+        }
+        Ok(hidden) => {
+            let hidden: Vec<_> = hidden.into_iter().collect();
+            Truth::Unknown(format!("this user is not allowed to describe {}", brief(&hidden)))
+        }
+        Err(e) => Truth::Unknown(format!("cannot check for hidden topics: {}", e.text())),
+    }
 }

@@ -8,6 +8,7 @@ use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 use super::{Change, Each, Edit, Plan, State, Thing};
+use crate::lag::allows;
 
 /// Turns the results of the deletions that the cluster would refuse into errors.
 pub(super) async fn refuse_forbidden<C: Change>(admin: &Admin, plan: &Plan<C>, results: &mut Each<C::Done>) {
@@ -36,10 +37,6 @@ fn deletes_from(edit: &Edit) -> Option<&String> {
         (Thing::Records { topic, .. }, _) | (Thing::Topic { topic }, State::Absent) => Some(topic),
         _ => None,
     }
-}
-
-fn allows(operations: i32, operation: AclOperation) -> bool {
-    operations & (1 << operation as i32) != 0
 }
 
 /// Only those that are certain. Brokers before Kafka 2.3 report no permissions, not even Describe.

@@ -19,6 +19,7 @@ mod idle_consumer;
 mod jq;
 mod jvm_scripts;
 mod nouns;
+mod on_call;
 mod output;
 mod perf;
 mod perf_extensions;

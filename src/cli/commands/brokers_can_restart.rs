@@ -1,0 +1,167 @@
+//! `kt brokers can-restart`
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use kt_client::waits::list;
+use kt_formats::check::Truth;
+use kt_formats::{Backoff, TopicPartition};
+use kt_ops::restart::{self, Assessment, Obstacle, Outage};
+use serde_json::{Value, json};
+
+use crate::args::opts;
+use crate::cluster::patience;
+use crate::commands::apply::scope::names;
+use crate::dispatch::tool::{Line, Purpose};
+use crate::shared::nouns;
+use crate::ui::edits;
+use crate::ui::table::{self, Shape, Sheet};
+use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
+
+pub static TOOL: Tool = Tool {
+    names: &["brokers can-restart"],
+    opts: opt::TABLE,
+    run: crate::runs!(run),
+    summary: "Check that brokers can stop without an outage",
+    purpose: Purpose::Cluster,
+    subject: Some(opt::BROKER),
+    shapes: &[&OBSTACLES],
+    examples: &[(
+        "kt brokers can-restart 1 || echo not safe",
+        "Exit with 1 if stopping broker 1 would cause an outage",
+    )],
+    ..Tool::DEFAULT
+};
+
+crate::options! {
+    BROKER = Opt::value("broker", "ID").help("A broker or controller. Several are checked as if they stopped together."),
+    IGNORE_TOPICS = Opt::value("ignore-topics", "REGEX").help("Accept an outage of the topics whose whole name matches."),
+    WAIT = opts::WAIT.help("Wait up to this long until the restart is safe, e.g. 10m. By default, kt checks once."),
+    BOOTSTRAP_SERVER = nouns::BOOTSTRAP_SERVER,
+    COMMAND_CONFIG = nouns::COMMAND_CONFIG,
+    HELP = nouns::HELP,
+}
+
+static OBSTACLES: Shape = Shape {
+    action: "",
+    columns: &[
+        table::text(
+            "outage",
+            "offline, below-min-isr or quorum; unknown for what could not be checked",
+        ),
+        table::text("topic", "the topic, null for the controller quorum"),
+        table::number("partition", "the partition, likewise"),
+        table::list("remaining", "the replicas or controllers that would stay in sync"),
+        table::number("needed", "min.insync.replicas, or the majority of the controllers"),
+        table::text("advice", "what would make the restart safe, or why that is not known").below_if_narrow(),
+    ],
+};
+
+/// Each check reads the metadata of the whole cluster.
+const LONGEST_PAUSE: Duration = Duration::from_secs(5);
+
+async fn run(ui: &mut Ui, line: Line) -> CliResult {
+    let options = &line.options;
+    let stopping = node_ids(options)?;
+    let ignored = names(opt::IGNORE_TOPICS.name, options.value(opt::IGNORE_TOPICS)?)?;
+    let limit = patience::given(&ui.common)?.unwrap_or_default();
+
+    let started = Instant::now();
+    let admin = nouns::connect(ui, options, false).await?;
+    admin.cluster().await?;
+    let admin = admin.with_timeout(nouns::DETAILS_TIMEOUT);
+
+    let mut backoff = Backoff::new(Duration::from_millis(200), LONGEST_PAUSE);
+    let mut reported = String::new();
+    loop {
+        let outcome = restart::assess(&admin, &stopping, ignored.as_ref()).await;
+        let time_left = limit.saturating_sub(started.elapsed());
+
+        let reason = match outcome {
+            Ok(assessment) => match assessment.is_safe() {
+                Truth::No if !time_left.is_zero() => describe(&assessment.obstacles[0]),
+                Truth::Unknown(why) if !time_left.is_zero() => why,
+                _ => return conclude(ui, &stopping, assessment),
+            },
+            Err(restart::Error::Request(e)) if e.is_retriable() && !time_left.is_zero() => e.text().to_owned(),
+            Err(restart::Error::Request(e)) => return Err(e.into()),
+            Err(other) => return Err(CliError::failed(other.to_string())),
+        };
+
+        if reason != reported {
+            ui.print_err(&format!("not safe yet: {reason}"))?;
+            reported = reason;
+        }
+        tokio::time::sleep(backoff.take_jittered().min(time_left)).await;
+    }
+}
+
+fn node_ids(options: &Parsed) -> CliResult<BTreeSet<i32>> {
+    if !options.has(opt::BROKER) {
+        return Err(CliError::usage("name the id of a broker; 'kt brokers list' shows them"));
+    }
+
+    let parse = |word: &str| {
+        word.trim()
+            .parse()
+            .map_err(|_| CliError::usage(format!("'{word}' is not a broker id; see 'kt brokers list'")))
+    };
+    options
+        .values(opt::BROKER)
+        .flat_map(|ids| ids.split(','))
+        .map(parse)
+        .collect()
+}
+
+fn describe(obstacle: &Obstacle) -> String {
+    match &obstacle.outage {
+        Outage::Offline(partition) => format!("{partition} would go offline; {obstacle}"),
+        Outage::BelowMinIsr(partition) => format!("{partition} would go below min.insync.replicas; {obstacle}"),
+        Outage::Quorum => format!("the controller quorum would be lost; {obstacle}"),
+    }
+}
+
+fn row(obstacle: &Obstacle) -> Value {
+    let (outage, partition): (_, Option<&TopicPartition>) = match &obstacle.outage {
+        Outage::Offline(partition) => ("offline", Some(partition)),
+        Outage::BelowMinIsr(partition) => ("below-min-isr", Some(partition)),
+        Outage::Quorum => ("quorum", None),
+    };
+
+    json!({
+        "outage": outage,
+        "topic": partition.map(|partition| &*partition.topic),
+        "partition": partition.map(|partition| partition.partition),
+        "remaining": obstacle.remaining,
+        "needed": obstacle.needed,
+        "advice": obstacle.to_string(),
+    })
+}
+
+fn conclude(ui: &mut Ui, stopping: &BTreeSet<i32>, assessment: Assessment) -> CliResult {
+    let ids: Vec<_> = stopping.iter().collect();
+    let nodes = list("node", &ids);
+    let verdict = assessment.is_safe();
+
+    let mut rows: Vec<_> = assessment.obstacles.iter().map(row).collect();
+    if ui.wants_data() {
+        // An empty list must mean that the restart is safe.
+        for why in &assessment.unknown {
+            rows.push(json!({"outage": "unknown", "topic": null, "partition": null, "remaining": null, "needed": null, "advice": why}));
+        }
+    }
+    if ui.wants_data() || !rows.is_empty() {
+        ui.announce(|ui| Sheet::of(&OBSTACLES, rows).print(ui))?;
+    }
+
+    let mut reasons: Vec<_> = assessment.unknown.into_iter().collect();
+    match verdict {
+        Truth::Yes if ui.wants_data() => Ok(()),
+        Truth::Yes => Ok(writeln!(ui.out(), "it is safe to restart {nodes}")?),
+        Truth::No => {
+            reasons.insert(0, describe(&assessment.obstacles[0]));
+            edits::fail_with(reasons, &format!("it is not safe to restart {nodes}"))
+        }
+        Truth::Unknown(_) => edits::fail_with(reasons, &format!("it is not known whether {nodes} can restart")),
+    }
+}

@@ -1,0 +1,168 @@
+//! The differences between the settings of two clusters: `kt cluster diff`.
+
+mod settings;
+mod topics;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kt_client::ApiError;
+use kt_client::admin::Admin;
+use kt_formats::boxed;
+use kt_formats::check::Truth;
+pub use topics::Topics;
+
+use crate::plan::configs::mean_the_same;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Kind {
+    Topic,
+    Partitions,
+    Replicas,
+    Config,
+    Broker,
+    Acl,
+    Quota,
+    Feature,
+}
+
+impl Kind {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Topic => "topic",
+            Self::Partitions => "partitions",
+            Self::Replicas => "replicas",
+            Self::Config => "config",
+            Self::Broker => "broker",
+            Self::Acl => "acl",
+            Self::Quota => "quota",
+            Self::Feature => "feature",
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Subject {
+    pub kind: Kind,
+    pub resource: String,
+    /// Empty if the kind says it all.
+    pub name: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Setting {
+    pub value: String,
+    /// Whether it comes from the broker, and is not set for the topic.
+    pub is_default: bool,
+}
+
+/// A part of one cluster's settings.
+#[derive(Default)]
+struct Settings(BTreeMap<Subject, Setting>);
+
+impl Settings {
+    fn add(&mut self, kind: Kind, resource: &str, name: &str, value: impl ToString) -> &mut Setting {
+        let subject = Subject {
+            kind,
+            resource: resource.to_owned(),
+            name: name.to_owned(),
+        };
+        self.0.entry(subject).or_insert(Setting {
+            value: value.to_string(),
+            is_default: false,
+        })
+    }
+}
+
+#[derive(Debug)]
+pub struct Cluster {
+    pub name: String,
+    pub admin: Admin,
+}
+
+#[derive(Debug, Default)]
+pub struct Comparison {
+    /// The value in each cluster, if it has one.
+    pub differences: BTreeMap<Subject, [Option<Setting>; 2]>,
+    /// What could not be compared, and why.
+    pub unknown: Vec<String>,
+    pub topics_compared: usize,
+    skipped: Vec<String>,
+}
+
+impl Comparison {
+    pub fn are_equal(&self) -> Truth {
+        let unknown = self.unknown.iter().cloned().map(Truth::Unknown);
+        Truth::all(unknown.chain([Truth::known(self.differences.is_empty())]))
+    }
+
+    /// Kinds may be named in the singular or the plural.
+    fn skips(&self, kind: Kind) -> bool {
+        self.skipped
+            .iter()
+            .any(|word| word.trim_end_matches('s') == kind.name().trim_end_matches('s'))
+    }
+
+    /// What one cluster does not show is unknown, and not missing.
+    fn both<T>(&mut self, clusters: &[Cluster; 2], what: &str, results: [Result<T, ApiError>; 2]) -> Option<[T; 2]> {
+        for (cluster, result) in clusters.iter().zip(&results) {
+            if let Err(e) = result {
+                self.unknown
+                    .push(format!("{}: cannot read {what}: {}", cluster.name, e.text()));
+            }
+        }
+
+        let [a, b] = results;
+        Some([a.ok()?, b.ok()?])
+    }
+
+    fn add(&mut self, [a, b]: [Settings; 2]) {
+        for subject in a.0.keys().chain(b.0.keys()) {
+            let values = [a.0.get(subject), b.0.get(subject)];
+            let is_equal = match values {
+                [Some(a), Some(b)] => mean_the_same(&a.value, &b.value),
+                // Each release of Kafka adds and removes configs.
+                _ => values.iter().flatten().all(|setting| setting.is_default),
+            };
+
+            if !is_equal && !self.skips(subject.kind) && !self.skipped.contains(&subject.name) {
+                self.differences
+                    .insert(subject.clone(), values.map(Option::<&Setting>::cloned));
+            }
+        }
+    }
+}
+
+/// The distinct values of a setting that each broker or partition has.
+fn distinct(values: impl IntoIterator<Item = impl ToString>) -> String {
+    let values: BTreeSet<_> = values.into_iter().map(|value| value.to_string()).collect();
+    values.into_iter().collect::<Vec<_>>().join(" or ")
+}
+
+/// `skipped` has kinds, and names of configs, quotas and features.
+#[boxed]
+pub async fn compare(clusters: &[Cluster; 2], topics: &Topics, skipped: Vec<String>) -> Comparison {
+    let mut comparison = Comparison {
+        skipped,
+        ..Comparison::default()
+    };
+    let [a, b] = clusters;
+
+    if !comparison.skips(Kind::Topic) {
+        topics::compare(clusters, topics, &mut comparison).await;
+    }
+
+    for part in settings::PARTS {
+        if comparison.skips(part.kind) {
+            continue;
+        }
+
+        let results = tokio::join!((part.read)(&a.admin), (part.read)(&b.admin));
+        if let Some(settings) = comparison.both(clusters, part.title, results.into()) {
+            comparison.add(settings);
+        }
+    }
+    comparison
+}

@@ -1,0 +1,142 @@
+//! Reads the settings that belong to a whole cluster.
+
+use futures_util::future::BoxFuture;
+use kt_client::ApiError;
+use kt_client::admin::{Admin, ConfigEntry, ResourceType};
+use kt_formats::wire::ErrorCode;
+
+use super::{Kind, Settings, distinct};
+use crate::configs::{configs, setting};
+use crate::plan::Thing;
+use crate::plan::acls::all_acls;
+use crate::plan::quotas::all_quotas;
+
+pub struct Part {
+    pub kind: Kind,
+    pub title: &'static str,
+    pub read: fn(&Admin) -> BoxFuture<'_, Result<Settings, ApiError>>,
+}
+
+pub const PARTS: [Part; 4] = [
+    Part {
+        kind: Kind::Broker,
+        title: "the broker configs",
+        read: |admin| Box::pin(brokers(admin)),
+    },
+    Part {
+        kind: Kind::Acl,
+        title: "the ACLs",
+        read: |admin| Box::pin(acls(admin)),
+    },
+    Part {
+        kind: Kind::Quota,
+        title: "the quotas",
+        read: |admin| Box::pin(quotas(admin)),
+    },
+    Part {
+        kind: Kind::Feature,
+        title: "the feature levels",
+        read: |admin| Box::pin(features(admin)),
+    },
+];
+
+/// The broker configs that applications and new topics depend on. Most others describe the machine.
+const BROKER_KEYS: &[&str] = &[
+    "auto.create.topics.enable",
+    "compression.type",
+    "default.replication.factor",
+    "delete.topic.enable",
+    "group.max.session.timeout.ms",
+    "group.min.session.timeout.ms",
+    "log.cleanup.policy",
+    "log.message.timestamp.type",
+    "log.retention.bytes",
+    "log.retention.ms",
+    "message.max.bytes",
+    "min.insync.replicas",
+    "num.partitions",
+    "offsets.retention.minutes",
+    "transaction.max.timeout.ms",
+    "unclean.leader.election.enable",
+];
+
+async fn brokers(admin: &Admin) -> Result<Settings, ApiError> {
+    let ids: Vec<_> = admin.cluster().await?.nodes.keys().map(i32::to_string).collect();
+    let brokers: Vec<_> = configs(admin, ResourceType::Broker, &ids)
+        .await
+        .into_iter()
+        .collect::<Result<_, _>>()?;
+
+    let mut settings = Settings::default();
+    for key in BROKER_KEYS {
+        let value = |entries: &Vec<ConfigEntry>| match *key {
+            "log.retention.ms" => retention_ms(entries).map(|ms| ms.to_string()),
+            _ => setting(entries, key).map(str::to_owned),
+        };
+        let values = brokers
+            .iter()
+            .map(|entries| value(entries).unwrap_or("not reported".to_owned()));
+        settings.add(Kind::Broker, "cluster", key, distinct(values));
+    }
+    Ok(settings)
+}
+
+fn retention_ms(entries: &[ConfigEntry]) -> Option<i64> {
+    [("ms", 1), ("minutes", 60_000), ("hours", 3_600_000)]
+        .into_iter()
+        .find_map(|(unit, ms)| {
+            let amount: i64 = setting(entries, &format!("log.retention.{unit}"))?
+                .trim()
+                .parse()
+                .ok()?;
+            Some(amount.saturating_mul(ms).max(-1))
+        })
+}
+
+async fn acls(admin: &Admin) -> Result<Settings, ApiError> {
+    let acls = match all_acls(admin).await {
+        Err(e) if e.code == ErrorCode::SECURITY_DISABLED => None,
+        result => Some(result?),
+    };
+
+    let mut settings = Settings::default();
+    settings.add(
+        Kind::Acl,
+        "cluster",
+        "authorizer",
+        if acls.is_some() { "enabled" } else { "disabled" },
+    );
+    for acl in acls.into_iter().flatten() {
+        let thing = Thing::Acl { acl };
+        settings.add(Kind::Acl, &thing.owner(), &thing.key().unwrap_or_default(), "exists");
+    }
+    Ok(settings)
+}
+
+async fn quotas(admin: &Admin) -> Result<Settings, ApiError> {
+    let mut settings = Settings::default();
+
+    for (mut entity, values) in all_quotas(admin).await? {
+        entity.0.sort();
+        for (key, value) in values {
+            let thing = Thing::Quota {
+                entity: entity.clone(),
+                key: key.clone(),
+            };
+            settings.add(Kind::Quota, &thing.owner(), &key, value);
+        }
+    }
+    Ok(settings)
+}
+
+async fn features(admin: &Admin) -> Result<Settings, ApiError> {
+    let mut settings = Settings::default();
+
+    for (name, level) in admin.describe_features(None).await?.finalized {
+        // Level 0 means that the feature is off.
+        if level > 0 {
+            settings.add(Kind::Feature, "cluster", &name, level);
+        }
+    }
+    Ok(settings)
+}

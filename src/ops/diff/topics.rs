@@ -1,0 +1,141 @@
+//! Compares the topics of two clusters, with their effective configs.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use kt_client::ApiError;
+use kt_client::admin::{Admin, ConfigEntry, ConfigSource, ResourceType};
+use kt_formats::check::Truth;
+
+use super::{Cluster, Comparison, Kind, Settings, distinct};
+use crate::configs::{TOPICS_AT_ONCE, configs};
+use crate::plan::throttles;
+use crate::plan::topics::{Definition, definitions};
+use crate::{Names, lag};
+
+#[non_exhaustive]
+pub enum Topics {
+    /// As in `kt export`, this excludes those that begin with `_`, which belong to Kafka and its services.
+    All,
+    Matching(Names),
+    Named(BTreeSet<String>),
+}
+
+impl fmt::Debug for Topics {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Topics").finish_non_exhaustive()
+    }
+}
+
+impl Topics {
+    fn contains(&self, name: &str) -> bool {
+        match self {
+            Self::All => !name.starts_with('_'),
+            Self::Matching(matches) => matches(name),
+            Self::Named(names) => names.contains(name),
+        }
+    }
+
+    /// Also returns whether the list is complete.
+    async fn list(&self, admin: &Admin) -> Result<(BTreeSet<String>, Truth), ApiError> {
+        if let Self::Named(names) = self {
+            return Ok((names.clone(), Truth::Yes));
+        }
+
+        let cluster = lag::metadata(admin).await?;
+        let brokers: Vec<_> = cluster.brokers.iter().map(|broker| broker.id).collect();
+        let names: BTreeSet<_> = cluster
+            .topics
+            .iter()
+            .map(|topic| topic.name.to_string())
+            .filter(|name| self.contains(name))
+            .collect();
+
+        let is_complete =
+            lag::sees_topics_on(admin, &brokers, |name| self.contains(name) && !names.contains(name)).await;
+        Ok((names, is_complete))
+    }
+}
+
+pub async fn compare(clusters: &[Cluster; 2], topics: &Topics, comparison: &mut Comparison) {
+    let [a, b] = clusters;
+    let names = names_in_either(clusters, topics, comparison).await;
+
+    for chunk in names.chunks(TOPICS_AT_ONCE) {
+        let (in_a, in_b) = tokio::join!(read(&a.admin, chunk), read(&b.admin, chunk));
+
+        for (name, results) in chunk.iter().zip(in_a.into_iter().zip(in_b)) {
+            match comparison.both(clusters, &format!("topic {name}"), results.into()) {
+                None => {}
+                Some([Some(a), Some(b)]) => {
+                    comparison.topics_compared += 1;
+                    comparison.add([a, b]);
+                }
+                Some([None, None]) => comparison.unknown.push(format!("neither cluster has the topic {name}")),
+                Some(sides) => comparison.add(sides.map(|side| presence(name, side.is_some()))),
+            }
+        }
+    }
+}
+
+async fn names_in_either(clusters: &[Cluster; 2], topics: &Topics, comparison: &mut Comparison) -> Vec<String> {
+    let results = tokio::join!(topics.list(&clusters[0].admin), topics.list(&clusters[1].admin));
+    let Some(lists) = comparison.both(clusters, "the topics", results.into()) else {
+        return Vec::new();
+    };
+
+    let mut all = BTreeSet::new();
+    for (cluster, (names, is_complete)) in clusters.iter().zip(lists) {
+        all.extend(names);
+        if let Truth::Unknown(why) = is_complete {
+            comparison
+                .unknown
+                .push(format!("{}: {why}; choose topics with --topic", cluster.name));
+        }
+    }
+
+    if all.is_empty() && matches!(topics, Topics::Matching(_)) {
+        comparison
+            .unknown
+            .push("no topic in either cluster matches the pattern".to_owned());
+    }
+    all.into_iter().collect()
+}
+
+/// `None` for a topic that does not exist.
+async fn read(admin: &Admin, names: &[String]) -> Vec<Result<Option<Settings>, ApiError>> {
+    let (definitions, entries) = tokio::join!(definitions(admin, names), configs(admin, ResourceType::Topic, names));
+
+    let described = names.iter().zip(definitions).zip(entries);
+    described
+        .map(|((name, definition), entries)| match definition? {
+            Some(definition) => Ok(Some(settings(name, &definition, entries?))),
+            None => Ok(None),
+        })
+        .collect()
+}
+
+fn presence(topic: &str, exists: bool) -> Settings {
+    let mut settings = Settings::default();
+    if exists {
+        settings.add(Kind::Topic, topic, "", "exists");
+    }
+    settings
+}
+
+fn settings(topic: &str, definition: &Definition, entries: Vec<ConfigEntry>) -> Settings {
+    let mut settings = Settings::default();
+    settings.add(Kind::Partitions, topic, "", definition.partition_count());
+    settings.add(
+        Kind::Replicas,
+        topic,
+        "",
+        distinct(definition.replicas.iter().map(Vec::len)),
+    );
+
+    for entry in entries.into_iter().filter(|entry| !throttles::is_mark(&entry.name)) {
+        let setting = settings.add(Kind::Config, topic, &entry.name, entry.value.unwrap_or_default());
+        setting.is_default = entry.source != ConfigSource::DynamicTopicConfig;
+    }
+    settings
+}

@@ -1,0 +1,272 @@
+//! The causes of a stuck group, with their evidence and their remedies.
+
+use std::fmt;
+
+use kt_formats::TopicPartition;
+
+use crate::time::short_duration;
+use crate::words::shell_word;
+
+/// In the order in which to fix them: an earlier one can cause a later one.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Cause {
+    OfflinePartition {
+        partition: TopicPartition,
+    },
+    OffsetDeleted {
+        partition: TopicPartition,
+        offsets: i64,
+    },
+    OffsetBeyondEnd {
+        partition: TopicPartition,
+        offset: i64,
+        end: i64,
+    },
+    OpenTransaction {
+        partition: TopicPartition,
+        offset: i64,
+        transactional_id: Option<String>,
+    },
+    UnfinishedRebalance {
+        observed_ms: i64,
+    },
+    RepeatedRebalances {
+        times: usize,
+        observed_ms: i64,
+    },
+    NoMembers,
+    StuckRecord {
+        partition: TopicPartition,
+        offset: i64,
+        standing_ms: i64,
+        consumer: Option<String>,
+        knows_commit_interval: bool,
+        /// A share group cannot be reset to an offset.
+        can_skip: bool,
+    },
+    Unassigned {
+        partition: TopicPartition,
+    },
+    HotPartition {
+        partition: TopicPartition,
+        percent: i64,
+        lag: i64,
+    },
+    TooSlow {
+        received: i64,
+        consumed: i64,
+    },
+}
+
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Remedy {
+    /// Its last sentence says what the command does.
+    pub advice: &'static str,
+    /// Quoted for a shell, and without the options that choose the cluster.
+    pub command: String,
+}
+
+impl Cause {
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::OfflinePartition { .. } => "offline-partition",
+            Self::OffsetDeleted { .. } | Self::OffsetBeyondEnd { .. } => "offset-out-of-range",
+            Self::OpenTransaction { .. } => "open-transaction",
+            Self::UnfinishedRebalance { .. } | Self::RepeatedRebalances { .. } => "rebalancing",
+            Self::NoMembers => "no-members",
+            Self::StuckRecord { .. } => "stuck-record",
+            Self::Unassigned { .. } => "unassigned-partition",
+            Self::HotPartition { .. } => "hot-partition",
+            Self::TooSlow { .. } => "too-slow",
+        }
+    }
+
+    /// `None` for a cause that concerns the whole group.
+    pub fn partition(&self) -> Option<&TopicPartition> {
+        match self {
+            Self::OfflinePartition { partition }
+            | Self::OffsetDeleted { partition, .. }
+            | Self::OffsetBeyondEnd { partition, .. }
+            | Self::OpenTransaction { partition, .. }
+            | Self::StuckRecord { partition, .. }
+            | Self::Unassigned { partition }
+            | Self::HotPartition { partition, .. } => Some(partition),
+            Self::UnfinishedRebalance { .. }
+            | Self::RepeatedRebalances { .. }
+            | Self::NoMembers
+            | Self::TooSlow { .. } => None,
+        }
+    }
+
+    /// The record to show with it.
+    pub fn record(&self) -> Option<(&TopicPartition, i64)> {
+        match self {
+            Self::StuckRecord { partition, offset, .. } => Some((partition, *offset)),
+            _ => None,
+        }
+    }
+
+    pub fn remedy(&self, group: &str) -> Remedy {
+        let group = argument("group", group);
+        let members = format!("groups describe {group} --members");
+        let one =
+            |partition: &TopicPartition| argument("topic", &format!("{}:{}", partition.topic, partition.partition));
+
+        let (advice, command) = match self {
+            Self::OfflinePartition { partition } => (
+                "Start a broker that has a replica of the partition. This lists the replicas:",
+                format!(
+                    "topics describe {} --unavailable-partitions",
+                    argument("topic", &partition.topic)
+                ),
+            ),
+            Self::OffsetDeleted { partition, .. } | Self::OffsetBeyondEnd { partition, .. } => (
+                "Stop the consumers, and choose a new offset. With --execute, this resumes at the oldest record:",
+                format!("groups reset {group} {} --to-earliest", one(partition)),
+            ),
+            Self::OpenTransaction {
+                transactional_id: Some(id),
+                ..
+            } => (
+                "Let the producer finish, or wait for its transaction.timeout.ms. This aborts the transaction, and discards its records:",
+                format!(
+                    "transactions forceTerminateTransaction {}",
+                    argument("transactionalId", id)
+                ),
+            ),
+            Self::OpenTransaction { partition, .. } => (
+                "No coordinator shows the transaction to this user. If this reports it as hanging, end it with 'kt transactions abort':",
+                format!(
+                    "transactions find-hanging {} --partition {}",
+                    argument("topic", &partition.topic),
+                    partition.partition
+                ),
+            ),
+            Self::UnfinishedRebalance { .. } => (
+                "A member that has stopped polling delays a rebalance for up to max.poll.interval.ms. Restart it. This lists the members:",
+                members,
+            ),
+            Self::RepeatedRebalances { .. } => (
+                "Look for consumers that crash or exceed max.poll.interval.ms. A lower max.poll.records often helps. This lists the members:",
+                members,
+            ),
+            Self::NoMembers => (
+                "Start the application, or check its log for why it stopped. This shows when it resumes:",
+                format!("groups describe {group}"),
+            ),
+            Self::StuckRecord {
+                partition,
+                offset,
+                can_skip: true,
+                ..
+            } => (
+                "Check the consumer's log: it may fail on this record or a later one in its batch, or wait for something else. To skip the record, stop the consumers and run this with --execute:",
+                format!("groups reset {group} {} --to-offset {}", one(partition), offset + 1),
+            ),
+            Self::StuckRecord { .. } => (
+                "Check that the consumers poll and acknowledge their records. This lists them:",
+                members,
+            ),
+            Self::Unassigned { partition } => (
+                "Check the consumers' subscriptions. If the group no longer needs the topic, this removes the leftover offset:",
+                format!("groups delete-offsets {group} {}", one(partition)),
+            ),
+            Self::HotPartition { partition, .. } => (
+                "More consumers will not help, because only one reads a partition. Spread the keys. This finds the hot keys:",
+                format!("analyze {}", argument("topic", &partition.topic)),
+            ),
+            Self::TooSlow { .. } => (
+                "Add consumers, up to one per partition, or make them faster. This shows the partitions of each:",
+                members,
+            ),
+        };
+        Remedy {
+            advice,
+            command: format!("kt {command}"),
+        }
+    }
+}
+
+/// A name that begins with a dash must not become an option.
+fn argument(option: &str, value: &str) -> String {
+    let separator = if value.starts_with('-') { '=' } else { ' ' };
+    format!("--{option}{separator}{}", shell_word(value))
+}
+
+/// The evidence.
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::OfflinePartition { partition } => write!(f, "{partition} is offline: it has no leader."),
+            Self::OffsetDeleted { partition, offsets } => write!(
+                f,
+                "The committed offset is {offsets} before the start of {partition}, so unread records were deleted."
+            ),
+            Self::OffsetBeyondEnd { partition, offset, end } => write!(
+                f,
+                "The committed offset {offset} is beyond the end of {partition}, which is {end}."
+            ),
+            Self::OpenTransaction {
+                partition,
+                offset,
+                transactional_id,
+            } => {
+                let owner = transactional_id
+                    .as_ref()
+                    .map(|id| format!(" of '{id}'"))
+                    .unwrap_or_default();
+                write!(
+                    f,
+                    "An open transaction{owner} blocks read_committed consumers of {partition} at offset {offset}."
+                )
+            }
+            Self::UnfinishedRebalance { observed_ms } => {
+                write!(f, "A rebalance has not finished in {}.", short_duration(*observed_ms))
+            }
+            Self::RepeatedRebalances { times, observed_ms } => write!(
+                f,
+                "The group rebalanced {times} times in {}.",
+                short_duration(*observed_ms)
+            ),
+            Self::NoMembers => f.write_str("The group has unread records, but no members."),
+            Self::StuckRecord {
+                partition,
+                offset,
+                standing_ms,
+                consumer,
+                knows_commit_interval,
+                ..
+            } => {
+                write!(
+                    f,
+                    "The group has not got past offset {offset} of {partition} for {}.",
+                    short_duration(*standing_ms)
+                )?;
+                if let Some(consumer) = consumer {
+                    write!(f, " Its consumer is {consumer}.")?;
+                }
+                if !knows_commit_interval {
+                    f.write_str(" A healthy consumer that commits less often would look the same.")?;
+                }
+                Ok(())
+            }
+            Self::Unassigned { partition } => {
+                write!(f, "{partition} has unread records, but is not assigned to any member.")
+            }
+            Self::HotPartition {
+                partition,
+                percent,
+                lag,
+            } => write!(
+                f,
+                "{partition} is a hot partition: it gets {percent}% of the topic's records, and its lag is {lag}."
+            ),
+            Self::TooSlow { received, consumed } => write!(
+                f,
+                "The group is falling behind: it consumed {consumed} records while {received} arrived."
+            ),
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! Gathers what a group did during the observation, and what lies ahead of it where it did not move.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use kt_client::admin::{Admin, Ahead, IsolationLevel, ListTransactionsOptions, OffsetSpec};
+use kt_client::{ApiError, ConnectConfig};
+use kt_formats::TopicPartition;
+
+use super::membership::{self, Membership};
+use crate::lag::{self, Group, PartitionLag, Report, Tracker};
+
+#[derive(Debug, Default)]
+pub struct Evidence {
+    /// At the end of the observation.
+    pub group: Group,
+    pub now_ms: i64,
+    pub observed_ms: i64,
+    pub membership: Membership,
+    pub partitions: Vec<Progress>,
+    /// The offsets that each partition of the group's topics has received during the observation, and that it holds.
+    pub traffic: BTreeMap<TopicPartition, Traffic>,
+    pub gaps: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Traffic {
+    pub received: i64,
+    pub retained: i64,
+}
+
+#[derive(Debug)]
+pub struct Progress {
+    pub before: PartitionLag,
+    pub after: PartitionLag,
+    pub is_offline: bool,
+    /// Known only where the group stands still.
+    pub next: Option<Next>,
+}
+
+/// What the group would read next.
+#[derive(Clone, Debug)]
+pub enum Next {
+    Record(i64),
+    OpenTransaction {
+        offset: i64,
+        transactional_id: Option<String>,
+    },
+}
+
+impl Progress {
+    pub fn consumed(&self) -> i64 {
+        let both = self.before.committed().zip(self.after.committed());
+        both.map_or(0, |(before, after)| (after - before).max(0))
+    }
+
+    pub fn stands_still(&self) -> bool {
+        self.before.offset == self.after.offset && self.before.lag > Some(0) && self.after.lag >= self.before.lag
+    }
+}
+
+pub async fn gather(
+    admin: &Admin,
+    connect: &ConnectConfig,
+    name: &str,
+    observation: Duration,
+) -> Result<Option<Evidence>, ApiError> {
+    let options = lag::Options {
+        groups: Some([name.to_owned()].into()),
+        ..lag::Options::default()
+    };
+    let prompt = admin.with_timeout(options.limit);
+    let mut tracker = Tracker::new(admin, connect, options);
+
+    let before = tracker.round().await?;
+    let Some(group) = before.group(name) else {
+        return Ok(None);
+    };
+    let has_caught_up = group.lag() == Some(0) && matches!(group.state, Some("Stable" | "Empty"));
+    if has_caught_up || group.state.is_none() {
+        return Ok(compare(&before, &before, name));
+    }
+
+    let membership = membership::watch(admin, group, observation).await?;
+    let after = tracker.round().await?;
+    let Some(mut evidence) = compare(&before, &after, name) else {
+        return Ok(None);
+    };
+
+    evidence.membership = membership;
+    look_ahead(&prompt, &after, &mut evidence).await;
+    Ok(Some(evidence))
+}
+
+fn compare(before: &Report, after: &Report, name: &str) -> Option<Evidence> {
+    let earlier = &before.group(name)?.partitions;
+    let group = after.group(name)?;
+    let mut evidence = Evidence {
+        group: group.clone(),
+        now_ms: after.time_ms,
+        observed_ms: after.time_ms - before.time_ms,
+        gaps: after.gaps.clone(),
+        ..Evidence::default()
+    };
+
+    for row in &group.partitions {
+        let found = earlier.binary_search_by(|other| other.partition.cmp(&row.partition));
+        evidence.partitions.push(Progress {
+            before: found.map_or_else(
+                |_| PartitionLag::unknown(row.partition.clone(), -1),
+                |index| earlier[index].clone(),
+            ),
+            after: row.clone(),
+            is_offline: after
+                .partition(&row.partition)
+                .is_some_and(|partition| partition.leader.is_none()),
+            next: None,
+        });
+    }
+
+    let traffic = |partition: TopicPartition| {
+        let log = after.partition(&partition)?;
+        let received = log.end? - before.partition(&partition)?.end?;
+        Some((
+            partition,
+            Traffic {
+                received,
+                retained: log.end? - log.start?,
+            },
+        ))
+    };
+    evidence.traffic = after
+        .topics
+        .iter()
+        .flat_map(lag::Topic::topic_partitions)
+        .filter_map(traffic)
+        .collect();
+
+    if after.sight.lacks_topics && group.members.is_empty() {
+        evidence
+            .gaps
+            .push("the group may have offsets in topics that this user is not allowed to describe".to_owned());
+    }
+    Some(evidence)
+}
+
+async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Evidence) {
+    let still: Vec<_> = evidence
+        .partitions
+        .iter_mut()
+        .filter(|progress| progress.stands_still())
+        .collect();
+    let positions: Vec<_> = still
+        .iter()
+        .map(|progress| (progress.after.partition.clone(), progress.after.offset))
+        .collect();
+    let latest: Vec<_> = positions
+        .iter()
+        .map(|(partition, _)| (partition.clone(), OffsetSpec::Latest))
+        .collect();
+
+    let stable_ends = admin.list_offsets(&latest, IsolationLevel::ReadCommitted).await;
+    let ahead = admin.look_ahead(&positions, IsolationLevel::ReadCommitted).await;
+
+    for ((progress, (partition, stable_end)), (_, ahead)) in still.into_iter().zip(stable_ends).zip(ahead) {
+        let stable_end = match stable_end {
+            Ok(found) => found.offset,
+            Err(e) => {
+                evidence.gaps.push(format!(
+                    "cannot look for open transactions in {partition}: {}",
+                    e.text()
+                ));
+                continue;
+            }
+        };
+
+        let committed = progress.after.offset;
+        let (next, is_at_stable_end) = match ahead {
+            Ok(Ahead::Record { offset, .. } | Ahead::Nothing { until: offset } | Ahead::Unseen { from: offset }) => {
+                (offset.max(committed), offset >= stable_end)
+            }
+            // Without the Read permission, allow for the marker of the previous transaction.
+            Err(_) => (committed, committed + 1 >= stable_end),
+        };
+
+        // A group that is beyond the last stable offset reads uncommitted records.
+        let has_transaction = Some(stable_end) < report.partition(&partition).and_then(|log| log.end);
+        progress.next = Some(if has_transaction && is_at_stable_end && committed <= stable_end {
+            Next::OpenTransaction {
+                offset: stable_end,
+                transactional_id: None,
+            }
+        } else {
+            Next::Record(next)
+        });
+    }
+
+    name_transactions(admin, &mut evidence.partitions).await;
+}
+
+/// A transaction stays without a name if its coordinator has forgotten it, or if the user lacks a permission.
+async fn name_transactions(admin: &Admin, partitions: &mut [Progress]) {
+    let mut blocked = Vec::new();
+    let mut names = Vec::new();
+    for progress in partitions {
+        if let Some(Next::OpenTransaction { transactional_id, .. }) = &mut progress.next {
+            blocked.push(progress.after.partition.clone());
+            names.push(transactional_id);
+        }
+    }
+    if blocked.is_empty() {
+        return;
+    }
+
+    let ongoing = ListTransactionsOptions {
+        states: vec!["Ongoing".to_owned()],
+        ..ListTransactionsOptions::default()
+    };
+    let (producers, listed) = tokio::join!(
+        admin.describe_producers(&blocked, None),
+        admin.list_transactions(&ongoing)
+    );
+    let ids: BTreeMap<i64, String> = listed
+        .unwrap_or_default()
+        .into_iter()
+        .flat_map(|(_, of_broker)| of_broker.unwrap_or_default())
+        .map(|transaction| (transaction.producer_id, transaction.transactional_id))
+        .collect();
+
+    for (name, (_, producers)) in names.into_iter().zip(producers) {
+        let open = producers
+            .iter()
+            .flatten()
+            .filter(|producer| producer.current_transaction_start_offset.is_some());
+        let oldest = open.min_by_key(|producer| producer.current_transaction_start_offset);
+        *name = oldest.and_then(|producer| ids.get(&producer.producer_id).cloned());
+    }
+}

@@ -1,0 +1,55 @@
+//! Why a group makes no progress: `kt groups explain` and a group's page in the console.
+//!
+//! `evidence` watches the group for a while, `diagnosis` finds the causes without any I/O, and `cause` words them.
+
+mod cause;
+mod diagnosis;
+mod evidence;
+mod membership;
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+pub use cause::{Cause, Remedy};
+use kt_client::admin::Admin;
+use kt_client::{ApiError, ConnectConfig};
+use kt_formats::boxed;
+use kt_formats::check::Truth;
+
+/// Twice the default `auto.commit.interval.ms`.
+pub const DEFAULT_OBSERVATION: Duration = Duration::from_secs(10);
+
+/// It names topics, clients and transactional ids, but has no record data.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Explanation {
+    /// The lag and the progress, in a sentence.
+    pub summary: String,
+    /// The one to fix first comes first.
+    pub causes: Vec<Cause>,
+    /// What could not be checked, and why.
+    pub unknown: Vec<String>,
+}
+
+impl Explanation {
+    pub fn is_healthy(&self) -> Truth {
+        let unknown = self.unknown.iter().cloned().map(Truth::Unknown);
+        Truth::all(unknown.chain([Truth::known(self.causes.is_empty())]))
+    }
+}
+
+/// Watches a group for `observation`, unless it has caught up. `None` if there is no such group.
+///
+/// # Errors
+/// No broker responds.
+#[boxed]
+pub async fn explain(
+    admin: &Admin,
+    connect: &ConnectConfig,
+    group: &str,
+    observation: Duration,
+) -> Result<Option<Explanation>, ApiError> {
+    let evidence = evidence::gather(admin, connect, group, observation).await?;
+    Ok(evidence.as_ref().map(diagnosis::diagnose))
+}

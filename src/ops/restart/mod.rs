@@ -1,0 +1,129 @@
+//! Whether nodes can be stopped together without an outage: `kt brokers can-restart`.
+
+mod partitions;
+mod quorum;
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use kt_client::ApiError;
+use kt_client::admin::{Admin, DescribeClusterOptions};
+use kt_client::waits::list;
+use kt_formats::check::Truth;
+use kt_formats::{TopicPartition, boxed};
+
+use crate::{Names, health, identity, lag};
+
+/// What stopping the nodes would cause.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outage {
+    Offline(TopicPartition),
+    BelowMinIsr(TopicPartition),
+    Quorum,
+}
+
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Obstacle {
+    pub outage: Outage,
+    /// The replicas or voters that would stay in sync.
+    pub remaining: Vec<i32>,
+    pub needed: usize,
+    /// The other replicas or voters, which are down or behind.
+    pub lagging: Vec<i32>,
+}
+
+impl fmt::Display for Obstacle {
+    /// What would remove it.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.remaining.len() + self.lagging.len() >= self.needed {
+            return write!(f, "wait for {} to be in sync", list("node", &self.lagging));
+        }
+
+        f.write_str(match self.outage {
+            Outage::Offline(_) => "add a replica on another broker",
+            Outage::BelowMinIsr(_) => "add a replica, or lower min.insync.replicas",
+            Outage::Quorum => "a majority of the controllers must keep running",
+        })
+    }
+}
+
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Assessment {
+    pub obstacles: Vec<Obstacle>,
+    /// What could not be checked, and why.
+    pub unknown: BTreeSet<String>,
+}
+
+impl Assessment {
+    pub fn is_safe(&self) -> Truth {
+        let unknown = self.unknown.iter().cloned().map(Truth::Unknown);
+        Truth::all(unknown.chain([Truth::known(self.obstacles.is_empty())]))
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    #[error("the cluster has no broker or controller with the id {0}; see 'kt brokers list'")]
+    NoSuchNode(i32),
+    #[error(transparent)]
+    Request(#[from] ApiError),
+}
+
+/// Checks the cluster once.
+///
+/// # Errors
+/// An id is unknown, or no broker responds.
+#[boxed]
+pub async fn assess(
+    admin: &Admin,
+    stopping: &BTreeSet<i32>,
+    ignored_topics: Option<&Names>,
+) -> Result<Assessment, Error> {
+    let is_checked = |topic: &str| ignored_topics.is_none_or(|is_ignored| !is_ignored(topic));
+    let mut assessment = Assessment::default();
+
+    // A crashed broker stays in the ISR until its session expires, so only one that responds counts.
+    let cluster = admin.describe_cluster(DescribeClusterOptions::default()).await?;
+    let mut known: BTreeSet<i32> = cluster.nodes.iter().map(|node| node.id).collect();
+    let mut responding = known.clone();
+    for (node, _) in health::silent_brokers(admin, &cluster.nodes).await {
+        responding.remove(&node.id);
+    }
+
+    let has_controller = cluster.controller.is_some();
+    let voters = quorum::check(admin, stopping, has_controller, &mut assessment).await;
+
+    // This comes after the slow steps, so that the in-sync replicas are recent.
+    let metadata = identity::metadata(admin, None).await?;
+    let listed: BTreeSet<&str> = metadata
+        .topics
+        .iter()
+        .filter_map(|topic| Some(topic.name.as_ref()?.as_str()))
+        .collect();
+    let nodes = partitions::Nodes {
+        stopping,
+        responding: &responding,
+    };
+    partitions::check(admin, &metadata, &nodes, is_checked, &mut assessment).await;
+
+    let running: Vec<i32> = stopping.intersection(&known).copied().collect();
+    let may_be_hidden = |topic: &str| is_checked(topic) && !listed.contains(topic);
+    if let Truth::Unknown(why) = lag::sees_topics_on(admin, &running, may_be_hidden).await {
+        assessment.unknown.insert(why);
+    }
+
+    let all_partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
+    known.extend(
+        all_partitions
+            .flat_map(|partition| &partition.replica_nodes)
+            .map(|id| id.0),
+    );
+    known.extend(voters);
+    match stopping.difference(&known).next() {
+        Some(id) if assessment.unknown.is_empty() => Err(Error::NoSuchNode(*id)),
+        _ => Ok(assessment),
+    }
+}

@@ -1,0 +1,105 @@
+//! Finds the partitions that would go offline, or below `min.insync.replicas`.
+
+use std::collections::BTreeSet;
+
+use kt_client::admin::{Admin, ResourceType};
+use kt_formats::TopicPartition;
+use kt_formats::wire::messages::MetadataResponse;
+use kt_formats::wire::messages::metadata_response::MetadataResponsePartition;
+
+use super::{Assessment, Obstacle, Outage};
+use crate::configs::{TOPICS_AT_ONCE, configs, setting};
+
+pub struct Nodes<'a> {
+    pub stopping: &'a BTreeSet<i32>,
+    pub responding: &'a BTreeSet<i32>,
+}
+
+impl Nodes<'_> {
+    /// A replica that is out of sync can restart, because that makes nothing worse, and may be the cure.
+    fn affect(&self, partition: &MetadataResponsePartition) -> bool {
+        partition.leader_id.0 >= 0 && partition.isr_nodes.iter().any(|id| self.stopping.contains(&id.0))
+    }
+
+    fn obstacle(&self, topic: &str, partition: &MetadataResponsePartition, min_isr: usize) -> Option<Obstacle> {
+        let is_in_sync =
+            |id: &i32| self.responding.contains(id) && partition.isr_nodes.iter().any(|member| member.0 == *id);
+        let others = partition
+            .replica_nodes
+            .iter()
+            .map(|id| id.0)
+            .filter(|id| !self.stopping.contains(id));
+        let (remaining, lagging): (Vec<_>, Vec<_>) = others.partition(is_in_sync);
+
+        let name = TopicPartition::new(topic, partition.partition_index);
+        let outage = match remaining.len() {
+            0 => Outage::Offline(name),
+            in_sync if in_sync < min_isr => Outage::BelowMinIsr(name),
+            _ => return None,
+        };
+        Some(Obstacle {
+            outage,
+            remaining,
+            needed: min_isr,
+            lagging,
+        })
+    }
+}
+
+pub async fn check(
+    admin: &Admin,
+    metadata: &MetadataResponse,
+    nodes: &Nodes<'_>,
+    is_checked: impl Fn(&str) -> bool,
+    assessment: &mut Assessment,
+) {
+    let mut affected = Vec::new();
+    for topic in &metadata.topics {
+        let name = topic.name.as_ref().map_or("", |name| name.as_str());
+        if !is_checked(name) {
+            continue;
+        }
+        if topic.partitions.is_empty() {
+            assessment
+                .unknown
+                .insert(format!("the cluster reports no partitions for {name}"));
+        }
+
+        let mut partitions: Vec<_> = topic
+            .partitions
+            .iter()
+            .filter(|partition| nodes.affect(partition))
+            .collect();
+        partitions.sort_by_key(|partition| partition.partition_index);
+        if !partitions.is_empty() {
+            affected.push((name, partitions));
+        }
+    }
+    affected.sort_by_key(|(name, _)| *name);
+
+    for chunk in affected.chunks(TOPICS_AT_ONCE) {
+        let names: Vec<String> = chunk.iter().map(|(name, _)| name.to_string()).collect();
+
+        for ((name, partitions), entries) in chunk.iter().zip(configs(admin, ResourceType::Topic, &names).await) {
+            let min_isr = entries
+                .as_ref()
+                .ok()
+                .and_then(|entries| setting(entries, "min.insync.replicas")?.parse().ok());
+            if min_isr.is_none() {
+                let why = entries
+                    .as_ref()
+                    .err()
+                    .map_or("the cluster does not report it", |e| e.text());
+                assessment
+                    .unknown
+                    .insert(format!("cannot read min.insync.replicas of {name}: {why}"));
+            }
+
+            for partition in partitions {
+                assessment
+                    .obstacles
+                    .extend(nodes.obstacle(name, partition, min_isr.unwrap_or(1)));
+            }
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! Checks that a majority of the KRaft controllers would remain.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use kt_client::ApiError;
+use kt_client::admin::{Admin, QuorumInfo};
+use kt_formats::Backoff;
+
+use super::{Assessment, Obstacle, Outage};
+
+/// Kafka's default `controller.quorum.fetch.timeout.ms`. A healthy voter fetches four times as often.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(2);
+
+#[derive(Debug, thiserror::Error)]
+enum Unknown {
+    #[error("the cluster has no active controller")]
+    NoLeader,
+    #[error("this release of Kafka does not report whether its controllers are in sync")]
+    NoTimestamps,
+    #[error("cannot describe the controller quorum: {}", .0.text())]
+    Request(#[from] ApiError),
+}
+
+/// Returns the ids of the nodes that the quorum knows.
+pub async fn check(
+    admin: &Admin,
+    stopping: &BTreeSet<i32>,
+    has_controller: bool,
+    assessment: &mut Assessment,
+) -> Vec<i32> {
+    let mut ids = Vec::new();
+
+    let outcome = match admin.describe_metadata_quorum().await {
+        Ok(quorum) => {
+            ids.extend(
+                quorum
+                    .voters
+                    .iter()
+                    .chain(&quorum.observers)
+                    .map(|node| node.replica_id),
+            );
+            await_majority(admin, quorum, stopping).await
+        }
+        Err(e) if !admin.tolerates(&e) => Err(e.into()),
+        // With ZooKeeper, any other broker takes over as the controller.
+        Err(_) if has_controller => Ok(None),
+        Err(_) => Err(Unknown::NoLeader),
+    };
+
+    match outcome {
+        Ok(obstacle) => assessment.obstacles.extend(obstacle),
+        Err(why) => drop(assessment.unknown.insert(why.to_string())),
+    }
+    ids
+}
+
+/// A voter that was stopped a moment ago still looks recent. So only one that catches up during this check counts.
+async fn await_majority(
+    admin: &Admin,
+    mut quorum: QuorumInfo,
+    stopping: &BTreeSet<i32>,
+) -> Result<Option<Obstacle>, Unknown> {
+    let leader = quorum
+        .voters
+        .iter()
+        .find(|voter| voter.replica_id == quorum.leader_id)
+        .ok_or(Unknown::NoLeader)?;
+    let Some(start_ms) = leader.last_fetch_timestamp else {
+        let stops_voter = quorum.voters.iter().any(|voter| stopping.contains(&voter.replica_id));
+        return if stops_voter {
+            Err(Unknown::NoTimestamps)
+        } else {
+            Ok(None)
+        };
+    };
+
+    let started = Instant::now();
+    let mut backoff = Backoff::up_to(Duration::from_millis(100));
+    loop {
+        let is_last_try = started.elapsed() >= FETCH_TIMEOUT;
+        quorum = admin.describe_metadata_quorum().await?;
+
+        let obstacle = without(&quorum, stopping, start_ms);
+        if obstacle.remaining.len() >= obstacle.needed {
+            return Ok(None);
+        }
+        if obstacle.lagging.is_empty() || is_last_try {
+            return Ok(Some(obstacle));
+        }
+        backoff.pause().await;
+    }
+}
+
+fn without(quorum: &QuorumInfo, stopping: &BTreeSet<i32>, start_ms: i64) -> Obstacle {
+    let mut obstacle = Obstacle {
+        outage: Outage::Quorum,
+        remaining: Vec::new(),
+        needed: quorum.voters.len() / 2 + 1,
+        lagging: Vec::new(),
+    };
+
+    for voter in quorum
+        .voters
+        .iter()
+        .filter(|voter| !stopping.contains(&voter.replica_id))
+    {
+        if voter.replica_id == quorum.leader_id || voter.last_caught_up_timestamp > Some(start_ms) {
+            obstacle.remaining.push(voter.replica_id);
+        } else {
+            obstacle.lagging.push(voter.replica_id);
+        }
+    }
+    obstacle
+}
