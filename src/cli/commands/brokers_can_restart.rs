@@ -36,6 +36,7 @@ pub static TOOL: Tool = Tool {
 crate::options! {
     BROKER = Opt::value("broker", "ID").help("A broker or controller. Several are checked as if they stopped together."),
     IGNORE_TOPICS = Opt::value("ignore-topics", "REGEX").help("Accept an outage of the topics whose whole name matches."),
+    IGNORE_QUORUM = Opt::flag("ignore-quorum").help("Accept an outage of the controller quorum, as in a cluster with one controller."),
     WAIT = opts::WAIT.help("Wait up to this long until the restart is safe, e.g. 10m. By default, kt checks once."),
     BOOTSTRAP_SERVER = nouns::BOOTSTRAP_SERVER,
     COMMAND_CONFIG = nouns::COMMAND_CONFIG,
@@ -63,7 +64,10 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let options = &line.options;
     let stopping = node_ids(options)?;
-    let ignored = names(opt::IGNORE_TOPICS.name, options.value(opt::IGNORE_TOPICS)?)?;
+    let ignored = restart::Ignored {
+        topics: names(opt::IGNORE_TOPICS.name, options.value(opt::IGNORE_TOPICS)?)?,
+        quorum: options.has(opt::IGNORE_QUORUM),
+    };
     let limit = patience::given(&ui.common)?.unwrap_or_default();
 
     let started = Instant::now();
@@ -74,7 +78,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut backoff = Backoff::new(Duration::from_millis(200), LONGEST_PAUSE);
     let mut reported = String::new();
     loop {
-        let outcome = restart::assess(&admin, &stopping, ignored.as_ref()).await;
+        let outcome = restart::assess(&admin, &stopping, &ignored).await;
         let time_left = limit.saturating_sub(started.elapsed());
 
         let reason = match outcome {
@@ -83,7 +87,9 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
                 Truth::Unknown(why) if !time_left.is_zero() => why,
                 _ => return conclude(ui, &stopping, assessment),
             },
-            Err(restart::Error::Request(e)) if e.is_retriable() && !time_left.is_zero() => e.text().to_owned(),
+            Err(restart::Error::Request(e)) if e.is_retriable() && !time_left.is_zero() => {
+                kt_client::waits::obstacle(&e)
+            }
             Err(restart::Error::Request(e)) => return Err(e.into()),
             Err(other) => return Err(CliError::failed(other.to_string())),
         };

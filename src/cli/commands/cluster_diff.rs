@@ -34,6 +34,7 @@ pub static TOOL: Tool = Tool {
 
 crate::options! {
     CLUSTER = Opt::value("cluster", "CLUSTER").help("A context, or servers as HOST:PORT. Name two: 'kt cluster diff staging prod'."),
+    COMMAND_CONFIG = nouns::COMMAND_CONFIG.help("Client properties for both clusters."),
     CONFIG_A = Opt::value("config-a", "FILE").help("Client properties for the first cluster."),
     CONFIG_B = Opt::value("config-b", "FILE").help("Client properties for the second cluster."),
     TOPIC = Opt::value("topic", "TOPIC").help("Of the topics, only this one. Repeatable. By default, all that do not begin with '_'."),
@@ -53,10 +54,7 @@ static DIFFERENCES: Shape = Shape {
         table::text("name", "name of the setting, or why it could not be compared"),
         table::text("a", "its value in the first cluster, null if it is missing"),
         table::text("b", "its value in the second cluster, likewise"),
-        table::list(
-            "default_in",
-            "where the topic has the broker's default: a, b, both or neither",
-        ),
+        table::list("default_in", "where the value is a default: a, b, both or neither"),
     ],
 };
 
@@ -83,9 +81,10 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         .map(str::trim)
         .filter(|word| !word.is_empty());
 
+    let shared = options.value(opt::COMMAND_CONFIG)?;
     let clusters = [
-        open(ui, a, options.value(opt::CONFIG_A)?).await?,
-        open(ui, b, options.value(opt::CONFIG_B)?).await?,
+        open(ui, a, options.value(opt::CONFIG_A)?.or(shared)).await?,
+        open(ui, b, options.value(opt::CONFIG_B)?.or(shared)).await?,
     ];
     let (first, second) = tokio::try_join!(clusters[0].admin.cluster(), clusters[1].admin.cluster())?;
     if first.cluster_id == second.cluster_id && first.nodes == second.nodes {
@@ -94,6 +93,9 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 
     let comparing = diff::compare(&clusters, &topics, skipped.map(str::to_owned).collect());
     let comparison = ui.waiting("comparing the clusters", comparing).await;
+    for word in &comparison.unmatched {
+        ui.warn(&format!("--skip {word} matches nothing that was compared"))?;
+    }
     conclude(ui, [a, b], comparison)
 }
 
@@ -152,7 +154,7 @@ fn table_rows(comparison: &Comparison) -> Vec<Value> {
     let mut by_default = BTreeMap::<_, Vec<&Subject>>::new();
 
     for (subject, settings) in &comparison.differences {
-        if settings.iter().all(is_default) {
+        if subject.kind == diff::Kind::Config && settings.iter().all(is_default) {
             by_default.entry((&subject.name, settings)).or_default().push(subject);
         } else {
             rows.push(row(subject, settings));

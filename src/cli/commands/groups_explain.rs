@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 
 use kt_formats::check::Truth;
+use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, printable};
 use kt_ops::explain::{self, Cause, Explanation};
 use kt_ops::records::{self, Event, Partitions, Patience, Reader, Selection, Span};
@@ -76,13 +77,22 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let clients = Clients::open(ui, choice, Access::Read).await?;
 
     let watching = explain::explain(&clients.admin, &connect, group, observation);
-    let Some(explanation) = ui.waiting("watching the group", watching).await? else {
-        return Err(CliError::failed(format!(
-            "there is no group '{group}'; see 'kt groups list'"
-        )));
+    let explanation = match ui.waiting("watching the group", watching).await {
+        Ok(Some(explanation)) => explanation,
+        Ok(None) => {
+            return Err(CliError::failed(format!(
+                "there is no group '{group}'; see 'kt groups list'"
+            )));
+        }
+        Err(e) if e.code == ErrorCode::GROUP_AUTHORIZATION_FAILED => {
+            return Err(CliError::failed(format!(
+                "not authorized: this needs Describe on the group '{group}'"
+            )));
+        }
+        Err(e) => return Err(e.into()),
     };
 
-    let cluster_options = cluster_options(options);
+    let cluster_options = cluster_options(options, &ui.common);
     let mut rows: Vec<_> = explanation
         .causes
         .iter()
@@ -123,7 +133,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 }
 
 /// A suggested command must reach the same cluster. Passwords stay out of it.
-fn cluster_options(options: &Parsed) -> String {
+fn cluster_options(options: &Parsed, common: &Parsed) -> String {
     let mut text = String::new();
 
     for option in [
@@ -133,7 +143,8 @@ fn cluster_options(options: &Parsed) -> String {
         opts::VIA,
         opts::MAP,
     ] {
-        for value in options.values(option) {
+        let given = if common.has(option) { common } else { options };
+        for value in given.values(option) {
             let has_password = value
                 .split_once('@')
                 .is_some_and(|(login, _)| login.matches(':').count() > 1);
@@ -144,7 +155,7 @@ fn cluster_options(options: &Parsed) -> String {
             );
         }
     }
-    for property in options.values(opts::PROPERTY) {
+    for property in common.values(opts::PROPERTY) {
         let key = property.split('=').next().unwrap_or_default();
         text += &format!(" -X {}=HIDDEN", shell_word(key));
     }

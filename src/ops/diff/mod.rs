@@ -27,6 +27,22 @@ pub enum Kind {
 }
 
 impl Kind {
+    const ALL: [Self; 8] = [
+        Self::Topic,
+        Self::Partitions,
+        Self::Replicas,
+        Self::Config,
+        Self::Broker,
+        Self::Acl,
+        Self::Quota,
+        Self::Feature,
+    ];
+
+    /// In the singular or the plural.
+    fn is_named(self, word: &str) -> bool {
+        word.trim_end_matches('s') == self.name().trim_end_matches('s')
+    }
+
     pub fn name(self) -> &'static str {
         match self {
             Self::Topic => "topic",
@@ -54,7 +70,7 @@ pub struct Subject {
 #[non_exhaustive]
 pub struct Setting {
     pub value: String,
-    /// Whether it comes from the broker, and is not set for the topic.
+    /// Whether a topic has it from the broker, or a broker from Kafka's defaults.
     pub is_default: bool,
 }
 
@@ -89,6 +105,8 @@ pub struct Comparison {
     /// What could not be compared, and why.
     pub unknown: Vec<String>,
     pub topics_compared: usize,
+    /// Those of `skipped` that name nothing in either cluster.
+    pub unmatched: BTreeSet<String>,
     skipped: Vec<String>,
 }
 
@@ -98,11 +116,8 @@ impl Comparison {
         Truth::all(unknown.chain([Truth::known(self.differences.is_empty())]))
     }
 
-    /// Kinds may be named in the singular or the plural.
     fn skips(&self, kind: Kind) -> bool {
-        self.skipped
-            .iter()
-            .any(|word| word.trim_end_matches('s') == kind.name().trim_end_matches('s'))
+        self.skipped.iter().any(|word| kind.is_named(word))
     }
 
     /// What one cluster does not show is unknown, and not missing.
@@ -110,7 +125,7 @@ impl Comparison {
         for (cluster, result) in clusters.iter().zip(&results) {
             if let Err(e) = result {
                 self.unknown
-                    .push(format!("{}: cannot read {what}: {}", cluster.name, e.text()));
+                    .push(format!("{}: cannot read {what}: {}", cluster.name, crate::lag::why(e)));
             }
         }
 
@@ -120,8 +135,11 @@ impl Comparison {
 
     fn add(&mut self, [a, b]: [Settings; 2]) {
         for subject in a.0.keys().chain(b.0.keys()) {
+            self.unmatched.remove(&subject.name);
+
             let values = [a.0.get(subject), b.0.get(subject)];
             let is_equal = match values {
+                [Some(a), Some(b)] if subject.name.ends_with("cleanup.policy") => policies(a) == policies(b),
                 [Some(a), Some(b)] => mean_the_same(&a.value, &b.value),
                 // Each release of Kafka adds and removes configs.
                 _ => values.iter().flatten().all(|setting| setting.is_default),
@@ -135,6 +153,10 @@ impl Comparison {
     }
 }
 
+fn policies(setting: &Setting) -> BTreeSet<&str> {
+    setting.value.split(',').map(str::trim).collect()
+}
+
 /// The distinct values of a setting that each broker or partition has.
 fn distinct(values: impl IntoIterator<Item = impl ToString>) -> String {
     let values: BTreeSet<_> = values.into_iter().map(|value| value.to_string()).collect();
@@ -144,7 +166,11 @@ fn distinct(values: impl IntoIterator<Item = impl ToString>) -> String {
 /// `skipped` has kinds, and names of configs, quotas and features.
 #[boxed]
 pub async fn compare(clusters: &[Cluster; 2], topics: &Topics, skipped: Vec<String>) -> Comparison {
+    let names = skipped
+        .iter()
+        .filter(|word| !Kind::ALL.iter().any(|kind| kind.is_named(word)));
     let mut comparison = Comparison {
+        unmatched: names.cloned().collect(),
         skipped,
         ..Comparison::default()
     };

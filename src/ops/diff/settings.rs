@@ -1,5 +1,7 @@
 //! Reads the settings that belong to a whole cluster.
 
+use std::collections::BTreeMap;
+
 use futures_util::future::BoxFuture;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, ConfigEntry, ResourceType};
@@ -40,23 +42,28 @@ pub const PARTS: [Part; 4] = [
     },
 ];
 
-/// The broker configs that applications and new topics depend on. Most others describe the machine.
-const BROKER_KEYS: &[&str] = &[
-    "auto.create.topics.enable",
-    "compression.type",
+/// How the broker configs begin that applications and new topics depend on. Most others describe the machine.
+const BROKER_PREFIXES: &[&str] = &[
+    "auto.create.topics.",
+    "compression.",
+    "connections.max.",
     "default.replication.factor",
-    "delete.topic.enable",
-    "group.max.session.timeout.ms",
-    "group.min.session.timeout.ms",
+    "delete.topic.",
+    "fetch.max.bytes",
+    "group.",
     "log.cleanup.policy",
-    "log.message.timestamp.type",
+    "log.message.timestamp.",
     "log.retention.bytes",
-    "log.retention.ms",
+    "max.connection",
     "message.max.bytes",
     "min.insync.replicas",
     "num.partitions",
+    "offset.metadata.",
     "offsets.retention.minutes",
+    "producer.id.expiration.ms",
+    "socket.request.max.bytes",
     "transaction.max.timeout.ms",
+    "transactional.id.",
     "unclean.leader.election.enable",
 ];
 
@@ -67,17 +74,21 @@ async fn brokers(admin: &Admin) -> Result<Settings, ApiError> {
         .into_iter()
         .collect::<Result<_, _>>()?;
 
-    let mut settings = Settings::default();
-    for key in BROKER_KEYS {
-        let value = |entries: &Vec<ConfigEntry>| match *key {
-            "log.retention.ms" => retention_ms(entries).map(|ms| ms.to_string()),
-            _ => setting(entries, key).map(str::to_owned),
-        };
-        let values = brokers
-            .iter()
-            .map(|entries| value(entries).unwrap_or("not reported".to_owned()));
-        settings.add(Kind::Broker, "cluster", key, distinct(values));
+    let mut by_name = BTreeMap::<&str, Vec<&ConfigEntry>>::new();
+    for entry in brokers.iter().flatten() {
+        if BROKER_PREFIXES.iter().any(|prefix| entry.name.starts_with(prefix)) {
+            by_name.entry(&entry.name).or_default().push(entry);
+        }
     }
+
+    let mut settings = Settings::default();
+    for (name, entries) in by_name {
+        let values = distinct(entries.iter().map(|entry| entry.value.as_deref().unwrap_or_default()));
+        settings.add(Kind::Broker, "cluster", name, values).is_default = entries.iter().all(|entry| entry.is_default());
+    }
+
+    let retentions = brokers.iter().filter_map(|entries| retention_ms(entries));
+    settings.add(Kind::Broker, "cluster", "log.retention.ms", distinct(retentions));
     Ok(settings)
 }
 

@@ -35,7 +35,6 @@ pub enum Cause {
         times: usize,
         observed_ms: i64,
     },
-    NoMembers,
     StuckRecord {
         partition: TopicPartition,
         offset: i64,
@@ -44,6 +43,13 @@ pub enum Cause {
         knows_commit_interval: bool,
         /// A share group cannot be reset to an offset.
         can_skip: bool,
+    },
+    NeverCommitted {
+        partition: TopicPartition,
+        offset: i64,
+    },
+    NoMembers {
+        oldest_unread: Option<(TopicPartition, i64)>,
     },
     Unassigned {
         partition: TopicPartition,
@@ -75,7 +81,8 @@ impl Cause {
             Self::OffsetDeleted { .. } | Self::OffsetBeyondEnd { .. } => "offset-out-of-range",
             Self::OpenTransaction { .. } => "open-transaction",
             Self::UnfinishedRebalance { .. } | Self::RepeatedRebalances { .. } => "rebalancing",
-            Self::NoMembers => "no-members",
+            Self::NoMembers { .. } => "no-members",
+            Self::NeverCommitted { .. } => "never-committed",
             Self::StuckRecord { .. } => "stuck-record",
             Self::Unassigned { .. } => "unassigned-partition",
             Self::HotPartition { .. } => "hot-partition",
@@ -92,18 +99,21 @@ impl Cause {
             | Self::OpenTransaction { partition, .. }
             | Self::StuckRecord { partition, .. }
             | Self::Unassigned { partition }
+            | Self::NeverCommitted { partition, .. }
             | Self::HotPartition { partition, .. } => Some(partition),
-            Self::UnfinishedRebalance { .. }
-            | Self::RepeatedRebalances { .. }
-            | Self::NoMembers
-            | Self::TooSlow { .. } => None,
+            Self::NoMembers { oldest_unread } => oldest_unread.as_ref().map(|(partition, _)| partition),
+            Self::UnfinishedRebalance { .. } | Self::RepeatedRebalances { .. } | Self::TooSlow { .. } => None,
         }
     }
 
     /// The record to show with it.
     pub fn record(&self) -> Option<(&TopicPartition, i64)> {
         match self {
-            Self::StuckRecord { partition, offset, .. } => Some((partition, *offset)),
+            Self::StuckRecord { partition, offset, .. }
+            | Self::NeverCommitted { partition, offset }
+            | Self::NoMembers {
+                oldest_unread: Some((partition, offset)),
+            } => Some((partition, *offset)),
             _ => None,
         }
     }
@@ -137,7 +147,7 @@ impl Cause {
                 ),
             ),
             Self::OpenTransaction { partition, .. } => (
-                "No coordinator shows the transaction to this user. If this reports it as hanging, end it with 'kt transactions abort':",
+                "kt cannot find its transactional id, which takes Kafka 3.0, Read on the topic and Describe on the id. If this reports it as hanging, end it with 'kt transactions abort':",
                 format!(
                     "transactions find-hanging {} --partition {}",
                     argument("topic", &partition.topic),
@@ -145,14 +155,18 @@ impl Cause {
                 ),
             ),
             Self::UnfinishedRebalance { .. } => (
-                "A member that has stopped polling delays a rebalance for up to max.poll.interval.ms. Restart it. This lists the members:",
+                "A member that has stopped polling delays a rebalance for up to max.poll.interval.ms. Find it in the consumers' logs, and restart it. This lists the members:",
                 members,
             ),
             Self::RepeatedRebalances { .. } => (
                 "Look for consumers that crash or exceed max.poll.interval.ms. A lower max.poll.records often helps. This lists the members:",
                 members,
             ),
-            Self::NoMembers => (
+            Self::NeverCommitted { partition, offset } => (
+                "This is harmless with auto.offset.reset=latest, until a new record arrives. Otherwise, check the consumer's log for a failure in its first batch. To skip the first record, stop the consumers and run this with --execute:",
+                format!("groups reset {group} {} --to-offset {}", one(partition), offset + 1),
+            ),
+            Self::NoMembers { .. } => (
                 "Start the application, or check its log for why it stopped. This shows when it resumes:",
                 format!("groups describe {group}"),
             ),
@@ -202,7 +216,7 @@ impl fmt::Display for Cause {
             Self::OfflinePartition { partition } => write!(f, "{partition} is offline: it has no leader."),
             Self::OffsetDeleted { partition, offsets } => write!(
                 f,
-                "The committed offset is {offsets} before the start of {partition}, so unread records were deleted."
+                "{offsets} offsets of {partition} were deleted before the group had committed them."
             ),
             Self::OffsetBeyondEnd { partition, offset, end } => write!(
                 f,
@@ -230,7 +244,17 @@ impl fmt::Display for Cause {
                 "The group rebalanced {times} times in {}.",
                 short_duration(*observed_ms)
             ),
-            Self::NoMembers => f.write_str("The group has unread records, but no members."),
+            Self::NoMembers { oldest_unread: None } => f.write_str("The group has no members."),
+            Self::NoMembers {
+                oldest_unread: Some((partition, offset)),
+            } => write!(
+                f,
+                "The group has no members. Its oldest unread record is at offset {offset} of {partition}."
+            ),
+            Self::NeverCommitted { partition, offset } => write!(
+                f,
+                "The group has never committed in {partition}, whose first record is at offset {offset}."
+            ),
             Self::StuckRecord {
                 partition,
                 offset,

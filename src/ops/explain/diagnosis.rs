@@ -1,23 +1,18 @@
 //! Decides which causes the evidence supports.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::waits::brief;
 use kt_formats::TopicPartition;
 
-use super::evidence::{Evidence, Next, Progress, Traffic};
+use super::evidence::{Evidence, Traffic};
+use super::progress::{Next, Progress, median};
 use super::{Cause, Explanation};
 use crate::lag;
 use crate::time::short_duration;
 
 /// Replacing one consumer takes two rebalances.
 const REPEATED_REBALANCES: usize = 3;
-
-/// A group stands still once it has missed this many of its usual commits.
-const MISSED_COMMITS: i64 = 3;
-
-/// Kafka's default `max.poll.interval.ms`. No history of commits excuses a longer pause.
-const LONGEST_PAUSE_MS: i64 = 300_000;
 
 /// A hot partition has this many times the traffic, and the lag, of its topic's median partition.
 const HOT_FACTOR: i64 = 3;
@@ -39,54 +34,88 @@ pub fn diagnose(evidence: &Evidence) -> Explanation {
 
     Explanation {
         summary: summary(evidence),
+        unknown: unknown(evidence, &causes),
         causes,
-        unknown: unknown(evidence),
     }
 }
 
 fn summary(evidence: &Evidence) -> String {
+    let lag = match evidence.group.lag() {
+        Some(0) => return "it has caught up".to_owned(),
+        Some(lag) => lag.to_string(),
+        None => "not known".to_owned(),
+    };
     let consumed: i64 = evidence.partitions.iter().map(Progress::consumed).sum();
+    let mut text = format!(
+        "its lag is {lag}, and its offsets advanced by {consumed} in {}",
+        short_duration(evidence.observed_ms)
+    );
 
-    match evidence.group.lag() {
-        None => "its lag is not known".to_owned(),
-        Some(0) => "it has caught up".to_owned(),
-        Some(lag) => format!(
-            "its lag is {lag}, and its offsets advanced by {consumed} in {}",
-            short_duration(evidence.observed_ms)
-        ),
-    }
-}
-
-fn unknown(evidence: &Evidence) -> Vec<String> {
-    let findings = &evidence.group.findings;
-    let mut unknown = evidence.gaps.clone();
-    unknown.extend(findings.of_group.iter().map(ToString::to_string));
-
-    let mut by_reason = BTreeMap::<String, Vec<&TopicPartition>>::new();
-    for progress in evidence
+    let waiting = evidence
         .partitions
         .iter()
-        .filter(|progress| progress.after.lag.is_none() || progress.before.lag.is_none())
-    {
-        let reason = match findings.causes.get(&progress.after.partition) {
-            // These are among the gaps or the causes.
-            Some(lag::Cause::NoEnd | lag::Cause::BeyondEnd { .. }) => continue,
-            Some(cause) if cause.hides_lag() => cause.to_string(),
-            _ if progress.after.lag == Some(0) || progress.before.offset != progress.after.offset => continue,
-            _ => "the progress could not be measured".to_owned(),
-        };
-        by_reason.entry(reason).or_default().push(&progress.after.partition);
+        .filter(|progress| progress.stands_still() && waits_its_turn(evidence, progress));
+    let waiting: Vec<_> = waiting.map(|progress| &progress.after.partition).collect();
+    if !waiting.is_empty() {
+        text += &format!(
+            "; {} did not advance, while the same consumer worked on another backlog",
+            brief(&waiting)
+        );
     }
+    text
+}
+
+/// What the causes do not explain.
+fn unknown(evidence: &Evidence, causes: &[Cause]) -> Vec<String> {
+    let mut unknown = evidence.gaps.clone();
+    unknown.extend(evidence.group.findings.of_group.iter().map(ToString::to_string));
+
+    let explained: BTreeSet<_> = causes.iter().filter_map(Cause::partition).collect();
+    let is_deserted = causes.iter().any(|cause| matches!(cause, Cause::NoMembers { .. }));
+
+    let mut by_reason = BTreeMap::<String, Vec<&TopicPartition>>::new();
+    for progress in &evidence.partitions {
+        let partition = &progress.after.partition;
+        if !is_deserted
+            && !explained.contains(partition)
+            && let Some(reason) = doubt(evidence, progress)
+        {
+            by_reason.entry(reason).or_default().push(partition);
+        }
+    }
+
     unknown.extend(
         by_reason
             .iter()
-            .map(|(reason, partitions)| format!("{reason} in {}", brief(partitions))),
+            .map(|(reason, partitions)| format!("{}: {reason}", brief(partitions))),
     );
-
-    if unknown.is_empty() && evidence.group.lag().is_none() {
-        unknown.extend(evidence.group.reason());
+    if evidence.group.state.is_none() && unknown.is_empty() {
+        unknown.push("the coordinator does not respond".to_owned());
     }
     unknown
+}
+
+/// Why a partition without a cause cannot be called healthy.
+fn doubt(evidence: &Evidence, progress: &Progress) -> Option<String> {
+    let Progress { before, after, .. } = progress;
+    if after.lag == Some(0) || progress.stands_still() && waits_its_turn(evidence, progress) {
+        return None;
+    }
+
+    if after.lag.is_none() {
+        let cause = evidence.group.findings.causes.get(&after.partition);
+        Some(cause.map_or("the lag is not known".to_owned(), ToString::to_string))
+    } else if progress.stands_still() && progress.is_usual_pause() {
+        let minutes = progress.allowed_pause_ms()?.unsigned_abs().div_ceil(60_000);
+        Some(format!(
+            "no progress, but the group has paused as long before; try --for {minutes}m"
+        ))
+    } else if after.offset < before.offset {
+        Some("the offset went back, as after a reset or in a retry loop; try a longer --for".to_owned())
+    } else {
+        let is_unmeasured = after.offset == before.offset && before.lag != Some(0) && after.lag >= before.lag;
+        is_unmeasured.then(|| "no progress was seen".to_owned())
+    }
 }
 
 fn of_members(evidence: &Evidence) -> Option<Cause> {
@@ -98,19 +127,45 @@ fn of_members(evidence: &Evidence) -> Option<Cause> {
             observed_ms: evidence.observed_ms,
         });
     }
-    if membership.rebalances >= REPEATED_REBALANCES {
+
+    let scale_outs = if has_moved(evidence) { membership.growth } else { 0 };
+    if membership.rebalances >= REPEATED_REBALANCES + scale_outs {
         return Some(Cause::RepeatedRebalances {
             times: membership.rebalances,
             observed_ms: evidence.observed_ms,
         });
     }
 
+    if !group.members.is_empty() || has_standalone_consumers(evidence) {
+        return None;
+    }
+
     let has_work = |progress: &Progress| {
-        let is_unread = group.findings.causes.get(&progress.after.partition) == Some(&lag::Cause::NeverCommitted);
-        is_unread || progress.after.lag > Some(0)
+        if progress.stands_still() {
+            progress.next.is_some()
+        } else {
+            progress.after.lag > Some(0)
+        }
     };
-    let is_deserted = group.members.is_empty() && !has_standalone_consumers(evidence);
-    (is_deserted && evidence.partitions.iter().any(has_work)).then_some(Cause::NoMembers)
+    let has_not_started = group.findings.of_group == Some(lag::Cause::NeverCommitted);
+    (has_not_started || evidence.partitions.iter().any(has_work)).then(|| Cause::NoMembers {
+        oldest_unread: oldest_unread(evidence),
+    })
+}
+
+/// An application that waits for its next restart may have crashed on this record.
+fn oldest_unread(evidence: &Evidence) -> Option<(TopicPartition, i64)> {
+    let oldest = evidence
+        .partitions
+        .iter()
+        .max_by_key(|progress| progress.after.lag_ms)?;
+
+    match oldest.next {
+        Some(Next::Record(offset)) if !evidence.membership.has_had_members => {
+            Some((oldest.after.partition.clone(), offset))
+        }
+        _ => None,
+    }
 }
 
 fn has_moved(evidence: &Evidence) -> bool {
@@ -122,7 +177,7 @@ fn has_standalone_consumers(evidence: &Evidence) -> bool {
     let commits_regularly = |progress: &Progress| {
         let silence_ms = progress.after.commits.last().map(|last| evidence.now_ms - last.time_ms);
         silence_ms
-            .zip(allowed_pause_ms(progress))
+            .zip(progress.allowed_pause_ms())
             .is_some_and(|(silence_ms, allowed_ms)| silence_ms < allowed_ms)
     };
 
@@ -149,9 +204,7 @@ fn of_partition(evidence: &Evidence, progress: &Progress) -> Option<Cause> {
         return hot_partition(evidence, progress);
     }
 
-    let standing_ms = standing_ms(evidence, progress);
-    let allowed_ms = allowed_pause_ms(progress);
-    if allowed_ms.is_some_and(|allowed_ms| standing_ms < allowed_ms) {
+    if progress.is_usual_pause() {
         return None;
     }
 
@@ -171,51 +224,35 @@ fn of_partition(evidence: &Evidence, progress: &Progress) -> Option<Cause> {
         Next::Record(_) if member.is_none() && group.state == Some("Stable") && membership.rebalances == 0 => {
             Some(Cause::Unassigned { partition })
         }
-        Next::Record(offset) => is_consumed.then(|| Cause::StuckRecord {
+        Next::Record(_) if !is_consumed || waits_its_turn(evidence, progress) => None,
+        Next::Record(offset) if progress.uncommitted_from.is_some() => {
+            Some(Cause::NeverCommitted { partition, offset })
+        }
+        Next::Record(offset) => Some(Cause::StuckRecord {
             partition,
             offset,
-            standing_ms,
+            standing_ms: progress.standing_ms(),
             consumer: member.map(|member| format!("{} on {}", member.client_id, member.host.trim_start_matches('/'))),
-            knows_commit_interval: allowed_ms.is_some(),
+            knows_commit_interval: progress.allowed_pause_ms().is_some(),
             can_skip: group.kind() != Some("share"),
         }),
     }
 }
 
-/// How long the next record has been waiting with the group right before it.
-fn standing_ms(evidence: &Evidence, progress: &Progress) -> i64 {
-    let row = &progress.after;
-    let arrival = row
-        .commits
+/// A consumer works through a backlog one partition at a time, so the others stand still meanwhile.
+fn waits_its_turn(evidence: &Evidence, progress: &Progress) -> bool {
+    let is_busy = |other: &Progress| {
+        let has_backlog = other.before.lag.max(other.after.lag) >= Some(other.consumed().max(2));
+        other.consumed() > 0 && has_backlog && other.after.lag > Some(0) && !other.stands_still()
+    };
+    let has_just_begun =
+        |other: &Progress| other.before.committed().is_none() && other.after.lag > Some(0) && !other.stands_still();
+
+    let mut of_member = evidence
+        .partitions
         .iter()
-        .rev()
-        .take_while(|commit| commit.offset == row.offset)
-        .last();
-
-    let since_arrival_ms = arrival.map_or(0, |commit| evidence.now_ms - commit.time_ms);
-    since_arrival_ms
-        .min(row.lag_ms.unwrap_or(i64::MAX))
-        .max(evidence.observed_ms)
-}
-
-/// `None` if too few commits are known to tell how often the group commits.
-fn allowed_pause_ms(progress: &Progress) -> Option<i64> {
-    let pauses: Vec<_> = progress
-        .after
-        .commits
-        .windows(2)
-        .map(|pair| pair[1].time_ms - pair[0].time_ms)
-        .collect();
-    if pauses.len() < 2 {
-        return None;
-    }
-    Some((MISSED_COMMITS * median(pauses)?).min(LONGEST_PAUSE_MS))
-}
-
-/// Of an even number of values, the lower one.
-fn median(mut values: Vec<i64>) -> Option<i64> {
-    values.sort_unstable();
-    values.get(values.len().checked_sub(1)? / 2).copied()
+        .filter(|other| other.after.member == progress.after.member);
+    of_member.any(|other| is_busy(other) || has_just_begun(other))
 }
 
 /// Between two commits, the lag of a healthy consumer rises to about what it commits at once.
@@ -266,7 +303,16 @@ fn too_slow(evidence: &Evidence) -> Option<Cause> {
     let received = traffic.map(|traffic| traffic.received).sum();
 
     // A partition whose commit is not due yet would count as unread.
-    let has_all_commits = !evidence.partitions.iter().any(Progress::stands_still);
-    (has_all_commits && received > consumed && is_backlog(evidence.group.lag()?, consumed))
+    let has_all_commits = evidence
+        .partitions
+        .iter()
+        .all(|progress| !progress.stands_still() || waits_its_turn(evidence, progress));
+    let lag = evidence
+        .partitions
+        .iter()
+        .filter_map(|progress| progress.after.lag)
+        .sum();
+
+    (has_all_commits && received > consumed && is_backlog(lag, consumed))
         .then_some(Cause::TooSlow { received, consumed })
 }

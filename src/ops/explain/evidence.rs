@@ -8,6 +8,7 @@ use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
 
 use super::membership::{self, Membership};
+use super::progress::{Next, Progress};
 use crate::lag::{self, Group, PartitionLag, Report, Tracker};
 
 #[derive(Debug, Default)]
@@ -29,35 +30,8 @@ pub struct Traffic {
     pub retained: i64,
 }
 
-#[derive(Debug)]
-pub struct Progress {
-    pub before: PartitionLag,
-    pub after: PartitionLag,
-    pub is_offline: bool,
-    /// Known only where the group stands still.
-    pub next: Option<Next>,
-}
-
-/// What the group would read next.
-#[derive(Clone, Debug)]
-pub enum Next {
-    Record(i64),
-    OpenTransaction {
-        offset: i64,
-        transactional_id: Option<String>,
-    },
-}
-
-impl Progress {
-    pub fn consumed(&self) -> i64 {
-        let both = self.before.committed().zip(self.after.committed());
-        both.map_or(0, |(before, after)| (after - before).max(0))
-    }
-
-    pub fn stands_still(&self) -> bool {
-        self.before.offset == self.after.offset && self.before.lag > Some(0) && self.after.lag >= self.before.lag
-    }
-}
+/// Enough commits to see a consumer fall back from the same offset twice.
+const COMMIT_WINDOW: usize = 100;
 
 pub async fn gather(
     admin: &Admin,
@@ -67,6 +41,10 @@ pub async fn gather(
 ) -> Result<Option<Evidence>, ApiError> {
     let options = lag::Options {
         groups: Some([name.to_owned()].into()),
+        rules: lag::Rules {
+            window: COMMIT_WINDOW,
+            ..lag::Rules::default()
+        },
         ..lag::Options::default()
     };
     let prompt = admin.with_timeout(options.limit);
@@ -77,6 +55,10 @@ pub async fn gather(
         return Ok(None);
     };
     let has_caught_up = group.lag() == Some(0) && matches!(group.state, Some("Stable" | "Empty"));
+    if group.state.is_none() {
+        // This gives the error itself, which the report has only as a sentence.
+        prompt.describe_consumer_groups(&[name.to_owned()]).await.remove(0).1?;
+    }
     if has_caught_up || group.state.is_none() {
         return Ok(compare(&before, &before, name));
     }
@@ -93,7 +75,8 @@ pub async fn gather(
 }
 
 fn compare(before: &Report, after: &Report, name: &str) -> Option<Evidence> {
-    let earlier = &before.group(name)?.partitions;
+    let first = before.group(name)?;
+    let earlier = &first.partitions;
     let group = after.group(name)?;
     let mut evidence = Evidence {
         group: group.clone(),
@@ -105,15 +88,25 @@ fn compare(before: &Report, after: &Report, name: &str) -> Option<Evidence> {
 
     for row in &group.partitions {
         let found = earlier.binary_search_by(|other| other.partition.cmp(&row.partition));
+        let log = after.partition(&row.partition);
+        let is_uncommitted = [first, group]
+            .iter()
+            .all(|group| group.findings.causes.get(&row.partition) == Some(&lag::Cause::NeverCommitted));
+
         evidence.partitions.push(Progress {
             before: found.map_or_else(
                 |_| PartitionLag::unknown(row.partition.clone(), -1),
                 |index| earlier[index].clone(),
             ),
             after: row.clone(),
-            is_offline: after
-                .partition(&row.partition)
-                .is_some_and(|partition| partition.leader.is_none()),
+            now_ms: evidence.now_ms,
+            observed_ms: evidence.observed_ms,
+            is_offline: log.is_some_and(|log| log.leader.is_none()),
+            uncommitted_from: if is_uncommitted {
+                log.and_then(|log| log.start)
+            } else {
+                None
+            },
             next: None,
         });
     }
@@ -152,7 +145,7 @@ async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Evidence) {
         .collect();
     let positions: Vec<_> = still
         .iter()
-        .map(|progress| (progress.after.partition.clone(), progress.after.offset))
+        .map(|progress| (progress.after.partition.clone(), progress.position()))
         .collect();
     let latest: Vec<_> = positions
         .iter()
@@ -168,13 +161,14 @@ async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Evidence) {
             Err(e) => {
                 evidence.gaps.push(format!(
                     "cannot look for open transactions in {partition}: {}",
-                    e.text()
+                    lag::why(&e)
                 ));
                 continue;
             }
         };
 
-        let committed = progress.after.offset;
+        let committed = progress.position();
+        let may_be_marker = ahead.is_err() && progress.after.lag == Some(1) && !evidence.group.findings.has_no_markers;
         let (next, is_at_stable_end) = match ahead {
             Ok(Ahead::Record { offset, .. } | Ahead::Nothing { until: offset } | Ahead::Unseen { from: offset }) => {
                 (offset.max(committed), offset >= stable_end)
@@ -190,6 +184,11 @@ async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Evidence) {
                 offset: stable_end,
                 transactional_id: None,
             }
+        } else if may_be_marker {
+            evidence.gaps.push(format!(
+                "the last offset of {partition} cannot be read; it may be a record or a transaction marker"
+            ));
+            continue;
         } else {
             Next::Record(next)
         });

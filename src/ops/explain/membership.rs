@@ -13,6 +13,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 #[derive(Debug, Default)]
 pub struct Membership {
     pub rebalances: usize,
+    /// How many more members it has than at first.
+    pub growth: usize,
     pub has_had_members: bool,
     /// Whether every poll found it in a rebalance.
     pub never_settled: bool,
@@ -58,7 +60,9 @@ impl Sample {
 pub async fn watch(admin: &Admin, group: &Group, observation: Duration) -> Result<Membership, ApiError> {
     let started = Instant::now();
     let mut last = Sample::take(admin, group).await?;
+    let members_at_first = last.member_ids.len();
     let mut membership = Membership {
+        growth: 0,
         rebalances: usize::from(!last.is_settled()),
         has_had_members: !last.member_ids.is_empty(),
         never_settled: !last.is_settled(),
@@ -73,6 +77,7 @@ pub async fn watch(admin: &Admin, group: &Group, observation: Duration) -> Resul
         }
         membership.has_had_members |= !sample.member_ids.is_empty();
         membership.never_settled &= !sample.is_settled();
+        membership.growth = sample.member_ids.len().saturating_sub(members_at_first);
         last = sample;
     }
     Ok(membership)

@@ -6,6 +6,7 @@ mod cause;
 mod diagnosis;
 mod evidence;
 mod membership;
+mod progress;
 #[cfg(test)]
 mod tests;
 

@@ -4,7 +4,8 @@ use kt_formats::TopicPartition;
 
 use super::Cause;
 use super::diagnosis::diagnose;
-use super::evidence::{Evidence, Next, Progress, Traffic};
+use super::evidence::{Evidence, Traffic};
+use super::progress::{Next, Progress};
 use crate::lag::{Commit, Member, PartitionLag};
 
 /// A group with one member, observed for 10 seconds. Each partition is `[lag before, received, consumed]`.
@@ -26,6 +27,7 @@ fn observed(partitions: &[[i64; 3]]) -> Evidence {
         let partition = TopicPartition::new("t", index);
         let row = |offset, lag| PartitionLag {
             lag: Some(lag),
+            lag_ms: Some(1_000_000),
             member: Some(0),
             ..PartitionLag::unknown(partition.clone(), offset)
         };
@@ -35,6 +37,9 @@ fn observed(partitions: &[[i64; 3]]) -> Evidence {
         evidence.partitions.push(Progress {
             before: row(10, lag),
             after,
+            now_ms: evidence.now_ms,
+            observed_ms: evidence.observed_ms,
+            uncommitted_from: None,
             is_offline: false,
             next: Some(Next::Record(10)),
         });
@@ -50,7 +55,9 @@ fn observed(partitions: &[[i64; 3]]) -> Evidence {
 }
 
 fn causes(evidence: &Evidence) -> String {
-    let names: Vec<_> = diagnose(evidence).causes.iter().map(Cause::name).collect();
+    let explanation = diagnose(evidence);
+    let mut names: Vec<_> = explanation.causes.iter().map(Cause::name).collect();
+    names.extend(explanation.unknown.iter().map(|_| "unknown"));
     names.join(" ")
 }
 
@@ -61,6 +68,7 @@ fn traffic_tells_skew_from_slowness_and_from_health() {
         ([[5000, 900, 100], [4000, 800, 100]], "too-slow"),
         ([[5, 0, 0], [0, 50, 50]], "stuck-record"),
         // It catches up.
+        ([[2000, 0, 0], [2000, 0, 500]], ""),
         ([[5000, 100, 900], [4000, 100, 900]], ""),
         // It keeps up with a skewed topic, and its next commit is due.
         ([[10, 9000, 5000], [0, 50, 50]], ""),
@@ -69,19 +77,28 @@ fn traffic_tells_skew_from_slowness_and_from_health() {
     }
 }
 
+/// Commits are offsets with their times in seconds. The observation is from 90 to 100.
 #[test]
-fn a_group_that_commits_rarely_is_stuck_only_once_it_misses_commits() {
-    let mut evidence = observed(&[[500, 100, 0]]);
-    let commits = [(8, 20_000), (9, 50_000), (10, 80_000)].map(|(offset, time_ms)| Commit {
-        offset,
-        time_ms,
-        lag: None,
-    });
-    evidence.partitions[0].after.commits = Arc::new(commits.into());
-    assert_eq!(causes(&evidence), "");
+fn commits_tell_a_pause_from_a_hang_and_from_a_retry_loop() {
+    for (consumed, commits, expected) in [
+        (0, [(7, 0), (8, 20), (9, 50), (10, 80)], "unknown"),
+        (0, [(7, 10), (8, 20), (9, 30), (10, 40)], "stuck-record"),
+        (2, [(9, 89), (10, 90), (11, 91), (12, 92)], "stuck-record"),
+        (2, [(9, 84), (10, 89), (11, 94), (12, 99)], ""),
+        (2, [(17, 96), (12, 97), (17, 98), (12, 99)], "stuck-record"),
+        // A replay after a reset.
+        (2, [(99, 84), (10, 89), (11, 94), (12, 99)], ""),
+    ] {
+        let mut evidence = observed(&[[500, 0, consumed]]);
+        let commit = |(offset, seconds): (i64, i64)| Commit {
+            offset,
+            time_ms: seconds * 1000,
+            lag: None,
+        };
+        evidence.partitions[0].after.commits = Arc::new(commits.map(commit).into());
 
-    evidence.now_ms = 200_000;
-    assert_eq!(causes(&evidence), "stuck-record");
+        assert_eq!(causes(&evidence), expected, "{commits:?}");
+    }
 }
 
 #[test]
@@ -92,6 +109,9 @@ fn replacing_one_consumer_is_no_rebalance_storm() {
 
     evidence.membership.rebalances = 3;
     assert_eq!(causes(&evidence), "rebalancing");
+
+    evidence.membership.growth = 3;
+    assert_eq!(causes(&evidence), "");
 }
 
 #[test]

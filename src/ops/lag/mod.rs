@@ -32,5 +32,6 @@ pub(crate) use sight::{allows, hidden_topics, sees_topics_on};
 pub use survey::metadata;
 #[doc(hidden)]
 pub use survey::of_topics;
+pub(crate) use survey::why;
 pub use tracker::{Options, Tracker};
 pub use verdict::{Commit, Rules, Verdict};

@@ -31,20 +31,31 @@ pub struct Obstacle {
     pub needed: usize,
     /// The other replicas or voters, which are down or behind.
     pub lagging: Vec<i32>,
+    /// Those of them that the ISR lists, but that do not respond.
+    pub unreachable: Vec<i32>,
+    /// The number of all replicas or voters.
+    pub total: usize,
 }
 
 impl fmt::Display for Obstacle {
     /// What would remove it.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.remaining.len() + self.lagging.len() >= self.needed {
-            return write!(f, "wait for {} to be in sync", list("node", &self.lagging));
-        }
+        let would_suffice = self.remaining.len() + self.lagging.len() >= self.needed;
 
-        f.write_str(match self.outage {
-            Outage::Offline(_) => "add a replica on another broker",
-            Outage::BelowMinIsr(_) => "add a replica, or lower min.insync.replicas",
-            Outage::Quorum => "a majority of the controllers must keep running",
-        })
+        match self.outage {
+            _ if would_suffice && !self.unreachable.is_empty() => {
+                write!(f, "kt cannot reach {}", list("node", &self.unreachable))
+            }
+            _ if would_suffice => write!(f, "wait for {} to be in sync", list("node", &self.lagging)),
+            _ if self.total > self.needed => f.write_str("restart fewer nodes at once"),
+            Outage::Quorum => f.write_str("run three controllers, or accept this with --ignore-quorum"),
+            Outage::Offline(_) => write!(f, "raise the replication factor to {}", self.needed + 1),
+            Outage::BelowMinIsr(_) => write!(
+                f,
+                "raise the replication factor to {}, or lower min.insync.replicas",
+                self.needed + 1
+            ),
+        }
     }
 }
 
@@ -72,17 +83,25 @@ pub enum Error {
     Request(#[from] ApiError),
 }
 
+/// The outages that the user accepts.
+pub struct Ignored {
+    pub topics: Option<Names>,
+    pub quorum: bool,
+}
+
+impl fmt::Debug for Ignored {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Ignored").finish_non_exhaustive()
+    }
+}
+
 /// Checks the cluster once.
 ///
 /// # Errors
 /// An id is unknown, or no broker responds.
 #[boxed]
-pub async fn assess(
-    admin: &Admin,
-    stopping: &BTreeSet<i32>,
-    ignored_topics: Option<&Names>,
-) -> Result<Assessment, Error> {
-    let is_checked = |topic: &str| ignored_topics.is_none_or(|is_ignored| !is_ignored(topic));
+pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) -> Result<Assessment, Error> {
+    let is_checked = |topic: &str| ignored.topics.as_ref().is_none_or(|is_ignored| !is_ignored(topic));
     let mut assessment = Assessment::default();
 
     // A crashed broker stays in the ISR until its session expires, so only one that responds counts.
@@ -95,6 +114,11 @@ pub async fn assess(
 
     let has_controller = cluster.controller.is_some();
     let voters = quorum::check(admin, stopping, has_controller, &mut assessment).await;
+    if ignored.quorum {
+        assessment
+            .obstacles
+            .retain(|obstacle| obstacle.outage != Outage::Quorum);
+    }
 
     // This comes after the slow steps, so that the in-sync replicas are recent.
     let metadata = identity::metadata(admin, None).await?;

@@ -22,8 +22,9 @@ impl Nodes<'_> {
     }
 
     fn obstacle(&self, topic: &str, partition: &MetadataResponsePartition, min_isr: usize) -> Option<Obstacle> {
-        let is_in_sync =
-            |id: &i32| self.responding.contains(id) && partition.isr_nodes.iter().any(|member| member.0 == *id);
+        let is_in_isr = |id: &i32| partition.isr_nodes.iter().any(|member| member.0 == *id);
+        let is_in_sync = |id: &i32| is_in_isr(id) && self.responding.contains(id);
+
         let others = partition
             .replica_nodes
             .iter()
@@ -41,6 +42,8 @@ impl Nodes<'_> {
             outage,
             remaining,
             needed: min_isr,
+            total: partition.replica_nodes.len(),
+            unreachable: lagging.iter().copied().filter(is_in_isr).collect(),
             lagging,
         })
     }
@@ -89,7 +92,7 @@ pub async fn check(
                 let why = entries
                     .as_ref()
                     .err()
-                    .map_or("the cluster does not report it", |e| e.text());
+                    .map_or("the cluster does not report it".to_owned(), crate::lag::why);
                 assessment
                     .unknown
                     .insert(format!("cannot read min.insync.replicas of {name}: {why}"));

@@ -18,7 +18,7 @@ enum Unknown {
     NoLeader,
     #[error("this release of Kafka does not report whether its controllers are in sync")]
     NoTimestamps,
-    #[error("cannot describe the controller quorum: {}", .0.text())]
+    #[error("cannot describe the controller quorum: {}", crate::lag::why(.0))]
     Request(#[from] ApiError),
 }
 
@@ -98,6 +98,8 @@ fn without(quorum: &QuorumInfo, stopping: &BTreeSet<i32>, start_ms: i64) -> Obst
         remaining: Vec::new(),
         needed: quorum.voters.len() / 2 + 1,
         lagging: Vec::new(),
+        unreachable: Vec::new(),
+        total: quorum.voters.len(),
     };
 
     for voter in quorum

@@ -66,7 +66,7 @@ fn a_rolling_restart_waits_for_the_previous_broker() {
         "--nodes 3 --topic t:3:3 --override min.insync.replicas=2 {STEADY}"
     ));
     user.fail("kt brokers can-restart 7", "no broker or controller with the id 7");
-    user.fail("kt brokers can-restart 1 2", "quorum would be lost");
+    user.fail("kt brokers can-restart 1 2", "restart fewer nodes at once");
     user.succeed("kt brokers can-restart 1 --wait 2m && kt broker-ctl stop 1");
 
     let mut waiting = user.start("kt brokers can-restart 2 --wait 2m 2>&1");
@@ -86,5 +86,9 @@ fn a_topic_that_an_acl_hides_is_not_assumed_to_be_safe() {
     );
     user.succeed("kt acls add --topic secret --allow-principal User:other --operation All");
 
-    user.fail("kt brokers can-restart 1", "not allowed to describe secret");
+    user.fail(
+        "kt brokers can-restart 1 --ignore-quorum",
+        "not allowed to describe secret",
+    );
+    user.succeed("kt brokers can-restart 1 --ignore-quorum --ignore-topics secret");
 }

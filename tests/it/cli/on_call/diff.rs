@@ -11,7 +11,8 @@ fn effective_settings_are_compared() {
         "--topic same --topic t:3 --override log.retention.hours=1 {secured}"
     ));
     a.succeed("kt acls add --topic t --allow-principal User:ann --operation Read");
-    a.succeed("kt topics alter same --config retention.ms=1h");
+    a.succeed("kt topics alter same --config retention.ms=1h --config cleanup.policy=compact,delete");
+    b.succeed("kt topics alter same --config cleanup.policy=delete,compact");
     b.succeed("kt quotas alter --user ann producer_byte_rate=100");
     b.succeed("kt features disable --feature share.version");
 

@@ -23,13 +23,14 @@ fn a_poison_pill_is_shown_and_the_advice_skips_it() {
             .is_some_and(|record| record.is_ok())
     });
 
-    let cause = findings(&user, &format!("{EXPLAIN} -b {}", user.servers)).remove(0);
+    user.succeed("kt context add prod --bootstrap-server $KT_BOOTSTRAP_SERVER");
+    let cause = findings(&user, &format!("{EXPLAIN} --context prod -X client.id=me")).remove(0);
     assert_eq!(cause["cause"], "stuck-record");
     assert_eq!(cause["record"]["value"], "poison");
 
     drop(member);
     let command = cause["command"].as_str().unwrap();
-    assert!(command.contains(&user.servers), "{command}");
+    assert!(command.ends_with("--context prod -X client.id=HIDDEN"), "{command}");
     user.succeed(&format!("{command} --execute --wait-inactive"));
     assert_eq!(user.succeed(EXPLAIN), "group g is not stuck: it has caught up\n");
 }
