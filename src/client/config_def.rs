@@ -219,7 +219,7 @@ static KEYS: &[Key] = &[
 ];
 
 /// Prefixes of plugin and Kafka keys that are read from the same file but missing from every `ConfigDef`.
-const KNOWN_PREFIXES: [&str; 2] = ["metrics.context.", "config.providers."];
+const KNOWN_PREFIXES: [&str; 3] = ["metrics.context.", "config.providers.", "kt.jmx."];
 
 /// The keys that only kt's clients have. They can start programs, so they must come from the user, never over a network.
 #[doc(hidden)]
@@ -242,6 +242,10 @@ pub fn is_defined(name: &str) -> bool {
 
 /// Whether the key's value is a secret. The key may have a prefix such as `listener.name.X.`.
 pub fn is_password(name: &str) -> bool {
+    if name == "kt.jmx.password" {
+        return true;
+    }
+
     KEYS.iter().any(|key| {
         let prefix = name.strip_suffix(key.name);
         key.ty == Password && prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
