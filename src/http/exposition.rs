@@ -20,7 +20,7 @@ impl<'a> Family<'a> {
     pub fn new(name: &'a str, help: &str) -> Self {
         // Prometheus keeps these endings for counters and summaries, but the names are given.
         let kind = match name {
-            "kminion_kafka_consumer_group_offset_commits_total" => "counter",
+            "kminion_kafka_consumer_group_offset_commits_total" | "kt_broker_isr_shrinks_total" => "counter",
             _ if ["_total", "_sum", "_count"].iter().any(|ending| name.ends_with(ending)) => "untyped",
             _ => "gauge",
         };
@@ -43,6 +43,14 @@ impl<'a> Family<'a> {
     pub fn add(&mut self, labels: &[(&str, Label<'_>)], value: impl Into<Option<i64>>) {
         if let Some(value) = value.into() {
             self.sample(labels, itoa::Buffer::new().format(value));
+        }
+    }
+
+    /// Like [`Family::add`], for a finite fraction.
+    #[doc(hidden)]
+    pub fn add_float(&mut self, labels: &[(&str, Label<'_>)], value: Option<f64>) {
+        if let Some(value) = value {
+            self.sample(labels, &value.to_string());
         }
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use kt_http::exposition::Family;
 use kt_http::exposition::Label::{Number, Text};
+use kt_ops::broker_load::Load;
 use kt_ops::health::Quorum;
 use kt_ops::lag::{Group, Partition, PartitionLag, Report, Rules, Topic, Verdict};
 
@@ -31,6 +32,8 @@ enum Source {
     Report(fn(&Report, Option<&Slow>, &mut Family<'_>)),
     Slow(fn(&Slow, &mut Family<'_>)),
     Latest(fn(&Latest, &mut Family<'_>)),
+    /// Each broker whose JMX port responds.
+    Load(fn(&Load) -> Option<f64>),
 }
 
 fn number(count: usize) -> Option<i64> {
@@ -68,11 +71,22 @@ static METRICS: &[(&str, &str, Source)] = &[
     ("kt_cluster_up", "Whether the last round succeeded", Source::Latest(|l, f| f.add(&[], i64::from(l.report.is_some())))),
     ("kt_round_age_seconds", "Time since the last round that succeeded", Source::Latest(|l, f| f.add_seconds(&[], l.round.and_then(|(at, _)| at.elapsed().as_millis().try_into().ok())))),
     ("kt_round_duration_seconds", "How long that round took", Source::Latest(|l, f| f.add_seconds(&[], l.round.and_then(|(_, time)| time.as_millis().try_into().ok())))),
-    ("kt_problems", "What kt status finds, by kind", Source::Report(problems)),
+    ("kt_problems", "What kt status finds, by kind", Source::Latest(problems)),
     ("kt_consumergroup_lag_seconds", "Age of the oldest unread record", Source::Report(lag_seconds)),
     ("kt_consumergroup_unknown", "Whether a part of the lag is not known", Source::Groups(|g| Some((g.lag().is_none() || g.verdict() == Verdict::Unknown).into()))),
     ("kt_consumergroup_lost_records", "Unread records that have been deleted", Source::GroupTopics(|g, ps| ps.iter().map(|p| g.lost_in(p)).sum())),
     ("kt_consumergroup_verdict", "1 for the verdict that a group has, and 0 for the others", Source::Report(verdicts)),
+
+    ("kt_broker_jmx_up", "Whether the broker's JMX port could be read", Source::Latest(|l, f| l.loads.iter().for_each(|b| f.add(&[("broker", Number(b.broker.into()))], i64::from(b.load.is_ok()))))),
+    ("kt_broker_in_bytes_per_second", "Bytes from producers, averaged over a minute", Source::Load(|l| l.bytes_in_per_sec)),
+    ("kt_broker_out_bytes_per_second", "Bytes to consumers, averaged over a minute", Source::Load(|l| l.bytes_out_per_sec)),
+    ("kt_broker_produce_p99_seconds", "99th percentile of the time of Produce requests", Source::Load(|l| Some(l.produce_p99_ms? / 1000.0))),
+    ("kt_broker_fetch_p99_seconds", "99th percentile of the time of consumers' Fetch requests", Source::Load(|l| Some(l.fetch_p99_ms? / 1000.0))),
+    ("kt_broker_request_handler_idle_ratio", "Idle share of the request handler threads", Source::Load(|l| l.handler_idle)),
+    ("kt_broker_network_idle_ratio", "Idle share of the network threads", Source::Load(|l| l.network_idle)),
+    ("kt_broker_isr_shrinks_total", "ISR shrinks since the broker started", Source::Load(|l| Some(l.isr_shrinks? as f64))),
+    ("kt_broker_heap_used_bytes", "Used heap of the JVM", Source::Load(|l| Some(l.heap_used_bytes? as f64))),
+    ("kt_broker_heap_max_bytes", "Maximum heap of the JVM", Source::Load(|l| Some(l.heap_max_bytes? as f64))),
 
     ("kafka_brokers", "Brokers that are running", Source::Report(|r, _, f| f.add(&[], number(r.brokers.len())))),
     ("kafka_broker_info", "Address of a broker", Source::Report(|r, _, f| r.brokers.iter().for_each(|b| f.add(&[("address", Text(&b.address().to_string())), ("id", Number(b.id.into()))], 1)))),
@@ -120,7 +134,12 @@ static METRICS: &[(&str, &str, Source)] = &[
 /// The text of each family. All come from the same rounds.
 pub fn families(all: &[Arc<Watched>]) -> impl Iterator<Item = String> + Send + use<> {
     let all = Vec::from_iter(all.iter().map(|watched| (watched.clone(), watched.latest())));
-    METRICS.iter().map(move |(name, help, source)| {
+    let has_loads = all.iter().any(|(_, latest)| !latest.loads.is_empty());
+    let metrics = METRICS
+        .iter()
+        .filter(move |(name, ..)| has_loads || !name.starts_with("kt_broker_"));
+
+    metrics.map(move |(name, help, source)| {
         let labels = match name.split('_').next() {
             Some("kminion") => KMINION,
             Some("burrow") => BURROW,
@@ -138,6 +157,7 @@ pub fn families(all: &[Arc<Watched>]) -> impl Iterator<Item = String> + Send + u
 fn add(source: Source, [group, topic, partition]: Labels, latest: &Latest, rules: &Rules, family: &mut Family<'_>) {
     let (report, slow) = match (source, &latest.report) {
         (Source::Latest(add), _) => return add(latest, family),
+        (Source::Load(value), _) => return loads(latest, family, value),
         (_, None) => return,
         (_, Some(report)) => (report, latest.slow.as_deref()),
     };
@@ -209,7 +229,14 @@ fn add(source: Source, [group, topic, partition]: Labels, latest: &Latest, rules
         }
         Source::Report(add) => add(report, slow, family),
         Source::Slow(add) => slow.into_iter().for_each(|slow| add(slow, family)),
-        Source::Latest(_) => {}
+        Source::Latest(_) | Source::Load(_) => {}
+    }
+}
+
+fn loads(latest: &Latest, family: &mut Family<'_>, value: fn(&Load) -> Option<f64>) {
+    for entry in latest.loads.iter() {
+        let labels = [("broker", Number(entry.broker.into()))];
+        family.add_float(&labels, entry.load.as_ref().ok().and_then(value));
     }
 }
 
@@ -241,9 +268,19 @@ fn verdicts(report: &Report, _: Option<&Slow>, family: &mut Family<'_>) {
     }
 }
 
-fn problems(report: &Report, slow: Option<&Slow>, family: &mut Family<'_>) {
-    let partitions = || report.topics.iter().flat_map(|topic| &topic.partitions);
+fn problems(latest: &Latest, family: &mut Family<'_>) {
     let mut add = |kind: &str, count: usize| family.add(&[("kind", Text(kind))], number(count));
+
+    let loads: Vec<&Load> = latest.loads.iter().flat_map(|entry| &entry.load).collect();
+    if !loads.is_empty() {
+        add(
+            "saturated_brokers",
+            loads.iter().filter(|load| !load.saturation().is_empty()).count(),
+        );
+    }
+
+    let Some(report) = &latest.report else { return };
+    let partitions = || report.topics.iter().flat_map(|topic| &topic.partitions);
     add(
         "offline_partitions",
         partitions().filter(|p| p.leader.is_none()).count(),
@@ -254,7 +291,7 @@ fn problems(report: &Report, slow: Option<&Slow>, family: &mut Family<'_>) {
             .filter(|p| p.leader.is_some() && p.in_sync < p.replicas)
             .count(),
     );
-    let Some(status) = slow.map(|slow| &slow.status) else {
+    let Some(status) = latest.slow.as_ref().map(|slow| &slow.status) else {
         return;
     };
     add("missing_brokers", status.missing_brokers.len());

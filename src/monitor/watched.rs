@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
+use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, waits};
+use kt_ops::broker_load::{self, BrokerLoad};
 use kt_ops::lag::{self, Policy, Report, Rules, Sight, Tracker};
 use kt_ops::status::{self, Status};
 use parking_lot::Mutex;
@@ -39,6 +41,8 @@ pub struct Latest {
     /// When the last round that succeeded ended, and how long it took.
     pub round: Option<(Instant, Duration)>,
     pub slow: Option<Arc<Slow>>,
+    /// Empty without a JMX port.
+    pub loads: Arc<[BrokerLoad]>,
 }
 
 #[derive(Debug)]
@@ -104,7 +108,11 @@ impl Watched {
             },
         );
         let tracker = tracker.with_policy(policy);
-        tokio::join!(self.follow_lag(tracker, alerts), self.follow_status(&cluster.connect));
+        tokio::join!(
+            self.follow_lag(tracker, alerts),
+            self.follow_status(&cluster.connect),
+            self.follow_load(&cluster.connect.props)
+        );
     }
 
     fn away(&self, e: &ApiError, alerts: &mut Alerts) {
@@ -162,6 +170,43 @@ impl Watched {
                 tracing::info!("cluster {} answers again", self.name);
             }
             (latest.report, latest.round) = (Some(Arc::new(report)), Some((Instant::now(), began.elapsed())));
+        }
+    }
+
+    /// Keeps reading the last known brokers while rounds fail, because their load may be the reason.
+    async fn follow_load(&self, props: &Properties) {
+        if !broker_load::is_configured(props) {
+            return;
+        }
+
+        let mut ticks = ticks(self.interval);
+        let mut brokers = Vec::new();
+        loop {
+            if let Some(report) = self.latest().report {
+                brokers.clone_from(&report.brokers);
+            }
+            if brokers.is_empty() {
+                self.round_ended.notified().await;
+                continue;
+            }
+
+            ticks.tick().await;
+            let loads = broker_load::read(props, &brokers, broker_load::TIMEOUT.max(self.interval)).await;
+
+            let previous = self.latest().loads;
+            for entry in &loads {
+                let is_logged = previous
+                    .iter()
+                    .any(|old| old.broker == entry.broker && old.load.is_err());
+                if !is_logged && let Err(e) = &entry.load {
+                    tracing::warn!(
+                        "cluster {}: the load of broker {} is not known: {e}",
+                        self.name,
+                        entry.broker
+                    );
+                }
+            }
+            self.latest.lock().loads = loads.into();
         }
     }
 

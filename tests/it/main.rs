@@ -6,7 +6,7 @@
 //! `every_check` (no check passes on what it has not seen),
 //! `older` (the tools on older releases), `releases` (following Kafka's newest one),
 //! `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas),
-//! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `lag`, `interop`
+//! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `lag`, `jmx`, `interop`
 //! (other clients), `pipeline` (expect, datagen, dead letters, analyze), `reach` (tunnels and `kt proxy`) and `manual` (the examples of the docs).
 
 mod api;
@@ -23,6 +23,7 @@ mod every_tool;
 mod golden;
 mod hermetic;
 mod interop;
+mod jmx;
 mod lag;
 #[cfg(feature = "schemas")]
 mod manual;

@@ -31,6 +31,9 @@ pub fn client_secret_at(option: &str, value: &str) -> Option<usize> {
         "producer-property",
         "producer-props",
     ];
+    if option == "jmx-auth-prop" {
+        return value.find('=').map(|at| at + 1);
+    }
     if option == "via" {
         let (login, _) = value.rsplit_once('@')?;
         return login.match_indices(':').nth(1).map(|(at, _)| at + 1);

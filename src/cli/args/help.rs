@@ -136,12 +136,16 @@ fn option_tables<'o>(
         .chain(&extensions)
         .any(|o| o.name == BOOTSTRAP_SERVER.name);
 
+    // A script's option replaces a common one of the same name, as `--wait` does in kafka-jmx.sh.
+    let mut extensions = with_common(extensions);
+    extensions.retain(|option| !script_opts.contains(option));
+
     table(out, "Option", &rows(script_opts))?;
     if invocation == Invocation::Kt {
         if has_script_opts {
             writeln!(out)?;
         }
-        table(out, "kt extensions", &rows(with_common(extensions)))?;
+        table(out, "kt extensions", &rows(extensions))?;
 
         if connects {
             writeln!(out, "\n{GLOBAL_OPTIONS}")?;

@@ -7,8 +7,9 @@ use kt_formats::wire::ErrorCode;
 use kt_ops::{identity, lag};
 use serde_json::{Map, Value, json};
 
+use crate::cluster::{Access, Target};
 use crate::dispatch::tool::{Line, Purpose};
-use crate::shared::nouns;
+use crate::shared::{load_columns, nouns};
 use crate::ui::edits;
 use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Opt, Tool, Ui};
@@ -21,7 +22,7 @@ pub static TOOL: Tool = Tool {
     purpose: Purpose::Cluster,
     verbs: &[opt::LIST, opt::DESCRIBE],
     subject: Some(opt::BROKER),
-    shapes: &[&BROKERS, &DETAILS],
+    shapes: &[&BROKERS, &DETAILS, &load_columns::LOAD],
     examples: &[
         ("kt brokers list", "List the live brokers"),
         ("kt brokers describe 1", "Show a broker's disks and configs"),
@@ -41,7 +42,7 @@ pub static CLUSTER: Tool = Tool {
 };
 
 crate::options! {
-    LIST = Opt::flag("list").help("List the live brokers, with their numbers of leaders and replicas."),
+    LIST = Opt::flag("list").help("List the live brokers, with their numbers of leaders and replicas. With kt.jmx.port, also their load."),
     DESCRIBE = Opt::flag("describe").help("Also show disk usage, and the configs that differ from the defaults."),
     BROKER = Opt::value("broker", "ID").help("Only this broker. Repeatable."),
     BOOTSTRAP_SERVER = nouns::BOOTSTRAP_SERVER,
@@ -94,7 +95,8 @@ static SUMMARY: Shape = Shape {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let options = &line.options;
-    let admin = nouns::connect(ui, options, false).await?;
+    let target = Target::open(ui, options, Access::Read)?;
+    let admin = target.admin(ui).await?;
     let mut metadata = identity::metadata(&admin, None).await?;
 
     let named: Vec<&str> = options.values(opt::BROKER).collect();
@@ -132,13 +134,18 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             "replicas": replicas,
         }));
     }
-    if options.has(opt::LIST) {
-        return Sheet::of(&BROKERS, rows).print(ui);
-    }
 
     let ids: Vec<i32> = metadata.brokers.iter().map(|broker| broker.node_id.0).collect();
-    let problems = add_details(&admin.with_timeout(nouns::DETAILS_TIMEOUT), &ids, &mut rows).await;
-    Sheet::of(&DETAILS, rows).print(ui)?;
+    let mut problems = Vec::new();
+    let mut sheet = if options.has(opt::LIST) {
+        Sheet::of(&BROKERS, rows)
+    } else {
+        problems = add_details(&admin.with_timeout(nouns::DETAILS_TIMEOUT), &ids, &mut rows).await;
+        Sheet::of(&DETAILS, rows)
+    };
+
+    load_columns::add(ui, &admin, &target.connect.props, &ids, &mut sheet).await?;
+    sheet.print(ui)?;
     edits::fail_with(problems, "the description is incomplete")
 }
 

@@ -17,7 +17,7 @@ pub fn manages_cluster(tool: &Tool) -> bool {
     match tool.names[0] {
         "transactions" => true,
         name if name.starts_with("groups ") => true,
-        "broker-api-versions" | "replica-verification" => false,
+        "broker-api-versions" | "jmx" | "replica-verification" => false,
         _ => {
             is_script
                 && matches!(

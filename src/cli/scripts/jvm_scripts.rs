@@ -1,6 +1,6 @@
 //! Kafka's scripts that only make sense with a JVM. They say what to use instead, and exit 1.
 //!
-//! They have names as `kt` commands, so that `kt jmx` explains itself, too, but no help, completions or man pages.
+//! They have names as `kt` commands, so that `kt trogdor` explains itself, too, but no help, completions or man pages.
 
 use crate::dispatch::tool::{Grammar, Line, Tool};
 use crate::{CliError, CliResult, Ui};
@@ -8,13 +8,9 @@ use crate::{CliError, CliResult, Ui};
 /// Sorted by name.
 #[rustfmt::skip] // one per line
 pub static SCRIPTS: &[&Tool] = &[
-    &script("kafka-jmx", &["jmx"], JMX),
     &script(RUN_CLASS, &["run-class"], OTHER_CLASS),
     &script("trogdor", &["trogdor"], TROGDOR),
 ];
-
-const JMX: &str = "JMX is the monitoring interface of Java programs, which kt cannot read. Use Apache Kafka's own \
-                   script. 'kt monitor' serves lag, offsets, sizes and problems of any cluster to Prometheus.";
 
 /// Runs the main classes of Kafka's scripts, see [`super::run_class`].
 pub const RUN_CLASS: &str = "kafka-run-class";

@@ -18,6 +18,7 @@ pub mod dump_log;
 pub mod features;
 pub mod get_offsets;
 pub mod groups;
+pub(crate) mod jmx;
 pub mod jvm_scripts;
 pub mod leader_election;
 pub mod log_dirs;

@@ -27,6 +27,7 @@ const MAIN_CLASSES: &[(&str, &str)] = &[
     ("FeatureCommand", "kafka-features"),
     ("GetOffsetShell", "kafka-get-offsets"),
     ("GroupsCommand", "kafka-groups"),
+    ("JmxTool", "kafka-jmx"),
     ("Kafka", "kafka-server-start"),
     ("LeaderElectionCommand", "kafka-leader-election"),
     ("LogDirsCommand", "kafka-log-dirs"),

@@ -5,6 +5,7 @@ pub mod feature_levels;
 pub mod group_tools;
 pub(crate) mod json_layouts;
 pub mod json_value;
+pub(crate) mod load_columns;
 pub mod moving;
 pub(crate) mod nouns;
 pub mod plan_file;

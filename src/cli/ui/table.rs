@@ -273,6 +273,23 @@ impl Sheet {
         self.columns.push(column);
     }
 
+    /// Removes a column that a table does not need.
+    pub(crate) fn remove_column(&mut self, name: &str) {
+        let Some(index) = self.columns.iter().position(|column| column.name == name) else {
+            return;
+        };
+
+        self.columns.remove(index);
+        for row in &mut self.rows {
+            row.remove(index);
+        }
+    }
+
+    /// The table without colours, for a live screen.
+    pub(crate) fn plain_text(&self, width: Option<usize>) -> String {
+        self.table(true).text(width, false)
+    }
+
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }

@@ -2,6 +2,8 @@
 
 pub mod disks;
 mod hanging;
+#[doc(hidden)]
+pub mod load;
 pub mod report;
 
 use std::collections::BTreeSet;

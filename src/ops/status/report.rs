@@ -180,7 +180,7 @@ pub fn problems_with_subjects(status: &Status) -> Vec<(Problem, Subjects)> {
             Subjects::Cluster,
         );
     }
-    for (part, e) in s.unknown.iter().filter(|(_, e)| !is_refusal(e)) {
+    for (part, e) in s.unknown.iter().filter(|(part, e)| !is_harmless(part, e)) {
         add(
             true,
             format!("{part}: not fully known: {}", waits::obstacle(e)),
@@ -192,8 +192,8 @@ pub fn problems_with_subjects(status: &Status) -> Vec<(Problem, Subjects)> {
 }
 
 /// Whether a healthy cluster gives this error, too.
-fn is_refusal(e: &ApiError) -> bool {
-    e.is_authorization() || e.code == ErrorCode::UNSUPPORTED_VERSION
+fn is_harmless(part: &str, e: &ApiError) -> bool {
+    part == super::load::PART || e.is_authorization() || e.code == ErrorCode::UNSUPPORTED_VERSION
 }
 
 /// Whether the cluster is healthy. The reasons are those of [`unchecked`].
@@ -208,7 +208,7 @@ pub fn is_healthy(status: &Status, problems: &[Problem]) -> Truth<Vec<String>> {
 /// What could not be checked, though that is no problem of the cluster, in a sentence each.
 #[doc(hidden)]
 pub fn unchecked(status: &Status) -> Vec<String> {
-    let refused = status.unknown.iter().filter(|(_, e)| is_refusal(e));
+    let refused = status.unknown.iter().filter(|(part, e)| is_harmless(part, e));
     let mut all = Vec::from_iter(refused.map(|(part, e)| format!("{part}: {}", e.text())));
     all.extend(status.sight.caveat().map(str::to_owned));
     for group in status.lags.iter().filter(|group| group.lag().is_none()) {

@@ -11,7 +11,7 @@ fn scripts_that_need_a_jvm_name_an_alternative() {
         "{}",
         run_class.err()
     );
-    let jmx = run_kt(&["jmx", "--help"], b"");
-    assert_eq!(jmx.exit, 1);
-    assert!(jmx.err().contains("Apache Kafka's own script"), "{}", jmx.err());
+    let trogdor = run_kt(&["trogdor", "--help"], b"");
+    assert_eq!(trogdor.exit, 1);
+    assert!(trogdor.err().contains("kt perf-test"), "{}", trogdor.err());
 }

@@ -209,13 +209,14 @@ impl Cluster {
 
 #[test]
 fn every_tool_that_connects_has_a_line() {
-    // The mirror and the workers take their clusters from their files.
+    // The mirror and the workers take their clusters from their files. `jmx` needs a JVM, and has a mock of its own.
     let without_cluster = [
         "connect-distributed",
         "connect-internal-topics",
         "connect-plugin-path",
         "connect-standalone",
         "dump-log",
+        "jmx",
         "metadata-shell",
         "mirror",
         "server-start",

@@ -15,6 +15,7 @@ const WITHOUT_CLUSTER: &[&str] = &[
     "connect-plugin-path",
     "connect-standalone",
     "kafka-dump-log",
+    "kafka-jmx",
     "kafka-metadata-shell",
     "kafka-server-start",
     "kafka-server-stop",

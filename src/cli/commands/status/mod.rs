@@ -12,8 +12,8 @@ use crate::cluster::{Access, ServerArgs, patience};
 use crate::ui::{Format, OutputArgs, edits, live};
 use crate::{CliError, CliResult, Ui};
 use kt_formats::check::Truth;
-use kt_ops::health;
 use kt_ops::status::{self, Status};
+use kt_ops::{broker_load, health};
 pub use report::STATUS;
 
 #[derive(Debug, clap::Args)]
@@ -61,7 +61,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
             .clone()
             .map(|workers| std::thread::spawn(move || found.send(workers.health())));
         let brokers = status::status(&admin, limit).await?;
-        Ok(Status {
+        let mut status = Status {
             connect: match asking {
                 Some(_) => connect.await.ok(),
                 None => None,
@@ -69,7 +69,15 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
             servers: target.bootstrap_servers().to_owned(),
             chosen_by: target.source().to_string(),
             ..brokers
-        })
+        };
+
+        let timeout = limit.unwrap_or(broker_load::TIMEOUT);
+        let loads = broker_load::read(&target.connect.props, &status.brokers, timeout).await;
+        status::load::add_unknown(&mut status, &loads);
+
+        let mut problems = report::problems(&status);
+        problems.extend(loads.iter().flat_map(status::load::problems));
+        Ok((status, problems))
     };
     if let Some(interval) = args
         .watch
@@ -79,8 +87,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         return live::watch(ui, screen, interval, ask).await;
     }
     loop {
-        let status = ui.waiting("asking the brokers", ask()).await?;
-        let problems = report::problems(&status);
+        let (status, problems) = ui.waiting("asking the brokers", ask()).await?;
         report::print(ui, &status, &problems)?;
         let Some(interval) = args.watch else {
             return match status::report::is_healthy(&status, &problems) {
