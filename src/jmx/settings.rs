@@ -99,10 +99,11 @@ impl BrokerPorts {
     /// # Errors
     /// The property is malformed.
     pub fn of(props: &Properties) -> Result<Self, Error> {
-        let Some(text) = get(props, "port").filter(|_| Self::are_in(props)) else {
+        if !Self::are_in(props) {
             return Ok(Self::default());
-        };
+        }
 
+        let text = get(props, "port").unwrap_or_default();
         Self::parse(text).ok_or(invalid(
             "port",
             "PORT, ID=PORT or ID=HOST:PORT, comma-separated, with one port for each broker",

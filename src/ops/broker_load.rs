@@ -200,7 +200,7 @@ async fn p99(client: &mut Client, request: &str) -> Result<Option<f64>, kt_jmx::
     let histogram = format!("kafka.network:type=RequestMetrics,name=TotalTimeMs,request={request}");
     let [count, p99] = numbers(client, &histogram, ["Count", "99thPercentile"]).await?;
 
-    Ok(p99.filter(|_| count > Some(0.0)))
+    Ok(if count > Some(0.0) { p99 } else { None })
 }
 
 async fn network_idle(client: &mut Client, broker: i32) -> Result<Option<f64>, kt_jmx::Error> {

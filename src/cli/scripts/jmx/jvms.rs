@@ -61,7 +61,9 @@ pub async fn choose(ui: &mut Ui, options: &Parsed) -> CliResult<Vec<Jvm>> {
 
 fn url(ui: &mut Ui, options: &Parsed) -> CliResult<ServiceUrl> {
     let text = options.value(opt::URL)?.unwrap_or_default();
-    if let Some(url) = ServiceUrl::from_host_and_port(text).filter(|_| ui.rules().has_extensions) {
+    if ui.rules().has_extensions
+        && let Some(url) = ServiceUrl::from_host_and_port(text)
+    {
         return Ok(url);
     }
 

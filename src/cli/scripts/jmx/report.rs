@@ -166,9 +166,11 @@ impl Sample {
 /// The time between reports, or `None` for only one.
 pub fn interval(ui: &Ui, options: &Parsed) -> CliResult<Option<Duration>> {
     let millis = options.parsed::<i32>(opt::INTERVAL)?.unwrap_or_default();
-    let interval = u64::try_from(millis).ok().map(Duration::from_millis);
+    if is_enabled(ui, options, opt::ONE_TIME) {
+        return Ok(None);
+    }
 
-    Ok(interval.filter(|_| !is_enabled(ui, options, opt::ONE_TIME)))
+    Ok(u64::try_from(millis).ok().map(Duration::from_millis))
 }
 
 /// How many attributes a sample must have to be printed. Without a pattern, every MBean must have all named ones.
