@@ -26,6 +26,8 @@ const GROUP: About = Named("group");
 const PAGES: &[(&str, &[Right], About)] = &[
     ("overview",            &[Look],        Something),
     ("nodes",               &[Change],      Cluster),
+    ("brokers",             &[Look],        Something),
+    ("broker",              &[Look],        Something),
     ("topics",              &[Look],        Something),
     ("topics/unused",       &[Look],        Cluster),
     ("topics/create",       &[Change],      TOPIC),

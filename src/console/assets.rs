@@ -15,6 +15,7 @@ pub fn serve(name: &str) -> Response {
         "record.mjs" => (SCRIPT, include_str!("assets/record.mjs")),
         "live.mjs" => (SCRIPT, include_str!("assets/live.mjs")),
         "search.mjs" => (SCRIPT, include_str!("assets/search.mjs")),
+        "times.mjs" => (SCRIPT, include_str!("assets/times.mjs")),
         _ => return StatusCode::NOT_FOUND.into_response(),
     };
     ([(header::CONTENT_TYPE, kind)], text).into_response()

@@ -16,8 +16,10 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::OnceCell;
 
+use crate::cache::Cache;
 use crate::change::moves::Run;
 use crate::page::{Failure, reason};
+use crate::views::{brokers, explanation, topic};
 use crate::watch::Watch;
 
 /// How long a page waits to learn whether its cluster is there.
@@ -90,6 +92,9 @@ pub trait Nodes: Debug + Send + Sync {
 pub struct Opened {
     pub given: Cluster,
     pub watch: Watch,
+    pub topic_parts: topic::Caches,
+    pub broker_parts: brokers::Caches,
+    pub observations: Cache<explanation::Observation>,
     /// The reassignment that was last started here.
     pub run: Mutex<Option<Arc<Run>>>,
     is_read_only: bool,
@@ -103,6 +108,9 @@ impl Opened {
         Arc::new(Self {
             given,
             watch: Watch::default(),
+            topic_parts: topic::Caches::default(),
+            broker_parts: brokers::Caches::default(),
+            observations: Cache::on_polling_thread(),
             run: Mutex::default(),
             is_read_only,
             admin: OnceCell::new(),

@@ -14,7 +14,8 @@ pub struct Command {
 }
 
 impl Command {
-    fn of(line: String) -> Self {
+    /// `line` is quoted already.
+    pub fn of(line: String) -> Self {
         Self {
             line,
             last_words: Vec::new(),

@@ -1,8 +1,10 @@
 //! Work on threads of its own. Registries and Connect workers have blocking clients, and a search keeps a processor busy.
 //! Neither may hold up the server, or a broker in the same process.
 
+use futures_util::future::LocalBoxFuture;
+use futures_util::{StreamExt, stream};
 use tokio::runtime::Handle;
-use tokio::sync::watch;
+use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::JoinHandle;
 
 #[derive(Clone, Debug, Default)]
@@ -41,5 +43,39 @@ impl Jobs {
 
     pub async fn ended(&self) {
         self.0.closed().await;
+    }
+}
+
+type Job = Box<dyn FnOnce() -> LocalBoxFuture<'static, ()> + Send>;
+
+/// Jobs that share one thread, and so must not block.
+#[derive(Debug)]
+pub struct Queue {
+    sender: mpsc::UnboundedSender<Job>,
+    receiver: Mutex<mpsc::UnboundedReceiver<Job>>,
+}
+
+impl Default for Queue {
+    fn default() -> Self {
+        let (sender, receiver) = mpsc::unbounded_channel();
+        Self {
+            sender,
+            receiver: receiver.into(),
+        }
+    }
+}
+
+impl Queue {
+    pub fn push(&self, work: impl AsyncFnOnce() + Send + 'static) {
+        // The receiver lives as long as the sender.
+        let _ = self.sender.send(Box::new(move || Box::pin(work())));
+    }
+
+    /// Runs the jobs concurrently, and never returns.
+    pub async fn run(&self) {
+        let mut receiver = self.receiver.lock().await;
+        stream::poll_fn(|cx| receiver.poll_recv(cx))
+            .for_each_concurrent(None, |job| job())
+            .await;
     }
 }

@@ -17,6 +17,11 @@ const SECTIONS: &[(&str, &str, &str)] = &[
         "Nodes",
         "M6 2h4v4H6zM1.5 10h4v4h-4zM10.5 10h4v4h-4zM8 6v2M3.5 10V8h9v2",
     ),
+    (
+        "brokers",
+        "Brokers",
+        "M2 2.5h12V7H2zM2 9h12v4.5H2zM4.5 4.75h.5M4.5 11.25h.5",
+    ),
     ("topics", "Topics", "M2 4h12M2 8h9M2 12h11"),
     (
         "groups",
@@ -147,6 +152,7 @@ fn sidebar(visit: &Visit, section: &str) -> Markup {
                 @if visit.shared.is_read_only { span.badge.warn { "Read-only" } }
                 @else if cluster.is_protected { span.badge.warn { "Protected" } }
                 button.quiet #theme type="button" { "Light or dark" }
+                button.quiet #zone type="button" { "Show local time" }
                 (log_out(&visit.shared))
             }
         }

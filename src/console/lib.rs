@@ -3,7 +3,8 @@
 //!
 //! `watch` asks each cluster in rounds, `views` render pages from `parts`, and `change` leads from a form to a plan to the
 //! journal. Each request runs on a thread of its own. `assets` has the style sheet and the scripts. `login` finds out who
-//! is asking, `access` what they need, and `team` what they may do.
+//! is asking, `access` what they need, and `team` what they may do. `series` keeps the history of the charts, and `cache`
+//! loads the slower parts of a page in the background.
 #![warn(unused_crate_dependencies)]
 
 #[cfg(test)]
@@ -11,6 +12,7 @@ use kt_test_env as _;
 
 mod access;
 mod assets;
+mod cache;
 mod change;
 mod cluster;
 mod command;
@@ -20,6 +22,7 @@ mod login;
 mod page;
 mod parts;
 mod routes;
+mod series;
 mod team;
 mod views;
 mod visit;

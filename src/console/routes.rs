@@ -18,8 +18,8 @@ use crate::page::{Answer, Failure, Page};
 use crate::team::GROUP_OVERAGE;
 use crate::team::audit::Event;
 use crate::views::{
-    acls, analysis, connectors, dead_letters, groups, history, journal, nodes, overview, reassignments, record,
-    records, topic, topics,
+    acls, analysis, brokers, connectors, dead_letters, groups, history, journal, nodes, overview, reassignments,
+    record, records, topic, topics,
 };
 use crate::visit::{Params, Visit};
 use crate::{Shared, assets, change, layout, login};
@@ -158,6 +158,7 @@ async fn visit(shared: Arc<Shared>, caller: Caller, name: &str, page: String, he
 fn section(page: &str) -> &str {
     match page.split('/').next().unwrap_or_default() {
         "topic" | "records" | "record" => "topics",
+        "broker" => "brokers",
         "group" => "groups",
         "subject" => "schemas",
         "connector" => "connectors",
@@ -168,12 +169,24 @@ fn section(page: &str) -> &str {
 
 async fn view(visit: &Visit, page: &str) -> Result<Answer, Failure> {
     visit.enter(page).await?;
-    if ["overview", "topics", "groups", "query", "acls", "reassignments"].contains(&section(page)) {
+    if [
+        "overview",
+        "brokers",
+        "topics",
+        "groups",
+        "query",
+        "acls",
+        "reassignments",
+    ]
+    .contains(&section(page))
+    {
         visit.cluster.check_presence().await?;
     }
     Ok(Answer::from(match page {
         "overview" => overview::page(visit).await?,
         "nodes" => nodes::page(visit).await?,
+        "brokers" => brokers::list(visit).await?,
+        "broker" => brokers::detail::page(visit).await?,
         "topics" => topics::page(visit).await?,
         "topic" => topic::page(visit).await?,
         "topics/unused" => analysis::unused(visit).await?,

@@ -41,6 +41,13 @@ impl Params {
             .map(|(_, value)| value.as_str())
     }
 
+    /// The fields whose names start with `prefix`, without it.
+    pub fn with_prefix(&self, prefix: &str) -> impl Iterator<Item = (&str, &str)> {
+        self.0
+            .iter()
+            .filter_map(move |(key, value)| Some((key.strip_prefix(prefix)?, value.as_str())))
+    }
+
     /// Trimmed. `None` if nothing is left.
     pub fn get(&self, name: &str) -> Option<&str> {
         self.exact(name).map(str::trim).filter(|value| !value.is_empty())

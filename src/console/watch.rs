@@ -8,13 +8,14 @@ use std::time::Duration;
 use kt_client::admin::Admin;
 use kt_ops::lag::{self, Group, Report, Tracker};
 use kt_ops::status::{self, Status};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
 
 use crate::cluster::{Opened, QUESTION_LIMIT};
-use crate::jobs::Jobs;
+use crate::jobs::{Jobs, Queue};
 use crate::page::reason;
+use crate::series::History;
 use crate::team::rights::{Right, Rights};
 
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -54,6 +55,10 @@ pub struct Seen {
 
 #[derive(Debug, Default)]
 pub struct Watch {
+    /// Of all topics and groups, whatever the user's roles.
+    pub series: RwLock<History>,
+    /// Runs on the thread that polls the cluster.
+    pub queue: Queue,
     seen: watch::Sender<Seen>,
     visited: Mutex<Option<Instant>>,
     /// For the rounds, and for the status.
@@ -78,6 +83,16 @@ impl Watch {
         let now = Some(Instant::now());
         self.wake.iter().for_each(Notify::notify_one);
         let _ = timeout(limit, self.seen.subscribe().wait_for(|seen| seen.round >= now)).await;
+    }
+
+    /// Adds the round that began at this time, or a gap if it has failed.
+    fn record_series(&self, began: Instant) {
+        let seen = self.seen.borrow().clone();
+
+        match seen.whole() {
+            Some(report) if seen.round == Some(began) => self.series.write().add_report(report, &seen.rates),
+            _ => self.series.write().add(chrono::Utc::now().timestamp_millis(), []),
+        }
     }
 
     fn is_idle(&self) -> bool {
@@ -110,7 +125,11 @@ pub fn start(cluster: &Arc<Opened>, jobs: &Jobs) {
             }
             cluster.watch.pause(0, Instant::now()).await;
         };
-        tokio::join!(rounds(&cluster, &admin), statuses(&cluster, &for_status));
+        tokio::join!(
+            rounds(&cluster, &admin),
+            statuses(&cluster, &for_status),
+            cluster.watch.queue.run()
+        );
     });
 }
 
@@ -139,6 +158,8 @@ async fn rounds(cluster: &Opened, admin: &Admin) {
             };
             add(Arc::make_mut(&mut seen.history), point);
         });
+
+        watch.record_series(began);
         watch.pause(0, began).await;
     }
 }

@@ -24,7 +24,7 @@ before(async () => {
   kt("produce orders -K :", Array.from({ length: 120 }, (_, n) => order(n)).join(""));
   kt("consumer-groups reset-offsets billing --topic orders --to-offset 5 --execute");
   browser = await launch();
-  page = await (await browser.newContext({ viewport: { width: 1280, height: 800 } })).newPage();
+  page = await (await browser.newContext({ viewport: { width: 1280, height: 800 }, timezoneId: "Asia/Kolkata" })).newPage();
   page.setDefaultTimeout(60_000);
   page.on("dialog", (dialog) => complaints.push(`a dialog: ${dialog.message()}`) && dialog.dismiss());
   page.on("pageerror", (error) => complaints.push(error.message));
@@ -86,12 +86,39 @@ test("the overview, by keyboard", async () => {
   await page.context().clearCookies({ name: "kt_theme" });
 });
 
+test("a broker has a page", async () => {
+  await go("Brokers");
+  await link("Broker 2").click();
+  await row("Topics", "orders").waitFor();
+  await row("Configs", "super.users").waitFor();
+  await audit("broker");
+});
+
+test("times are shown in the local zone, and can be searched for", async () => {
+  const local = "2026-01-02 08:34:05.006+05:30";
+  const record = (timestamp) => `${JSON.stringify({ value: "tick", timestamp })}\n`;
+  kt("topics create clock --config retention.ms=-1");
+  kt("produce clock --input-format jsonl", [5, 6].map((ms) => record(Date.UTC(2026, 0, 2, 3, 4, 5, ms))).join(""));
+
+  await page.goto(new URL("/c/embedded/records?topic=clock", page.url()).href);
+  await button("Show local time").click();
+  await row("Records", local).waitFor();
+
+  await page.goto(`${page.url()}&from=${encodeURIComponent(local)}`);
+  await says("1 record, and there are no more");
+  await row("Records", local).waitFor();
+  await table("Records").getByRole("columnheader", { name: "Time", exact: true }).waitFor();
+
+  await button("Show UTC").click();
+  await row("Records", "2026-01-02 03:04:05.006").waitFor();
+});
+
 test("a topic is created, changed, changed back and deleted", async () => {
   await go("Topics");
   await row("Topics", "orders").getByRole("cell", { name: "120", exact: true }).waitFor();
   await audit("topics");
   await link("Create a topic").click();
-  await fill({ Name: "returns", Partitions: "2", "Replication factor": "9", Configs: "retention.ms=86400000" });
+  await fill({ Name: "returns", Partitions: "2", "Replication factor": "9", "retention.ms": "1d" });
   await button("Show the plan").click();
   await page.getByRole("alert").filter({ hasText: "has not accepted" }).waitFor();
   await audit("form");
@@ -102,7 +129,8 @@ test("a topic is created, changed, changed back and deleted", async () => {
   await apply();
   await heading("returns");
   await link("Change").click();
-  await fill({ Configs: "retention.ms=5000000" });
+  assert.equal(await field("retention.ms").inputValue(), "86400000");
+  await fill({ "retention.ms": "5000000" });
   await button("Show the plan").click();
   await row("Plan", /86400000.*5000000/).waitFor();
   await audit("plan");
@@ -320,8 +348,12 @@ test("a topic is asked with SQL", async (t) => {
 test("a connector is created, paused and deleted, and its secret stays on the server", async () => {
   await go("Connectors");
   await link("Create a connector").click();
-  const settings = ["connector.class=FileStreamSink", "topics=people", `file=${join(home, "out")}`, "db.password=hunter2"];
-  await fill({ Name: "archive", Settings: settings.join("\n") });
+  await link("FileStreamSinkConnector").click();
+  await fill({ file: join(home, "out") });
+  await audit("connector form");
+  await fill({ Settings: "{" });
+  assert.ok(!(await field("Settings").evaluate((box) => box.checkValidity())));
+  await fill({ Settings: JSON.stringify({ name: "archive", config: { topics: "people", "db.password": "hunter2" } }) });
   await button("Show the plan").click();
   await button("Apply").waitFor();
   assert.ok(!(await page.content()).includes("hunter2"));

@@ -38,6 +38,8 @@ await time("topics, right after the start", open(`topics${address.search}`), "to
 await time("groups, right after that", open("groups?sort=name"), "group-0");
 await time("brokers", open("overview"), "1");
 await time("one topic", open("topic?topic=topic-8"), "0");
+await time("the list of brokers", open("brokers"), "1");
+await time("one group", open("group?group=group-2"), "topic-8");
 await time("groups", open("groups?sort=name"), "group-0");
 await time("topics", open("topics"), "topic-0");
 await page.evaluate(() => (window.longestTask = 0));

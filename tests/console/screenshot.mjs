@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { launch, start } from "./support.mjs";
 
 const PAGES = [
-  "overview", "nodes", "topics", "topics/unused", "topics/create", "topic?topic=orders", "records?topic=clicks",
+  "overview", "nodes", "brokers", "broker?id=1", "topics", "topics/unused", "topics/create", "topic?topic=orders", "records?topic=clicks",
   "record?topic=orders&partition=0&offset=3", "record/history?topic=clicks&partition=0&offset=3", "records/produce?topic=orders",
   "topic/analysis?topic=clicks", "topic/dead-letters?topic=orders.dlq", "groups", "group?group=billing", "query?sql=select+*+from+orders+limit+20",
   "schemas", "subject?subject=orders-value", "schemas/register?subject=orders-value", "connectors", "acls", "reassignments", "journal",

@@ -1,10 +1,11 @@
 // What every page has: the theme, the copy button, and the keys.
 
-import { keepDrafts } from "./forms.mjs";
+import { checkJson, keepDrafts } from "./forms.mjs";
 import { showHistogram } from "./histogram.mjs";
 import { keepFresh } from "./live.mjs";
 import { browseRecords } from "./record.mjs";
 import { search } from "./search.mjs";
+import { offerLocalTime } from "./times.mjs";
 
 function switchTheme() {
   const root = document.documentElement;
@@ -73,6 +74,8 @@ const current = document.querySelector(".side [aria-current]");
 if (current instanceof HTMLElement) current.parentElement?.scrollTo(current.offsetLeft - 120, 0);
 keepFresh();
 keepDrafts();
+checkJson();
+offerLocalTime();
 browseRecords();
 const histogram = document.getElementById("histogram");
 if (histogram) void showHistogram(histogram);

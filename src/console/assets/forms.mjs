@@ -1,7 +1,7 @@
 // Keeps what is typed into a form with its entry in the browser's history, and fills in examples.
 
 /** The settings of connectors have secrets, and browsers save their history. */
-const KEPT = "form.change :is(input:not([type]), textarea:not(#settings))";
+const KEPT = "form.change :is(input:not([type]), textarea:not(#settings)):not([data-secrets] *)";
 
 /** @returns {(HTMLInputElement | HTMLTextAreaElement)[]} */
 function fields() {
@@ -20,6 +20,21 @@ function fill(button) {
   // Unlike setting the value, this can be undone.
   document.execCommand("insertText", false, button.dataset.text);
   save();
+}
+
+/** The server does not send secrets back, so a connector's JSON is checked before it is submitted. */
+export function checkJson() {
+  const settings = document.getElementById("settings");
+  if (!(settings instanceof HTMLTextAreaElement)) return;
+
+  settings.addEventListener("input", () => {
+    try {
+      if (settings.value.trimStart().startsWith("{")) JSON.parse(settings.value);
+      settings.setCustomValidity("");
+    } catch (error) {
+      settings.setCustomValidity(String(error));
+    }
+  });
 }
 
 export function keepDrafts() {

@@ -1,6 +1,8 @@
 // Keeps a page up to date: asks the server for it again, and changes only what differs, so that focus, scrolling and
 // typing are not disturbed.
 
+import { showTimes } from "./times.mjs";
+
 /**
  * @param {Node} old
  * @param {Node} fresh
@@ -61,6 +63,7 @@ async function refresh() {
     document.title = page.title;
     // A filter of the page that failed must not survive into one that works, nor the other way round.
     if (main.dataset.status !== fresh.dataset.status) main.replaceChildren();
+    showTimes(fresh);
     morph(main, fresh);
     tell("");
   } catch {

@@ -1,70 +1,16 @@
 //! Creates, changes, pauses, restarts and deletes connectors.
 
-use kt_ops::connect::secrets::is_secret_key;
-use kt_ops::connect::{Restart, Step, Target, Workers};
-use maud::html;
+use kt_ops::connect::secrets::HIDDEN;
+use kt_ops::connect::{Definition, Restart, Step, Target, Workers};
 
-use super::{Form, Proposal, Work, pairs};
+use super::{Proposal, Work, connector_form, connector_json, pairs};
 use crate::command::Command;
 use crate::page::Failure;
-use crate::parts::form;
 use crate::views::connectors::{command, workers};
 use crate::visit::Visit;
 
-fn url(visit: &Visit, name: &str) -> String {
+pub(super) fn url(visit: &Visit, name: &str) -> String {
     visit.url("connector", &[("connector", &name)])
-}
-
-/// A form that comes back with an error has lost its secrets.
-pub(super) fn form(visit: &Visit, exists: bool) -> Result<Form, Failure> {
-    let lines = Vec::from_iter(
-        visit
-            .params
-            .exact("settings")
-            .unwrap_or_default()
-            .lines()
-            .filter(|line| !line.trim().is_empty()),
-    );
-    let good = Vec::from_iter(
-        lines
-            .iter()
-            .filter_map(|line| line.split_once('='))
-            .map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned())),
-    );
-    let entered = good.iter().cloned().collect();
-    // Without the workers, secrets are known by their names and shapes.
-    let mut secrets = workers(visit)?.secrets([&entered]).unwrap_or_default();
-    secrets.add(&entered, []);
-    let shown = secrets.shown_config(&entered);
-    let open = good
-        .iter()
-        .filter(|(key, value)| shown.get(key) == Some(value) && !is_secret_key(key));
-    let text = String::from_iter(open.map(|(key, value)| format!("{key}={value}\n")));
-    let secrets = if text.lines().count() < lines.len() {
-        " Enter the secrets again, and any line without =."
-    } else {
-        ""
-    };
-    if exists {
-        let name = visit.params.required("connector")?;
-        let hint =
-            format!("One NAME=VALUE in each line. An empty value removes a setting, and the others stay.{secrets}");
-        let fields =
-            html! { (form::hidden(visit, &["connector"])) (form::area("settings", "Settings", &hint, Some(&text))) };
-        return Ok(Form {
-            title: format!("Change connector {name}"),
-            fields,
-            back: url(visit, name),
-        });
-    }
-    let hint = format!("One NAME=VALUE in each line, such as connector.class=FileStreamSink.{secrets}");
-    let fields =
-        html! { (form::text(visit, "connector", "Name", "")) (form::area("settings", "Settings", &hint, Some(&text))) };
-    Ok(Form {
-        title: "Create a connector".to_owned(),
-        fields,
-        back: visit.url("connectors", &[]),
-    })
 }
 
 fn proposal(
@@ -89,11 +35,48 @@ fn proposal(
     }
 }
 
+/// Returns the connector's name and the settings from the form. The text box overrides the fields.
+fn entered(visit: &Visit, exists: bool) -> Result<(String, Definition), Failure> {
+    let text = visit.params.exact("settings").unwrap_or_default();
+    let (pasted_name, mut definition) = if connector_json::is_json(text) {
+        connector_json::parse(text)?
+    } else {
+        let settings = pairs(visit, "settings")?
+            .into_iter()
+            .filter(|(_, value)| exists || !value.is_empty());
+        (
+            None,
+            Definition {
+                config: settings.collect(),
+                ..Definition::default()
+            },
+        )
+    };
+
+    for (key, value) in connector_form::edited(visit) {
+        definition.config.entry(key).or_insert(value);
+    }
+    definition.config.remove("name");
+
+    if let Some((key, _)) = definition.config.iter().find(|(_, value)| value.contains(HIDDEN)) {
+        return Err(Failure::invalid(format!(
+            "{key} has {HIDDEN} in place of a secret. Enter the whole value."
+        )));
+    }
+
+    match (visit.params.get("connector"), pasted_name.as_deref()) {
+        (Some(name), Some(other)) if exists && name != other => Err(Failure::invalid(format!(
+            "The JSON is for connector '{other}', not '{name}'."
+        ))),
+        (Some(name), _) | (None, Some(name)) => Ok((name.to_owned(), definition)),
+        (None, None) => Err(Failure::invalid("A connector needs a name.")),
+    }
+}
+
 pub(super) fn define(visit: &Visit, exists: bool) -> Result<Proposal, Failure> {
-    let name = visit
-        .params
-        .get("connector")
-        .ok_or_else(|| Failure::invalid("A connector needs a name."))?;
+    let (name, entered) = entered(visit, exists)?;
+    let name = name.as_str();
+
     let workers = workers(visit)?;
     let before = if exists {
         Some(workers.existing(name)?)
@@ -103,9 +86,10 @@ pub(super) fn define(visit: &Visit, exists: bool) -> Result<Proposal, Failure> {
     if before.is_some() && !exists {
         return Err(Failure::invalid(format!("There is a connector '{name}' already.")));
     }
-    let mut after = before.clone().unwrap_or_default();
-    for (key, value) in pairs(visit, "settings")?.into_iter().filter(|(key, _)| key != "name") {
-        match value.is_empty() {
+
+    let mut after = before.clone().unwrap_or_else(|| entered.clone());
+    for (key, value) in entered.config {
+        match exists && value.is_empty() {
             true => after.config.remove(&key),
             false => after.config.insert(key, value),
         };
@@ -116,7 +100,11 @@ pub(super) fn define(visit: &Visit, exists: bool) -> Result<Proposal, Failure> {
     } else {
         "connect create"
     })
-    .option("name", name);
+    .option("name", name)
+    .options(
+        "state",
+        (!exists && after.target != Target::Running).then(|| after.target.name()),
+    );
     let words = words.options("config", shown.iter().map(|(key, value)| format!("{key}={value}")));
     let step = Step::define(&workers, name, before, Some(after))?;
     Ok(proposal(

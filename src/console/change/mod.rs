@@ -1,6 +1,8 @@
 //! The way of every change: a form, a plan that the server keeps and shows, and then exactly that plan.
 
 mod acls;
+mod connector_form;
+mod connector_json;
 mod connectors;
 mod dead_letters;
 mod encoding;
@@ -11,6 +13,7 @@ mod nodes;
 mod records;
 #[cfg(feature = "schemas")]
 mod schemas;
+mod topic_configs;
 mod topics;
 mod undo;
 mod work;
@@ -72,14 +75,14 @@ const FORMS: [&str; 8] = [
 
 async fn fields(visit: &Visit, page: &str) -> Result<Option<Form>, Failure> {
     Ok(Some(match page {
-        "topics/create" => topics::create_form(visit),
+        "topics/create" => topics::create_form(visit).await,
         "topic/change" => topics::change_form(visit).await?,
         "records/produce" => records::form(visit)?,
         #[cfg(feature = "schemas")]
         "schemas/register" => schemas::form(visit)?,
         "group/reset" => groups::reset_form(visit)?,
         "acls/add" => acls::form(visit),
-        "connectors/create" | "connector/change" => connectors::form(visit, page == "connector/change")?,
+        "connectors/create" | "connector/change" => connector_form::form(visit, page == "connector/change")?,
         _ => return Ok(None),
     }))
 }

@@ -9,18 +9,19 @@ use kt_ops::plan::topics::{AddPartitions, DeleteTopic};
 use kt_ops::topics::Topic;
 use maud::html;
 
-use super::{Form, Proposal, Work, pairs};
+use super::{Form, Proposal, Work, pairs, topic_configs};
 use crate::command::Command;
 use crate::page::Failure;
+use crate::parts::configs::FIELD_PREFIX;
 use crate::parts::form;
 use crate::visit::Visit;
 
-pub(super) fn create_form(visit: &Visit) -> Form {
+pub(super) async fn create_form(visit: &Visit) -> Form {
     let fields = html! {
         (form::text(visit, "topic", "Name", "Letters, digits, dots, dashes and underscores."))
         (form::text(visit, "partitions", "Partitions", "Empty for the cluster's default."))
         (form::text(visit, "replicas", "Replication factor", "Empty for the cluster's default."))
-        (form::area("configs", "Configs", "One in each line, such as retention.ms=86400000.", visit.params.exact("configs")))
+        (topic_configs::fields(visit, None).await)
     };
     Form {
         title: "Create a topic".to_owned(),
@@ -38,7 +39,7 @@ pub(super) fn create(visit: &Visit) -> Result<Proposal, Failure> {
         name: name.to_owned(),
         partitions: visit.params.number("partitions")?,
         replication_factor: visit.params.number("replicas")?,
-        configs: pairs(visit, "configs")?,
+        configs: topic_configs::entered(visit)?,
         ..NewTopic::default()
     };
     let command = Command::new("topics create")
@@ -70,25 +71,40 @@ pub(super) async fn change_form(visit: &Visit) -> Result<Form, Failure> {
             .next()
             .filter(|_| topic.configs.is_empty())
             .map_or(Ok(()), Err)?;
-        let own = topic
+
+        let mut shown = String::new();
+        let mut empty_overrides = String::new();
+        for config in topic
             .configs
             .iter()
-            .filter(|config| config.source == ConfigSource::DynamicTopicConfig);
-        let mut lines =
-            Vec::from_iter(own.filter_map(|config| Some(format!("{}={}\n", config.name, config.value.as_ref()?))));
-        lines.sort();
-        let (count, text) = (topic.description.partitions.len(), lines.concat());
+            .filter(|config| config.source == ConfigSource::DynamicTopicConfig)
+        {
+            let Some(value) = &config.value else { continue };
+            let value = value.replace(['\r', '\n'], "");
+            let line = format!("{}={value}\n", config.name);
+            shown += &line;
+
+            // An empty field stands for the default, so an empty override goes into the text box.
+            if value.trim().is_empty() {
+                empty_overrides += &line;
+            } else {
+                visit.params = visit.params.with(&format!("{FIELD_PREFIX}{}", config.name), value);
+            }
+        }
+
+        let count = topic.description.partitions.len();
         visit.params = visit
             .params
             .with("partitions", count)
             .with("count", count)
-            .with("configs", &text)
-            .with("shown", &text);
+            .with("configs", empty_overrides)
+            .with("shown", shown);
     }
+
     let fields = html! {
         (form::hidden(&visit, &["topic", "count", "shown"]))
         (form::text(&visit, "partitions", "Partitions", "Their number can only grow, and keys then go to other partitions."))
-        (form::area("configs", "Configs", "One NAME=VALUE in each line. Remove a line to go back to the default.", visit.params.exact("configs")))
+        (topic_configs::fields(&visit, Some(name)).await)
     };
     Ok(Form {
         title: format!("Change topic {name}"),
@@ -101,7 +117,7 @@ pub(super) fn change(visit: &Visit) -> Result<Proposal, Failure> {
     let name = visit.params.required("topic")?;
     let (shown, wanted) = (
         BTreeMap::from_iter(pairs(visit, "shown")?),
-        BTreeMap::from_iter(pairs(visit, "configs")?),
+        BTreeMap::from_iter(topic_configs::entered(visit)?),
     );
     let set = Vec::from_iter(wanted.iter().filter(|(key, value)| shown.get(*key) != Some(value)));
     let removed = Vec::from_iter(

@@ -7,6 +7,7 @@ use maud::{Markup, html};
 
 const WIDTH: f64 = 600.0;
 const HEIGHT: f64 = 120.0;
+const MAX_TOOLTIPS: usize = 40;
 
 /// The smallest of 2, 5, 10, 20 and so on that is at least this.
 fn round_up(value: f64) -> f64 {
@@ -37,20 +38,27 @@ pub fn chart(title: &str, points: &[(i64, Option<f64>)], show: impl Fn(Option<f6
         // Writing to a string cannot fail.
         let _ = write!(line, "M{path}").and(write!(area, "M{start:.1} {HEIGHT}L{path}L{end:.1} {HEIGHT}Z"));
     }
+
+    let stride = points.len().div_ceil(MAX_TOOLTIPS).max(1);
     html! {
         figure.chart {
             figcaption { span { (title) } strong { (show(points.last().and_then(|p| p.1))) } }
             div.plot {
                 span.top { (show(Some(top))) }
                 svg viewBox={ "0 0 " (WIDTH) " " (HEIGHT) } preserveAspectRatio="none" role="img"
-                    aria-label={ (title) " since the console began to watch" } {
+                    aria-label={ (title) " over time" } {
                     path.grid d={ "M0 0H" (WIDTH) "M0 " (HEIGHT / 2.0) "H" (WIDTH) "M0 " (HEIGHT) "H" (WIDTH) } {}
                     path.area d=(area) {}
                     path.line d=(line) {}
+                    @for (time_ms, value) in points.iter().step_by(stride) {
+                        path.probe d=(format!("M{:.1} 0V{HEIGHT}", x(*time_ms))) {
+                            title { (show(*value)) " at " (super::time(Some(*time_ms))) }
+                        }
+                    }
                 }
             }
             div.axis {
-                span { @if line.is_empty() { "Collecting" } @else { (short_duration(((last - first) / 1000).max(1) * 1000)) " ago" } }
+                span { @if points.is_empty() { "No data yet" } @else if line.is_empty() { "Collecting" } @else { (short_duration(((last - first) / 1000).max(1) * 1000)) " ago" } }
                 span { "now" }
             }
         }

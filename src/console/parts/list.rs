@@ -97,7 +97,7 @@ pub fn table<T>(
             .with("sort", format!("{}{own}", if descends_next { "-" } else { "" }));
         headings.push(html! {
             th.number[is_number] scope="col" aria-sort=[chosen.map(|_| if is_descending { "descending" } else { "ascending" })] {
-                @if compare.is_some() { a href=(next.query()) { (text) } } @else { (text) }
+                @if compare.is_some() { a href=(next.query()) { (text) } } @else { (super::heading_text(text)) }
             }
         });
     }

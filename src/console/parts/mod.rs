@@ -2,6 +2,7 @@
 
 pub mod bytes;
 pub mod chart;
+pub mod configs;
 pub mod diff;
 pub mod edits;
 pub mod form;
@@ -13,6 +14,7 @@ use kt_ops::lag::Verdict;
 use kt_ops::time::short_duration;
 use maud::{Markup, Render, html};
 
+use crate::cache::Loaded;
 use crate::watch::Seen;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,11 +105,13 @@ pub fn rate(per_second: Option<f64>) -> Markup {
     known(per_second.map(|rate| text(rate) + "/s"))
 }
 
-/// In UTC, like the times in commands.
+/// In UTC, like the times in commands. `times.mjs` can convert it to the browser's zone.
 pub fn time(ms: Option<i64>) -> Markup {
     let shown = |ms| match chrono::DateTime::from_timestamp_millis(ms) {
-        Some(time) => time.format("%Y-%m-%d %H:%M:%S%.3f").to_string(),
-        None => ms.to_string(),
+        Some(time) => html! {
+            time datetime=(time.format("%Y-%m-%dT%H:%M:%S%.3fZ")) { (time.format("%Y-%m-%d %H:%M:%S%.3f")) }
+        },
+        None => html! { (ms) },
     };
     known(ms.filter(|ms| *ms != -1).map(shown))
 }
@@ -130,10 +134,17 @@ pub fn section(title: &str, body: Markup) -> Markup {
     html! { section { h2 { (title) } (body) } }
 }
 
+/// The zone is hidden while times are local.
+fn heading_text(heading: &str) -> Markup {
+    match heading.strip_suffix(" (UTC)") {
+        Some(text) => html! { (text) span.utc { " (UTC)" } },
+        None => html! { (heading.trim_start_matches('#')) },
+    }
+}
+
 /// Headings that begin with `#` are those of numbers.
 pub fn table(name: &str, headings: &[&str], rows: Markup) -> Markup {
-    let heading =
-        |text: &str| html! { th.number[text.starts_with('#')] scope="col" { (text.trim_start_matches('#')) } };
+    let heading = |text: &str| html! { th.number[text.starts_with('#')] scope="col" { (heading_text(text)) } };
     table_with(name, html! { @for text in headings { (heading(text)) } }, rows)
 }
 
@@ -152,6 +163,20 @@ pub fn empty(title: &str, advice: impl Render) -> Markup {
 
 pub fn loading(what: &str) -> Markup {
     html! { div.state role="status" { p.waiting { (what) } } }
+}
+
+/// One line in place of a section's table.
+pub fn note(text: impl Render) -> Markup {
+    html! { p.note { (text) } }
+}
+
+/// Shows a value from a cache, or why it is missing.
+pub fn loaded<T>(value: &Loaded<T>, show: impl FnOnce(&T) -> Markup) -> Markup {
+    match value.as_deref() {
+        Some(Ok(value)) => show(value),
+        Some(Err(failure)) => note(format!("Not known: {}", failure.text)),
+        None => html! { p.note.waiting { "Loading" } },
+    }
 }
 
 /// Says what the figures of the watch lack.

@@ -4,13 +4,27 @@ use kt_client::admin::{AclBinding, AclPermission, PatternType};
 use kt_formats::wire::ErrorCode;
 use kt_ops::plan::acls::all_acls;
 use kt_ops::rows;
-use maud::html;
+use maud::{Markup, html};
 
 use crate::command::Command;
 use crate::page::{Failure, Page};
 use crate::parts::list::{self, Column};
 use crate::parts::{self, Tone, form};
 use crate::visit::Visit;
+
+pub const HEADINGS: [&str; 6] = ["Principal", "Permission", "Operation", "Type", "Resource", "Host"];
+
+/// A cell below each of the [`HEADINGS`].
+pub fn cells(AclBinding { pattern, entry }: &AclBinding) -> Markup {
+    html! {
+        th.wrap scope="row" { (entry.principal) }
+        td { (parts::badge(if entry.permission == AclPermission::Allow { Tone::Good } else { Tone::Bad }, entry.permission.name())) }
+        td { (entry.operation) }
+        td { (pattern.resource_type) }
+        td.wrap { @if pattern.pattern_type == PatternType::Prefixed { span.tag { "prefix" } } code { (pattern.name) } }
+        td { code { (entry.host) } }
+    }
+}
 
 pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let command = visit.here(Command::new("acls list"));
@@ -39,12 +53,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         let label =
             html! { "Remove" span.unseen { " " (entry.operation) " of " (entry.principal) " on " (pattern.name) } };
         html! {
-            th.wrap scope="row" { (entry.principal) }
-            td { (parts::badge(if entry.permission == AclPermission::Allow { Tone::Good } else { Tone::Bad }, entry.permission.name())) }
-            td { (entry.operation) }
-            td { (pattern.resource_type) }
-            td.wrap { @if pattern.pattern_type == PatternType::Prefixed { span.tag { "prefix" } } code { (pattern.name) } }
-            td { code { (entry.host) } }
+            (cells(acl))
             td { (form::button(visit, "acls/remove", &[("acl", &serde_json::json!(acl))], "quiet", label)) }
         }
     };

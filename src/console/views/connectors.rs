@@ -24,7 +24,7 @@ pub fn workers(visit: &Visit) -> Result<Workers, Failure> {
         .ok_or_else(|| Failure::missing("This cluster has no Connect workers."))
 }
 
-fn state(state: &State) -> Markup {
+pub fn state(state: &State) -> Markup {
     let tone = match state {
         State::Running => Tone::Good,
         State::Failed => Tone::Bad,

@@ -117,6 +117,8 @@ pub async fn one(visit: &Visit) -> Result<Page, Failure> {
             ("Rate", rate(group.rate(report.time_ms))),
             ("Catches up in", duration(group.catch_up_ms(report.time_ms))),
         ]))
+        @if !visit.wants_json() { (super::explanation::section(visit, group).await) }
+        (super::charts::of_group(visit, name))
         (section("Offsets", offsets(visit, report, group)))
         (section("Members", members(group)))
     };

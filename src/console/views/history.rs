@@ -41,7 +41,7 @@ struct Version {
 impl Version {
     fn of(visit: &Visit, raw: &Record<'_>, r: &Received<'_>) -> Self {
         let name = format!("offset {} of partition {}", r.offset, r.partition);
-        let heading = html! { (record::marks(raw)) (parts::time(r.timestamp.ms())) " UTC, " a href=(record::address(visit, "record", raw)) { (name) } };
+        let heading = html! { (record::marks(raw)) (parts::time(r.timestamp.ms())) span.utc { " UTC" } ", " a href=(record::address(visit, "record", raw)) { (name) } };
         Self {
             heading,
             name,

@@ -116,7 +116,7 @@ pub async fn one(visit: &Visit) -> Result<Page, Failure> {
         error: None,
     }));
     let body = html! {
-        p.lead { (status(entry.status)) " " code { (entry.command()) } " at " (parts::time(Some(entry.time_ms))) " UTC" @if let Some(user) = user { " by " (user) } }
+        p.lead { (status(entry.status)) " " code { (entry.command()) } " at " (parts::time(Some(entry.time_ms))) span.utc { " UTC" } @if let Some(user) = user { " by " (user) } }
         (parts::edits::edits("Changes", &outcomes))
     };
     let may_come_back = entry.status != Status::Undone && entry.edits.iter().any(|edit| edit.loss().is_none());

@@ -2,8 +2,11 @@
 
 pub mod acls;
 pub mod analysis;
+pub mod brokers;
+mod charts;
 pub mod connectors;
 pub mod dead_letters;
+pub mod explanation;
 pub mod groups;
 pub mod history;
 pub mod journal;

@@ -1,16 +1,16 @@
 //! What `kt status` finds, the brokers, and traffic and lag over time.
 
-use std::collections::BTreeMap;
-
+use kt_ops::broker_load;
 use kt_ops::lag::{Report, Verdict};
 use kt_ops::status::report::{Subjects, as_json, problems, problems_with_subjects};
 use kt_ops::status::{self, Status};
 use maud::{Markup, html};
 
+use super::{brokers, charts};
 use crate::command::Command;
 use crate::page::{Failure, Page};
 use crate::parts::chart::chart;
-use crate::parts::{self, Tone, amount, badge, known, number, section, size};
+use crate::parts::{self, amount, known, number, section};
 use crate::team::quotes::{HIDDEN_CAUSE, may_see_traces, redact_connector};
 use crate::team::rights::Right;
 use crate::visit::Visit;
@@ -20,8 +20,18 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let command = visit.here(Command::new("status"));
     if visit.wants_json() {
         visit.need_everywhere(Right::Look)?;
-        let status = whole_status(visit).await?;
-        return Ok(Page::new("Overview", html! {}).json(visit, || as_json(&status, &problems(&status))));
+        let mut status = whole_status(visit).await?;
+        let loads = broker_load::read(
+            &visit.cluster.given.connect.props,
+            &status.brokers,
+            broker_load::TIMEOUT,
+        )
+        .await;
+        status::load::add_unknown(&mut status, &loads);
+
+        let mut problems = problems(&status);
+        problems.extend(loads.iter().flat_map(status::load::problems));
+        return Ok(Page::new("Overview", html! {}).json(visit, || as_json(&status, &problems)));
     }
     let seen = super::seen(visit, |seen| seen.status.is_some()).await?;
     let report = seen.report.as_deref();
@@ -40,8 +50,8 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         @if is_whole { div.charts {
             (chart("Records written", &series(|p| p.traffic), parts::rate))
             (chart("Lag of all groups", &series(|p| p.lag), |lag| number(lag.map(|lag| lag as i64))))
-        } }
-        @if let Some((status, report)) = seen.status.as_deref().zip(report) { (brokers(status, report)) }
+        } } @else { (charts::of_visible_names(visit)) }
+        @if let Some((status, report)) = seen.status.as_deref().zip(report) { (section("Brokers", brokers::table(visit, status, report))) }
         @if let Some(report) = seen.whole() { (behind(visit, report)) }
     };
     Ok(Page::new("Overview", body)
@@ -86,7 +96,7 @@ fn troubles(visit: &Visit, status: &Status, report: Option<&Report>) -> Vec<Trou
             Subjects::Cluster => Vec::new(),
             Subjects::Brokers(ids) => ids
                 .iter()
-                .map(|id| (format!("Broker {id}"), format!("#broker-{id}")))
+                .map(|id| (format!("Broker {id}"), brokers::url(visit, *id)))
                 .collect(),
             Subjects::Connector(name) if !is_shown(&name) => continue,
             Subjects::Connector(name) => {
@@ -117,6 +127,15 @@ fn troubles(visit: &Visit, status: &Status, report: Option<&Report>) -> Vec<Trou
             links,
         }));
     }
+
+    for (id, problem) in brokers::load::saturated(visit) {
+        all.push(Trouble {
+            what: problem.what,
+            next: problem.next,
+            links: vec![(format!("Broker {id}"), brokers::url(visit, id))],
+        });
+    }
+
     let failing = report
         .into_iter()
         .flat_map(Report::by_urgency)
@@ -163,65 +182,6 @@ fn health(visit: &Visit, status: &Status, report: Option<&Report>) -> Markup {
             }
         }
     }
-}
-
-fn brokers(status: &Status, report: &Report) -> Markup {
-    let mut leaders: BTreeMap<i32, usize> = status
-        .brokers
-        .iter()
-        .map(|b| b.id)
-        .chain(status.missing_brokers.clone())
-        .map(|id| (id, 0))
-        .collect();
-    for leader in report
-        .topics
-        .iter()
-        .flat_map(|topic| &topic.partitions)
-        .filter_map(|p| p.leader)
-    {
-        *leaders.entry(leader).or_default() += 1;
-    }
-    let rows = html! {
-        @for (id, led) in &leaders {
-            @let broker = status.brokers.iter().find(|broker| broker.id == *id);
-            @let disks = Vec::from_iter(status.disks.all.iter().filter(|disk| disk.broker == *id));
-            tr id={ "broker-" (id) } {
-                th scope="row" { (id) }
-                td {
-                    @if broker.is_none() { (badge(Tone::Bad, "Down")) }
-                    @else if status.silent_brokers.iter().any(|(node, _)| node.id == *id) { (badge(Tone::Bad, "Silent")) }
-                    @else { (badge(Tone::Good, "Running")) }
-                    @if status.controller == Some(*id) { " " (badge(Tone::Plain, "Controller")) }
-                }
-                td { (known(broker.map(|broker| html! { code { (broker.address()) } }))) }
-                td { (known(broker.and_then(|broker| broker.rack.as_ref()))) }
-                td.number { (amount(*led)) }
-                td.number { (size(disks.iter().map(|disk| disk.used_bytes).reduce(|a, b| a + b))) }
-                td {
-                    @for disk in &disks {
-                        div title=(disk.log_dir) {
-                            @match disk.percent_full() {
-                                _ if disk.is_offline => (badge(Tone::Bad, "Offline")),
-                                Some(percent) => {
-                                    (parts::meter(percent as f64 / 100.0, if disk.is_nearly_full() { Tone::Bad } else { Tone::Plain }))
-                                    (percent) "% full, " (size(disk.usable_bytes)) " free"
-                                }
-                                None => span.dim { "Kafka tells this from 3.3 on" },
-                            }
-                        }
-                    }
-                }
-            }
-        }
-    };
-    section(
-        "Brokers",
-        parts::table(
-            "Brokers",
-            &["Id", "State", "Address", "Rack", "#Leaders", "#Data", "Disks"],
-            rows,
-        ),
-    )
 }
 
 fn behind(visit: &Visit, report: &Report) -> Markup {

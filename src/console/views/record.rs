@@ -159,7 +159,7 @@ fn body(visit: &Visit, raw: &Record<'_>, r: &Received<'_>) -> Markup {
     html! {
         div.record data-list=(visit.url("records", &[("topic", &r.topic)])) {
             div.about {
-                p.lead { (marks(raw)) "Written at " (parts::time(r.timestamp.ms())) " UTC" }
+                p.lead { (marks(raw)) "Written at " (parts::time(r.timestamp.ms())) span.utc { " UTC" } }
                 @if r.key.is_some() && !is_masked(visit, r.topic, Part::Key) { a.button href=(address(visit, "record/history", raw)) { "History of this key" } }
             }
             (part(visit, raw, r, Part::Key))

@@ -1,5 +1,6 @@
 //! `kt ui` over HTTP. tests/console has the journeys in a browser.
 
+mod details;
 mod guards;
 mod moves;
 #[cfg(feature = "sql")]

@@ -82,7 +82,7 @@ fn commands_run_for_names_that_look_like_options() {
 }
 
 /// The cells of each row of a table, without their markup.
-fn rows(page: &str, table: &str) -> Vec<Vec<String>> {
+pub(super) fn rows(page: &str, table: &str) -> Vec<Vec<String>> {
     let body = all(
         &format!(r#"(?s)<table aria-label="{table}">.*?<tbody>(.*?)</tbody>"#),
         page,
@@ -164,6 +164,7 @@ fn the_numbers_are_those_of_kafkas_scripts() {
     let configs = Vec::from_iter(
         rows(&topic, "Configs")
             .iter()
+            .filter(|row| row[3] != "Default")
             .map(|row| format!("{}={}", row[0], row[1])),
     );
     let mut described = all(r"[ ,]([\w.]+=\w+)", &script("TopicCommand", "--describe --topic t"));

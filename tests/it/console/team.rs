@@ -16,7 +16,7 @@ pub(super) struct Team {
 
 impl Team {
     /// Each right is also a user who has it for `shop.*`. `admin` has all for everything.
-    fn start(user: &User, trusted: &str, audit: &str) -> Self {
+    pub fn start(user: &User, trusted: &str, audit: &str) -> Self {
         let mut config = format!(
             "listen = '127.0.0.1:0'\nbase_path = '/kafka'\n[audit]\n{audit}\n\
              [proxy]\ntrusted = ['{trusted}']\nuser_header = 'X-User'\n\
@@ -61,7 +61,7 @@ impl Team {
     }
 }
 
-fn shop() -> (User, impl Sized) {
+pub(super) fn shop() -> (User, impl Sized) {
     let (user, broker) = User::with_broker("--topic shop.own:1 --topic payroll:1");
     let values = [
         json!({"item": "teapot", "card": CARD}),
@@ -83,7 +83,8 @@ fn shop() -> (User, impl Sized) {
 
 /// Written apart from the console's own table, so a new page is the admin's alone until it is named here.
 fn may_open(who: &str, page: &str) -> bool {
-    let for_all = "overview topics topic records/histogram groups group schemas subject connectors connector";
+    let for_all =
+        "overview brokers broker topics topic records/histogram groups group schemas subject connectors connector";
     let own = match who {
         "admin" => return true,
         "stranger" => return false,
@@ -103,7 +104,7 @@ fn every_route_as_every_role() {
         for who in ["stranger", "look", "read", "write", "change", "admin"] {
             for (cluster, name) in [("a", "shop.own"), ("a", "payroll"), ("b", "shop.own")] {
                 let names = ["topic", "group", "subject", "connector"].map(|field| format!("{field}={name}"));
-                let form = names.join("&") + "&partition=0&offset=0&part=value&sql=select+*+from+%22shop.own%22";
+                let form = names.join("&") + "&id=1&partition=0&offset=0&part=value&sql=select+*+from+%22shop.own%22";
                 let is_own = (cluster, name) == ("a", "shop.own");
                 if who == "admin" && !is_own {
                     continue;

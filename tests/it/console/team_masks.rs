@@ -103,6 +103,24 @@ impl Shop {
         });
     }
 
+    /// Starts a consumer that never commits, and waits until its group's page shows the record that it is stuck at.
+    fn block_group(&self) -> Running {
+        self.user
+            .succeed("kt consumer-groups reset-offsets stuck --topic orders --to-earliest --execute");
+        let consumer = self
+            .user
+            .start("kt console-consumer --topic orders --group stuck -X enable.auto.commit=false");
+        self.user.succeed("kt broker-ctl wait stable stuck");
+
+        wait_until(LIMIT, "the diagnosis shows the record", || {
+            self.team
+                .ask("admin", "GET", "a/group?group=stuck", "")
+                .1
+                .contains(MARKER)
+        });
+        consumer
+    }
+
     /// Returns each page and topic that shows the marker to a user.
     fn crawl(&self, who: &str) -> BTreeSet<(&'static str, &'static str)> {
         let mut found = BTreeSet::new();
@@ -117,7 +135,7 @@ impl Shop {
 
             for &topic in topics {
                 let form = format!(
-                    "connector=sink&verb=restart&group=connect-sink&subject=pay-value&id=1&partition=0&offset=0\
+                    "connector=sink&verb=restart&group=stuck&subject=pay-value&id=1&partition=0&offset=0\
                      &sql=select+*+from+%22{topic}%22{}",
                     if page.starts_with("connector") || page == "overview" {
                         String::new()
@@ -161,6 +179,17 @@ fn start_console(user: &User) -> Team {
 fn no_route_shows_the_marker_to_a_restricted_role() {
     let shop = Shop::start();
     shop.plant_marker();
+
+    let _consumer = shop.block_group();
+    for (who, text) in [("masked", "visa"), ("look", "None of your roles may read this record")] {
+        wait_until(LIMIT, text, || {
+            let page = shop.team.page(who, "group?group=stuck");
+            assert!(!page.contains(MARKER), "{who}: {page}");
+            page.contains(text) && page.contains("--to-offset 1")
+        });
+    }
+    let readers = shop.user.succeed("kt consume audit --filter value.page=record");
+    assert!(readers.contains(r#""user":"masked""#), "{readers}");
 
     let planted = shop.crawl("admin");
     for page in [

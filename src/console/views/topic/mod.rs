@@ -1,24 +1,40 @@
-//! A topic: its partitions, its configs, and who consumes it.
+//! A topic: its partitions, its configs, its schemas, and who uses it.
+
+mod acls;
+mod connectors;
+mod producers;
+#[cfg(feature = "schemas")]
+mod schemas;
 
 use std::collections::BTreeSet;
 
-use kt_client::admin::{ConfigSource, NodeInfo};
+use kt_client::admin::{AclBinding, NodeInfo};
 use kt_ops::lag::{self, Report};
 use kt_ops::rows;
 use kt_ops::topics::Topic;
 use maud::{Markup, html};
 
+use crate::cache::Cache;
 use crate::command::Command;
 use crate::page::{Failure, Page, reason};
 use crate::parts::replicas::{self, Replicas};
-use crate::parts::{self, Tone, amount, form, known, list, number, section};
+use crate::parts::{self, Tone, amount, configs, form, known, list, number, section};
 use crate::team::rights::Right;
 use crate::visit::Visit;
+
+#[derive(Debug, Default)]
+pub struct Caches {
+    acls: Cache<Option<Vec<AclBinding>>>,
+    connectors: Cache<Vec<connectors::Usage>>,
+    producers: Cache<producers::Producers>,
+    #[cfg(feature = "schemas")]
+    schemas: Cache<Vec<kt_schemas::client::Version>>,
+}
 
 /// Links between a topic's own pages.
 pub fn tabs(visit: &Visit, topic: &str, current: &str) -> Markup {
     let all = [
-        ("topic", "Partitions and configs"),
+        ("topic", "Details"),
         ("records", "Records"),
         ("topic/analysis", "Analysis"),
         ("topic/dead-letters", "Dead letters"),
@@ -39,6 +55,12 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     if let Some(e) = errors.first().filter(|_| visit.wants_json()) {
         return Err(e.clone().into());
     }
+
+    let related = if visit.wants_json() {
+        Markup::default()
+    } else {
+        related(visit, name).await
+    };
     let seen = visit
         .cluster
         .watch
@@ -61,12 +83,13 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
             ("Records", number(watched.and_then(lag::Topic::offsets))),
             ("Size", parts::size(seen.sizes.get(name).copied())),
             ("Rate", parts::rate(place.and_then(|n| *seen.rates.get(n)?))),
+            ("Retention", known(retention(&topic))),
         ]))
+        (super::charts::of_topic(visit, name))
         (section("Partitions", partitions(visit, &topic, watched)))
-        div.pair {
-            (section("Configs that differ from the defaults", configs(&topic)))
-            (section("Consumers", seen.whole().map_or_else(|| parts::loading("Asking for the groups"), |r| consumers(visit, r, name))))
-        }
+        (section("Consumers", seen.whole().map_or_else(|| parts::loading("Asking for the groups"), |r| consumers(visit, r, name))))
+        (related)
+        @if !topic.configs.is_empty() { (section("Configs", configs::table("Configs", &topic.configs))) }
         p.hint { (super::topics::ABOUT_RECORDS) }
     };
     let link = |page, class, text| form::link(visit, visit.url(page, &[("topic", &name)]), class, text);
@@ -112,23 +135,37 @@ fn partitions(visit: &Visit, topic: &Topic, watched: Option<&lag::Topic>) -> Mar
     html! { (parts::table_with("Partitions", headings, rows)) (links) }
 }
 
-fn configs(topic: &Topic) -> Markup {
-    let mut all = Vec::from_iter(topic.overrides());
-    all.sort_by_key(|config| &config.name);
-    let rows = html! {
-        @for config in &all {
-            tr {
-                th.wrap scope="row" { code { (config.name) } }
-                td.wrap { @if config.is_sensitive { span.dim { "secret" } } @else { code { (known(config.value.as_ref())) } } }
-                td { @if config.source == ConfigSource::DynamicTopicConfig { "Topic" } @else { "Broker" } }
-            }
-        }
-    };
-    match (topic.configs.is_empty(), all.is_empty()) {
-        (true, _) => parts::empty("Not known", "The cluster did not tell them."),
-        (_, true) => parts::empty("None", "Everything is as Kafka has it by default."),
-        _ => parts::table("Configs", &["Name", "Value", "Set on"], rows),
+/// The sections that need requests of their own.
+async fn related(visit: &Visit, topic: &str) -> Markup {
+    #[cfg(feature = "schemas")]
+    let schemas = schemas::section(visit, topic);
+    #[cfg(not(feature = "schemas"))]
+    let schemas = async { Markup::default() };
+
+    let (producers, schemas, connectors, acls) = tokio::join!(
+        producers::section(visit, topic),
+        schemas,
+        connectors::section(visit, topic),
+        acls::section(visit, topic)
+    );
+    html! { (producers) div.pair { (schemas) (connectors) } (acls) }
+}
+
+fn retention(topic: &Topic) -> Option<Markup> {
+    let value = |name| kt_ops::configs::setting(&topic.configs, name);
+
+    // The limits apply only with the policy `delete`.
+    let policy = value("cleanup.policy")?;
+    if !policy.contains("delete") {
+        return Some(html! { @if policy.contains("compact") { "compacted" } @else { "unlimited" } });
     }
+
+    let ms = value("retention.ms")?;
+    let max_bytes = value("retention.bytes")?.parse().ok().filter(|bytes| *bytes >= 0);
+    Some(html! {
+        (configs::readable("retention.ms", ms).as_deref().unwrap_or(ms))
+        @if max_bytes.is_some() { small { "up to " (parts::size(max_bytes)) " per partition" } }
+    })
 }
 
 fn consumers(visit: &Visit, report: &Report, topic: &str) -> Markup {
@@ -144,10 +181,10 @@ fn consumers(visit: &Visit, report: &Report, topic: &str) -> Markup {
     };
     let groups = Vec::from_iter(report.groups.iter().filter(reads));
     if groups.is_empty() && !visit.rights.allow_everywhere(Right::Look) {
-        return parts::empty("None of yours", "No group that you may look at reads this topic.");
+        return parts::note("No group that you may look at reads this topic.");
     }
     if groups.is_empty() {
-        return parts::empty("Nobody", "No group reads this topic or has offsets in it.");
+        return parts::note("No group reads this topic or has offsets in it.");
     }
     let rows = html! {
         @for group in groups.iter().take(MAX_GROUPS) {

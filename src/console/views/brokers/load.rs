@@ -1,0 +1,133 @@
+//! The load of the brokers, if the cluster's properties name a JMX port.
+
+use kt_ops::broker_load::{self, BrokerLoad, Load, SATURATED_BELOW};
+use kt_ops::status::{self, report::Problem};
+use maud::{Markup, html};
+
+use crate::cluster::Opened;
+use crate::page::Failure;
+use crate::parts::{self, Tone, known};
+use crate::visit::Visit;
+
+/// A heading, and how to show the metric.
+type Metric = (&'static str, fn(&Load) -> Markup);
+
+const METRICS: [Metric; 8] = [
+    ("Bytes in", |load| throughput(load.bytes_in_per_sec)),
+    ("Bytes out", |load| throughput(load.bytes_out_per_sec)),
+    ("Produce p99", |load| latency(load.produce_p99_ms)),
+    ("Fetch p99", |load| latency(load.fetch_p99_ms)),
+    ("Handlers idle", |load| idle(load.handler_idle)),
+    ("Network idle", |load| idle(load.network_idle)),
+    ("ISR shrinks", |load| parts::number(load.isr_shrinks)),
+    ("Heap", heap),
+];
+
+const ABOUT: &str = "Rates are one-minute averages, without replication. Fetch latency includes the wait for new records. \
+                     ISR shrinks are counted since the broker started.";
+
+fn throughput(bytes_per_sec: Option<f64>) -> Markup {
+    known(bytes_per_sec.map(|bytes| kt_ops::words::size(bytes.round() as i64) + "/s"))
+}
+
+fn latency(ms: Option<f64>) -> Markup {
+    known(ms.map(|ms| parts::digits(ms.round() as i64) + " ms"))
+}
+
+fn idle(share: Option<f64>) -> Markup {
+    known(share.map(|share| html! { span.alarming[share < SATURATED_BELOW] { (format!("{:.0}%", share * 100.0)) } }))
+}
+
+fn heap(load: &Load) -> Markup {
+    html! {
+        (parts::size(load.heap_used_bytes))
+        @if load.heap_max_bytes.is_some() { small { " of " (parts::size(load.heap_max_bytes)) } }
+    }
+}
+
+fn is_configured(visit: &Visit) -> bool {
+    broker_load::is_configured(&visit.cluster.given.connect.props)
+}
+
+async fn read(cluster: &Opened, _: &str) -> Result<Vec<BrokerLoad>, Failure> {
+    let brokers = cluster.admin().await?.describe_cluster(Default::default()).await?.nodes;
+    Ok(broker_load::read(&cluster.given.connect.props, &brokers, broker_load::TIMEOUT).await)
+}
+
+/// The saturated thread pools that are known so far, each with its broker.
+pub fn saturated(visit: &Visit) -> Vec<(i32, Problem)> {
+    let loads = is_configured(visit)
+        .then(|| visit.cluster.broker_parts.loads.peek(visit, "", read))
+        .flatten();
+    let Some(Ok(loads)) = loads.as_deref() else {
+        return Vec::new();
+    };
+
+    let mut saturated = Vec::new();
+    for load in loads {
+        saturated.extend(
+            status::load::problems(load)
+                .into_iter()
+                .map(|problem| (load.broker, problem)),
+        );
+    }
+    saturated
+}
+
+async fn section(visit: &Visit, show: impl FnOnce(&Vec<BrokerLoad>) -> Markup) -> Markup {
+    if !is_configured(visit) {
+        return Markup::default();
+    }
+
+    let loads = visit.cluster.broker_parts.loads.get(visit, "", read).await;
+    parts::section("Load", html! { (parts::loaded(&loads, show)) p.hint { (ABOUT) } })
+}
+
+pub async fn of_all(visit: &Visit) -> Markup {
+    let headings = html! {
+        th scope="col" { "Id" }
+        @for (name, _) in METRICS { th.number scope="col" { (name) } }
+    };
+    let row = |BrokerLoad { broker, load, .. }: &BrokerLoad| {
+        html! {
+            tr {
+                th scope="row" { a.id href=(super::url(visit, *broker)) { (broker) } }
+                @match load {
+                    Ok(load) => { @for (_, show) in METRICS { td.number { (show(load)) } } }
+                    Err(e) => td.wrap.dim colspan=(METRICS.len()) { "Not known: " (e) },
+                }
+            }
+        }
+    };
+
+    section(visit, |loads| {
+        parts::table_with("Load", headings, html! { @for load in loads { (row(load)) } })
+    })
+    .await
+}
+
+pub async fn of_broker(visit: &Visit, id: i32) -> Markup {
+    section(visit, |loads| match loads.iter().find(|load| load.broker == id).map(|load| &load.load) {
+        None => parts::note("Not known: the cluster does not list this broker as live."),
+        Some(Err(e)) => parts::note(format!("Not known: {e}")),
+        Some(Ok(load)) => html! {
+            div.load { (parts::figures(&METRICS.map(|(name, show)| (name, show(load))))) }
+            @for pool in load.saturation() { (parts::notice(Tone::Bad, format!("This broker is saturated: its {pool}."))) }
+        },
+    }).await
+}
+
+#[test]
+fn metrics_have_units_and_a_missing_one_is_not_zero() {
+    let mut load = Load::default();
+    load.bytes_in_per_sec = Some(2048.0);
+    load.produce_p99_ms = Some(12.3);
+    load.handler_idle = Some(0.04);
+    load.network_idle = Some(0.5);
+
+    let [bytes_in, bytes_out, produce, _, handlers, network, ..] = METRICS.map(|(_, show)| show(&load).into_string());
+    assert_eq!([bytes_in, produce], ["2.0 KiB/s", "12 ms"]);
+    assert!(bytes_out.contains("Not known"), "{bytes_out}");
+    assert!(handlers.contains(r#""alarming">4%"#), "{handlers}");
+    assert!(network.contains("50%") && !network.contains("alarming"), "{network}");
+}

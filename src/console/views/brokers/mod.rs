@@ -1,0 +1,128 @@
+//! The list of brokers, and what it shares with the overview and with each broker's page.
+
+pub mod detail;
+pub mod load;
+
+use std::collections::BTreeMap;
+
+use kt_client::admin::ConfigEntry;
+use kt_ops::broker_load::BrokerLoad;
+use kt_ops::lag::Report;
+use kt_ops::status::Status;
+use kt_ops::status::disks::Disk;
+use maud::{Markup, html};
+
+use crate::cache::Cache;
+use crate::command::Command;
+use crate::page::{Failure, Page};
+use crate::parts::{self, Tone, amount, badge, known, size};
+use crate::visit::Visit;
+
+#[derive(Debug)]
+pub struct Caches {
+    configs: Cache<Vec<ConfigEntry>>,
+    loads: Cache<Vec<BrokerLoad>>,
+    topics: Cache<Vec<detail::HostedTopic>>,
+}
+
+impl Default for Caches {
+    fn default() -> Self {
+        Self {
+            configs: Cache::default(),
+            loads: Cache::default(),
+            topics: Cache::on_polling_thread(),
+        }
+    }
+}
+
+pub fn url(visit: &Visit, id: i32) -> String {
+    visit.url("broker", &[("id", &id)])
+}
+
+pub async fn list(visit: &Visit) -> Result<Page, Failure> {
+    let seen = visit
+        .cluster
+        .watch
+        .seen(&visit.rights, |seen| seen.status.is_some())
+        .await;
+
+    let body = html! {
+        (parts::caveats(&seen))
+        @match seen.status.as_deref().zip(seen.report.as_deref()) {
+            Some((status, report)) => (table(visit, status, report)),
+            None => (parts::loading("Asking the brokers")),
+        }
+        (load::of_all(visit).await)
+    };
+    Ok(Page::new("Brokers", body)
+        .command(visit.here(Command::new("brokers list")))
+        .live())
+}
+
+fn state(status: &Status, id: i32) -> Markup {
+    html! {
+        @if !status.brokers.iter().any(|broker| broker.id == id) { (badge(Tone::Bad, "Down")) }
+        @else if status.silent_brokers.iter().any(|(node, _)| node.id == id) { (badge(Tone::Bad, "Silent")) }
+        @else { (badge(Tone::Good, "Running")) }
+        @if status.controller == Some(id) { " " (badge(Tone::Plain, "Controller")) }
+    }
+}
+
+fn disks(status: &Status, id: i32) -> impl Iterator<Item = &Disk> {
+    status.disks.all.iter().filter(move |disk| disk.broker == id)
+}
+
+fn data_size(status: &Status, id: i32) -> Markup {
+    size(disks(status, id).map(|disk| disk.used_bytes).reduce(|a, b| a + b))
+}
+
+fn disk_usage(disk: &Disk) -> Markup {
+    html! {
+        @match disk.percent_full() {
+            _ if disk.is_offline => (badge(Tone::Bad, "Offline")),
+            Some(percent) => {
+                (parts::meter(percent as f64 / 100.0, if disk.is_nearly_full() { Tone::Bad } else { Tone::Plain }))
+                (percent) "% full, " (size(disk.usable_bytes)) " free"
+            }
+            None => span.dim { "Kafka tells this from 3.3 on" },
+        }
+    }
+}
+
+/// How many partitions each broker leads. Brokers that are down are included.
+fn leader_counts(status: &Status, report: &Report) -> BTreeMap<i32, usize> {
+    let ids = status
+        .brokers
+        .iter()
+        .map(|broker| &broker.id)
+        .chain(&status.missing_brokers);
+    let mut counts: BTreeMap<i32, usize> = ids.map(|id| (*id, 0)).collect();
+
+    let partitions = report.topics.iter().flat_map(|topic| &topic.partitions);
+    for leader in partitions.filter_map(|p| p.leader) {
+        *counts.entry(leader).or_default() += 1;
+    }
+    counts
+}
+
+pub fn table(visit: &Visit, status: &Status, report: &Report) -> Markup {
+    let rows = html! {
+        @for (id, leaders) in leader_counts(status, report) {
+            @let broker = status.brokers.iter().find(|broker| broker.id == id);
+            tr id={ "broker-" (id) } {
+                th scope="row" { a.id href=(url(visit, id)) aria-label={ "Broker " (id) } { (id) } }
+                td { (state(status, id)) }
+                td { (known(broker.map(|broker| html! { a href=(url(visit, id)) { code { (broker.address()) } } }))) }
+                td { (known(broker.and_then(|broker| broker.rack.as_ref()))) }
+                td.number { (amount(leaders)) }
+                td.number { (data_size(status, id)) }
+                td { @for disk in disks(status, id) { div title=(disk.log_dir) { (disk_usage(disk)) } } }
+            }
+        }
+    };
+    parts::table(
+        "Brokers",
+        &["Id", "State", "Address", "Rack", "#Leaders", "#Data", "Disks"],
+        rows,
+    )
+}

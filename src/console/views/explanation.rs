@@ -1,0 +1,160 @@
+//! Why a group is stuck, as `kt groups explain` reports it.
+
+use std::time::Instant;
+
+use kt_formats::TopicPartition;
+use kt_ops::explain::{self, Cause, DEFAULT_OBSERVATION, Explanation};
+use kt_ops::lag::Group;
+use maud::{Markup, html};
+use tokio::sync::{Mutex, Semaphore};
+
+use super::record;
+use crate::cluster::Opened;
+use crate::command::Command;
+use crate::page::Failure;
+use crate::parts::{self, Tone, bytes};
+use crate::team::Person;
+use crate::team::rights::Right;
+use crate::visit::{Params, Visit};
+
+/// How many causes of one kind are shown after the first.
+const MAX_SIMILAR: usize = 20;
+
+/// Each observation holds its own copy of a cluster's metadata.
+static OBSERVATIONS: Semaphore = Semaphore::const_new(2);
+
+#[derive(Debug)]
+pub struct Observation {
+    explanation: Explanation,
+    ended: Instant,
+    /// The first blocking record as each user may see it. Without this, every refresh would add a read to the audit log.
+    previews: Mutex<Vec<(Option<Person>, Markup)>>,
+}
+
+async fn observe(cluster: &Opened, group: &str) -> Result<Observation, Failure> {
+    let _permit = OBSERVATIONS.acquire().await;
+    let admin = cluster.admin().await?;
+    let explanation = explain::explain(&admin, &cluster.given.connect, group, DEFAULT_OBSERVATION).await?;
+
+    Ok(Observation {
+        explanation: explanation.ok_or_else(|| Failure::missing("the group no longer exists."))?,
+        ended: Instant::now(),
+        previews: Mutex::default(),
+    })
+}
+
+pub async fn section(visit: &Visit, group: &Group) -> Markup {
+    let has_caught_up =
+        group.lag() == Some(0) && group.lost() == Some(0) && matches!(group.state, Some("Stable" | "Empty"));
+
+    let body = if has_caught_up {
+        parts::note("The group has caught up.")
+    } else {
+        match visit.cluster.observations.peek(visit, &group.name, observe).as_deref() {
+            None => html! { p.note.waiting { "Watching the group for " (DEFAULT_OBSERVATION.as_secs()) " seconds" } },
+            Some(Err(failure)) => parts::note(format!("Not known: {}", failure.text)),
+            Some(Ok(observation)) => findings(visit, &group.name, observation).await,
+        }
+    };
+    parts::section("Diagnosis", body)
+}
+
+async fn findings(visit: &Visit, group: &str, observation: &Observation) -> Markup {
+    let Explanation {
+        summary,
+        causes,
+        unknown,
+        ..
+    } = &observation.explanation;
+    if causes.is_empty() && unknown.is_empty() {
+        return parts::note(format!("The group is not stuck: {summary}."));
+    }
+
+    let age_s = observation.ended.elapsed().as_secs();
+
+    html! {
+        div.health.diagnosis.sick[!causes.is_empty()].advising[causes.is_empty()] {
+            @for (cause, similar) in causes.chunk_by(|a, b| a.name() == b.name()).filter_map(<[Cause]>::split_first) {
+                div {
+                    (cause_and_remedy(visit, group, cause.clone()))
+                    @if let Some((partition, offset)) = cause.record() {
+                        (preview(visit, observation, partition, offset).await)
+                    }
+                    @if !similar.is_empty() {
+                        details.fold {
+                            summary { "The same in " (kt_ops::words::count(similar.len(), "more partition")) }
+                            @for cause in similar.iter().take(MAX_SIMILAR) { (cause_and_remedy(visit, group, cause.clone())) }
+                        }
+                    }
+                }
+            }
+            // These texts can name other groups and topics.
+            @if visit.rights.allow_everywhere(Right::Look) {
+                @for why in unknown { p { "Not checked: " (why) "." } }
+            } @else if !unknown.is_empty() {
+                p { "Some causes could not be checked." }
+            }
+            p.hint {
+                "Checked " (age_s) "s ago. On the command line: " code { (visit.here(Command::new("groups explain").word(group))) }
+            }
+        }
+    }
+}
+
+fn cause_and_remedy(visit: &Visit, group: &str, mut cause: Cause) -> Markup {
+    // A transactional id often contains the name of its application's group.
+    if let Cause::OpenTransaction { transactional_id, .. } = &mut cause {
+        transactional_id.take_if(|id| !visit.rights.allow(Right::Look, id));
+    }
+
+    let remedy = cause.remedy(group);
+    html! {
+        p.title { (cause) }
+        p.dim { (remedy.advice) }
+        div.command {
+            code { (visit.here(Command::of(remedy.command))) }
+            button.quiet type="button" data-copy { "Copy" }
+        }
+    }
+}
+
+async fn preview(visit: &Visit, observation: &Observation, partition: &TopicPartition, offset: i64) -> Markup {
+    if !visit.rights.allow(Right::Read, &partition.topic) {
+        return html! { p.hint { "None of your roles may read this record." } };
+    }
+
+    let mut previews = observation.previews.lock().await;
+    if let Some((_, preview)) = previews.iter().find(|(person, _)| *person == visit.caller.person) {
+        return preview.clone();
+    }
+
+    let params = Params::default()
+        .with("topic", &partition.topic)
+        .with("partition", partition.partition)
+        .with("offset", offset);
+    let preview = read(&visit.asking(params))
+        .await
+        .unwrap_or_else(|failure| parts::notice(Tone::Warn, failure.text));
+
+    previews.push((visit.caller.person.clone(), preview.clone()));
+    preview
+}
+
+/// Reads the record as its own page does: with the same authorization, audit event and masks.
+async fn read(visit: &Visit) -> Result<Markup, Failure> {
+    visit.enter("record").await?;
+
+    let (preview, warnings) = record::read(visit, |raw, masked| {
+        html! {
+            p {
+                (record::marks(raw))
+                a href=(record::address(visit, "record", raw)) { "The record at offset " (masked.offset) }
+                " has the key " code { (bytes::brief(masked.key)) }
+            }
+            @if let Some(value) = masked.value { (bytes::whole("Value", value)) }
+        }
+    })
+    .await?;
+
+    Ok(html! { (preview) @for warning in &warnings { (parts::notice(Tone::Warn, warning)) } })
+}
