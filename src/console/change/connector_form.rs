@@ -135,7 +135,9 @@ pub(super) fn form(visit: &Visit, exists: bool) -> Result<Form, Failure> {
     let text = visit.params.exact("settings").unwrap_or_default();
 
     let mut shown = submitted(visit, SHOWN_PREFIX);
-    if let Some(name) = name.filter(|_| shown.is_empty()) {
+    if let Some(name) = name
+        && shown.is_empty()
+    {
         let current = workers
             .existing(name)
             .and_then(|it| Ok(workers.secrets([&it.config])?.shown_config(&it.config)));

@@ -62,7 +62,7 @@ pub fn table<'a>(name: &str, configs: impl IntoIterator<Item = &'a ConfigEntry>)
 
     let rows = html! {
         @for config in configs {
-            @let value = config.value.as_deref().filter(|_| !config.is_sensitive);
+            @let value = if config.is_sensitive { None } else { config.value.as_deref() };
             tr {
                 th.wrap scope="row" { code { (config.name) } }
                 td.wrap {
