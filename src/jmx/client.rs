@@ -25,6 +25,9 @@ const CLOSE: Method = Method::Signature("close()V");
 
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// RMI has one call in flight on a socket, and the JVM has a thread for each socket.
+const MAX_SOCKETS: usize = 8;
+
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Attribute {
@@ -39,6 +42,8 @@ pub struct Client {
     connection: Connection,
     session: Stub,
     return_ids: [Vec<u8>; 2],
+    /// A fork borrows the session of another client, and never opens one.
+    is_fork: bool,
 }
 
 impl Client {
@@ -70,6 +75,9 @@ impl Client {
             {
                 return Err(Error::Redirect(Box::new(e)));
             }
+            Err(Error::Remote(e)) if e.class == "java.lang.SecurityException" => {
+                return Err(Error::Authentication(url.address.clone(), e));
+            }
             opened => opened?,
         };
 
@@ -78,7 +86,26 @@ impl Client {
             connection,
             session: checked_stub(&opened, settings)?,
             return_ids: [found.id, opened.id],
+            is_fork: false,
         })
+    }
+
+    /// Splits work, in order, among clients that can call concurrently: this one, and forks of its session.
+    ///
+    /// Each fork has its own socket, which closes when the caller drops `forks`.
+    pub fn distribute<'a, T>(&'a mut self, work: &'a [T], forks: &'a mut Vec<Self>) -> Vec<(&'a mut Self, &'a [T])> {
+        // Opening a socket takes two round trips, so it does not pay for a single call.
+        let parts = work.chunks(work.len().div_ceil(MAX_SOCKETS).max(2));
+
+        forks.clear();
+        forks.resize_with(parts.len().saturating_sub(1), || Self {
+            url: self.url.clone(),
+            connection: Connection::new(self.connection.settings.clone()),
+            session: self.session.clone(),
+            return_ids: self.return_ids.clone(),
+            is_fork: true,
+        });
+        std::iter::once(self).chain(forks).zip(parts).collect()
     }
 
     /// The MBeans that match a name or a pattern, or all of them.
@@ -166,7 +193,7 @@ impl Client {
     /// All calls only read, so it is safe to repeat one.
     async fn call(&mut self, method: Method, arguments: &[Argument<'_>]) -> Result<Returned, Error> {
         match self.connection.call(&self.session, method, arguments).await {
-            Err(e) if e.is_session_lost() => {}
+            Err(e) if e.is_session_lost() && !self.is_fork => {}
             returned => return returned,
         }
 

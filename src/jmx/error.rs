@@ -15,6 +15,11 @@ use crate::{DecodeError, NameError, StreamError, UrlError};
 pub enum Error {
     #[error("kt.jmx.{key} must be {expected}")]
     Setting { key: &'static str, expected: &'static str },
+    #[error(
+        "unknown property kt.jmx.{0}; kt.jmx.* has port, username, password, timeout.ms, ssl, registry.ssl, \
+         and Kafka's ssl.* properties for stores and host names"
+    )]
+    UnknownSetting(String),
     #[error("kt.jmx.port has no port for broker {0}")]
     NoPort(i32),
     #[error("{}", .0.text())]
@@ -41,8 +46,10 @@ pub enum Error {
     Redirect(Box<Error>),
     #[error("cannot connect to {0}: {1}")]
     Connect(Address, io::Error),
-    #[error("the TLS handshake with {0} failed: {1}")]
+    #[error("the TLS handshake with {0} failed: {1}{hint}", hint = handshake_hint(.1))]
     Handshake(Address, io::Error),
+    #[error("the JMX server at {0} refused access: {1}; check kt.jmx.username and kt.jmx.password")]
+    Authentication(Address, Exception),
     #[error("{0} is not a JMX port, or requires TLS (--jmx-ssl-enable true, or kt.jmx.registry.ssl=true)")]
     NotRmi(Address),
     #[error("TLS is required, but the JMX server at {0} does not use it")]
@@ -72,6 +79,16 @@ impl Error {
             Self::Connect(..) | Self::Stream(StreamError::Io(_)) => true,
             _ => false,
         }
+    }
+}
+
+/// A plaintext RMI server closes the socket when it gets a TLS greeting.
+fn handshake_hint(error: &io::Error) -> &'static str {
+    match error.kind() {
+        io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset => {
+            "; the port may not use TLS (see --jmx-ssl-enable and kt.jmx.registry.ssl)"
+        }
+        _ => "",
     }
 }
 

@@ -17,6 +17,28 @@ use crate::{Error, ServiceUrl};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// What may follow `kt.jmx.`.
+const KEYS: &[&str] = &[
+    "port",
+    "username",
+    "password",
+    "timeout.ms",
+    "registry.ssl",
+    "ssl",
+    "ssl.endpoint.identification.algorithm",
+    "ssl.key.password",
+    "ssl.keymanager.algorithm",
+    "ssl.keystore.certificate.chain",
+    "ssl.keystore.key",
+    "ssl.keystore.location",
+    "ssl.keystore.password",
+    "ssl.keystore.type",
+    "ssl.truststore.certificates",
+    "ssl.truststore.location",
+    "ssl.truststore.password",
+    "ssl.truststore.type",
+];
+
 /// How to connect to a JVM.
 #[derive(Clone)]
 pub struct Settings {
@@ -42,8 +64,12 @@ impl fmt::Debug for Settings {
 
 impl Settings {
     /// # Errors
-    /// A property is malformed.
+    /// A property is malformed or unknown. Ignoring a mistyped `kt.jmx.ssl` would send the password in plaintext.
     pub fn of(props: &Properties) -> Result<Self, Error> {
+        if let Some(key) = unknown_key(props) {
+            return Err(Error::UnknownSetting(key.to_owned()));
+        }
+
         let credentials = match (get(props, "username"), get(props, "password")) {
             (Some(username), Some(password)) => Some(vec![username.to_owned(), password.to_owned()]),
             (None, None) => None,
@@ -92,8 +118,12 @@ enum Location {
 }
 
 impl BrokerPorts {
+    /// An unknown key counts as a mistyped port, so that [`Settings::of`] gets to report it.
     pub fn are_in(props: &Properties) -> bool {
-        !matches!(get(props, "port"), None | Some("" | "none"))
+        match get(props, "port") {
+            Some(port) => !matches!(port, "" | "none"),
+            None => unknown_key(props).is_some(),
+        }
     }
 
     /// # Errors
@@ -147,6 +177,11 @@ impl BrokerPorts {
             port,
         }))
     }
+}
+
+fn unknown_key(props: &Properties) -> Option<&str> {
+    let mut keys = props.iter().filter_map(|(key, _)| key.strip_prefix("kt.jmx."));
+    keys.find(|key| !KEYS.contains(key))
 }
 
 fn get<'a>(props: &'a Properties, key: &str) -> Option<&'a str> {

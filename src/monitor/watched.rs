@@ -111,7 +111,7 @@ impl Watched {
         tokio::join!(
             self.follow_lag(tracker, alerts),
             self.follow_status(&cluster.connect),
-            self.follow_load(&cluster.connect.props)
+            self.follow_load(&admin, &cluster.connect.props)
         );
     }
 
@@ -174,15 +174,18 @@ impl Watched {
     }
 
     /// Keeps reading the last known brokers while rounds fail, because their load may be the reason.
-    async fn follow_load(&self, props: &Properties) {
+    async fn follow_load(&self, admin: &Admin, props: &Properties) {
         if !broker_load::is_configured(props) {
             return;
         }
 
         let mut ticks = ticks(self.interval);
+        let timeout = broker_load::default_timeout(props).max(self.interval);
         let mut brokers = Vec::new();
         loop {
-            if let Some(report) = self.latest().report {
+            if brokers.is_empty()
+                && let Some(report) = self.latest().report
+            {
                 brokers.clone_from(&report.brokers);
             }
             if brokers.is_empty() {
@@ -191,7 +194,13 @@ impl Watched {
             }
 
             ticks.tick().await;
-            let loads = broker_load::read(props, &brokers, broker_load::TIMEOUT.max(self.interval)).await;
+
+            // A fenced broker stays in the list, so that its `kt_broker_jmx_up` does not vanish.
+            let listed = tokio::time::timeout(timeout, broker_load::all_brokers(admin, &brokers)).await;
+            if let Ok(Ok(listed)) = listed {
+                brokers = listed;
+            }
+            let loads = broker_load::read(props, &brokers, timeout).await;
 
             let previous = self.latest().loads;
             for entry in &loads {

@@ -91,6 +91,10 @@ public class JmxValues {
     }
 
     public static void main(String[] args) throws Exception {
+        Map<String, Object> simple = new HashMap<>(Map.of("B", 1e7));
+        simple.put("A", null);
+
+        register("Simple", simple);
         register("Values", values());
         register("Varying", Map.of("Array", new String[] {"a", null}, "Date", new Date(86_400_000)));
         register("Custom", Map.of("Good", 1, "Custom", new Custom(1)));

@@ -16,7 +16,7 @@ pub fn add_unknown(status: &mut Status, loads: &[BrokerLoad]) {
         let reason = match &entry.load {
             Err(e) => e.to_string(),
             Ok(load) if load.handler_idle.is_none() || load.network_idle.is_none() => {
-                "its idle time is not available, as in the first 30 seconds after a start".to_owned()
+                "its idle time is not available, as in the first minute after a start".to_owned()
             }
             Ok(_) => continue,
         };

@@ -22,6 +22,10 @@ fn each_broker_has_its_own_load() {
     assert!(user.rows("kt brokers list")[0].get("handler_idle").is_none());
     let rows = user.rows(&format!("kt brokers describe {ports} --wait 3m"));
     assert_eq!([&rows[0]["handler_idle"], &rows[1]["handler_idle"]], [0.9, 0.04]);
+    assert_eq!(
+        rows[0]["network_idle"], 0.5,
+        "the busiest listener, without its new thread"
+    );
     assert!(rows[0]["bytes_out_per_sec"].is_null());
 
     let table = user.succeed(&format!("kt brokers list {ports} --wait 3m"));
@@ -42,6 +46,13 @@ fn each_broker_has_its_own_load() {
 
     let rows = user.rows(&format!("kt jmx {BYTES_IN} --attributes RateUnit {ports}"));
     assert_eq!([&rows[0]["broker"], &rows[1]["broker"]], [1, 2]);
+
+    let only_on_one = user.rows(&format!("kt jmx kafka.server:type=app-info,id=2 --list {ports} --wait"));
+    assert_eq!(only_on_one[0]["broker"], 2);
+
+    let partial = user.run(&format!("kt jmx {BYTES_IN} -X kt.jmx.port=1={}", calm.port));
+    assert!(partial.exit == 1 && partial.out().contains("SECONDS"));
+    assert!(partial.err().contains("no port for broker 2"));
 
     let mut monitor = user.start(&format!("kt monitor --port 0 --interval 1s {ports}"));
     let url = monitor.value_of("metrics");

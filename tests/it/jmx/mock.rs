@@ -2,8 +2,8 @@
 
 use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
 
 use super::objects::{self, NULL, block, object, string, utf};
 
@@ -30,6 +30,11 @@ pub struct State {
     pub logouts: AtomicUsize,
     /// Calls fail until the next login.
     pub is_session_expired: AtomicBool,
+    pub info_calls: AtomicUsize,
+    /// New connections are closed.
+    pub is_down: AtomicBool,
+    /// No call returns while a test holds this lock.
+    pub freeze: Mutex<()>,
     is_stopped: AtomicBool,
 }
 
@@ -78,7 +83,7 @@ impl Drop for Jvm {
 
 impl State {
     fn serve(&self, socket: &mut (impl Read + Write)) -> io::Result<()> {
-        if objects::take(socket, 7)? != b"JRMI\0\x02\x4b" {
+        if objects::take(socket, 7)? != b"JRMI\0\x02\x4b" || self.is_down.load(SeqCst) {
             return Ok(());
         }
         socket.write_all(&[0x4e, 0, 0, 0, 0, 0, 0])?;
@@ -101,6 +106,7 @@ impl State {
                 objects::read_strings(socket, &mut arguments)?;
             }
 
+            drop(self.freeze.lock());
             let (kind, value) = match self.respond(method, &arguments) {
                 Ok(value) => (1, value),
                 Err(exception) => (2, exception),
@@ -140,7 +146,9 @@ impl State {
                 Err(objects::exception("java.rmi.NoSuchObjectException", "gone"))
             }
             "queryNames" => {
-                let prefix = arguments.first().map_or("", |pattern| pattern.trim_end_matches('*'));
+                let prefix = arguments
+                    .first()
+                    .map_or("", |pattern| pattern.split('*').next().unwrap());
                 let names = mbeans.iter().filter(|(name, _)| name.starts_with(prefix));
                 let names: Vec<_> = names
                     .map(|(name, _)| object("javax.management.ObjectName", &[], &[string(name)]))
@@ -148,6 +156,7 @@ impl State {
                 Ok(object("java.util.HashSet", &[], &names))
             }
             "getMBeanInfo" => {
+                self.info_calls.fetch_add(1, SeqCst);
                 let infos: Vec<_> = attributes()?
                     .iter()
                     .map(|(name, _)| object("Info", &[("name", string(name))], &[]))
@@ -220,7 +229,7 @@ impl State {
             ),
             (
                 "kafka.network:type=SocketServer,name=NetworkProcessorAvgIdlePercent",
-                vec![("Value", number(0.5))],
+                vec![("Value", number(1.0))],
             ),
             (
                 "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Produce",
@@ -240,6 +249,28 @@ impl State {
         mbeans
             .into_iter()
             .map(|(name, attributes)| (name.to_owned(), attributes))
+            .chain(network_threads())
             .collect()
     }
+}
+
+/// The busiest listener is 50% idle. Its last thread is one second old, and only looks busy.
+fn network_threads() -> [(String, Attributes); 4] {
+    let thread = |listener: &str, id: u8, idle: f64, selects: f64, mean_wait_ns: f64| {
+        let name = format!("kafka.server:type=socket-server-metrics,listener={listener},networkProcessor={id}");
+        let attributes = vec![
+            ("io-wait-ratio", objects::double(idle)),
+            ("io-wait-time-ns-avg", objects::double(mean_wait_ns)),
+            ("select-total", objects::double(selects)),
+            ("select-rate", objects::double(idle * 1e9 / mean_wait_ns)),
+        ];
+        (name, attributes)
+    };
+
+    [
+        thread("CONTROLLER", 0, 1.0, 1000.0, 3e8),
+        thread("PLAINTEXT", 0, 0.875, 120.0, 3e8),
+        thread("PLAINTEXT", 1, 0.125, 1e6, 1e4),
+        thread("PLAINTEXT", 2, 0.029, 3.0, 3e8),
+    ]
 }

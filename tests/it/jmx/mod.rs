@@ -1,8 +1,10 @@
 //! `kafka-jmx.sh`, `kt jmx`, and the brokers' load. Only `real_jvm` needs Java.
 
 mod load;
+mod mistakes;
 mod mock;
 mod objects;
+mod outages;
 mod real_jvm;
 mod tool;
 

@@ -9,7 +9,7 @@ use serde_json::json;
 use super::mock::{BYTES_IN, Jvm, Options};
 use super::{once, user_with_script};
 use crate::support::user::{LIMIT, User};
-use crate::support::{free_ports, wait_until};
+use crate::support::{free_ports, tests_dir, wait_until};
 
 #[test]
 fn the_script_has_kafkas_formats_and_ends_its_sessions() {
@@ -146,7 +146,7 @@ fn a_password_goes_only_where_it_belongs() {
     user.fail(&format!("{jmx} --context a -X kt.jmx.ssl=true"), "TLS is required");
     assert_eq!(jvm.state.logins.load(SeqCst), 0);
 
-    user.fail(&jmx, "Authentication failed!");
+    user.fail(&jmx, "Authentication failed!; check kt.jmx.username");
     user.succeed(&format!("{jmx} --context a"));
     user.succeed(&format!("{jmx} --jmx-auth-prop al=hunter=2"));
 }
@@ -175,4 +175,40 @@ fn tls_checks_the_certificate_and_in_kt_jmx_the_host_name() {
     user.succeed(&format!(
         "KAFKA_OPTS='-Djavax.net.ssl.trustStore=ca.pem -Djavax.net.ssl.trustStoreType=PEM' ./kafka-jmx.sh {options}"
     ));
+}
+
+#[test]
+fn a_watch_remembers_which_attributes_an_mbean_has() {
+    let jvm = Jvm::start(Options::default());
+    let user = User::of("");
+    let mut watch = user.start(&format!(
+        "kt jmx {BYTES_IN} --attributes RateUnit --jmx-url 127.0.0.1:{} --watch 5ms -o jsonl",
+        jvm.port
+    ));
+
+    let rounds = 10;
+    for _ in 0..rounds {
+        watch.wait_for("SECONDS");
+    }
+    assert!(jvm.state.info_calls.load(SeqCst) < rounds);
+}
+
+/// `reports.txt` is the output of Kafka 4.3.1's tool for `JmxValues.java`, whose `test:type=Simple` the mock has, too.
+#[test]
+fn the_script_prints_what_was_recorded_from_kafkas_tool() {
+    let jvm = Jvm::start(Options::default());
+    let user = user_with_script();
+    let recorded = std::fs::read_to_string(tests_dir("it/jmx").join("reports.txt")).unwrap();
+
+    let mut printed = String::new();
+    for options in recorded.lines().filter_map(|line| line.strip_prefix("$ ")) {
+        let outcome = user.run(&format!("./kafka-jmx.sh {} {options}", once(jvm.port)));
+        printed += &format!(
+            "$ {options}\n{}[stderr]\n{}[exit {}]\n",
+            outcome.out(),
+            outcome.err(),
+            outcome.exit
+        );
+    }
+    assert_eq!(printed.replace(&jvm.port.to_string(), "PORT"), recorded);
 }

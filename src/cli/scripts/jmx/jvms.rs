@@ -1,31 +1,59 @@
 //! Which JVMs the command reads: the one at `--jmx-url`, or the brokers of a cluster.
 
-use kt_client::admin::DescribeClusterOptions;
+use std::time::Duration;
+
+use kt_client::admin::{Admin, NodeInfo};
 use kt_client::props::Properties;
 use kt_jmx::{BrokerPorts, Client, ServiceUrl, Settings, UrlError};
 use kt_ops::broker_load::{self, LoadError};
+use tokio::sync::watch;
 
 use super::{failed, is_enabled, opt};
 use crate::args::opts;
 use crate::cluster::{Access, Choice, ConnectionOptions};
 use crate::{CliError, CliResult, Parsed, Ui};
 
+/// How often a watch looks for new brokers.
+const DISCOVERY_INTERVAL: Duration = Duration::from_secs(2);
+
+/// During a watch, the list follows the cluster.
+pub type Jvms = watch::Receiver<Vec<Jvm>>;
+
+#[derive(Clone)]
 pub struct Jvm {
     pub broker: Option<i32>,
-    pub url: ServiceUrl,
+    pub is_fenced: bool,
+    /// `None` for a broker that `kt.jmx.port` omits.
+    url: Option<ServiceUrl>,
+    settings: Settings,
+}
+
+struct Cluster {
+    admin: Admin,
+    nodes: Vec<NodeInfo>,
+    /// The values of `--broker`.
+    named: Vec<String>,
+    ports: BrokerPorts,
     settings: Settings,
 }
 
 impl Jvm {
+    pub fn url(&self) -> Result<&ServiceUrl, kt_jmx::Error> {
+        self.url
+            .as_ref()
+            .ok_or(kt_jmx::Error::NoPort(self.broker.unwrap_or_default()))
+    }
+
     pub async fn connect(&self) -> Result<Client, LoadError> {
+        let url = self.url()?;
         match self.broker {
-            Some(broker) => broker_load::connect(&self.url, &self.settings, broker).await,
-            None => Ok(Client::connect(&self.url, &self.settings).await?),
+            Some(broker) => broker_load::connect(url, &self.settings, broker).await,
+            None => Ok(Client::connect(url, &self.settings).await?),
         }
     }
 }
 
-pub async fn choose(ui: &mut Ui, options: &Parsed) -> CliResult<Vec<Jvm>> {
+pub async fn choose(ui: &mut Ui, options: &Parsed) -> CliResult<Jvms> {
     options.forbid(opt::URL, &[opt::BROKER, opt::BOOTSTRAP_SERVER])?;
     let url = url(ui, options)?;
 
@@ -52,15 +80,28 @@ pub async fn choose(ui: &mut Ui, options: &Parsed) -> CliResult<Vec<Jvm>> {
             ));
         }
     }
-    Ok(vec![Jvm {
+
+    let jvm = Jvm {
         broker: None,
-        url,
+        is_fenced: false,
+        url: Some(url),
         settings,
-    }])
+    };
+    Ok(watch::channel(vec![jvm]).1)
 }
 
 fn url(ui: &mut Ui, options: &Parsed) -> CliResult<ServiceUrl> {
     let text = options.value(opt::URL)?.unwrap_or_default();
+
+    // Every other error quotes the URL or its host.
+    let has_credentials =
+        text.contains('@') && !ServiceUrl::parse(text).is_ok_and(|url| !url.address.host.contains('@'));
+    if has_credentials && !ui.rules().keeps_faults {
+        return Err(CliError::usage(
+            "--jmx-url cannot contain credentials; use --jmx-auth-prop USERNAME=PASSWORD",
+        ));
+    }
+
     if ui.rules().has_extensions
         && let Some(url) = ServiceUrl::from_host_and_port(text)
     {
@@ -84,6 +125,9 @@ fn settings(ui: &Ui, options: &Parsed, props: &Properties) -> CliResult<Settings
     let mut settings = Settings::of(props).map_err(failed)?;
 
     if let Some(pair) = options.value(opt::AUTH)? {
+        if !pair.contains('=') && !ui.rules().keeps_faults {
+            return Err(CliError::usage("--jmx-auth-prop must be USERNAME=PASSWORD"));
+        }
         settings.credentials = Some(pair.splitn(2, '=').map(str::to_owned).collect());
     }
     if options.has(opt::SSL) {
@@ -99,12 +143,12 @@ fn settings(ui: &Ui, options: &Parsed, props: &Properties) -> CliResult<Settings
     Ok(settings)
 }
 
-async fn brokers(ui: &mut Ui, options: &Parsed, choice: Choice, settings: &Settings) -> CliResult<Vec<Jvm>> {
+async fn brokers(ui: &mut Ui, options: &Parsed, choice: Choice, settings: &Settings) -> CliResult<Jvms> {
     let ports = BrokerPorts::of(choice.props()).map_err(failed)?;
     let admin = choice.open(ui, Access::Read)?.admin(ui).await?;
-    let mut nodes = admin.describe_cluster(DescribeClusterOptions::default()).await?.nodes;
+    let nodes = broker_load::all_brokers(&admin, &[]).await?;
 
-    let named: Vec<&str> = options.values(opt::BROKER).collect();
+    let named: Vec<String> = options.values(opt::BROKER).map(str::to_owned).collect();
     if let Some(id) = named
         .iter()
         .find(|id| nodes.iter().all(|node| node.id.to_string() != **id))
@@ -113,15 +157,43 @@ async fn brokers(ui: &mut Ui, options: &Parsed, choice: Choice, settings: &Setti
             "there is no live broker with the id '{id}'; see 'kt brokers list'"
         )));
     }
-    nodes.retain(|node| named.is_empty() || named.contains(&node.id.to_string().as_str()));
-    nodes.sort_by_key(|node| node.id);
 
-    let jvms = nodes.iter().map(|node| {
-        Ok(Jvm {
+    let cluster = Cluster {
+        admin,
+        nodes,
+        named,
+        ports,
+        settings: settings.clone(),
+    };
+    let (sender, jvms) = watch::channel(cluster.jvms());
+    if options.has(opt::WATCH) || options.has(opt::INTERVAL) {
+        tokio::spawn(cluster.follow(sender));
+    }
+    Ok(jvms)
+}
+
+impl Cluster {
+    fn jvms(&self) -> Vec<Jvm> {
+        let is_chosen = |node: &&NodeInfo| self.named.is_empty() || self.named.contains(&node.id.to_string());
+
+        let jvms = self.nodes.iter().filter(is_chosen).map(|node| Jvm {
             broker: Some(node.id),
-            url: ports.url(node).map_err(failed)?,
-            settings: settings.clone(),
-        })
-    });
-    jvms.collect()
+            is_fenced: node.is_fenced,
+            url: self.ports.url(node).ok(),
+            settings: self.settings.clone(),
+        });
+        jvms.collect()
+    }
+
+    /// Keeps the last list while Kafka does not respond, because JMX may still work.
+    async fn follow(mut self, sender: watch::Sender<Vec<Jvm>>) {
+        while sender.send(self.jvms()).is_ok() {
+            tokio::time::sleep(DISCOVERY_INTERVAL).await;
+
+            let listed = broker_load::all_brokers(&self.admin, &self.nodes).await;
+            if let Ok(nodes) = listed {
+                self.nodes = nodes;
+            }
+        }
+    }
 }

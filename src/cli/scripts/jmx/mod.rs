@@ -8,7 +8,9 @@ mod report;
 mod retry;
 mod rows;
 mod screen;
+mod sessions;
 
+use crate::args::time::parse_duration;
 use crate::dispatch::tool::{Line, Purpose};
 use crate::shared::nouns;
 use crate::ui::Format;
@@ -61,20 +63,8 @@ pub static TOOL: Tool = Tool {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut options = line.options;
-
-    // In `--watch NAME`, the parser takes the name for the interval.
-    if let Some(name) = options
-        .value(opt::WATCH)?
-        .filter(|value| value.contains(':'))
-        .map(str::to_owned)
-    {
-        options.positional.push(name);
-        options.remove(opt::WATCH);
-        options.set(opt::WATCH, None);
-    }
-    if options.positional.first().is_some_and(|word| word == "list") {
-        options.positional.remove(0);
-        options.set(opt::LIST, None);
+    if ui.rules().has_extensions {
+        interpret_words(&mut options)?;
     }
 
     let report_options = [opt::REPORT_FORMAT, opt::DATE_FORMAT];
@@ -86,17 +76,42 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         ));
     }
 
-    let jvms = jvms::choose(ui, &options).await?;
+    let chosen = jvms::choose(ui, &options).await?;
+    let jvms = chosen.borrow().clone();
     let is_kafkas_line = options.positional.is_empty() && jvms.iter().all(|jvm| jvm.broker.is_none());
     let prints_report = asks_for_report || (is_kafkas_line && !asks_for_rows && ui.format() == Format::Kafka);
 
     match jvms.as_slice() {
-        _ if !prints_report => rows::run(ui, &options, jvms).await,
+        _ if !prints_report => rows::run(ui, &options, chosen).await,
         [jvm] => report::run(ui, &options, jvm).await,
         _ => Err(CliError::usage(
             "Kafka's report formats show one JVM; choose it with --broker ID",
         )),
     }
+}
+
+fn interpret_words(options: &mut crate::Parsed) -> CliResult {
+    // In `--watch NAME` and `--one-time NAME`, the parser takes the name for the option's value.
+    for option in [opt::WATCH, opt::ONE_TIME] {
+        let name = options.value(option)?.filter(|value| value.contains(':'));
+        if let Some(name) = name.map(str::to_owned) {
+            options.positional.push(name);
+            options.remove(option);
+            options.set(option, None);
+        }
+    }
+
+    if options.positional.first().is_some_and(|word| word == "list") {
+        options.positional.remove(0);
+        options.set(opt::LIST, None);
+    }
+
+    if options.has(opt::WAIT) && options.positional.iter().any(|word| parse_duration(word).is_ok()) {
+        return Err(CliError::usage(
+            "--wait takes no duration in kt jmx: it waits 10 seconds for MBeans. For a timeout, use -X kt.jmx.timeout.ms=MS",
+        ));
+    }
+    Ok(())
 }
 
 fn failed(error: impl std::fmt::Display) -> CliError {

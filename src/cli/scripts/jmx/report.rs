@@ -7,7 +7,7 @@ use kt_java::date_format::JavaDateFormat;
 use kt_jmx::{Client, Error, ObjectName, Value};
 
 use super::jvms::Jvm;
-use super::query::{Query, undecodable};
+use super::query::{Declared, Matches, Query, Reading, not_found, undecodable};
 use super::{is_enabled, opt, retry};
 use crate::{CliError, CliResult, Parsed, Ui};
 
@@ -34,7 +34,7 @@ struct Sample {
 }
 
 pub async fn run(ui: &mut Ui, options: &Parsed, jvm: &Jvm) -> CliResult {
-    let report = Report::of(options)?;
+    let report = Report::of(ui, options)?;
 
     let mut client = retry::connect(ui, jvm).await?;
     let result = report.poll(ui, &mut client).await;
@@ -43,7 +43,7 @@ pub async fn run(ui: &mut Ui, options: &Parsed, jvm: &Jvm) -> CliResult {
 }
 
 impl<'a> Report<'a> {
-    fn of(options: &'a Parsed) -> CliResult<Self> {
+    fn of(ui: &Ui, options: &'a Parsed) -> CliResult<Self> {
         // Kafka's tool refuses a repeated --attributes before it connects, but a malformed name only afterwards.
         options.value(opt::ATTRIBUTES)?;
 
@@ -57,7 +57,13 @@ impl<'a> Report<'a> {
             "properties" => Layout::Properties,
             "csv" => Layout::Csv,
             "tsv" => Layout::Tsv,
-            _ => Layout::Original,
+            "original" => Layout::Original,
+            _ if ui.rules().keeps_faults => Layout::Original,
+            _ => {
+                return Err(CliError::usage(
+                    "--report-format must be original, properties, csv or tsv; for JSON, use -o json",
+                ));
+            }
         };
 
         Ok(Self {
@@ -69,13 +75,20 @@ impl<'a> Report<'a> {
 
     async fn poll(&self, ui: &mut Ui, client: &mut Client) -> CliResult {
         let query = Query::of(self.options)?;
-        if self.options.has(opt::WAIT) {
+        if self.options.has(opt::WAIT) && retry::can_wait(&query)? {
             retry::wait_for_mbeans(ui, client, &query).await?;
         }
 
-        let mbeans = query.find(client).await.map_err(|e| failure(ui, &e))?;
+        let Matches { mbeans, unmatched } = query.find(client).await.map_err(|e| failure(ui, &e))?;
+        if ui.rules().checks_first
+            && let Some(name) = unmatched.first()
+        {
+            return Err(CliError::failed(not_found(name)));
+        }
+
+        let mut declared = Declared::new();
         let mut started = Instant::now();
-        let mut sample = Sample::read(client, &query, &mbeans)
+        let mut sample = Sample::read(client, &query, &mbeans, &mut declared)
             .await
             .map_err(|e| failure(ui, &e))?;
         let expected = expected_attributes(ui, &query, &mbeans, &sample)?;
@@ -107,7 +120,7 @@ impl<'a> Report<'a> {
             tokio::time::sleep(interval.saturating_sub(started.elapsed())).await;
 
             started = Instant::now();
-            sample = Sample::read(client, &query, &mbeans)
+            sample = Sample::read(client, &query, &mbeans, &mut declared)
                 .await
                 .map_err(|e| failure(ui, &e))?;
         }
@@ -144,14 +157,19 @@ impl<'a> Report<'a> {
 }
 
 impl Sample {
-    async fn read(client: &mut Client, query: &Query, mbeans: &[ObjectName]) -> Result<Self, Error> {
+    async fn read(
+        client: &mut Client,
+        query: &Query,
+        mbeans: &[ObjectName],
+        declared: &mut Declared,
+    ) -> Result<Self, Error> {
         let mut sample = Self::default();
 
-        for mbean in mbeans {
-            for attribute in query.read(client, mbean).await? {
+        for Reading { mbean, attributes, .. } in query.read(client, mbeans, declared).await? {
+            for attribute in attributes? {
                 match attribute.value {
                     Ok(value) => drop(sample.values.insert(format!("{mbean}:{}", attribute.name), value)),
-                    Err(e) => sample.failures.push(undecodable(mbean, &attribute.name, &e)),
+                    Err(e) => sample.failures.push(undecodable(&mbean, &attribute.name, &e)),
                 }
             }
         }
@@ -198,7 +216,7 @@ fn expected_attributes(ui: &Ui, query: &Query, mbeans: &[ObjectName], first: &Sa
 
 fn failure(ui: &Ui, error: &Error) -> CliError {
     let kafkas = match error {
-        Error::Remote(e) => format!("{}\n{}: {}", e.message, e.class, e.message),
+        Error::Remote(e) | Error::Authentication(_, e) => format!("{}\n{}: {}", e.message, e.class, e.message),
         other => retry::java_message(other),
     };
     CliError::failed(ui.worded(kafkas, error.to_string()))

@@ -12,8 +12,8 @@ use super::jvms::Jvm;
 use super::query::Query;
 use crate::{CliError, CliResult, Ui};
 
-const LIMIT: Duration = Duration::from_secs(10);
-const PAUSE: Duration = Duration::from_millis(100);
+pub const LIMIT: Duration = Duration::from_secs(10);
+pub const PAUSE: Duration = Duration::from_millis(100);
 
 /// Kafka's tool retries every failure, even a wrong password. `kt jmx` reports the first one.
 pub async fn connect(ui: &mut Ui, jvm: &Jvm) -> CliResult<Client> {
@@ -21,7 +21,7 @@ pub async fn connect(ui: &mut Ui, jvm: &Jvm) -> CliResult<Client> {
         return jvm.connect().await.map_err(failed);
     }
 
-    let url = &jvm.url;
+    let url = jvm.url().map_err(failed)?;
     let started = Instant::now();
     while started.elapsed() < LIMIT {
         ui.print_err(&format!("Trying to connect to JMX url: {url}"))?;
@@ -41,17 +41,18 @@ pub async fn connect(ui: &mut Ui, jvm: &Jvm) -> CliResult<Client> {
     )))
 }
 
-pub async fn wait_for_mbeans(ui: &mut Ui, client: &mut Client, query: &Query) -> CliResult {
+/// Whether `--wait` has an effect.
+pub fn can_wait(query: &Query) -> CliResult<bool> {
     if query.names.is_empty() {
         return Err(CliError::usage("--wait needs the name of an MBean"));
     }
-    if query.has_pattern() {
-        return Ok(());
-    }
+    Ok(!query.has_pattern())
+}
 
+pub async fn wait_for_mbeans(ui: &mut Ui, client: &mut Client, query: &Query) -> CliResult {
     let started = Instant::now();
     loop {
-        let found = query.find(client).await.map_err(failed)?;
+        let found = query.find(client).await.map_err(failed)?.mbeans;
         let missing = hash_map_order(query.missing(&found), |name| name.canonical());
         if missing.is_empty() {
             return Ok(());
@@ -96,7 +97,7 @@ pub fn java_message(error: &Error) -> String {
             &format!("javax.net.ssl.SSLHandshakeException: {e}"),
         ),
         Error::NotRmi(_) => "non-JRMP server at remote endpoint".to_owned(),
-        Error::Remote(exception) => exception.message.clone(),
+        Error::Remote(exception) | Error::Authentication(_, exception) => exception.message.clone(),
         other => other.to_string(),
     }
 }

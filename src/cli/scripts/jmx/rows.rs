@@ -1,17 +1,16 @@
 //! The tables and JSON of `kt jmx`: a row for each attribute. Each round finds the MBeans again.
 
-use std::time::Duration;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
-use futures_util::future::join_all;
 use kt_formats::printable;
-use kt_jmx::{Client, ObjectName};
-use kt_ops::broker_load::LoadError;
 use serde_json::{Value, json};
 
-use super::jvms::Jvm;
-use super::query::{Query, undecodable};
+use super::jvms::Jvms;
+use super::query::{Query, Reading, not_found, undecodable};
 use super::screen::Screen;
-use super::{failed, opt, report, retry};
+use super::sessions::{Response, Sessions, Snapshot};
+use super::{opt, report, retry};
 use crate::args::time::parse_duration;
 use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::ui::{Format, live};
@@ -37,12 +36,6 @@ pub static NAMES: Shape = Shape {
     columns: &[BROKER, MBEAN],
 };
 
-/// A JVM, and the session that the rounds share.
-struct Source {
-    jvm: Jvm,
-    client: Option<Client>,
-}
-
 #[derive(Default)]
 struct Found {
     rows: Vec<Value>,
@@ -55,40 +48,28 @@ pub struct Round {
 }
 
 struct Listing {
-    query: Query,
-    only_names: bool,
+    query: Arc<Query>,
+    waits: bool,
     is_table: bool,
 }
 
-pub async fn run(ui: &mut Ui, options: &Parsed, jvms: Vec<Jvm>) -> CliResult {
+pub async fn run(ui: &mut Ui, options: &Parsed, jvms: Jvms) -> CliResult {
     options.forbid(opt::LIST, &[opt::ATTRIBUTES])?;
     let interval = interval(ui, options)?;
     if interval.is_some() && ui.format() == Format::Csv {
         return Err(CliError::usage("repeated reads do not support csv; use -o jsonl"));
     }
 
+    let query = Arc::new(Query::of(options)?);
     let listing = Listing {
-        query: Query::of(options)?,
-        only_names: options.has(opt::LIST),
+        query: query.clone(),
+        waits: options.has(opt::WAIT) && retry::can_wait(&query)?,
         is_table: matches!(ui.format(), Format::Table | Format::Kafka),
     };
 
-    let mut sources: Vec<_> = jvms.into_iter().map(|jvm| Source { jvm, client: None }).collect();
-    if options.has(opt::WAIT) {
-        for source in &mut sources {
-            let client = source.client().await.map_err(failed)?;
-            retry::wait_for_mbeans(ui, client, &listing.query).await?;
-        }
-    }
-
-    let result = listing.show(ui, &mut sources, interval).await;
-    join_all(
-        sources
-            .into_iter()
-            .filter_map(|source| source.client)
-            .map(Client::close),
-    )
-    .await;
+    let mut sessions = Sessions::new(jvms, query, interval.is_some());
+    let result = listing.show(ui, &mut sessions, interval).await;
+    sessions.close().await;
     result
 }
 
@@ -104,20 +85,14 @@ fn interval(ui: &Ui, options: &Parsed) -> CliResult<Option<Duration>> {
     }
 }
 
-impl Source {
-    async fn client(&mut self) -> Result<&mut Client, LoadError> {
-        let client = match self.client.take() {
-            Some(client) => client,
-            None => self.jvm.connect().await?,
-        };
-        Ok(self.client.insert(client))
-    }
-}
-
 impl Listing {
-    async fn show(&self, ui: &mut Ui, sources: &mut [Source], interval: Option<Duration>) -> CliResult {
+    async fn show(&self, ui: &mut Ui, sessions: &mut Sessions, interval: Option<Duration>) -> CliResult {
+        if self.waits {
+            self.wait_for_mbeans(ui, sessions).await?;
+        }
+
         let Some(interval) = interval else {
-            let round = self.round(sources).await;
+            let round = self.round(sessions).await;
             self.print(ui, &round)?;
             return if round.problems.is_empty() {
                 Ok(())
@@ -128,12 +103,12 @@ impl Listing {
 
         if self.is_table && ui.out_is_terminal() {
             let screen = Screen::new(ui.screen_width());
-            return live::watch(ui, screen, interval, async || self.round(sources).await).await;
+            return live::watch(ui, screen, interval, async || self.round(sessions).await).await;
         }
 
         ui.disable_pager();
         loop {
-            self.print(ui, &self.round(sources).await)?;
+            self.print(ui, &self.round(sessions).await)?;
             ui.flush()?;
             tokio::time::sleep(interval).await;
         }
@@ -146,100 +121,124 @@ impl Listing {
         round.problems.iter().try_for_each(|problem| ui.print_err(problem))
     }
 
-    async fn round(&self, sources: &mut [Source]) -> Round {
-        let results = join_all(sources.iter_mut().map(|source| self.read(source))).await;
+    /// Waits until each name is in at least one JVM. For example, only controllers have a controller's MBeans.
+    async fn wait_for_mbeans(&self, ui: &mut Ui, sessions: &mut Sessions) -> CliResult {
+        let started = Instant::now();
+        loop {
+            let responses = sessions.round().await;
+            if self.missing(&responses).is_empty() {
+                return Ok(());
+            }
+
+            let have_all_failed = responses.iter().all(|response| matches!(response.result, Some(Err(_))));
+            if have_all_failed || started.elapsed() >= retry::LIMIT {
+                self.print(ui, &self.tabulate(&responses))?;
+                return Err(CliError::reported());
+            }
+            tokio::time::sleep(retry::PAUSE).await;
+        }
+    }
+
+    async fn round(&self, sessions: &mut Sessions) -> Round {
+        self.tabulate(&sessions.round().await)
+    }
+
+    fn tabulate(&self, responses: &[Response]) -> Round {
         let mut rows = Vec::new();
         let mut problems = Vec::new();
 
-        for (source, result) in sources.iter().zip(results) {
-            let found = result.unwrap_or_else(|e| Found {
-                rows: Vec::new(),
-                problems: vec![e.to_string()],
-            });
-            let prefix = source.jvm.broker.map(|id| format!("broker {id}: ")).unwrap_or_default();
+        for Response { jvm, result } in responses {
+            let state = if jvm.is_fenced { " (down)" } else { "" };
+            let prefix = jvm.broker.map(|id| format!("broker {id}{state}: ")).unwrap_or_default();
+            let mut report = |problem: &str| problems.push(format!("{prefix}{}", printable::line(problem)));
 
-            rows.extend(found.rows);
-            problems.extend(
-                found
-                    .problems
-                    .iter()
-                    .map(|problem| format!("{prefix}{}", printable::line(problem))),
-            );
+            match result {
+                None => report("no response yet"),
+                Some(Err(e)) => report(&e.to_string()),
+                Some(Ok(snapshot)) => {
+                    let found = self.rows_of(jvm.broker, snapshot);
+                    rows.extend(found.rows);
+                    found.problems.iter().for_each(|problem| report(problem));
+                }
+            }
         }
         if problems.is_empty() {
-            problems = self.unmatched(&rows);
+            problems = self.unmatched(responses, &rows);
         }
 
         // The sort is stable, so that the brokers of one MBean follow each other in order.
         rows.sort_by(|a, b| a["mbean"].as_str().cmp(&b["mbean"].as_str()));
-        let mut sheet = Sheet::of(if self.only_names { &NAMES } else { &ATTRIBUTES }, rows);
+        let mut sheet = Sheet::of(if self.query.only_names { &NAMES } else { &ATTRIBUTES }, rows);
 
         if self.is_table {
             sheet.remove_column("timestamp");
             sheet.remove_column("error");
-            if sources.iter().all(|source| source.jvm.broker.is_none()) {
+            if responses.iter().all(|response| response.jvm.broker.is_none()) {
                 sheet.remove_column("broker");
             }
         }
         Round { sheet, problems }
     }
 
-    /// What the command line names, but no JVM has. It is normal that only some brokers have an MBean.
-    fn unmatched(&self, rows: &[Value]) -> Vec<String> {
-        if rows.is_empty() {
-            return vec!["no MBean or attribute matches; 'kt jmx --list' shows the MBeans".to_owned()];
-        }
+    /// The names and patterns that match in no JVM. It is normal that only some brokers have an MBean.
+    fn missing(&self, responses: &[Response]) -> Vec<String> {
+        let mut names: Vec<_> = self.query.names.iter().map(ToString::to_string).collect();
 
-        let mut names: Vec<_> = rows.iter().filter_map(|row| row["mbean"].as_str()).collect();
-        names.dedup();
-        let found: Vec<_> = names
-            .into_iter()
-            .filter_map(|name| ObjectName::parse(name).ok())
-            .collect();
-        let mut problems: Vec<_> = self
-            .query
-            .missing(&found)
-            .iter()
-            .map(|name| format!("nothing was found for {name}"))
-            .collect();
+        for response in responses {
+            if let Some(Ok(snapshot)) = &response.result {
+                names.retain(|name| snapshot.matches.unmatched.contains(name));
+            }
+        }
+        names
+    }
+
+    /// What the command line names, but no JVM has.
+    fn unmatched(&self, responses: &[Response], rows: &[Value]) -> Vec<String> {
+        let mut problems: Vec<_> = self.missing(responses).iter().map(|name| not_found(name)).collect();
+        if rows.is_empty() && !problems.is_empty() {
+            return problems;
+        }
 
         for name in self.query.attributes.iter().flatten() {
             if rows.iter().all(|row| row["attribute"] != *name) {
-                problems.push(format!("no MBean has a readable attribute {name}"));
+                problems.push(format!(
+                    "no MBean has a readable attribute {name}; omit --attributes to see all"
+                ));
             }
+        }
+
+        if rows.is_empty() && problems.is_empty() {
+            problems.push("no MBean has a readable attribute".to_owned());
         }
         problems
     }
 
-    async fn read(&self, source: &mut Source) -> Result<Found, LoadError> {
-        let broker = source.jvm.broker;
-        let client = source.client().await?;
-        let timestamp = kt_java::lang::now_ms();
+    fn rows_of(&self, broker: Option<i32>, snapshot: &Snapshot) -> Found {
         let mut found = Found::default();
-
-        for mbean in self.query.find(client).await? {
-            if self.only_names {
+        if self.query.only_names {
+            for mbean in &snapshot.matches.mbeans {
                 found.rows.push(json!({"broker": broker, "mbean": mbean.as_str()}));
-                continue;
             }
+        }
 
-            let attributes = match self.query.read(client, &mbean).await {
+        for Reading { mbean, attributes, .. } in &snapshot.readings {
+            let attributes = match attributes {
+                Ok(attributes) => attributes,
                 // MBeans come and go with topics and connections.
                 Err(e) if e.is_instance_not_found() => continue,
-                Err(kt_jmx::Error::Remote(e)) => {
+                Err(e) => {
                     found.problems.push(format!("cannot read {mbean}: {e}"));
                     continue;
                 }
-                attributes => attributes?,
             };
 
             for attribute in attributes {
                 let error = attribute.value.as_ref().err();
                 found
                     .problems
-                    .extend(error.map(|e| undecodable(&mbean, &attribute.name, e)));
+                    .extend(error.map(|e| undecodable(mbean, &attribute.name, e)));
                 found.rows.push(json!({
-                    "timestamp": timestamp,
+                    "timestamp": snapshot.timestamp,
                     "broker": broker,
                     "mbean": mbean.as_str(),
                     "attribute": attribute.name,
@@ -248,6 +247,6 @@ impl Listing {
                 }));
             }
         }
-        Ok(found)
+        found
     }
 }

@@ -2,23 +2,27 @@
 //!
 //! The client properties `kt.jmx.*` say how to reach it. Without `kt.jmx.port`, [`read`] returns nothing.
 
+mod network;
+mod readings;
+
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use kt_client::admin::NodeInfo;
+use kt_client::ApiError;
+use kt_client::admin::{Admin, DescribeClusterOptions, NodeInfo};
 use kt_client::props::Properties;
 use kt_formats::boxed;
 use kt_jmx::{BrokerPorts, Client, ObjectName, ServiceUrl, Settings};
 use serde::Serialize;
 
-/// How long a view waits for the load, which it can do without.
+use network::Listeners;
+use readings::{Readings, Request};
+
+/// How long a view waits for the load, which it can do without. In [`read`], it stands for [`default_timeout`].
 pub const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A thread pool that is idle for less than this share of its time is saturated.
 pub const SATURATED_BELOW: f64 = 0.2;
-
-/// Kafka divides the network threads' idle time by at least this window, so a younger broker looks busy.
-const METRICS_WINDOW_MS: f64 = 30_000.0;
 
 /// The load of one broker, or why it is not known.
 #[derive(Debug)]
@@ -42,7 +46,7 @@ pub struct Load {
     pub fetch_p99_ms: Option<f64>,
     /// The share of time that the request handler threads are idle, from 0 to 1.
     pub handler_idle: Option<f64>,
-    /// The same for the network threads.
+    /// The same for the network threads of the busiest listener.
     pub network_idle: Option<f64>,
     /// Since the broker started.
     pub isr_shrinks: Option<i64>,
@@ -68,11 +72,54 @@ pub enum LoadError {
     Jmx(#[from] kt_jmx::Error),
     #[error("the JVM at {0} is not this broker; give each broker's port in kt.jmx.port, as in 1=9991,2=9992")]
     OtherJvm(kt_client::config::Address),
+    #[error(
+        "JMX at {0} was not read within {1:?}; allow more time with kt.jmx.timeout.ms, or with --wait in kt brokers and kt status"
+    )]
+    Timeout(kt_client::config::Address, Duration),
 }
 
 /// Whether the properties name a JMX port.
 pub fn is_configured(props: &Properties) -> bool {
     BrokerPorts::are_in(props)
+}
+
+/// `kt.jmx.timeout.ms`, or else [`TIMEOUT`].
+pub fn default_timeout(props: &Properties) -> Duration {
+    match Settings::of(props) {
+        Ok(settings) if props.contains_key("kt.jmx.timeout.ms") => settings.timeout,
+        _ => TIMEOUT,
+    }
+}
+
+/// The cluster's brokers, including fenced ones, sorted by id.
+///
+/// Kafka lists fenced brokers since 4.0 (KIP-1073). Before that, those of `known` that are missing count as fenced.
+///
+/// # Errors
+/// The cluster cannot be described.
+#[boxed]
+pub async fn all_brokers(admin: &Admin, known: &[NodeInfo]) -> Result<Vec<NodeInfo>, ApiError> {
+    let with_fenced = DescribeClusterOptions {
+        include_fenced_brokers: true,
+        ..DescribeClusterOptions::default()
+    };
+    match admin.describe_cluster(with_fenced).await {
+        Err(e) if !e.is_retriable() => {}
+        cluster => return Ok(cluster?.nodes),
+    }
+
+    let mut brokers = admin.describe_cluster(DescribeClusterOptions::default()).await?.nodes;
+    for broker in known {
+        if brokers.iter().all(|live| live.id != broker.id) {
+            brokers.push(NodeInfo {
+                is_fenced: true,
+                ..broker.clone()
+            });
+        }
+    }
+
+    brokers.sort_by_key(|broker| broker.id);
+    Ok(brokers)
 }
 
 /// Reads all brokers at the same time, each within `timeout`. The result is sorted by id, and empty without a JMX port.
@@ -81,6 +128,12 @@ pub async fn read(props: &Properties, brokers: &[NodeInfo], timeout: Duration) -
     if !is_configured(props) {
         return Vec::new();
     }
+
+    let timeout = if timeout == TIMEOUT {
+        default_timeout(props)
+    } else {
+        timeout
+    };
 
     let mut reads = Vec::new();
     for broker in brokers {
@@ -98,20 +151,23 @@ pub async fn read(props: &Properties, brokers: &[NodeInfo], timeout: Duration) -
 }
 
 async fn read_broker(props: &Properties, broker: &NodeInfo, timeout: Duration) -> Result<Load, LoadError> {
+    let mut settings = Settings::of(props)?;
     let url = BrokerPorts::of(props)?.url(broker)?;
-    let settings = Settings::of(props)?;
 
-    let session = async {
-        let mut client = connect(&url, &settings, broker.id).await?;
-        let load = Load::read(&mut client, broker.id).await;
-        client.close().await;
-        Ok(load?)
+    // The limit for the whole read must expire before that of a call.
+    settings.timeout = settings.timeout.saturating_add(timeout);
+
+    let mut session = None;
+    let reading = async {
+        let client = session.insert(connect(&url, &settings, broker.id).await?);
+        Ok::<_, LoadError>(Load::read(client).await?)
     };
+    let load = tokio::time::timeout(timeout, reading).await;
 
-    match tokio::time::timeout(timeout, session).await {
-        Ok(load) => load,
-        Err(_) => Err(kt_jmx::Error::Timeout(url.address.clone(), timeout).into()),
+    if let Some(client) = session {
+        client.close().await;
     }
+    load.map_err(|_| LoadError::Timeout(url.address, timeout))?
 }
 
 /// Connects to a broker's JVM.
@@ -150,35 +206,50 @@ impl Load {
         saturated.collect()
     }
 
-    async fn read(client: &mut Client, broker: i32) -> Result<Self, kt_jmx::Error> {
+    async fn read(client: &mut Client) -> Result<Self, kt_jmx::Error> {
         const BYTES_IN: &str = "kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec";
         const BYTES_OUT: &str = "kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec";
         const HANDLERS: &str = "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent";
         const BROKER_HANDLERS: &str =
             "kafka.server:type=KafkaRequestHandlerPool,name=BrokerRequestHandlerAvgIdlePercent";
         const SHRINKS: &str = "kafka.server:type=ReplicaManager,name=IsrShrinksPerSec";
+        const PRODUCE: &str = "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Produce";
+        const FETCH: &str = "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=FetchConsumer";
+        const MEMORY: &str = "java.lang:type=Memory";
+        const METRICS: [(&[&str], &[&str]); 3] = [
+            (
+                &[BYTES_IN, BYTES_OUT, HANDLERS, BROKER_HANDLERS, SHRINKS],
+                &["Count", "OneMinuteRate", "MeanRate"],
+            ),
+            (&[PRODUCE, FETCH], &["Count", "99thPercentile"]),
+            (&[MEMORY], &["HeapMemoryUsage"]),
+        ];
+
+        let listeners = Listeners::find(client).await?;
+        let mut requests = listeners.requests();
+        for (mbeans, attributes) in METRICS {
+            requests.extend(mbeans.iter().map(|mbean| Request {
+                mbean: (*mbean).to_owned(),
+                attributes,
+            }));
+        }
+        let readings = Readings::read(client, &requests).await?;
 
         // On a node that is also a controller, the older metric includes the controller's threads.
-        let handler_idle = match rate(client, BROKER_HANDLERS).await? {
-            Some(idle) => Some(idle),
-            None => rate(client, HANDLERS).await?,
-        };
-
-        let [shrinks, shrink_rate] = numbers(client, SHRINKS, ["Count", "OneMinuteRate"]).await?;
-        let heap = ["HeapMemoryUsage.used", "HeapMemoryUsage.max"];
-        let [heap_used, heap_max] = numbers(client, "java.lang:type=Memory", heap).await?;
+        let handler_idle = readings.rate(BROKER_HANDLERS).or_else(|| readings.rate(HANDLERS));
+        let integer = |mbean: &str, path: &str| readings.number(mbean, path).map(|number| number as i64);
 
         Ok(Self {
-            bytes_in_per_sec: rate(client, BYTES_IN).await?,
-            bytes_out_per_sec: rate(client, BYTES_OUT).await?,
-            produce_p99_ms: p99(client, "Produce").await?,
-            fetch_p99_ms: p99(client, "FetchConsumer").await?,
+            bytes_in_per_sec: readings.rate(BYTES_IN),
+            bytes_out_per_sec: readings.rate(BYTES_OUT),
+            produce_p99_ms: readings.p99(PRODUCE),
+            fetch_p99_ms: readings.p99(FETCH),
             handler_idle: handler_idle.map(|idle| idle.min(1.0)),
-            network_idle: network_idle(client, broker).await?,
-            isr_shrinks: shrinks.map(|count| count as i64),
-            isr_shrinks_per_sec: shrink_rate,
-            heap_used_bytes: heap_used.map(|bytes| bytes as i64),
-            heap_max_bytes: heap_max.map(|bytes| bytes as i64),
+            network_idle: listeners.least_idle(&readings),
+            isr_shrinks: integer(SHRINKS, "Count"),
+            isr_shrinks_per_sec: readings.number(SHRINKS, "OneMinuteRate"),
+            heap_used_bytes: integer(MEMORY, "HeapMemoryUsage.used"),
+            heap_max_bytes: integer(MEMORY, "HeapMemoryUsage.max"),
         })
     }
 }
@@ -187,57 +258,4 @@ impl std::fmt::Display for Saturation {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} threads are {:.0}% idle", self.threads, self.idle * 100.0)
     }
-}
-
-async fn rate(client: &mut Client, meter: &str) -> Result<Option<f64>, kt_jmx::Error> {
-    let [recent, mean] = numbers(client, meter, ["OneMinuteRate", "MeanRate"]).await?;
-
-    // A meter's moving average is exactly 0 until its first update, which takes up to five seconds.
-    Ok(if recent == Some(0.0) { mean } else { recent })
-}
-
-async fn p99(client: &mut Client, request: &str) -> Result<Option<f64>, kt_jmx::Error> {
-    let histogram = format!("kafka.network:type=RequestMetrics,name=TotalTimeMs,request={request}");
-    let [count, p99] = numbers(client, &histogram, ["Count", "99thPercentile"]).await?;
-
-    Ok(if count > Some(0.0) { p99 } else { None })
-}
-
-async fn network_idle(client: &mut Client, broker: i32) -> Result<Option<f64>, kt_jmx::Error> {
-    const GAUGE: &str = "kafka.network:type=SocketServer,name=NetworkProcessorAvgIdlePercent";
-
-    // The broker's age is taken from its own clock, which may differ from this machine's.
-    let [broker_start] = numbers(client, &app_info(broker), ["StartTimeMs"]).await?;
-    let [jvm_start, uptime] = numbers(client, "java.lang:type=Runtime", ["StartTime", "Uptime"]).await?;
-    let age = || Some(jvm_start? + uptime? - broker_start.or(jvm_start)?);
-    if age().is_some_and(|age| age < METRICS_WINDOW_MS) {
-        return Ok(None);
-    }
-
-    let [idle] = numbers(client, GAUGE, ["Value"]).await?;
-    Ok(idle.map(|idle| idle.min(1.0)))
-}
-
-/// Reads each `ATTRIBUTE` or `ATTRIBUTE.ITEM`. Java reports an undefined value as NaN or -1, which become `None`.
-async fn numbers<const N: usize>(
-    client: &mut Client,
-    mbean: &str,
-    paths: [&str; N],
-) -> Result<[Option<f64>; N], kt_jmx::Error> {
-    let paths = paths.map(|path| path.split_once('.').unwrap_or((path, "")));
-    let mut names = paths.map(|(attribute, _)| attribute.to_owned()).to_vec();
-    names.dedup();
-
-    let attributes = match client.attributes(&ObjectName::parse(mbean)?, &names).await {
-        Err(e) if e.is_instance_not_found() => Vec::new(),
-        attributes => attributes?,
-    };
-
-    Ok(paths.map(|(name, item)| {
-        let attribute = attributes.iter().find(|attribute| attribute.name == name)?;
-        let value = attribute.value.as_ref().ok()?.to_json();
-        let number = if item.is_empty() { &value } else { &value[item] };
-
-        number.as_f64().filter(|number| *number >= 0.0)
-    }))
 }

@@ -1,0 +1,83 @@
+//! The idle time of the network threads. Each listener has its own pool of them.
+//!
+//! Kafka's `NetworkProcessorAvgIdlePercent` hides a busy listener among idle ones. On a node that is also a
+//! controller, it covers only the controller's threads.
+
+use std::collections::BTreeMap;
+
+use kt_jmx::{Client, Error, ObjectName};
+
+use super::readings::{Readings, Request};
+
+const THREADS: &str = "kafka.server:type=socket-server-metrics,listener=*,networkProcessor=*";
+const ATTRIBUTES: &[&str] = &["io-wait-ratio", "io-wait-time-ns-avg", "select-rate", "select-total"];
+
+/// A listener assigns connections round-robin, so its oldest threads can stand for all.
+const SAMPLED_THREADS: usize = 8;
+
+/// The default of `metrics.sample.window.ms`, and a margin.
+const WINDOW_SECONDS: f64 = 31.0;
+
+pub struct Listeners {
+    threads: BTreeMap<String, Vec<ObjectName>>,
+}
+
+impl Listeners {
+    pub async fn find(client: &mut Client) -> Result<Self, Error> {
+        let mut mbeans = client.query_names(Some(&ObjectName::parse(THREADS)?)).await?;
+        mbeans.sort_by_key(|mbean| tag(mbean, "networkProcessor=").parse::<u32>().ok());
+
+        let mut threads: BTreeMap<String, Vec<ObjectName>> = BTreeMap::new();
+        for mbean in mbeans {
+            let sample = threads.entry(tag(&mbean, "listener=").to_owned()).or_default();
+            if sample.len() < SAMPLED_THREADS {
+                sample.push(mbean);
+            }
+        }
+        Ok(Self { threads })
+    }
+
+    pub fn requests(&self) -> Vec<Request> {
+        let threads = self.threads.values().flatten();
+        threads
+            .map(|thread| Request {
+                mbean: thread.to_string(),
+                attributes: ATTRIBUTES,
+            })
+            .collect()
+    }
+
+    /// The idle share of the busiest listener, or `None` if all threads are new.
+    pub fn least_idle(&self, readings: &Readings) -> Option<f64> {
+        let averages = self.threads.values().filter_map(|threads| {
+            let shares: Vec<_> = threads
+                .iter()
+                .filter_map(|thread| idle(readings, thread.as_str()))
+                .collect();
+            (!shares.is_empty()).then(|| shares.iter().sum::<f64>() / shares.len() as f64)
+        });
+        averages.min_by(f64::total_cmp)
+    }
+}
+
+fn tag<'a>(mbean: &'a ObjectName, prefix: &str) -> &'a str {
+    let mut properties = mbean.as_str().split([':', ',']);
+    properties
+        .find_map(|property| property.strip_prefix(prefix))
+        .unwrap_or_default()
+}
+
+/// During a thread's first window, Kafka divides its rates by its age plus a whole window, so it looks busy.
+fn idle(readings: &Readings, thread: &str) -> Option<f64> {
+    let selects = readings.number(thread, "select-total")?;
+    let mean_wait_ns = readings.number(thread, "io-wait-time-ns-avg").unwrap_or_default();
+
+    // Kafka does not report the age. But a new thread cannot have waited for a whole window, and the divisor of its
+    // rates is below two windows. An idle thread passes the first limit, and a busy one the second.
+    let waited_seconds = selects * mean_wait_ns / 1e9;
+    let divisor_seconds = selects / readings.number(thread, "select-rate")?;
+    let is_old = waited_seconds > WINDOW_SECONDS || divisor_seconds > 2.0 * WINDOW_SECONDS;
+
+    let share = readings.number(thread, "io-wait-ratio")?;
+    is_old.then_some(share.min(1.0))
+}
