@@ -114,7 +114,7 @@ impl Failure {
     }
 
     pub fn invalid(text: impl Into<String>) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "That does not work", text)
+        Self::new(StatusCode::BAD_REQUEST, "Invalid request", text)
     }
 
     pub fn missing(text: impl Into<String>) -> Self {
@@ -138,11 +138,18 @@ impl Failure {
     }
 }
 
-/// Java's text for a timeout tells people nothing.
+/// Kafka's own text can be empty, does not explain a timeout, and does not say whose authorization failed.
 pub fn reason(e: &ApiError) -> String {
+    let text = if e.text().trim().is_empty() {
+        e.code.message()
+    } else {
+        e.text()
+    };
+
     match e.code {
         ErrorCode::REQUEST_TIMED_OUT => kt_client::waits::obstacle(e),
-        _ => e.text().to_owned(),
+        _ if e.is_authorization() => format!("The console's Kafka principal lacks the permission for this. {text}"),
+        _ => text.to_owned(),
     }
 }
 
@@ -156,9 +163,9 @@ impl From<ApiError> for Failure {
             ErrorCode::UNSUPPORTED_VERSION => {
                 Self::new(StatusCode::BAD_REQUEST, "This Kafka is too old for that", e.text())
             }
-            _ if e.is_authorization() => Self::forbidden(e.text()),
+            _ if e.is_authorization() => Self::forbidden(reason(&e)),
             _ if e.is_retriable() => Self::away("A broker does not answer", reason(&e)),
-            _ => Self::invalid(e.text()),
+            _ => Self::invalid(reason(&e)),
         }
     }
 }
@@ -202,4 +209,15 @@ impl From<std::io::Error> for Failure {
             e.to_string(),
         )
     }
+}
+
+#[test]
+fn an_authorization_error_names_the_principal_even_without_a_message() {
+    let mut error = ApiError::from(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+    error.message = Some(String::new());
+
+    assert_eq!(
+        Failure::from(error).text,
+        "The console's Kafka principal lacks the permission for this. Topic authorization failed."
+    );
 }

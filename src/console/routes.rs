@@ -98,7 +98,10 @@ async fn no_cluster(shared: &Shared, caller: &Caller, name: Option<&str>) -> Res
     let Some(person) = &caller.person else {
         return not_found(shared, &format!("This console has no cluster{quoted}."));
     };
-    let why = format!("{} has no role in a cluster{quoted}.", person.name);
+    let why = match name {
+        Some(_) => format!("{} has no role in cluster{quoted}, or it does not exist.", person.name),
+        None => format!("{} has no role in any cluster.", person.name),
+    };
     shared.note_anyway(Event::Refusal, caller, json!({"reason": why})).await;
     let groups = if person.has_group_overage {
         format!("unknown. {GROUP_OVERAGE}")
@@ -107,7 +110,7 @@ async fn no_cluster(shared: &Shared, caller: &Caller, name: Option<&str>) -> Res
     } else {
         person.groups.join(", ")
     };
-    let body = html! { p { (why) " Ask whoever runs this console." } p.hint { "Your groups: " (groups) } (layout::log_out(shared)) };
+    let body = html! { p { (why) " Ask the console's administrator." } p.hint { "Your groups: " (groups) } (layout::log_out(shared)) };
     layout::alone(shared, StatusCode::FORBIDDEN, "Not allowed", body)
 }
 

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use kt_ops::lag::Report;
+use kt_ops::lag::{Group, Report};
 
 const SLOTS: usize = 120;
 /// Each takes 1.5 KiB.
@@ -93,20 +93,50 @@ pub struct History {
     axes: [Axis; 3],
     series: HashMap<Metric, Series>,
     now_ms: i64,
+    previous: Option<Arc<Report>>,
     /// Whether the last poll had more metrics than there was room for.
     pub is_truncated: bool,
 }
 
+/// How many offsets per second a group's commits have advanced since the previous poll.
+///
+/// A rewind, a first commit and a jump over deleted records do not count. A reset to a later offset does, because Kafka
+/// stores it like the commit of a consumer that assigns its own partitions.
+fn consumption_rate(group: &Group, time_ms: i64, previous: &Report) -> Option<f64> {
+    let before = previous.group(&group.name)?;
+    let elapsed_ms = time_ms - previous.time_ms;
+    let has_offsets = |group: &Group| group.lag().is_some() || group.partitions.iter().any(|p| p.committed().is_some());
+    if elapsed_ms <= 0 || !has_offsets(before) || !has_offsets(group) {
+        return None;
+    }
+
+    let advances = group.partitions.iter().filter_map(|now| {
+        let index = before
+            .partitions
+            .binary_search_by(|p| p.partition.cmp(&now.partition))
+            .ok()?;
+        let log_start = previous.partition(&now.partition).and_then(|p| p.start);
+        let from = before.partitions[index].committed()?.max(log_start.unwrap_or(0));
+
+        Some(now.committed()?.saturating_sub(from).max(0) as f64)
+    });
+    Some(advances.sum::<f64>() * 1000.0 / elapsed_ms as f64)
+}
+
 impl History {
     /// `rates` has an entry for each topic of the report, or is empty.
-    pub fn add_report(&mut self, report: &Report, rates: &[Option<f64>]) {
+    pub fn add_report(&mut self, report: &Arc<Report>, rates: &[Option<f64>]) {
+        let previous = self.previous.replace(report.clone());
         let mut samples = Vec::new();
         let mut topic_lags = Vec::new();
 
         for group in &report.groups {
             let name: Arc<str> = group.name.as_str().into();
+            let rate = previous
+                .as_ref()
+                .and_then(|previous| consumption_rate(group, report.time_ms, previous));
             samples.push((Metric::GroupLag(name.clone()), group.lag().map(|lag| lag as f64)));
-            samples.push((Metric::GroupRate(name.clone()), group.rate(report.time_ms)));
+            samples.push((Metric::GroupRate(name.clone()), rate));
 
             for partitions in group.partitions.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
                 let metric = Metric::TopicLag {
@@ -210,6 +240,9 @@ impl History {
 
 #[cfg(test)]
 mod tests {
+    use kt_formats::TopicPartition;
+    use kt_ops::lag::{PartitionLag, Verdict};
+
     use super::*;
 
     fn lag(group: &str, value: Option<f64>) -> (Metric, Option<f64>) {
@@ -251,6 +284,41 @@ mod tests {
             .map(|point| point.1)
             .collect();
         assert_eq!(values, [Some(1.0), Some(3.0), None, None, Some(4.0)]);
+    }
+
+    #[test]
+    fn a_group_consumes_only_while_its_offsets_advance() {
+        let mut history = History::default();
+
+        for (time_ms, offset, rate) in [
+            (5000, 0, None),
+            (10_000, 50, Some(10.0)),
+            (15_000, 50, Some(0.0)),
+            (20_000, 5, Some(0.0)),
+        ] {
+            let partition = PartitionLag {
+                partition: TopicPartition::new("t", 0),
+                offset,
+                lag: None,
+                lag_ms: None,
+                verdict: Verdict::Ok,
+                commits: Arc::default(),
+                member: None,
+            };
+            let group = Group {
+                partitions: vec![partition],
+                ..Group::default()
+            };
+            let report = Report {
+                time_ms,
+                groups: vec![group],
+                ..Report::default()
+            };
+            history.add_report(&Arc::new(report), &[]);
+
+            let points = history.sum(TimeRange::Minutes, |metric| matches!(metric, Metric::GroupRate(_)));
+            assert_eq!(points.last(), Some(&(time_ms, rate)));
+        }
     }
 
     #[test]

@@ -89,7 +89,7 @@ impl Watch {
     fn record_series(&self, began: Instant) {
         let seen = self.seen.borrow().clone();
 
-        match seen.whole() {
+        match &seen.report {
             Some(report) if seen.round == Some(began) => self.series.write().add_report(report, &seen.rates),
             _ => self.series.write().add(chrono::Utc::now().timestamp_millis(), []),
         }
@@ -199,15 +199,21 @@ impl Seen {
             .as_ref()
             .map(|earlier| report.rates_since(earlier))
             .unwrap_or_default();
-        let own = report
-            .topics
-            .iter()
-            .zip(&rates)
-            .filter(|(topic, _)| !topic.name.starts_with("__"));
-        let lag: Option<i64> = report.groups.iter().map(Group::lag).sum();
+
+        // A new topic has no rate yet. Any other unknown rate makes the sum unknown.
+        let traffic = earlier.and_then(|earlier| {
+            let is_counted = |name: &str| !name.starts_with("__") && earlier.topic(name).is_some();
+            let topics = report.topics.iter().zip(&rates);
+            topics
+                .filter(|(topic, _)| is_counted(&topic.name))
+                .map(|(_, rate)| *rate)
+                .sum()
+        });
+        let lag: Option<i64> = visible_groups(&report).and_then(|groups| groups.iter().map(Group::lag).sum());
+
         let point = Point {
             time_ms: report.time_ms,
-            traffic: earlier.map(|_| own.filter_map(|(_, rate)| *rate).fold(0.0, |sum, rate| sum + rate)),
+            traffic,
             lag: lag.map(|lag| lag as f64),
         };
         (self.report, self.rates, self.round) = (Some(Arc::new(report)), Arc::new(rates), Some(began));
@@ -220,7 +226,7 @@ impl Seen {
             return self;
         };
         let is_shown = |name: &str| rights.allow(Right::Look, name);
-        let incomplete = || "a broker has not told everything".to_owned();
+        let incomplete = || "Some requests to the brokers failed, so data may be missing.".to_owned();
         let report = Report {
             topics: all
                 .topics
@@ -262,6 +268,12 @@ impl Seen {
     }
 }
 
+/// Returns `None` if there are none, but ACLs may hide some from the console's principal.
+pub fn visible_groups(report: &Report) -> Option<&[Group]> {
+    let may_all_be_hidden = report.groups.is_empty() && report.sight.lacks_groups;
+    (!may_all_be_hidden).then_some(&report.groups)
+}
+
 /// Keeps the whole past in bounded memory: it gets coarser, and keeps its peaks.
 fn add(history: &mut Vec<Point>, point: Point) {
     history.push(point);
@@ -298,4 +310,34 @@ fn a_long_history_keeps_its_start_and_its_peak() {
     assert_eq!((history.len(), history[0].time_ms), (MAX_POINTS, 0));
     assert_eq!(history.iter().filter(|point| point.traffic == Some(99.0)).count(), 1);
     assert!(history.windows(2).all(|two| two[1].time_ms - two[0].time_ms <= 40_000));
+}
+
+#[test]
+fn offline_partitions_and_hidden_groups_are_not_zero() {
+    let mut seen = Seen::default();
+
+    for (time_ms, end, traffic) in [(0, Some(0), None), (1000, Some(5), Some(5.0)), (2000, None, None)] {
+        let topic = lag::Topic {
+            name: "t".into(),
+            partitions: vec![lag::Partition {
+                end,
+                ..Default::default()
+            }],
+        };
+        let mut report = Report {
+            time_ms,
+            topics: vec![topic],
+            ..Report::default()
+        };
+        report.sight.lacks_groups = true;
+
+        assert_eq!(
+            seen.take(report, Instant::now()),
+            Point {
+                time_ms,
+                traffic,
+                lag: None
+            }
+        );
+    }
 }

@@ -120,7 +120,7 @@ test("a topic is created, changed, changed back and deleted", async () => {
   await link("Create a topic").click();
   await fill({ Name: "returns", Partitions: "2", "Replication factor": "9", "retention.ms": "1d" });
   await button("Show the plan").click();
-  await page.getByRole("alert").filter({ hasText: "has not accepted" }).waitFor();
+  await page.getByRole("alert").filter({ hasText: "rejected this change" }).waitFor();
   await audit("form");
   await fill({ "Replication factor": "2" });
   await button("Show the plan").click();
@@ -239,7 +239,7 @@ test("a row opens in place, and gives columns, filters and the history of its ke
   await audit("analysis");
 });
 
-test("dead letters are listed and sent back", async () => {
+test("dead letters are listed and replayed", async () => {
   kt("topics create users.dlq");
   kt("produce users.dlq -H __connect.errors.topic=users -H __connect.errors.exception.message=Timeout", "lost\n");
   await page.goto(new URL("/c/embedded/topic?topic=users.dlq", page.url()).href);

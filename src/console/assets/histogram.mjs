@@ -45,7 +45,7 @@ function letDrag(picture) {
 export async function showHistogram(place) {
   const response = await fetch(place.dataset.source ?? "").catch(() => null);
   if (!response?.ok) {
-    Object.assign(place, { className: "hint", textContent: "There is no histogram, because not all partitions tell their offsets." });
+    Object.assign(place, { className: "hint", textContent: "There is no histogram, because the offsets of some partitions are unavailable." });
     return;
   }
   // The server's templates have made it.

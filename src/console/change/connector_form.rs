@@ -160,7 +160,7 @@ pub(super) fn form(visit: &Visit, exists: bool) -> Result<Form, Failure> {
     let (fields_hint, text_hint) = match exists {
         true => (
             "Clear a field to remove its setting. A secret that you leave as [hidden] keeps its value.",
-            " An empty value removes a setting, and the others stay.",
+            " Omitted settings stay. To remove one, use null in JSON, or NAME= in a line.",
         ),
         false => ("An empty field uses the default.", ""),
     };
@@ -170,7 +170,7 @@ pub(super) fn form(visit: &Visit, exists: bool) -> Result<Form, Failure> {
         @if is_redacted { (parts::notice(Tone::Warn, "Enter the secrets again, and any malformed line.")) }
         @if exists { (form::hidden(visit, &["connector"])) } @else {
             (plugin_links(visit, &workers))
-            (form::text(visit, "connector", "Name", "Can be empty if the JSON has a name."))
+            (form::text(visit, "connector", "Name", "Can be empty if the settings have a name."))
         }
         @for (key, value) in &shown { input type="hidden" name={ (SHOWN_PREFIX) (key) } value=(value); }
         @if !values.is_empty() { div data-secrets { (configs::fieldset(fields_hint, &fields(&workers, public_values), None)) } }

@@ -4,34 +4,80 @@ use std::path::Path;
 
 use kt_formats::text::json;
 use kt_ops::apply::files::one_connector;
+use kt_ops::connect::Config;
 use kt_ops::connect::secrets::{HIDDEN, Secrets};
-use kt_ops::connect::{Config, Definition};
 use serde_json::Value;
 
+use super::connectors::{Entered, Setting};
 use crate::page::Failure;
 
 pub fn is_json(text: &str) -> bool {
     text.trim_start().starts_with(['{', '['])
 }
 
-/// Accepts a request of Connect's REST API, or only its config. Also returns the connector's name, if there is one.
-pub fn parse(text: &str) -> Result<(Option<String>, Definition), Failure> {
+/// Accepts a request of Connect's REST API, or only its config. A setting that is `null` is to be removed.
+pub fn parse(text: &str) -> Result<Entered, Failure> {
     // The parser's own message can quote a secret.
-    let document = json::parse(text).map_err(|e| {
+    let mut document = json::parse(text).map_err(|e| {
         Failure::invalid(format!(
             "The settings are not valid JSON at line {}, column {}.",
             e.line, e.column
         ))
     })?;
 
-    let request = match document["config"] {
-        Value::Object(_) => text.to_owned(),
-        _ => format!("{{\"config\": {text}}}"),
-    };
-    let (name, spec) =
-        one_connector(Path::new("settings.json"), &request).map_err(|fault| Failure::invalid(fault.0))?;
+    let is_request = document["config"].is_object();
+    let nulls = take_nulls(if is_request {
+        &mut document["config"]
+    } else {
+        &mut document
+    });
 
-    Ok((name, spec.definition))
+    // Only the original text still has any duplicate keys.
+    let text = if nulls.is_empty() {
+        text.to_owned()
+    } else {
+        document.to_string()
+    };
+    let request = if is_request {
+        text
+    } else {
+        format!("{{\"config\": {text}}}")
+    };
+    let (name, spec) = one_connector(Path::new("settings.json"), &request).map_err(|fault| invalid(&fault.0))?;
+
+    let values = spec
+        .definition
+        .config
+        .into_iter()
+        .map(|(key, value)| (key, Setting::Value(value)));
+    let removals = nulls.into_iter().map(|key| (key, Setting::Removed));
+    Ok(Entered {
+        name,
+        target: spec.definition.target,
+        settings: values.chain(removals).collect(),
+    })
+}
+
+/// Removes the members that are `null`, and returns their keys.
+fn take_nulls(config: &mut Value) -> Vec<String> {
+    let Some(members) = config.as_object_mut() else {
+        return Vec::new();
+    };
+
+    let nulls = members.iter().filter(|(_, value)| value.is_null());
+    let keys = nulls.map(|(key, _)| key.clone()).collect();
+    members.retain(|_, value| !value.is_null());
+    keys
+}
+
+/// The messages of `kt apply` name a file and can suggest a shell command. Neither applies to a form.
+fn invalid(message: &str) -> Failure {
+    let problem = message.split_once(": ").map_or(message, |(_file, rest)| rest);
+    let problem = problem
+        .split_once(", as with '")
+        .map_or(problem, |(rest, _command)| rest);
+
+    Failure::invalid(format!("The settings are invalid: {problem}."))
 }
 
 /// A piece of a text that need not be valid JSON.

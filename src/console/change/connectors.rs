@@ -1,9 +1,11 @@
 //! Creates, changes, pauses, restarts and deletes connectors.
 
+use std::collections::BTreeMap;
+
 use kt_ops::connect::secrets::HIDDEN;
 use kt_ops::connect::{Definition, Restart, Step, Target, Workers};
 
-use super::{Proposal, Work, connector_form, connector_json, pairs};
+use super::{Proposal, Work, connector_form, connector_json, properties};
 use crate::command::Command;
 use crate::page::Failure;
 use crate::views::connectors::{command, workers};
@@ -35,40 +37,85 @@ fn proposal(
     }
 }
 
+pub(super) enum Setting {
+    Value(String),
+    /// An empty field or property. It removes the setting, unless that is empty already.
+    Blank,
+    Removed,
+}
+
+impl From<String> for Setting {
+    fn from(text: String) -> Self {
+        if text.is_empty() {
+            Self::Blank
+        } else {
+            Self::Value(text)
+        }
+    }
+}
+
+pub(super) struct Entered {
+    /// The name in the pasted text.
+    pub name: Option<String>,
+    /// The initial state of a new connector.
+    pub target: Target,
+    pub settings: BTreeMap<String, Setting>,
+}
+
+impl Entered {
+    fn of_properties(visit: &Visit) -> Result<Self, Failure> {
+        let mut config: BTreeMap<_, _> = properties(visit, "settings")?.into_iter().collect();
+
+        Ok(Self {
+            name: config.remove("name").filter(|name| !name.is_empty()),
+            target: Target::default(),
+            settings: config.into_iter().map(|(key, text)| (key, text.into())).collect(),
+        })
+    }
+
+    fn applied_to(self, current: Option<Definition>) -> Definition {
+        let mut definition = current.unwrap_or_else(|| Definition {
+            target: self.target,
+            ..Definition::default()
+        });
+
+        for (key, setting) in self.settings {
+            match setting {
+                Setting::Value(value) => definition.config.insert(key, value),
+                Setting::Blank if definition.config.get(&key).is_some_and(String::is_empty) => continue,
+                Setting::Blank | Setting::Removed => definition.config.remove(&key),
+            };
+        }
+        definition
+    }
+}
+
 /// Returns the connector's name and the settings from the form. The text box overrides the fields.
-fn entered(visit: &Visit, exists: bool) -> Result<(String, Definition), Failure> {
+fn entered(visit: &Visit, exists: bool) -> Result<(String, Entered), Failure> {
     let text = visit.params.exact("settings").unwrap_or_default();
-    let (pasted_name, mut definition) = if connector_json::is_json(text) {
+    let mut entered = if connector_json::is_json(text) {
         connector_json::parse(text)?
     } else {
-        let settings = pairs(visit, "settings")?
-            .into_iter()
-            .filter(|(_, value)| exists || !value.is_empty());
-        (
-            None,
-            Definition {
-                config: settings.collect(),
-                ..Definition::default()
-            },
-        )
+        Entered::of_properties(visit)?
     };
 
     for (key, value) in connector_form::edited(visit) {
-        definition.config.entry(key).or_insert(value);
+        entered.settings.entry(key).or_insert(value.into());
     }
-    definition.config.remove("name");
+    entered.settings.remove("name");
 
-    if let Some((key, _)) = definition.config.iter().find(|(_, value)| value.contains(HIDDEN)) {
+    let is_redacted = |setting: &Setting| matches!(setting, Setting::Value(value) if value.contains(HIDDEN));
+    if let Some((key, _)) = entered.settings.iter().find(|(_, setting)| is_redacted(setting)) {
         return Err(Failure::invalid(format!(
             "{key} has {HIDDEN} in place of a secret. Enter the whole value."
         )));
     }
 
-    match (visit.params.get("connector"), pasted_name.as_deref()) {
+    match (visit.params.get("connector"), entered.name.as_deref()) {
         (Some(name), Some(other)) if exists && name != other => Err(Failure::invalid(format!(
-            "The JSON is for connector '{other}', not '{name}'."
+            "The settings are for connector '{other}', not '{name}'."
         ))),
-        (Some(name), _) | (None, Some(name)) => Ok((name.to_owned(), definition)),
+        (Some(name), _) | (None, Some(name)) => Ok((name.to_owned(), entered)),
         (None, None) => Err(Failure::invalid("A connector needs a name.")),
     }
 }
@@ -87,13 +134,7 @@ pub(super) fn define(visit: &Visit, exists: bool) -> Result<Proposal, Failure> {
         return Err(Failure::invalid(format!("There is a connector '{name}' already.")));
     }
 
-    let mut after = before.clone().unwrap_or_else(|| entered.clone());
-    for (key, value) in entered.config {
-        match exists && value.is_empty() {
-            true => after.config.remove(&key),
-            false => after.config.insert(key, value),
-        };
-    }
+    let after = entered.applied_to(before.clone());
     let shown = workers.secrets([&after.config])?.shown_config(&after.config);
     let words = Command::new(if exists {
         "connect create --replace"
@@ -130,7 +171,7 @@ pub(super) fn act(visit: &Visit) -> Result<Proposal, Failure> {
             Step::restart(&workers, name, Restart::All)?,
         ),
         "delete" => (("Delete", "connect delete"), Step::delete(&workers, name)?),
-        other => return Err(Failure::invalid(format!("A connector cannot be told to {other}."))),
+        other => return Err(Failure::invalid(format!("'{other}' is not an action for a connector."))),
     };
     Ok(proposal(visit, names, Command::new(names.1).word(name), workers, step))
 }

@@ -19,15 +19,15 @@ pub struct Resending {
     pub edit: Edit,
 }
 
-fn sent_back<T: std::fmt::Display>(counts: impl IntoIterator<Item = (T, usize)>) -> State {
+fn replayed<T: std::fmt::Display>(counts: impl IntoIterator<Item = (T, usize)>) -> State {
     let all = Vec::from_iter(
         counts
             .into_iter()
-            .map(|(origin, letters)| format!("{letters} sent back to {origin}")),
+            .map(|(origin, records)| format!("{records} replayed to {origin}")),
     );
     State::Is(
         if all.is_empty() {
-            "none sent back".to_owned()
+            "none replayed".to_owned()
         } else {
             all.join(", ")
         }
@@ -50,7 +50,7 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
                 .all(|field| visit.rights.masks(origin).contains(field))
         {
             return Err(Failure::forbidden(format!(
-                "These letters have fields that are masked for your roles, but not in {origin}."
+                "These dead-letter records have fields that are masked for your roles, but not in {origin}."
             )));
         }
     }
@@ -58,14 +58,14 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
         Edit::new(
             Thing::other("dead letters", topic),
             Some(State::Is("waiting".into())),
-            sent_back(due),
+            replayed(due),
         )
     });
     Ok(Proposal {
-        title: format!("Replay the dead letters of {topic}"),
+        title: format!("Replay the dead-letter records of {topic}"),
         command: command(visit, "dead-letters resend")?,
         name: "dead-letters resend",
-        details: html! { (table(visit, topic, &survey)) p.hint { "Every group that reads an origin gets them again. A record cannot be taken back." } },
+        details: html! { (table(visit, topic, &survey)) p.hint { "Every group that reads an origin gets them again. Producing a record cannot be undone." } },
         work: Work {
             resending: edit.map(|edit| Box::new(Resending { survey, edit })),
             ..Work::default()
@@ -88,7 +88,7 @@ impl Resending {
                 Ok(sent) => {
                     all.push(Outcome {
                         edit: Edit {
-                            after: sent_back(sent.counts),
+                            after: replayed(sent.counts),
                             ..edit.clone()
                         },
                         error: None,

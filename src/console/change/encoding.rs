@@ -50,7 +50,7 @@ pub async fn encode(visit: &Visit, topic: &str, part: &str, text: Option<&str>) 
     }
     if visit.params.get(&format!("{part}_schema")).is_some() {
         return Err(Failure::invalid(format!(
-            "No schema registry is known that has {subject}."
+            "No configured schema registry has {subject}."
         )));
     }
     if part == "value" && names_schemas(visit, topic).await == Some(true) {

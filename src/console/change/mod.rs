@@ -148,7 +148,7 @@ pub async fn propose(visit: &Visit, page: &str) -> Result<Page, Failure> {
         let outcomes = proposal.work.rehearse(visit).await?;
         match refusals(&outcomes).first() {
             Some(why) => Err(Failure::invalid(format!(
-                "The cluster has not accepted a trial of this, so nothing was changed.\n{why}"
+                "The cluster rejected this change in a dry run, so nothing was changed.\n{why}"
             ))),
             None => Ok((proposal, outcomes)),
         }
@@ -183,7 +183,7 @@ pub async fn propose(visit: &Visit, page: &str) -> Result<Page, Failure> {
     let body = html! {
         p.lead { "This is the plan. Nothing has changed yet." }
         (details)
-        @if outcomes.is_empty() { (parts::empty("Nothing would change", "The cluster is like that already.")) } @else { (edits("Plan", &outcomes)) }
+        @if outcomes.is_empty() { (parts::empty("Nothing would change", "The cluster is already in that state.")) } @else { (edits("Plan", &outcomes)) }
         @for loss in losses.iter().take(20) { (parts::notice(Tone::Warn, format!("The {loss}."))) }
         @if losses.len() > 20 { (parts::notice(Tone::Warn, format!("There are {} more losses.", losses.len() - 20))) }
         @if !destroyed.is_empty() { (parts::notice(Tone::Warn, format!("An undo cannot restore {}.", brief(&destroyed)))) }
@@ -276,10 +276,19 @@ pub async fn apply(visit: &Visit, page: &str) -> Result<Answer, Failure> {
 
 /// The lines of a field, each `NAME=VALUE`. A message names only the line, because its text may be a secret.
 fn pairs(visit: &Visit, field: &str) -> Result<Vec<(String, String)>, Failure> {
+    pairs_except(visit, field, str::is_empty)
+}
+
+/// Like [`pairs`], but skips the comments of a properties file.
+fn properties(visit: &Visit, field: &str) -> Result<Vec<(String, String)>, Failure> {
+    pairs_except(visit, field, |line| line.is_empty() || line.starts_with(['#', '!']))
+}
+
+fn pairs_except(visit: &Visit, field: &str, is_skipped: fn(&str) -> bool) -> Result<Vec<(String, String)>, Failure> {
     let lines = (1..).zip(visit.params.exact(field).unwrap_or_default().lines());
     let pair = |(n, line): (usize, &str)| match line.split_once('=') {
         Some((name, value)) if !name.trim().is_empty() => Ok((name.trim().to_owned(), value.trim().to_owned())),
         _ => Err(Failure::invalid(format!("Line {n} of the {field} is not NAME=VALUE."))),
     };
-    lines.filter(|(_, line)| !line.trim().is_empty()).map(pair).collect()
+    lines.filter(|(_, line)| !is_skipped(line.trim())).map(pair).collect()
 }

@@ -47,7 +47,7 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
         "restart" => ("Restart", "broker-ctl restart", "started again"),
         "isolate" => ("Isolate", "broker-ctl isolate", "isolated"),
         "heal" => ("Reconnect", "broker-ctl heal", "connected"),
-        other => return Err(Failure::invalid(format!("A node cannot be told to {other}."))),
+        other => return Err(Failure::invalid(format!("'{other}' is not an action for a node."))),
     };
     let node = nodes::all(visit).await?.into_iter().find(|node| Some(node.node) == id);
     let node = node.ok_or_else(|| Failure::missing("There is no such node."))?;

@@ -39,7 +39,7 @@ fn preview(headers: &[(&str, Option<&[u8]>)], key: Option<&[u8]>, value: Option<
         (row("Value", value))
         @for (name, value) in headers { (row(&format!("Header {name}"), *value)) }
     };
-    html! { (parts::table("Record", &["Part", "Content"], rows)) p.hint { "A record cannot be taken back." } }
+    html! { (parts::table("Record", &["Part", "Content"], rows)) p.hint { "Producing a record cannot be undone." } }
 }
 
 pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {

@@ -85,7 +85,7 @@ pub(super) fn propose(visit: &Visit) -> Result<Proposal, Failure> {
     let parsed = registry.parse(subject, &schema).map_err(refusal)?;
     let level = registry
         .setting(Setting::Compatibility, Some(subject))
-        .unwrap_or_else(|_| "not known".to_owned());
+        .unwrap_or_else(|_| "unknown".to_owned());
     let edit = registration(&registry, subject, &schema, false)?;
     if latest.is_some()
         && edit.is_some()

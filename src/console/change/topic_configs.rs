@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kt_client::admin::{ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions, ResourceType};
+use kt_ops::time::parse_duration;
+use kt_ops::words::parse_rate;
 use maud::{Markup, html};
 
-use super::pairs;
+use super::properties;
 use crate::page::Failure;
 use crate::parts::configs::{self, FIELD_PREFIX, Field, Unit};
 use crate::parts::form;
@@ -136,22 +138,47 @@ pub async fn fields(visit: &Visit, topic: Option<&str>) -> Markup {
     }
 }
 
+/// Converts `7d`, `1GiB` or `unlimited` to the number that Kafka expects. The cluster validates any other value.
+fn without_unit(name: &str, value: &str) -> Result<String, Failure> {
+    if value.eq_ignore_ascii_case("unlimited") {
+        let is_retention = name.trim_start_matches("local.").starts_with("retention.");
+        return Ok(if is_retention { -1 } else { i64::MAX }.to_string());
+    }
+
+    let has_unit = value.ends_with(char::is_alphabetic);
+    match Unit::of(name) {
+        Some(Unit::Milliseconds) if has_unit => parse_duration(value)
+            .map(|duration| duration.as_millis().to_string())
+            .map_err(|why| Failure::invalid(format!("{name}: {why}."))),
+        Some(Unit::Bytes) if has_unit => parse_rate(value).map(|bytes| bytes.to_string()).map_err(|_| {
+            Failure::invalid(format!(
+                "{name}: '{value}' is not a size: use '500MB', '1GiB', or bytes."
+            ))
+        }),
+        _ => Ok(value.to_owned()),
+    }
+}
+
 /// The overrides that the submitted form asks for.
 pub fn entered(visit: &Visit) -> Result<Vec<(String, String)>, Failure> {
-    let mut configs = pairs(visit, "configs")?;
+    let mut configs = properties(visit, "configs")?;
 
     for (name, value) in visit.params.with_prefix(FIELD_PREFIX) {
         let value = value.trim();
-        if value.is_empty() || configs.iter().any(|(listed, _)| listed == name) {
+        if value.is_empty() {
             continue;
         }
 
-        // The cluster rejects a value that cannot be converted, when it validates the plan.
-        let number = Unit::of(name).and_then(|unit| unit.parse(value));
-        configs.push((
-            name.to_owned(),
-            number.map_or_else(|| value.to_owned(), |number| number.to_string()),
-        ));
+        if configs.iter().any(|(listed, _)| listed == name) {
+            return Err(Failure::invalid(format!(
+                "{name} is set both in its field and under Other configs. Remove one of them."
+            )));
+        }
+        configs.push((name.to_owned(), value.to_owned()));
+    }
+
+    for (name, value) in &mut configs {
+        *value = without_unit(name, value)?;
     }
     Ok(configs)
 }

@@ -12,7 +12,7 @@ use maud::html;
 use super::{Form, Proposal, Work, pairs, topic_configs};
 use crate::command::Command;
 use crate::page::Failure;
-use crate::parts::configs::FIELD_PREFIX;
+use crate::parts::configs::{FIELD_PREFIX, readable};
 use crate::parts::form;
 use crate::visit::Visit;
 
@@ -54,10 +54,14 @@ pub(super) fn create(visit: &Visit) -> Result<Proposal, Failure> {
         title: format!("Create topic {name}"),
         command: visit.here(command),
         name: "topics create",
+        details: html! {
+            @for (key, value) in &topic.configs {
+                @if let Some(meaning) = readable(key, value) { p.hint { code { (key) } " is " (meaning) "." } }
+            }
+        },
         work: Work::of(topic),
         back: visit.url("topics", &[]),
         onward: Some(visit.topic_url(name)),
-        ..Proposal::default()
     })
 }
 

@@ -235,7 +235,7 @@ impl Ending {
                 journal
                     .mark_undone(&entry)
                     .err()
-                    .map(|e| format!("The journal cannot note that this is undone: {e}")),
+                    .map(|e| format!("The journal cannot record that this is undone: {e}")),
             );
         }
         (self.gate.and_then(|gate| gate.close()), warnings)

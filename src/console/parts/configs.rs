@@ -1,5 +1,7 @@
 //! Configs with their units: as a table, and as the fields of a form.
 
+use std::time::Duration;
+
 use kt_client::admin::{ConfigEntry, ConfigSource};
 use kt_ops::connect::secrets::hide_embedded;
 use kt_ops::time::{parse_duration, short_duration};
@@ -23,23 +25,18 @@ impl Unit {
             _ => None,
         }
     }
-
-    /// Converts `7d` or `1GiB` to the number that Kafka expects.
-    pub fn parse(self, text: &str) -> Option<i64> {
-        match self {
-            _ if !text.ends_with(char::is_alphabetic) => text.parse().ok(),
-            Self::Milliseconds => parse_duration(text).ok()?.as_millis().try_into().ok(),
-            Self::Bytes => words::parse_rate(text).ok(),
-        }
-    }
 }
 
 /// `7d` for a `retention.ms` of 604800000. Returns `None` if there is nothing to add to the value.
 pub fn readable(name: &str, value: &str) -> Option<String> {
-    match (Unit::of(name), value.parse().ok()?) {
+    match (Unit::of(name), value.parse::<i64>().ok()?) {
         (_, i64::MAX) => Some("unlimited".to_owned()),
         (_, -1) if name.contains("retention") => Some("unlimited".to_owned()),
-        (Some(Unit::Milliseconds), ms @ 1..) => Some(short_duration(ms)),
+        (Some(Unit::Milliseconds), ms @ 1..) => {
+            let text = short_duration(ms);
+            let is_exact = parse_duration(&text) == Ok(Duration::from_millis(ms.unsigned_abs()));
+            Some(if is_exact { text } else { format!("about {text}") })
+        }
         (Some(Unit::Bytes), bytes @ 1..) => Some(words::size(bytes)),
         _ => None,
     }

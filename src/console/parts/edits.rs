@@ -4,7 +4,7 @@ use kt_ops::plan::wording::{action, shown};
 use kt_ops::plan::{Edit, Outcome, State, Thing};
 use maud::{Markup, html};
 
-use super::{Tone, amount, badge, digits, table};
+use super::{Tone, amount, badge, configs, digits, table};
 
 /// A plan may have a row for each partition of a cluster.
 const MAX_ROWS: usize = 1000;
@@ -12,7 +12,12 @@ const MAX_ROWS: usize = 1000;
 fn state(thing: &Thing, state: &State) -> Markup {
     html! {
         @match shown(thing, state).filter(|_| *state != State::Unknown) {
-            Some(text) => code { (text) },
+            Some(text) => {
+                code { (text) }
+                @if let Thing::Config { key, .. } = thing {
+                    @if let Some(meaning) = configs::readable(key, &text) { " " span.dim { "(" (meaning) ")" } }
+                }
+            }
             None => span.dim { @match state { State::Absent => "none", State::Unknown => "–", _ => "exists" } },
         }
     }

@@ -66,7 +66,7 @@ pub fn digits(number: i64) -> String {
 
 /// What is not known is never shown as 0.
 pub fn known(value: Option<impl Render>) -> Markup {
-    html! { @if let Some(value) = value { (value) } @else { span.dim title="Not known" { "–" } } }
+    html! { @if let Some(value) = value { (value) } @else { span.dim title="Unknown" { "–" } } }
 }
 
 pub fn number(value: Option<i64>) -> Markup {
@@ -174,7 +174,7 @@ pub fn note(text: impl Render) -> Markup {
 pub fn loaded<T>(value: &Loaded<T>, show: impl FnOnce(&T) -> Markup) -> Markup {
     match value.as_deref() {
         Some(Ok(value)) => show(value),
-        Some(Err(failure)) => note(format!("Not known: {}", failure.text)),
+        Some(Err(failure)) => note(format!("Unavailable: {}", failure.text)),
         None => html! { p.note.waiting { "Loading" } },
     }
 }
@@ -188,7 +188,7 @@ pub fn caveats(seen: &Seen) -> Markup {
             }
             @for gap in seen.report.iter().flat_map(|report| &report.gaps) { (notice(Tone::Warn, gap)) }
             @if let Some(caveat) = seen.report.as_ref().and_then(|report| report.sight.caveat()) {
-                (notice(Tone::Plain, format!("Note that {caveat}.")))
+                (notice(Tone::Plain, format!("Note that {}.", caveat.replace("this user", "the console's Kafka principal"))))
             }
         }
     }

@@ -6,11 +6,12 @@ use kt_ops::records::path::{Part, Path, Step};
 use kt_ops::records::{Decoder, Received};
 
 use super::file::Line;
-use super::quotes::is_error_header;
+use super::quotes::is_error_name;
 use super::rights::{Pattern, Rights};
 use crate::parts::json::Node;
 
 pub const HIDDEN: &str = "[masked]";
+const HIDDEN_JSON: &str = "\"[masked]\"";
 /// These always separate the steps of a flattened name, such as `cards[0].number`.
 const SEPARATORS: [char; 4] = ['.', '/', '[', ']'];
 /// These also occur within ordinary names, so they count only where they join several steps of a mask.
@@ -103,7 +104,7 @@ impl Decoder for Masks {
         shown.key = key.as_deref().map(str::as_bytes).or(record.key);
         shown.value = value.as_deref().map(str::as_bytes).or(record.value);
         for (name, value) in &mut shown.headers {
-            if is_error_header(name) || fields.iter().any(|field| field.is_header(name)) {
+            if is_error_name(name) || fields.iter().any(|field| field.is_header(name)) {
                 *value = Some(HIDDEN.as_bytes());
             }
         }
@@ -119,21 +120,42 @@ fn masked(bytes: &[u8], paths: &[&[String]]) -> String {
             for names in paths {
                 hide(&mut json, names);
             }
+            hide_error_texts(&mut json, false);
             json.to_string()
         }
         None => HIDDEN.to_owned(),
     }
 }
 
+/// Masks the strings in and below members such as `errorMessage`, because they can quote a masked field.
+fn hide_error_texts(json: &mut Node<'_>, is_in_error: bool) {
+    match json {
+        Node::Object(members) => {
+            for (name, member) in members {
+                hide_error_texts(member, is_in_error || is_error_name(name));
+            }
+        }
+        Node::List(items) => {
+            for item in items {
+                hide_error_texts(item, is_in_error);
+            }
+        }
+        Node::Scalar(text) if is_in_error && text.starts_with('"') => *text = HIDDEN_JSON,
+        Node::Scalar(_) => {}
+    }
+}
+
 /// Returns the steps of `path` that remain below the member `name`. A flattened name takes several steps at once.
 pub fn steps_below<'a>(mut path: &'a [String], name: &str) -> &'a [String] {
-    for segment in name.to_lowercase().split(SEPARATORS) {
+    for written in name.split(SEPARATORS) {
         let Some(first) = path.first() else { break };
+        let segment = written.to_lowercase();
 
-        if segment == first {
+        if segment == *first {
             path = &path[1..];
         } else if segment.contains(first) {
-            let taken = (2..=path.len()).rfind(|count| joins(segment, &path[..*count]));
+            let has = |steps| joins(&segment, steps) || joins_in_camel_case(written, steps);
+            let taken = (2..=path.len()).rfind(|count| has(&path[..*count]));
             path = &path[taken.unwrap_or(0)..];
         }
     }
@@ -147,6 +169,19 @@ fn joins(name: &str, steps: &[String]) -> bool {
         let mut wanted = steps.iter().flat_map(|step| step.split(joiner));
 
         wanted.all(|step| words.any(|word| word == step))
+    })
+}
+
+/// Whether a name such as `payerCardNumber` has all of `steps` in a row, and not as parts of longer words.
+fn joins_in_camel_case(name: &str, steps: &[String]) -> bool {
+    let wanted = steps.concat();
+    let is_boundary =
+        |at: usize| !name[..at].ends_with(char::is_alphabetic) || !name[at..].starts_with(char::is_lowercase);
+
+    name.char_indices().any(|(start, _)| {
+        let end = start + wanted.len();
+        name.get(start..end)
+            .is_some_and(|words| is_boundary(start) && is_boundary(end) && words.to_lowercase() == wanted)
     })
 }
 
@@ -175,7 +210,7 @@ pub fn hide(json: &mut Node<'_>, names: &[String]) -> bool {
         }
         (Node::Scalar(text), [_, ..]) if !has_json(text) => {}
         _ => {
-            *json = Node::Scalar("\"[masked]\"");
+            *json = Node::Scalar(HIDDEN_JSON);
             is_found = true;
         }
     }
@@ -196,7 +231,17 @@ fn a_field_does_not_slip_through() {
         r#"{"user":{"email":"secret""#,
         r#""secret""#,
         "1,secret",
+        r#"{"userEmail":"secret","oldUserEmail2":"secret","USEREMAIL":"secret"}"#,
+        r#"{"errorMessage":"bad secret","stacktrace":["at secret"],"error":{"message":"secret"}}"#,
     ] {
         assert!(!masked(record.as_bytes(), &[&names]).contains("secret"), "{record}");
     }
+}
+
+#[test]
+fn similar_names_and_error_metadata_stay_visible() {
+    let names = ["card".to_owned(), "number".to_owned()];
+    let record = r#"{"discardNumber":1,"cardType":"a","errorCode":"E1","errors":2,"error":null}"#;
+
+    assert_eq!(masked(record.as_bytes(), &[&names]), record);
 }

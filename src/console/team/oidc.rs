@@ -33,10 +33,25 @@ pub enum LoginError {
     IdToken(#[from] InvalidToken),
     #[error("the provider's user info is not about this user")]
     OtherUser,
-    #[error("the provider tells no {0}; set scopes or user_claim")]
+    #[error("the provider sent no {0} claim; set scopes or user_claim")]
     NoUser(String),
     #[error("the provider has not verified {0}")]
     Unverified(String),
+    #[error("the provider's userinfo endpoint is unavailable ({0}); try again")]
+    UserInfoUnavailable(Box<Self>),
+}
+
+impl LoginError {
+    fn is_transient(&self) -> bool {
+        matches!(
+            self,
+            Self::Request(_)
+                | Self::Response {
+                    status: 408 | 429 | 500..,
+                    ..
+                }
+        )
+    }
 }
 
 impl From<ureq::Error> for LoginError {
@@ -59,8 +74,21 @@ impl SyncHttpClient for Http {
             self.0.run(request)
         };
         let (head, mut body) = response?.into_parts();
-        Ok(HttpResponse::from_parts(head, body.read_to_vec()?))
+        Ok(HttpResponse::from_parts(
+            head,
+            without_empty_members(body.read_to_vec()?),
+        ))
     }
+}
+
+/// Some discovery documents have `""` for an endpoint that the provider lacks, which would fail as an invalid URL.
+fn without_empty_members(body: Vec<u8>) -> Vec<u8> {
+    let Ok(Value::Object(mut members)) = serde_json::from_slice(&body) else {
+        return body;
+    };
+
+    members.retain(|_, value| value.as_str() != Some(""));
+    Value::Object(members).to_string().into_bytes()
 }
 
 #[derive(Debug)]
@@ -102,7 +130,7 @@ impl Oidc {
         let origin = site
             .origin
             .as_ref()
-            .ok_or_else(|| line.error("the provider sends people back to the console, so set public_url"))?;
+            .ok_or_else(|| line.error("the provider redirects users to the console, so set public_url"))?;
         let secret = match (&own.client_secret, &own.client_secret_file) {
             (Some(secret), Some(_)) => {
                 return Err(source
@@ -217,6 +245,8 @@ impl Oidc {
                 Ok(more) if more.get("sub") == claims.get("sub") => claims = more.into_iter().chain(claims).collect(),
                 Ok(more) if more.contains_key("sub") => return Err(LoginError::OtherUser),
                 Ok(_) => tracing::warn!("a login uses only its ID token, because userinfo has no sub claim"),
+                // Otherwise the user would lack the roles of their groups for the whole session.
+                Err(e) if e.is_transient() => return Err(LoginError::UserInfoUnavailable(Box::new(e))),
                 // AD FS and Entra ID refuse an access token that was issued for the application itself.
                 Err(e) if has_user => tracing::warn!("a login uses only its ID token, because userinfo failed: {e}"),
                 Err(e) => return Err(e),
@@ -297,6 +327,7 @@ fn json_object(mut response: ureq::http::Response<ureq::Body>) -> Result<Claims,
 
     let reason = match serde_json::from_slice::<Claims>(&body) {
         Ok(object) if response.status().is_success() => return Ok(object),
+        Ok(object) if !object.keys().any(|name| name.starts_with("error")) => "no reason given".to_owned(),
         Ok(object) => {
             let texts = ["error", "error_description"]
                 .into_iter()

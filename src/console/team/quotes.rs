@@ -21,8 +21,8 @@ pub static AUDIT_FIELDS: LazyLock<[Field; 5]> = LazyLock::new(|| {
     ["filter", "where", "key", "sql", "errors"].map(|name| Field::In(Part::Value, vec![name.to_owned()]))
 });
 
-/// Whether a header is likely to hold an error message or a stack trace, as those of dead-letter records do.
-pub fn is_error_header(name: &str) -> bool {
+/// Whether a header or field is likely to hold an error message or a stack trace, as those of dead-letter records do.
+pub fn is_error_name(name: &str) -> bool {
     const ERROR_WORDS: [&str; 6] = ["error", "exception", "stack", "failure", "cause", "reason"];
     const METADATA_SUFFIXES: [&str; 10] = [
         "topic",

@@ -69,7 +69,7 @@ async fn find(visit: &Visit, last: u64) -> Result<Analysis, Failure> {
     let mut found = in_turn(visit, analyze::topic(&source, pass, &selection, &|_, _| {})).await?;
     found
         .notes
-        .extend(is_cut.then(|| "older records were left out".to_owned()));
+        .extend(is_cut.then(|| "older records were skipped".to_owned()));
     #[cfg(feature = "schemas")]
     if let Some(registry) = visit.cluster.registry()? {
         found.name_versions(&registry);
@@ -134,7 +134,7 @@ fn findings(visit: &Visit, all: &Analysis) -> Markup {
             ("Largest partition", known(all.skew.map(|skew| format!("{skew} × its share")))),
         ]))
         section.health.advising[!all.advice.is_empty()] aria-label="Advice" {
-            p.title { @if all.advice.is_empty() { "Nothing here calls for a change" } @else { "What to do" } }
+            p.title { @if all.advice.is_empty() { "No recommendations" } @else { "What to do" } }
             ul { @for advice in &all.advice { li { (advice) } } }
         }
         (section("Partitions", html! { (parts::table("Partitions", &["Partition", "#Records", "Size"], partitions)) (links) }))

@@ -8,7 +8,7 @@ use crate::command::Command;
 use crate::page::{Failure, Page};
 use crate::parts::{self, Tone, form, known};
 use crate::team::mask::{Field, HIDDEN};
-use crate::team::quotes::is_error_header;
+use crate::team::quotes::is_error_name;
 use crate::team::rights::Right;
 use crate::visit::Visit;
 
@@ -39,12 +39,12 @@ pub async fn survey(visit: &Visit) -> Result<Survey, Failure> {
         .any(|field| matches!(field, Field::Header(_)))
     {
         return Err(Failure::forbidden(
-            "This page is made of headers, and some of this topic are masked for your roles.",
+            "This page needs the topic's headers, and some of them are masked for your roles.",
         ));
     }
 
     let is_masked = !visit.rights.masks(&source.topic).is_empty();
-    let reads_causes = text("cause").is_some() || visit.params.get("topic_header").is_some_and(is_error_header);
+    let reads_causes = text("cause").is_some() || visit.params.get("topic_header").is_some_and(is_error_name);
     if is_masked && reads_causes {
         return Err(Failure::forbidden(
             "Causes can quote fields that are masked for your roles, so you cannot select records by cause.",
@@ -104,11 +104,11 @@ pub fn table(visit: &Visit, topic: &str, survey: &Survey) -> Markup {
         survey
             .ledger_error
             .as_ref()
-            .map(|e| format!("It is not known which letters have been replayed: {e}")),
+            .map(|e| format!("The replay history cannot be read: {e}")),
     );
     html! {
         div.notices { @for note in notes { (parts::notice(Tone::Warn, note)) } }
-        (parts::table("Dead letters", &["Cause", "Origin", "#Letters", "State", "First and last (UTC)"], rows))
+        (parts::table("Dead letters", &["Cause", "Origin", "#Records", "State", "First and last (UTC)"], rows))
     }
 }
 
@@ -141,7 +141,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         }
         @match &found {
             Err(failure) => (parts::notice(Tone::Bad, &failure.text)),
-            Ok(survey) if is_plain(survey) => (parts::empty("No such dead letters", "No record that was asked for has a header with an origin or a cause.")),
+            Ok(survey) if is_plain(survey) => (parts::empty("No matching dead-letter records", "No selected record has a header with an origin or a cause.")),
             Ok(survey) => (table(visit, topic, survey)),
         }
     };

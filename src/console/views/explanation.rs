@@ -52,7 +52,7 @@ pub async fn section(visit: &Visit, group: &Group) -> Markup {
     } else {
         match visit.cluster.observations.peek(visit, &group.name, observe).as_deref() {
             None => html! { p.note.waiting { "Watching the group for " (DEFAULT_OBSERVATION.as_secs()) " seconds" } },
-            Some(Err(failure)) => parts::note(format!("Not known: {}", failure.text)),
+            Some(Err(failure)) => parts::note(format!("Unavailable: {}", failure.text)),
             Some(Ok(observation)) => findings(visit, &group.name, observation).await,
         }
     };
@@ -101,16 +101,29 @@ async fn findings(visit: &Visit, group: &str, observation: &Observation) -> Mark
     }
 }
 
+/// Removes a transactional id that the user may not see, and returns the advice for that case. Such an id often contains
+/// the name of its application's group.
+fn hide_transactional_id(id: &mut Option<String>, is_visible: impl Fn(&str) -> bool) -> Option<&'static str> {
+    id.take_if(|id| !is_visible(id))?;
+
+    Some(
+        "Its transactional id is hidden, because none of your roles covers it. Let the producer finish, or wait for \
+         its transaction.timeout.ms. This checks whether the transaction is hanging:",
+    )
+}
+
 fn cause_and_remedy(visit: &Visit, group: &str, mut cause: Cause) -> Markup {
-    // A transactional id often contains the name of its application's group.
-    if let Cause::OpenTransaction { transactional_id, .. } = &mut cause {
-        transactional_id.take_if(|id| !visit.rights.allow(Right::Look, id));
-    }
+    let advice = match &mut cause {
+        Cause::OpenTransaction { transactional_id, .. } => {
+            hide_transactional_id(transactional_id, |id| visit.rights.allow(Right::Look, id))
+        }
+        _ => None,
+    };
 
     let remedy = cause.remedy(group);
     html! {
         p.title { (cause) }
-        p.dim { (remedy.advice) }
+        p.dim { (advice.unwrap_or(remedy.advice)) }
         div.command {
             code { (visit.here(Command::of(remedy.command))) }
             button.quiet type="button" data-copy { "Copy" }
@@ -157,4 +170,14 @@ async fn read(visit: &Visit) -> Result<Markup, Failure> {
     .await?;
 
     Ok(html! { (preview) @for warning in &warnings { (parts::notice(Tone::Warn, warning)) } })
+}
+
+#[test]
+fn only_a_hidden_transactional_id_is_blamed_on_roles() {
+    let mut id = Some("payroll".to_owned());
+
+    assert_eq!(hide_transactional_id(&mut id, |_| true), None);
+    assert!(hide_transactional_id(&mut id, |_| false).is_some_and(|advice| advice.contains("your roles")));
+    assert_eq!(id, None);
+    assert_eq!(hide_transactional_id(&mut id, |_| false), None);
 }

@@ -10,6 +10,7 @@ use crate::command::Command;
 use crate::page::{Failure, Page};
 use crate::parts::list::{self, Column};
 use crate::parts::{self, Tone, amount, duration, form, known, number, rate, section};
+use crate::team::rights::Right;
 use crate::visit::Visit;
 
 struct Row<'a> {
@@ -61,12 +62,19 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
             td.number { (rate(group.rate(now_ms))) }
         }
     };
-    let nothing = match seen.round {
+    let nothing = match seen.whole() {
+        Some(report) if report.sight.lacks_groups => parts::empty(
+            "No visible groups",
+            "The console's Kafka principal needs the Describe permission on a group to list it.",
+        ),
+        Some(_) if !visit.rights.allow_everywhere(Right::Look) => {
+            parts::empty("No visible groups", "No group matches the names of your roles.")
+        }
         Some(_) => parts::empty(
             "No groups yet",
             "A group appears when a consumer joins it or commits an offset.",
         ),
-        None => parts::loading("Asking for the groups and their offsets"),
+        None => parts::loading("Loading the groups and their offsets"),
     };
     let body = html! {
         (parts::caveats(&seen))
@@ -100,7 +108,7 @@ pub async fn one(visit: &Visit) -> Result<Page, Failure> {
             .live()
     };
     let Some(report) = seen.whole() else {
-        return Ok(page(parts::loading("Asking for the group and its offsets")));
+        return Ok(page(parts::loading("Loading the group and its offsets")));
     };
     let group = report
         .group(name)
@@ -169,7 +177,7 @@ fn offsets(visit: &Visit, report: &Report, group: &Group) -> Markup {
     };
     let nothing = parts::empty(
         "No offsets",
-        "The group has committed nothing, or its coordinator did not tell.",
+        "The group has committed nothing, or its coordinator did not respond.",
     );
     list::table(
         visit,
@@ -187,7 +195,7 @@ fn members(group: &Group) -> Markup {
                 "No members",
                 "Nobody consumes in this group now, so its offsets can be reset.",
             ),
-            None => parts::empty("Not known", "Its coordinator did not tell."),
+            None => parts::empty("Unknown", "Its coordinator did not respond."),
         };
     }
     let rows = html! {

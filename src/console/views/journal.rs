@@ -98,7 +98,7 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
     };
     let nothing = parts::empty(
         "No changes yet",
-        "What you change here or with kt's commands is noted, and can be undone.",
+        "What you change here or with kt's commands is recorded, and can be undone.",
     );
     let body = html! {
         @for e in &damaged { (parts::notice(Tone::Warn, format!("A change is missing: {e}"))) }

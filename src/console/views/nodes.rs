@@ -75,7 +75,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let mut partitions: Vec<Partition> = show(visit, "partitions").await.unwrap_or_default();
     partitions.retain(|p| !p.topic.starts_with('_'));
     let body = html! {
-        p.lead { "Break a node, and watch the others take over. The controller notices a silent node after a few seconds." }
+        p.lead { "Inject a fault into a node, and watch the failover. The controller notices a silent node after a few seconds." }
         ul.nodes { @for node in &nodes { (card(visit, node, nodes.len())) } }
         (section("Partitions", picture(visit, &nodes, &partitions)))
     };

@@ -14,7 +14,7 @@ use crate::parts::{self, amount, known, number, section};
 use crate::team::quotes::{HIDDEN_CAUSE, may_see_traces, redact_connector};
 use crate::team::rights::Right;
 use crate::visit::Visit;
-use crate::watch::Point;
+use crate::watch::{Point, visible_groups};
 
 pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let command = visit.here(Command::new("status"));
@@ -40,12 +40,12 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let partitions = report.map(|r| r.topics.iter().map(|topic| topic.partitions.len()).sum());
     let body = html! {
         (parts::caveats(&seen))
-        @match &seen.status { Some(status) => (health(visit, status, seen.whole())), None => (parts::loading("Asking the brokers")) }
+        @match &seen.status { Some(status) => (health(visit, status, seen.whole())), None => (parts::loading("Loading the brokers")) }
         (parts::figures(&[
             ("Brokers", known(report.map(|r| amount(r.brokers.len())))),
             ("Topics", known(report.map(|r| amount(r.topics.len())))),
             ("Partitions", known(partitions.map(amount))),
-            ("Groups", known(seen.whole().map(|r| amount(r.groups.len())))),
+            ("Groups", known(seen.whole().and_then(visible_groups).map(|groups| amount(groups.len())))),
         ]))
         @if is_whole { div.charts {
             (chart("Records written", &series(|p| p.traffic), parts::rate))
@@ -163,8 +163,8 @@ fn health(visit: &Visit, status: &Status, report: Option<&Report>) -> Markup {
                 p.title { "All is well" }
                 p { "Every partition has a leader, and every replica is in sync." }
             } @else if troubles.is_empty() {
-                p.title { "No problem is known" }
-                p { "This is about the brokers, and what your roles may look at." }
+                p.title { "No problems found" }
+                p { "This covers the brokers and the resources that your roles can see." }
             } @else {
                 p.title { (kt_ops::words::count(troubles.len(), "problem")) }
                 ul {

@@ -16,7 +16,7 @@ use crate::command::Command;
 use crate::page::{Failure, Page};
 use crate::parts::{self, Tone, bytes, form};
 use crate::team::mask::steps_below;
-use crate::team::quotes::HideTraces;
+use crate::team::quotes::{HideTraces, is_error_name};
 use crate::team::rights::{Right, Rights};
 use crate::visit::Visit;
 
@@ -57,6 +57,10 @@ impl Access for Sight {
     }
 
     fn hides(&self, topic: &str, part: Part, path: &[&str]) -> bool {
+        if self.is_masked(topic, part) && path.iter().copied().any(is_error_name) {
+            return true;
+        }
+
         let mut masks = self
             .rights
             .masks(topic)
@@ -110,8 +114,20 @@ impl From<kt_sql::Error> for Failure {
     }
 }
 
+/// `SHOW TABLES` lists what `CREATE TABLE` has defined. This page cannot define any, so its tables are the topics.
+fn with_topics_as_tables(sql: &str) -> &str {
+    let words = sql.trim_end().trim_end_matches(';').split_whitespace();
+
+    if words.map(str::to_lowercase).eq(["show", "tables"]) {
+        "show topics"
+    } else {
+        sql
+    }
+}
+
 pub async fn page(visit: &Visit) -> Result<Page, Failure> {
-    let (sql, began) = (visit.params.get("sql"), Instant::now());
+    let sql = visit.params.get("sql").map(with_topics_as_tables);
+    let began = Instant::now();
     let too_long = |_| {
         Err(Failure::invalid(format!(
             "The query has not ended within {TIME_LIMIT:?}. The command below has no limit."
@@ -141,7 +157,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
             }
         }
         @match &found {
-            None => (parts::empty("Ask a topic", html! {
+            None => (parts::empty("Query a topic", html! {
                 a href=(visit.url("query", &[("sql", &"show topics")])) { "List the topics" } ", or try " code { (EXAMPLE) } "."
             })),
             Some(Err(failure)) => (parts::notice(Tone::Bad, &failure.text)),
@@ -172,7 +188,7 @@ async fn ask(visit: &Visit, sql: &str) -> Result<Found, Failure> {
     };
     if !statement.only_asks() {
         return Err(Failure::invalid(
-            "This page only asks. The command below also follows topics, and writes topics and files.",
+            "This page runs only read-only queries that end. The command below also follows topics, and writes topics and files.",
         ));
     }
     let _turn = super::records::turn(visit).await?;
@@ -220,7 +236,7 @@ impl Found {
             self.json.extend(page.json()?);
             let fits = self.json.iter().map(String::len).sum::<usize>() <= MAX_JSON_BYTES;
             return fits.then_some(()).ok_or_else(|| {
-                Failure::invalid("these rows are too large for one answer; add a LIMIT, or use kt sql")
+                Failure::invalid("these rows are too large for one response; add a LIMIT, or use kt sql")
             });
         }
         for row in page.first(MAX_ROWS + 1 - self.rows.len()).cells()? {

@@ -102,6 +102,20 @@ fn topic_forms_offer_defaults_and_take_units() {
         changed.starts_with("kt configs alter --topic t --delete-config segment.bytes "),
         "{changed}"
     );
+
+    for (fields, expected_status, text) in [
+        ("configs=retention.ms=7d", 200, "(7d)"),
+        ("configs=retention.ms=89940000", 200, "(about 1d)"),
+        ("config.retention.ms=unlimited", 200, "retention.ms=-1"),
+        ("config.retention.ms=1M", 400, "minutes or months"),
+        ("config.retention.ms=30d&configs=retention.ms=1000", 400, "is set both"),
+    ] {
+        let (status, page) = console.post("topic/change", &format!("topic=t&shown=&{fields}"));
+        assert!(status == expected_status && page.contains(text), "{fields}: {page}");
+    }
+
+    apply(&console, "topic/change", "topic=t&config.cleanup.policy=compact,delete");
+    offers("topic?topic=t", " and compacted</small>");
 }
 
 #[test]
@@ -145,6 +159,29 @@ fn the_connector_form_takes_json_and_never_returns_a_secret() {
 }
 
 #[test]
+fn pasted_settings_change_only_what_they_say() {
+    let (_user, console) = with_services();
+    let properties = "settings=%23 a comment%0Aname=c%0Aconnector.class=FileStreamSink%0Atopics=orders%0Afile=out";
+    apply(&console, "connectors/create", properties);
+    apply(&console, "connector/change", r#"connector=c&settings={"alias": ""}"#);
+
+    for (settings, text) in [
+        (r#"{"name": "c", "alias": ""}"#, "Nothing would change"),
+        ("alias=", "Nothing would change"),
+        (r#"{"alias": null}"#, ">delete<"),
+        ("file=", ">delete<"),
+        ("name=other", "are for connector 'other'"),
+        (
+            r#"{"a": "${HOME}"}"#,
+            "invalid: a is a placeholder for a variable; fill it in first.<",
+        ),
+    ] {
+        let (_, page) = console.post("connector/change", &format!("connector=c&settings={settings}"));
+        assert!(page.contains(text), "{settings}: {page}");
+    }
+}
+
+#[test]
 fn charts_and_brokers_include_only_the_names_of_a_role() {
     let (user, _broker) = team::shop();
     user.succeed("kt consumer-groups reset-offsets payroll --topic shop.own --to-earliest --execute");
@@ -171,6 +208,7 @@ fn charts_and_brokers_include_only_the_names_of_a_role() {
     wait_until(LIMIT, "the role's topic", || {
         names(&broker("look"), "Topics") == ["shop.own"]
     });
+    assert!(broker("look").contains("Leaders in your topics"));
     assert!(!broker("admin").contains("<h2>Load"));
     assert!(!team.page("look", "topic?topic=shop.own").contains("ACLs"));
     assert_eq!(team.ask("look", "GET", "a/broker?id=9", "").0, 404);
@@ -194,7 +232,7 @@ fn a_failing_service_leaves_the_rest_of_a_page() {
     ] {
         wait_until(LIMIT, page, || {
             let shown = console.page(page);
-            shown.contains("Not known: ") && shown.contains(rest)
+            shown.contains("Unavailable: ") && shown.contains(rest)
         });
     }
 }

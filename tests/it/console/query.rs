@@ -19,6 +19,8 @@ fn it_answers_like_the_command_and_only_asks() {
     );
     user.write("secret.csv", "a\nhunter2\n");
     let console = Console::of(&user, "");
+    assert!(console.page(&page("SHOW tables;")).contains("orders"));
+
     let sums = page("select userId, sum(total) from orders group by 1 order by 1");
     assert_eq!(
         console.json(&sums),

@@ -41,6 +41,11 @@ fn a_mask_that_hides_nothing_is_reported() {
              names = ['*']\nrights = ['read']",
             "another role",
         ),
+        (
+            "'shop.*' = ['value.email']\n[[role]]\nname = 'one'\ngroups = ['support']\nclusters = ['a']\n\
+             names = ['shop.empty']\nrights = ['read']",
+            "no effect on shop.empty (cluster a), because",
+        ),
     ] {
         configure(&user, mask);
 

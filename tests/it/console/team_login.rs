@@ -15,8 +15,8 @@ use crate::support::user::User;
 
 const SECRET: &str = "client-secret";
 
-/// Returns the authorization code as the ID token, and refuses userinfo requests.
-fn respond_as_provider(mut stream: &TcpStream, issuer: &str) -> io::Result<()> {
+/// Returns the authorization code as the ID token, and fails userinfo requests.
+fn respond_as_provider(mut stream: &TcpStream, issuer: &str, userinfo_status: u16) -> io::Result<()> {
     let mut reader = BufReader::new(stream);
     let mut head = String::new();
     while reader.read_line(&mut head)? > "\r\n".len() {}
@@ -31,7 +31,7 @@ fn respond_as_provider(mut stream: &TcpStream, issuer: &str) -> io::Result<()> {
             200,
             json!({"access_token": "a", "id_token": all("&code=([^&]+)", &form)[0]}),
         ),
-        Some("/userinfo") => (401, json!({"error": "invalid_token"})),
+        Some("/userinfo") => (userinfo_status, json!({"error": "invalid_token"})),
         Some("/keys") => (200, json!({"keys": []})),
         _ => (
             200,
@@ -40,6 +40,7 @@ fn respond_as_provider(mut stream: &TcpStream, issuer: &str) -> io::Result<()> {
                 "authorization_endpoint": format!("{issuer}/authorize"),
                 "token_endpoint": format!("{issuer}/token"),
                 "userinfo_endpoint": format!("{issuer}/userinfo"),
+                "registration_endpoint": "",
                 "jwks_uri": format!("{issuer}/keys"),
                 "response_types_supported": ["code"],
                 "subject_types_supported": ["public"],
@@ -59,14 +60,14 @@ struct Site {
 }
 
 impl Site {
-    fn start(user: &User) -> Self {
+    fn start(user: &User, userinfo_status: u16) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let issuer = format!("http://{}", listener.local_addr().unwrap());
         let url = issuer.clone();
         thread::spawn(move || {
             listener
                 .incoming()
-                .try_for_each(|stream| respond_as_provider(&stream?, &url))
+                .try_for_each(|stream| respond_as_provider(&stream?, &url, userinfo_status))
         });
 
         let config = format!(
@@ -129,7 +130,7 @@ impl Site {
 #[test]
 fn tokens_of_common_providers_log_in() {
     let (user, _broker) = User::with_broker("");
-    let site = Site::start(&user);
+    let site = Site::start(&user, 401);
 
     for claims in [
         json!({"updated_at": "2026-03-02T08:15:00.123Z", "address": "", "amr": "pwd"}),
@@ -146,7 +147,7 @@ fn tokens_of_common_providers_log_in() {
 #[test]
 fn invalid_tokens_and_other_users_are_refused() {
     let (user, _broker) = User::with_broker("");
-    let site = Site::start(&user);
+    let site = Site::start(&user, 401);
 
     for (claims, status, reason) in [
         (json!({"iss": "other"}), 401, "iss claim"),
@@ -181,4 +182,17 @@ fn invalid_tokens_and_other_users_are_refused() {
     ] {
         assert_eq!(site.log_in(&header, &json!({}), key).status, 401, "{header}");
     }
+}
+
+#[test]
+fn a_userinfo_outage_fails_only_the_logins_that_need_it() {
+    let (user, _broker) = User::with_broker("");
+    let site = Site::start(&user, 503);
+    let log_in = |claims| site.log_in(&json!({"alg": "HS256"}), &claims, SECRET);
+
+    let refusal = log_in(json!({}));
+    assert_eq!(refusal.status, 401);
+    assert!(text(&refusal).contains("try again"), "{}", text(&refusal));
+
+    assert_eq!(log_in(json!({"groups": ["staff"]})).status, 200);
 }

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use kt_client::waits::brief;
 use kt_ops::records::decode::LOOK_ALIKES;
 use kt_ops::records::path::Part;
 use kt_ops::records::{Event, Partitions, Patience, Reader, Received, Selection, Times, scan};
@@ -49,6 +50,10 @@ impl Sample {
     }
 }
 
+fn subject(mask: &Mask) -> String {
+    format!("the mask {} for '{}'", mask.field, mask.topics.as_str())
+}
+
 pub(super) struct MaskCheck<'a> {
     pub shared: &'a Shared,
     pub inventories: &'a [Inventory],
@@ -67,14 +72,39 @@ impl MaskCheck<'_> {
             };
 
             for mask in &role.masks {
-                findings.extend(self.check(role, mask, &inventories).await);
+                let topics: Vec<_> = inventories
+                    .iter()
+                    .flat_map(|inventory| inventory.topics().map(move |topic| (*inventory, topic)))
+                    .filter(|(_, topic)| mask.topics.matches(topic) && role.allows(Right::Look, topic))
+                    .collect();
+
+                findings.extend(self.check_overrides(role, mask, &topics));
+                findings.extend(self.check(role, mask, &topics).await);
             }
         }
         findings
     }
 
-    async fn check(&self, role: &Role, mask: &Mask, inventories: &[&Inventory]) -> Option<Finding> {
-        let subject = format!("the mask {} for '{}'", mask.field, mask.topics.as_str());
+    fn check_overrides(&self, role: &Role, mask: &Mask, topics: &[(&Inventory, &str)]) -> Option<Finding> {
+        let unmasked: Vec<_> = topics
+            .iter()
+            .filter(|(inventory, topic)| self.is_overridden(role, inventory, topic))
+            .map(|(inventory, topic)| format!("{topic} (cluster {})", inventory.cluster.given.name))
+            .collect();
+        if unmasked.is_empty() {
+            return None;
+        }
+
+        let message = format!(
+            "{} has no effect on {}, because another role lets the same users read unmasked",
+            subject(mask),
+            brief(&unmasked)
+        );
+        Some(Finding::mistake(&mask.line, &message))
+    }
+
+    async fn check(&self, role: &Role, mask: &Mask, topics: &[(&Inventory, &str)]) -> Option<Finding> {
+        let subject = subject(mask);
         let mistake = |text: &str| Some(Finding::mistake(&mask.line, &format!("{subject} {text}")));
         let unknown = |reason: &str| {
             Some(Finding::unknown(
@@ -83,20 +113,8 @@ impl MaskCheck<'_> {
             ))
         };
 
-        let topics: Vec<_> = inventories
-            .iter()
-            .flat_map(|inventory| inventory.topics().map(move |topic| (*inventory, topic)))
-            .filter(|(_, topic)| mask.topics.matches(topic) && role.allows(Right::Look, topic))
-            .collect();
-
         if topics.is_empty() {
             return mistake(&format!("matches no topic of role {}", role.name));
-        }
-        if topics
-            .iter()
-            .all(|(inventory, topic)| self.is_overridden(role, inventory, topic))
-        {
-            return mistake("has no effect, because another role lets the same users read unmasked");
         }
         if matches!(&mask.field, Field::In(_, path) if path.is_empty()) {
             return None;

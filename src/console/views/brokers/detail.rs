@@ -43,7 +43,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         .await;
     let Some((status, report)) = seen.status.as_deref().zip(seen.report.as_deref()) else {
         return Ok(page(
-            html! { (parts::caveats(&seen)) (parts::loading("Asking the brokers")) },
+            html! { (parts::caveats(&seen)) (parts::loading("Loading the brokers")) },
         ));
     };
 
@@ -68,7 +68,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         (parts::figures(&[
             ("State", super::state(status, id)),
             ("Rack", known(broker.rack.as_ref())),
-            ("Leaders", html! { (amount(leaders)) }),
+            (super::leaders_label(visit), html! { (amount(leaders)) }),
             ("Data", super::data_size(status, id)),
         ]))
         (load)
@@ -80,7 +80,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
 
 fn log_dirs(status: &Status, id: i32) -> Markup {
     if super::disks(status, id).next().is_none() {
-        return parts::note("The broker did not describe them.");
+        return parts::note("The broker did not report its log directories.");
     }
 
     let rows = html! {
@@ -152,7 +152,7 @@ async fn topics(visit: &Visit, report: &Report, id: i32) -> Markup {
         let visible = topics
             .iter()
             .filter(|topic| visit.rights.allow(Right::Look, &topic.name));
-        let nothing = parts::note("No topic that you may look at has a replica on this broker.");
+        let nothing = parts::note("No visible topic has a replica on this broker.");
 
         list::table(visit, ("Topics", nothing), &columns, visible.collect(), cells)
     })

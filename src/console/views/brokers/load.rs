@@ -1,5 +1,7 @@
 //! The load of the brokers, if the cluster's properties name a JMX port.
 
+use std::collections::BTreeSet;
+
 use kt_ops::broker_load::{self, BrokerLoad, Load, SATURATED_BELOW};
 use kt_ops::status::{self, report::Problem};
 use maud::{Markup, html};
@@ -23,6 +25,7 @@ const METRICS: [Metric; 8] = [
     ("Heap", heap),
 ];
 
+const NOT_LIVE: &str = "Unavailable: this broker is down or fenced.";
 const ABOUT: &str = "Rates are one-minute averages, without replication. Fetch latency includes the wait for new records. \
                      ISR shrinks are counted since the broker started.";
 
@@ -83,33 +86,39 @@ async fn section(visit: &Visit, show: impl FnOnce(&Vec<BrokerLoad>) -> Markup) -
     parts::section("Load", html! { (parts::loaded(&loads, show)) p.hint { (ABOUT) } })
 }
 
-pub async fn of_all(visit: &Visit) -> Markup {
+fn cells(loads: &[BrokerLoad], id: i32) -> Markup {
+    html! {
+        @match loads.iter().find(|load| load.broker == id).map(|load| &load.load) {
+            Some(Ok(load)) => { @for (_, show) in METRICS { td.number { (show(load)) } } }
+            Some(Err(e)) => td.wrap.dim colspan=(METRICS.len()) { "Unavailable: " (e) },
+            None => td.wrap.dim colspan=(METRICS.len()) { (NOT_LIVE) },
+        }
+    }
+}
+
+/// The brokers that are `down` have no metrics, but keep their rows.
+pub async fn of_all(visit: &Visit, down: Vec<i32>) -> Markup {
     let headings = html! {
         th scope="col" { "Id" }
         @for (name, _) in METRICS { th.number scope="col" { (name) } }
     };
-    let row = |BrokerLoad { broker, load, .. }: &BrokerLoad| {
-        html! {
-            tr {
-                th scope="row" { a.id href=(super::url(visit, *broker)) { (broker) } }
-                @match load {
-                    Ok(load) => { @for (_, show) in METRICS { td.number { (show(load)) } } }
-                    Err(e) => td.wrap.dim colspan=(METRICS.len()) { "Not known: " (e) },
-                }
-            }
-        }
-    };
 
     section(visit, |loads| {
-        parts::table_with("Load", headings, html! { @for load in loads { (row(load)) } })
+        let ids: BTreeSet<_> = loads.iter().map(|load| load.broker).chain(down).collect();
+        let rows = html! {
+            @for id in ids {
+                tr { th scope="row" { a.id href=(super::url(visit, id)) { (id) } } (cells(loads, id)) }
+            }
+        };
+        parts::table_with("Load", headings, rows)
     })
     .await
 }
 
 pub async fn of_broker(visit: &Visit, id: i32) -> Markup {
     section(visit, |loads| match loads.iter().find(|load| load.broker == id).map(|load| &load.load) {
-        None => parts::note("Not known: the cluster does not list this broker as live."),
-        Some(Err(e)) => parts::note(format!("Not known: {e}")),
+        None => parts::note(NOT_LIVE),
+        Some(Err(e)) => parts::note(format!("Unavailable: {e}")),
         Some(Ok(load)) => html! {
             div.load { (parts::figures(&METRICS.map(|(name, show)| (name, show(load))))) }
             @for pool in load.saturation() { (parts::notice(Tone::Bad, format!("This broker is saturated: its {pool}."))) }
@@ -127,7 +136,12 @@ fn metrics_have_units_and_a_missing_one_is_not_zero() {
 
     let [bytes_in, bytes_out, produce, _, handlers, network, ..] = METRICS.map(|(_, show)| show(&load).into_string());
     assert_eq!([bytes_in, produce], ["2.0 KiB/s", "12 ms"]);
-    assert!(bytes_out.contains("Not known"), "{bytes_out}");
+    assert!(bytes_out.contains("Unknown"), "{bytes_out}");
     assert!(handlers.contains(r#""alarming">4%"#), "{handlers}");
     assert!(network.contains("50%") && !network.contains("alarming"), "{network}");
+}
+
+#[test]
+fn a_broker_without_metrics_has_a_reason() {
+    assert!(cells(&[], 3).into_string().contains("down or fenced"));
 }

@@ -16,6 +16,7 @@ use crate::cache::Cache;
 use crate::command::Command;
 use crate::page::{Failure, Page};
 use crate::parts::{self, Tone, amount, badge, known, size};
+use crate::team::rights::Right;
 use crate::visit::Visit;
 
 #[derive(Debug)]
@@ -46,13 +47,20 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
         .seen(&visit.rights, |seen| seen.status.is_some())
         .await;
 
+    let down = seen
+        .status
+        .iter()
+        .flat_map(|status| &status.missing_brokers)
+        .copied()
+        .collect();
+
     let body = html! {
         (parts::caveats(&seen))
         @match seen.status.as_deref().zip(seen.report.as_deref()) {
             Some((status, report)) => (table(visit, status, report)),
-            None => (parts::loading("Asking the brokers")),
+            None => (parts::loading("Loading the brokers")),
         }
-        (load::of_all(visit).await)
+        (load::of_all(visit, down).await)
     };
     Ok(Page::new("Brokers", body)
         .command(visit.here(Command::new("brokers list")))
@@ -84,8 +92,16 @@ fn disk_usage(disk: &Disk) -> Markup {
                 (parts::meter(percent as f64 / 100.0, if disk.is_nearly_full() { Tone::Bad } else { Tone::Plain }))
                 (percent) "% full, " (size(disk.usable_bytes)) " free"
             }
-            None => span.dim { "Kafka tells this from 3.3 on" },
+            None => span.dim { "Requires Kafka 3.3 or later" },
         }
+    }
+}
+
+fn leaders_label(visit: &Visit) -> &'static str {
+    if visit.rights.allow_everywhere(Right::Look) {
+        "Leaders"
+    } else {
+        "Leaders in your topics"
     }
 }
 
@@ -122,7 +138,15 @@ pub fn table(visit: &Visit, status: &Status, report: &Report) -> Markup {
     };
     parts::table(
         "Brokers",
-        &["Id", "State", "Address", "Rack", "#Leaders", "#Data", "Disks"],
+        &[
+            "Id",
+            "State",
+            "Address",
+            "Rack",
+            &format!("#{}", leaders_label(visit)),
+            "#Data",
+            "Disks",
+        ],
         rows,
     )
 }

@@ -59,7 +59,9 @@ pub fn doubt(visit: &Visit) -> Option<String> {
     let is_doubtful =
         has_word || names_field || text.starts_with(char::is_alphabetic) && text.contains(['<', '>', ':', '*']);
     is_doubtful.then(|| {
-        format!("This looks for the very text “{text}” in the values. A condition is written like value.total>10.")
+        format!(
+            "This searches for the literal text “{text}” in the values. A condition is written like value.total>10."
+        )
     })
 }
 

@@ -181,7 +181,7 @@ async fn as_json(visit: &Visit, query: &Query) -> Result<String, Failure> {
         bytes.set(bytes.get() + line.len());
         Some(line)
     };
-    let too_much = || Failure::invalid("these records are too large for one answer; lower the limit, or export them");
+    let too_much = || Failure::invalid("these records are too large for one response; lower the limit, or export them");
     while lines.len() < query.limit {
         match search.next(&opened.selection, &keep).await? {
             Found::Match(line) => lines.push(line.ok_or_else(too_much)?),

@@ -104,7 +104,7 @@ impl Query {
             None => ("", params.get("rest")),
         };
         let rest =
-            |text| parse_cursor(topic, text).ok_or_else(|| Failure::invalid("The place to go on from is damaged."));
+            |text| parse_cursor(topic, text).ok_or_else(|| Failure::invalid("The position to resume from is invalid."));
         let is_forward = offset.is_some() || params.get("order") == Some("oldest");
         Ok(Self {
             topic: topic.to_owned(),

@@ -92,7 +92,7 @@ fn table(visit: &Visit, usages: &[Usage], topic: &str) -> Markup {
     if shown.is_empty() {
         return parts::note(match visit.rights.allow_everywhere(Right::Look) {
             true => "No connector uses this topic.",
-            false => "No connector that you may look at uses this topic.",
+            false => "No visible connector uses this topic.",
         });
     }
 

@@ -75,7 +75,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         (tabs(visit, name, "topic"))
         (parts::caveats(&seen))
         div.notices {
-            @for e in &errors { (parts::notice(Tone::Warn, format!("Its configs or its moves are not known: {}", reason(e)))) }
+            @for e in &errors { (parts::notice(Tone::Warn, format!("The topic's configs or reassignments are unavailable: {}", reason(e)))) }
         }
         (parts::figures(&[
             ("Partitions", html! { (amount(all.len())) }),
@@ -87,7 +87,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         ]))
         (super::charts::of_topic(visit, name))
         (section("Partitions", partitions(visit, &topic, watched)))
-        (section("Consumers", seen.whole().map_or_else(|| parts::loading("Asking for the groups"), |r| consumers(visit, r, name))))
+        (section("Consumers", seen.whole().map_or_else(|| parts::loading("Loading the groups"), |r| consumers(visit, r, name))))
         (related)
         @if !topic.configs.is_empty() { (section("Configs", configs::table("Configs", &topic.configs))) }
         p.hint { (super::topics::ABOUT_RECORDS) }
@@ -165,6 +165,7 @@ fn retention(topic: &Topic) -> Option<Markup> {
     Some(html! {
         (configs::readable("retention.ms", ms).as_deref().unwrap_or(ms))
         @if max_bytes.is_some() { small { "up to " (parts::size(max_bytes)) " per partition" } }
+        @if policy.contains("compact") { small { " and compacted" } }
     })
 }
 
@@ -180,8 +181,8 @@ fn consumers(visit: &Visit, report: &Report, topic: &str) -> Markup {
             .any(|tp| *tp.topic == *topic)
     };
     let groups = Vec::from_iter(report.groups.iter().filter(reads));
-    if groups.is_empty() && !visit.rights.allow_everywhere(Right::Look) {
-        return parts::note("No group that you may look at reads this topic.");
+    if groups.is_empty() && !(report.knows_all_groups() && visit.rights.allow_everywhere(Right::Look)) {
+        return parts::note("No visible group reads this topic.");
     }
     if groups.is_empty() {
         return parts::note("No group reads this topic or has offsets in it.");
