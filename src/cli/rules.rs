@@ -30,7 +30,8 @@ pub struct Rules {
     /// skips blank lines, and `metadata-shell` runs a last line that has no newline.
     pub reads_like_java: bool,
     /// Fails before it starts if what the command line names is not there: a topic to read (which it never creates),
-    /// a file to dump, a client metrics subscription to delete, or a valid time or plan to reset an application to.
+    /// a file to dump, an MBean, a client metrics subscription to delete, or a valid time or plan to
+    /// reset an application to.
     pub checks_first: bool,
     /// Says how far it has come if it fails: `console-producer` counts the records that it has sent.
     /// `console-consumer` does not commit a record that it could not print, and fails if it cannot commit. Consumers
@@ -51,6 +52,8 @@ pub struct Rules {
     /// - `delegation-tokens --describe` shows nothing unless an owner is named.
     /// - `jmx` takes `false` for `true`, retries a wrong password, does not verify host names, drops nulls from a row,
     ///   and prints nothing if an attribute is missing.
+    /// - `jmx` reads `false` as true, accepts any report format, retries a wrong password, drops nulls from a row, and does
+    ///   not verify host names.
     /// - `metadata-shell` refuses the files of a running broker.
     /// - `streams-application-reset` misses a running application with the streams protocol, and removes members in
     ///   a dry run.

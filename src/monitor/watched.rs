@@ -200,7 +200,7 @@ impl Watched {
             if let Ok(Ok(listed)) = listed {
                 brokers = listed;
             }
-            let loads = broker_load::read(props, &brokers, timeout).await;
+            let loads = broker_load::read(props, &brokers, Some(timeout)).await;
 
             let previous = self.latest().loads;
             for entry in &loads {

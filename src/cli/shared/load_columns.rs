@@ -53,7 +53,7 @@ pub async fn add(ui: &mut Ui, admin: &Admin, props: &Properties, ids: &[i32], sh
 
     let mut nodes = admin.describe_cluster(Default::default()).await?.nodes;
     nodes.retain(|node| ids.contains(&node.id));
-    let timeout = patience::given(&ui.common)?.unwrap_or(broker_load::TIMEOUT);
+    let timeout = patience::given(&ui.common)?;
     let loads = broker_load::read(props, &nodes, timeout).await;
 
     for entry in &loads {

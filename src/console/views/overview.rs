@@ -21,12 +21,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     if visit.wants_json() {
         visit.need_everywhere(Right::Look)?;
         let mut status = whole_status(visit).await?;
-        let loads = broker_load::read(
-            &visit.cluster.given.connect.props,
-            &status.brokers,
-            broker_load::TIMEOUT,
-        )
-        .await;
+        let loads = broker_load::read(&visit.cluster.given.connect.props, &status.brokers, None).await;
         status::load::add_unknown(&mut status, &loads);
 
         let mut problems = problems(&status);

@@ -18,8 +18,8 @@ use serde::Serialize;
 use network::Listeners;
 use readings::{Readings, Request};
 
-/// How long a view waits for the load, which it can do without. In [`read`], it stands for [`default_timeout`].
-pub const TIMEOUT: Duration = Duration::from_secs(5);
+/// How long reading one broker may take, unless `kt.jmx.timeout.ms` is set.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A thread pool that is idle for less than this share of its time is saturated.
 pub const SATURATED_BELOW: f64 = 0.2;
@@ -83,7 +83,7 @@ pub fn is_configured(props: &Properties) -> bool {
     BrokerPorts::are_in(props)
 }
 
-/// `kt.jmx.timeout.ms`, or else [`TIMEOUT`].
+/// `kt.jmx.timeout.ms`, or else 5 seconds.
 pub fn default_timeout(props: &Properties) -> Duration {
     match Settings::of(props) {
         Ok(settings) if props.contains_key("kt.jmx.timeout.ms") => settings.timeout,
@@ -122,18 +122,15 @@ pub async fn all_brokers(admin: &Admin, known: &[NodeInfo]) -> Result<Vec<NodeIn
     Ok(brokers)
 }
 
-/// Reads all brokers at the same time, each within `timeout`. The result is sorted by id, and empty without a JMX port.
+/// Reads all brokers at the same time, each within `timeout` or else [`default_timeout`]. The result is sorted by id,
+/// and empty without a JMX port.
 #[boxed]
-pub async fn read(props: &Properties, brokers: &[NodeInfo], timeout: Duration) -> Vec<BrokerLoad> {
+pub async fn read(props: &Properties, brokers: &[NodeInfo], timeout: Option<Duration>) -> Vec<BrokerLoad> {
     if !is_configured(props) {
         return Vec::new();
     }
 
-    let timeout = if timeout == TIMEOUT {
-        default_timeout(props)
-    } else {
-        timeout
-    };
+    let timeout = timeout.unwrap_or_else(|| default_timeout(props));
 
     let mut reads = Vec::new();
     for broker in brokers {

@@ -4,7 +4,7 @@ use std::fmt;
 
 use kt_formats::TopicPartition;
 
-use crate::time::short_duration;
+use super::rough_duration;
 use crate::words::shell_word;
 
 /// In the order in which to fix them: an earlier one can cause a later one.
@@ -237,12 +237,12 @@ impl fmt::Display for Cause {
                 )
             }
             Self::UnfinishedRebalance { observed_ms } => {
-                write!(f, "A rebalance has not finished in {}.", short_duration(*observed_ms))
+                write!(f, "A rebalance has not finished in {}.", rough_duration(*observed_ms))
             }
             Self::RepeatedRebalances { times, observed_ms } => write!(
                 f,
                 "The group rebalanced {times} times in {}.",
-                short_duration(*observed_ms)
+                rough_duration(*observed_ms)
             ),
             Self::NoMembers { oldest_unread: None } => f.write_str("The group has no members."),
             Self::NoMembers {
@@ -266,7 +266,7 @@ impl fmt::Display for Cause {
                 write!(
                     f,
                     "The group has not got past offset {offset} of {partition} for {}.",
-                    short_duration(*standing_ms)
+                    rough_duration(*standing_ms)
                 )?;
                 if let Some(consumer) = consumer {
                     write!(f, " Its consumer is {consumer}.")?;

@@ -7,9 +7,8 @@ use kt_formats::TopicPartition;
 
 use super::evidence::{Evidence, Traffic};
 use super::progress::{Next, Progress, median};
-use super::{Cause, Explanation};
+use super::{Cause, Explanation, rough_duration};
 use crate::lag;
-use crate::time::short_duration;
 
 /// Replacing one consumer takes two rebalances.
 const REPEATED_REBALANCES: usize = 3;
@@ -48,7 +47,7 @@ fn summary(evidence: &Evidence) -> String {
     let consumed: i64 = evidence.partitions.iter().map(Progress::consumed).sum();
     let mut text = format!(
         "its lag is {lag}, and its offsets advanced by {consumed} in {}",
-        short_duration(evidence.observed_ms)
+        rough_duration(evidence.observed_ms)
     );
 
     let waiting = evidence
@@ -155,9 +154,11 @@ fn of_members(evidence: &Evidence) -> Option<Cause> {
 
 /// An application that waits for its next restart may have crashed on this record.
 fn oldest_unread(evidence: &Evidence) -> Option<(TopicPartition, i64)> {
+    let is_intact = |progress: &&Progress| evidence.group.lost_in(&progress.after).unwrap_or(0) == 0;
     let oldest = evidence
         .partitions
         .iter()
+        .filter(is_intact)
         .max_by_key(|progress| progress.after.lag_ms)?;
 
     match oldest.next {

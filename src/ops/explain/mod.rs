@@ -54,3 +54,8 @@ pub async fn explain(
     let evidence = evidence::gather(admin, connect, group, observation).await?;
     Ok(evidence.as_ref().map(diagnosis::diagnose))
 }
+
+/// Without milliseconds, unless it is shorter than a second.
+fn rough_duration(ms: i64) -> String {
+    crate::time::short_duration(if ms < 1000 { ms } else { ms - ms % 1000 })
+}

@@ -81,8 +81,10 @@ impl Cause {
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Untold(why) => write!(f, "its coordinator did not tell: {why}"),
-            Self::MayBeHidden => f.write_str("no offset shows, but this user is not allowed to describe all topics"),
+            Self::Untold(why) => write!(f, "its coordinator did not describe it: {why}"),
+            Self::MayBeHidden => {
+                f.write_str("no offset is visible, but this user is not allowed to describe all topics")
+            }
             Self::HiddenTopic => f.write_str("this user is not allowed to describe the topic"),
             Self::NoEnd => f.write_str("the end is not known"),
             Self::NeverCommitted => f.write_str("nothing has been committed"),

@@ -289,7 +289,7 @@ impl Group {
         match &self.findings.of_group {
             Some(cause @ Cause::Untold(_)) => Some(cause.to_string()),
             Some(cause) if !is_error => Some(format!("{}: {cause}", self.verdict().name())),
-            _ if self.state.is_none() => Some("its coordinator did not tell".to_owned()),
+            _ if self.state.is_none() => Some("its coordinator did not describe it".to_owned()),
             _ => of_worst,
         }
     }

@@ -54,6 +54,17 @@ fn each_broker_has_its_own_load() {
     assert!(partial.exit == 1 && partial.out().contains("SECONDS"));
     assert!(partial.err().contains("no port for broker 2"));
 
+    user.succeed(&format!("kt context add a -b {} {ports}", user.servers));
+    let mut console = user.start("kt ui --port 0 --no-open --context a");
+    let address = console.value_of("ui.url");
+    let (base, token) = address.split_once("/?token=").unwrap();
+    wait_until(LIMIT, "the console reports the saturation", || {
+        let request = ureq::get(format!("{base}/c/a/overview")).header("Authorization", format!("Bearer {token}"));
+        request
+            .call()
+            .is_ok_and(|mut page| page.body_mut().read_to_string().unwrap().contains("2 is saturated"))
+    });
+
     let mut monitor = user.start(&format!("kt monitor --port 0 --interval 1s {ports}"));
     let url = monitor.value_of("metrics");
     let samples = [

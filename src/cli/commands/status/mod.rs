@@ -71,8 +71,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
             ..brokers
         };
 
-        let timeout = limit.unwrap_or(broker_load::TIMEOUT);
-        let loads = broker_load::read(&target.connect.props, &status.brokers, timeout).await;
+        let loads = broker_load::read(&target.connect.props, &status.brokers, limit).await;
         status::load::add_unknown(&mut status, &loads);
 
         let mut problems = report::problems(&status);

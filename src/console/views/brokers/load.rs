@@ -54,7 +54,7 @@ fn is_configured(visit: &Visit) -> bool {
 
 async fn read(cluster: &Opened, _: &str) -> Result<Vec<BrokerLoad>, Failure> {
     let brokers = cluster.admin().await?.describe_cluster(Default::default()).await?.nodes;
-    Ok(broker_load::read(&cluster.given.connect.props, &brokers, broker_load::TIMEOUT).await)
+    Ok(broker_load::read(&cluster.given.connect.props, &brokers, None).await)
 }
 
 /// The saturated thread pools that are known so far, each with its broker.
