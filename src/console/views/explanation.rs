@@ -27,8 +27,15 @@ static OBSERVATIONS: Semaphore = Semaphore::const_new(2);
 pub struct Observation {
     explanation: Explanation,
     ended: Instant,
-    /// The first blocking record as each user may see it. Without this, every refresh would add a read to the audit log.
-    previews: Mutex<Vec<(Option<Person>, Markup)>>,
+    /// The blocking records as each user may see them. Without this, every refresh would add a read to the audit log.
+    previews: Mutex<Vec<(PreviewKey, Markup)>>,
+}
+
+#[derive(Debug, PartialEq)]
+struct PreviewKey {
+    person: Option<Person>,
+    partition: TopicPartition,
+    offset: i64,
 }
 
 async fn observe(cluster: &Opened, group: &str) -> Result<Observation, Failure> {
@@ -136,8 +143,13 @@ async fn preview(visit: &Visit, observation: &Observation, partition: &TopicPart
         return html! { p.hint { "None of your roles may read this record." } };
     }
 
+    let key = PreviewKey {
+        person: visit.caller.person.clone(),
+        partition: partition.clone(),
+        offset,
+    };
     let mut previews = observation.previews.lock().await;
-    if let Some((_, preview)) = previews.iter().find(|(person, _)| *person == visit.caller.person) {
+    if let Some((_, preview)) = previews.iter().find(|(known, _)| *known == key) {
         return preview.clone();
     }
 
@@ -149,7 +161,7 @@ async fn preview(visit: &Visit, observation: &Observation, partition: &TopicPart
         .await
         .unwrap_or_else(|failure| parts::notice(Tone::Warn, failure.text));
 
-    previews.push((visit.caller.person.clone(), preview.clone()));
+    previews.push((key, preview.clone()));
     preview
 }
 
