@@ -20,6 +20,7 @@ use crate::metadata::log::MetadataLogConfig;
 use crate::metadata::names::CLUSTER_METADATA;
 use crate::metadata::quorum::{Quorum, Voter, VoterEndpoint};
 use crate::net::listener::Listener;
+use crate::net::port_reservation::PortReservation;
 use crate::node::assembly::Parts;
 use crate::node::registration::Registration;
 use crate::node::storage::Storage;
@@ -132,6 +133,11 @@ impl BoundNode {
         let listeners: Vec<String> = all.map(bound).collect::<io::Result<_>>()?;
         let listeners = once(("listeners".to_owned(), listeners.join(","))).collect();
         self.config.with_static(listeners).map_err(invalid)
+    }
+
+    pub(super) fn take_port_reservations(&mut self) -> Vec<PortReservation> {
+        let listeners = self.listeners.iter_mut().chain(&mut self.controller);
+        listeners.filter_map(|listener| listener.reservation.take()).collect()
     }
 
     /// Adds settings that depend on the ports.

@@ -15,6 +15,7 @@ use crate::api::faults::ApiFaults;
 use crate::config::BrokerConfig;
 use crate::control::StandIn;
 use crate::link::Faults;
+use crate::net::port_reservation::PortReservation;
 use crate::node::Node;
 use crate::tasks::clock::Clock;
 
@@ -23,6 +24,8 @@ use crate::tasks::clock::Clock;
 struct NodeSlot {
     /// With the ports that the node got at its first start.
     config: BrokerConfig,
+    /// Keeps those ports available until the cluster ends.
+    reserved_ports: Mutex<Vec<PortReservation>>,
     member: Mutex<Option<Member>>,
     /// The tasks of a killed node. Its files must not be opened before they have ended.
     killed_tasks: Mutex<Vec<JoinHandle<()>>>,
@@ -47,12 +50,15 @@ impl Nodes {
     /// Opens the files of all nodes and starts their tasks. They do not serve clients before [`Self::join`].
     pub(super) fn start(bound: Vec<BoundNode>, shared: Shared) -> io::Result<Arc<Self>> {
         let mut slots = BTreeMap::new();
-        for node in bound {
+        for mut node in bound {
             let config = node.config_for_restart()?;
+            let reserved_ports = Mutex::new(node.take_port_reservations());
+
             let member = Member::start(node, &shared)?;
             let id = member.node().id();
             let slot = NodeSlot {
                 config,
+                reserved_ports,
                 member: Mutex::new(Some(member)),
                 killed_tasks: Mutex::default(),
                 stand_ins: Mutex::default(),
@@ -152,7 +158,11 @@ impl Nodes {
     /// Marks the cluster as ended.
     fn begin_end(&self) {
         self.end.send_replace(true);
-        self.slots.values().for_each(|slot| slot.stand_ins.lock().clear());
+
+        for slot in self.slots.values() {
+            slot.stand_ins.lock().clear();
+            slot.reserved_ports.lock().clear();
+        }
     }
 
     pub(crate) async fn stop(&self, id: i32) {

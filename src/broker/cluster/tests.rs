@@ -232,3 +232,23 @@ async fn records_are_deleted_on_all_replicas() {
     assert_eq!(delete(3, 10_000).await, (ErrorCode::NONE, 3));
     cluster.stop().await;
 }
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_stopped_node_refuses_connections_and_keeps_its_port() {
+    use std::io::ErrorKind;
+    use tokio::net::{TcpSocket, TcpStream};
+
+    let cluster = Cluster::builder().start().await.unwrap();
+    let address: std::net::SocketAddr = cluster.bootstrap_servers().parse().unwrap();
+
+    cluster.stop_node(1).await;
+    let other_program = TcpSocket::new_v4().unwrap().bind(address);
+    assert_eq!(other_program.unwrap_err().kind(), ErrorKind::AddrInUse);
+
+    let client = TcpStream::connect(address).await;
+    assert_eq!(client.unwrap_err().kind(), ErrorKind::ConnectionRefused);
+
+    cluster.restart_node(1).await.unwrap();
+    TcpStream::connect(address).await.unwrap();
+}

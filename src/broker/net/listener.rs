@@ -11,6 +11,7 @@ use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
 use super::connection::{self, ConnectionError};
+use super::port_reservation::PortReservation;
 use crate::api::request::{ANONYMOUS, ConnectionInfo};
 use crate::config::{BrokerConfig, Endpoint, Key, key};
 use crate::node::Node;
@@ -24,6 +25,8 @@ pub use super::connections::Connections;
 #[derive(Debug)]
 pub struct Listener {
     socket: TcpListener,
+    /// Whoever may restart the node takes this.
+    pub(crate) reservation: Option<PortReservation>,
     pub endpoint: Endpoint,
     /// The address given to clients. Its port defaults to the bound one.
     pub advertised: Endpoint,
@@ -51,16 +54,29 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long to wait for a port that is in use. A broker that was just killed may still hold it.
 const PORT_TIMEOUT: Duration = Duration::from_secs(2);
 
-async fn listen(address: SocketAddr, backlog: u32) -> io::Result<TcpListener> {
+pub(super) fn bound_socket(address: SocketAddr) -> io::Result<TcpSocket> {
+    let socket = match address {
+        SocketAddr::V4(_) => TcpSocket::new_v4()?,
+        SocketAddr::V6(_) => TcpSocket::new_v6()?,
+    };
+
+    // On Windows, this would share the port with whoever listens on it.
+    socket.set_reuseaddr(!cfg!(windows))?;
+    socket.bind(address)?;
+    Ok(socket)
+}
+
+fn try_listen(address: SocketAddr, backlog: u32) -> io::Result<(TcpListener, Option<PortReservation>)> {
+    let socket = bound_socket(address)?;
+    let reservation = PortReservation::new(socket.local_addr()?);
+
+    Ok((socket.listen(backlog)?, reservation))
+}
+
+async fn listen(address: SocketAddr, backlog: u32) -> io::Result<(TcpListener, Option<PortReservation>)> {
     let deadline = Instant::now() + PORT_TIMEOUT;
     loop {
-        let socket = match address {
-            SocketAddr::V4(_) => TcpSocket::new_v4()?,
-            SocketAddr::V6(_) => TcpSocket::new_v6()?,
-        };
-        // On Windows, this would share the port with whoever listens on it.
-        socket.set_reuseaddr(!cfg!(windows))?;
-        match socket.bind(address).and_then(|()| socket.listen(backlog)) {
+        match try_listen(address, backlog) {
             Err(e) if e.kind() == io::ErrorKind::AddrInUse && Instant::now() < deadline => {
                 // The kernel does not say when a port becomes free.
                 tokio::time::sleep(Duration::from_millis(50)).await;
@@ -90,7 +106,7 @@ impl Listener {
         };
         let address = lookup_host((host, endpoint.port)).await.map_err(with_address)?.next();
         let address = address.ok_or_else(|| with_address(io::ErrorKind::AddrNotAvailable.into()))?;
-        let socket = listen(address, backlog).await.map_err(with_address)?;
+        let (socket, reservation) = listen(address, backlog).await.map_err(with_address)?;
         if advertised.port == 0 {
             advertised.port = socket.local_addr()?.port();
         }
@@ -99,6 +115,7 @@ impl Listener {
         }
         Ok(Self {
             socket,
+            reservation,
             endpoint,
             advertised,
             security: Security::default(),
@@ -280,6 +297,6 @@ mod tests {
         let predecessor = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let address = predecessor.local_addr().unwrap();
         let (bound, ()) = tokio::join!(listen(address, 1), async { drop(predecessor) });
-        assert_eq!(bound.unwrap().local_addr().unwrap(), address);
+        assert_eq!(bound.unwrap().0.local_addr().unwrap(), address);
     }
 }
