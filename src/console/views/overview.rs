@@ -1,7 +1,7 @@
 //! What `kt status` finds, the brokers, and traffic and lag over time.
 
 use kt_ops::broker_load;
-use kt_ops::lag::{Report, Verdict};
+use kt_ops::lag::{Group, Report, Verdict};
 use kt_ops::status::report::{Subjects, as_json, problems, problems_with_subjects};
 use kt_ops::status::{self, Status};
 use maud::{Markup, html};
@@ -131,22 +131,34 @@ fn troubles(visit: &Visit, status: &Status, report: Option<&Report>) -> Vec<Trou
         });
     }
 
-    let failing = report
-        .into_iter()
-        .flat_map(Report::by_urgency)
-        .filter(|group| group.verdict() == Verdict::Err && !group.members.is_empty());
-    let links = Vec::from_iter(failing.map(|group| (group.name.clone(), visit.group_url(&group.name))));
-    if !links.is_empty() {
-        all.push(Trouble {
-            what: format!(
-                "{} with members, but in error",
-                kt_ops::words::count(links.len(), "group")
-            ),
-            next: "kt lag".to_owned(),
-            links,
-        });
+    // The status is read without groups, so their problems come from the lag report.
+    if let Some(report) = report {
+        let is_failing = |group: &Group| group.verdict() == Verdict::Err && !group.members.is_empty();
+        all.extend(group_trouble(visit, report, "with members, but in error", is_failing));
+
+        let has_lost_records = |group: &Group| group.certainly_lost() > 0;
+        let what = "lost records, which were deleted before they were read";
+        all.extend(group_trouble(visit, report, what, has_lost_records));
     }
     all
+}
+
+fn group_trouble(visit: &Visit, report: &Report, what: &str, applies: impl Fn(&Group) -> bool) -> Option<Trouble> {
+    let links: Vec<_> = report
+        .by_urgency()
+        .into_iter()
+        .filter(|group| applies(group))
+        .map(|group| (group.name.clone(), visit.group_url(&group.name)))
+        .collect();
+    if links.is_empty() {
+        return None;
+    }
+
+    Some(Trouble {
+        what: format!("{} {what}", kt_ops::words::count(links.len(), "group")),
+        next: "kt lag".to_owned(),
+        links,
+    })
 }
 
 fn health(visit: &Visit, status: &Status, report: Option<&Report>) -> Markup {

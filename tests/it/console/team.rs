@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use super::{plan, text};
 use crate::support::http::ask_with;
 use crate::support::running::Running;
-use crate::support::user::User;
+use crate::support::user::{LIMIT, User};
+use crate::support::wait_until;
 
 const CARD: &str = "4111222233334444";
 
@@ -133,6 +134,21 @@ fn every_route_as_every_role() {
             }
         }
     }
+}
+
+#[test]
+fn the_overview_reports_lost_records_of_the_groups_that_a_role_covers() {
+    let (user, _broker) = shop();
+    user.succeed("seq 3 | kt produce payroll && kt topics purge payroll --yes && kt topics purge shop.own --yes");
+    let team = Team::start(&user, "127.0.0.1", "file = 'audit'");
+
+    wait_until(LIMIT, "the overview reports both groups", || {
+        team.page("admin", "overview").contains("2 groups lost records")
+    });
+
+    let limited = team.page("look", "overview");
+    assert!(limited.contains("1 group lost records"), "{limited}");
+    assert!(!limited.contains("payroll"), "{limited}");
 }
 
 #[test]
