@@ -30,6 +30,15 @@ impl<Reason> Truth<Reason> {
         result
     }
 
+    /// Whether a check has passed. A finding fails it, even if there are reasons why it is incomplete.
+    pub fn nothing_found(findings: impl IntoIterator, unchecked: impl IntoIterator<Item = Reason>) -> Self {
+        if findings.into_iter().next().is_some() {
+            return Self::No;
+        }
+
+        unchecked.into_iter().next().map_or(Self::Yes, Self::Unknown)
+    }
+
     /// One `Yes` decides the result, even if other parts are unknown.
     pub fn any(parts: impl IntoIterator<Item = Self>) -> Self {
         !Self::all(parts.into_iter().map(|part| !part))

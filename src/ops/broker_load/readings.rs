@@ -56,7 +56,11 @@ impl Readings {
 
     pub fn p99(&self, histogram: &str) -> Option<f64> {
         let has_samples = self.number(histogram, "Count")? > 0.0;
-        self.number(histogram, "99thPercentile").filter(|_| has_samples)
+        if !has_samples {
+            return None;
+        }
+
+        self.number(histogram, "99thPercentile")
     }
 }
 

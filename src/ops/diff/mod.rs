@@ -112,8 +112,7 @@ pub struct Comparison {
 
 impl Comparison {
     pub fn are_equal(&self) -> Truth {
-        let unknown = self.unknown.iter().cloned().map(Truth::Unknown);
-        Truth::all(unknown.chain([Truth::known(self.differences.is_empty())]))
+        Truth::nothing_found(&self.differences, self.unknown.iter().cloned())
     }
 
     fn skips(&self, kind: Kind) -> bool {

@@ -35,8 +35,7 @@ pub struct Explanation {
 
 impl Explanation {
     pub fn is_healthy(&self) -> Truth {
-        let unknown = self.unknown.iter().cloned().map(Truth::Unknown);
-        Truth::all(unknown.chain([Truth::known(self.causes.is_empty())]))
+        Truth::nothing_found(&self.causes, self.unknown.iter().cloned())
     }
 }
 

@@ -69,8 +69,7 @@ pub struct Assessment {
 
 impl Assessment {
     pub fn is_safe(&self) -> Truth {
-        let unknown = self.unknown.iter().cloned().map(Truth::Unknown);
-        Truth::all(unknown.chain([Truth::known(self.obstacles.is_empty())]))
+        Truth::nothing_found(&self.obstacles, self.unknown.iter().cloned())
     }
 }
 
