@@ -55,7 +55,7 @@ impl ApiError {
             message if code.is_known() => message,
             Some(text) => Some(format!("{text} ({code})")),
             None => Some(format!(
-                "The cluster answered with {code}, which is newer than this kt."
+                "The cluster responded with {code}, which is newer than this kt."
             )),
         };
         Self {
@@ -376,7 +376,7 @@ mod tests {
         let bare = ApiError::check(999, None).unwrap_err();
         assert_eq!(
             bare.text(),
-            "The cluster answered with error code 999, which is newer than this kt."
+            "The cluster responded with error code 999, which is newer than this kt."
         );
         assert!(!bare.is_retriable());
         assert_eq!(

@@ -41,7 +41,7 @@ pub(crate) async fn look_for(admin: &Admin, topic: &str, what: &str) {
     if !answers.is_empty() {
         let offline: Vec<_> = answers.into_iter().map(|(partition, _)| partition).collect();
         let partitions = waits::list("partition", &offline);
-        let gap = format!("leaving out {partitions}: the {what} in there are offline");
+        let gap = format!("skipping {partitions}: the {what} in them are offline");
         admin.observer().0.gaps.lock().insert(gap);
     }
 }

@@ -176,7 +176,7 @@ impl Group {
                 }
                 Err(e) if !is_retriable(&e) => return e.about(format_args!("lost group {id}")),
                 Err(ref e) if !is_away => tracing::warn!("group {id}: {}; trying again", e.full_text()),
-                Ok(()) if is_away => tracing::info!("group {id}: the cluster answers again"),
+                Ok(()) if is_away => tracing::info!("group {id}: the cluster responds again"),
                 _ => {}
             }
             is_away = result.is_err();

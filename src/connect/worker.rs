@@ -77,7 +77,7 @@ pub struct Worker {
 }
 
 fn broken(e: tokio::task::JoinError) -> ApiError {
-    ApiError::kafka(format!("the worker broke down: {e}"))
+    ApiError::kafka(format!("the worker failed: {e}"))
 }
 
 impl Worker {
@@ -172,7 +172,7 @@ async fn cluster_id(admin: &Admin, servers: &str) -> Result<Option<String>> {
         Ok(view) => view,
         Err(_) => {
             tracing::warn!(
-                "{servers} does not answer; waiting up to {} s",
+                "{servers} does not respond; waiting up to {} s",
                 admin.timeout().as_secs()
             );
             asking.await

@@ -147,9 +147,9 @@ impl Opened {
                 format!("{servers}: {}", reason(&e)),
             )),
             _ => Err(Failure::away(
-                "The cluster does not answer",
+                "The cluster does not respond",
                 format!(
-                    "No broker has answered at {servers}. Check that one runs, and that this machine can reach it."
+                    "No broker has responded at {servers}. Check that one runs, and that this machine can reach it."
                 ),
             )),
         }

@@ -164,7 +164,7 @@ impl From<ApiError> for Failure {
                 Self::new(StatusCode::BAD_REQUEST, "This Kafka is too old for that", e.text())
             }
             _ if e.is_authorization() => Self::forbidden(reason(&e)),
-            _ if e.is_retriable() => Self::away("A broker does not answer", reason(&e)),
+            _ if e.is_retriable() => Self::away("A broker does not respond", reason(&e)),
             _ => Self::invalid(reason(&e)),
         }
     }

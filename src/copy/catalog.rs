@@ -106,8 +106,8 @@ impl Catalog {
                 .any(|old| old.id == schema.id && old.text != schema.text)
             {
                 return Err(refused(format!(
-                    "schema id {} of subject {} is another schema than it was for the records in the backup: the registry is \
-                     another one, or was set up anew; check --from-registry, or choose another directory",
+                    "schema id {} of subject {} is not the schema that the records in the backup were written \
+                     with: this is a different registry, or it was recreated; check --from-registry, or choose another directory",
                     schema.id, schema.subject
                 )));
             }

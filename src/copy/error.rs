@@ -30,9 +30,9 @@ pub enum Error {
         why: String,
         advice: &'static str,
     },
-    #[error("the same copy is running already, maybe for other topics; copies with the same sides and filters share {}", .0.display())]
+    #[error("the same copy is already running, maybe for other topics; copies with the same sides and filters share {}", .0.display())]
     Running(PathBuf),
-    #[error("another process has changed {}, so this one gives way; the backup is not harmed", .0.display())]
+    #[error("another process has changed {}, so this one stops; the backup is not damaged", .0.display())]
     Overtaken(PathBuf),
     /// A record of the source cannot be read, filtered, masked or translated, or is too large.
     #[error("offset {offset} of partition {partition}: {why}")]

@@ -180,10 +180,10 @@ fn render(flows: &[(String, Gauge)], now: i64) -> String {
             "kt_copy_errors_total",
             "Losses, and work that has failed. The log names them.",
         ),
-        Family::new("kt_copy_source_up", "Whether all leaders of the source answer."),
+        Family::new("kt_copy_source_up", "Whether all leaders of the source respond."),
         Family::new(
             "kt_copy_last_complete_age_seconds",
-            "All that the source had so long ago is copied, or reported as lost.",
+            "Every source record older than this has been copied, or reported as lost.",
         ),
     ];
     let [lag_records, lag_seconds, records, bytes, errors, up, age] = &mut families;

@@ -171,7 +171,7 @@ impl<'a> Pump<'a> {
             Duration::MAX
         };
         let finished = tokio::time::timeout(limit, self.finish(matches!(ending, Ending::Done))).await;
-        match finished.unwrap_or_else(|_| Err(refused("the target has not taken the last records in time"))) {
+        match finished.unwrap_or_else(|_| Err(refused("the target did not acknowledge the last records in time"))) {
             Err(e) if !matches!(ending, Ending::Failed(_)) => ending = Ending::Failed(e),
             Err(_) | Ok(()) => {}
         }
@@ -470,7 +470,7 @@ impl<'a> Pump<'a> {
             survey::read_offset_metadata(admin, &self.topics, &mut self.facts).await?;
             if !survey::are_unchanged(admin, &self.topics).await {
                 return Ok(vec![
-                    "leaving out the groups: a topic was deleted and created again".to_owned(),
+                    "skipping the groups: a topic was deleted and created again".to_owned(),
                 ]);
             }
         }

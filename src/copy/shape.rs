@@ -201,7 +201,7 @@ impl Work<'_> {
     fn take(&mut self, bytes: &Bytes) -> Result {
         let start = self.load.offsets.start;
         let batch = Batch::parse(bytes).map_err(|e| self.at(start, e))?;
-        let batch = batch.ok_or_else(|| self.at(start, "a batch is cut off"))?;
+        let batch = batch.ok_or_else(|| self.at(start, "a batch is truncated"))?;
         let header = &batch.header;
         let own = header.compression().map_err(|e| self.at(header.base_offset, e))?;
         let codec = self.shaper.codec.unwrap_or(own);
@@ -345,7 +345,9 @@ impl Work<'_> {
         });
         match open.runs.last_mut() {
             Some(run) if run.end == record.offset => run.end += 1,
-            Some(run) if run.end > record.offset => return Err(self.at(record.offset, "the offsets do not rise")),
+            Some(run) if run.end > record.offset => {
+                return Err(self.at(record.offset, "the offsets are not increasing"));
+            }
             _ => open.runs.push(record.offset..record.offset + 1),
         }
         match self.shaper.keeps_offsets {

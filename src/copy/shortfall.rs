@@ -45,8 +45,8 @@ pub enum Shortfall {
     #[error("this backup has older records of topic {0} than the one that was restored, and they were not copied; {advice}", advice = restart_advice(.0))]
     OlderThanRestored(String),
     #[error(
-        "{records} records of partition {partition} are due, but wait behind offset {offset}, whose time is in the future; a \
-         fixed --until-time leaves that one out"
+        "{records} records of partition {partition} are due, but wait behind offset {offset}, \
+         whose time is in the future; a fixed --until-time skips that record"
     )]
     BehindFutureRecord {
         partition: TopicPartition,

@@ -97,9 +97,7 @@ impl Generator {
         let has_keys = options.keys != Some(0);
         let needs_key = |setting: &Setting| setting.part == path::Part::Key || matches!(setting.rule, Rule::Key);
         if !has_keys && (options.tombstones > 0.0 || options.settings.iter().any(needs_key)) {
-            return Err(invalid(
-                "tombstones and settings of the key need keys; leave out --keys 0",
-            ));
+            return Err(invalid("tombstones and settings of the key need keys; omit --keys 0"));
         }
         if options.key_field.is_some() && options.settings.iter().any(needs_key) {
             return Err(invalid(

@@ -36,7 +36,7 @@ type Random = rand::rngs::Xoshiro256PlusPlus;
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    #[error("cannot make up {field}: {why}")]
+    #[error("cannot generate {field}: {why}")]
     Unsatisfiable { field: String, why: String },
     #[error("--set {setting}: {why}")]
     Setting { setting: String, why: String },

@@ -175,7 +175,7 @@ impl Rule {
             ("key", _) => Self::Key,
             ("null", _) => Self::Null,
             (_, Some(("seq" | "sequence", first))) => {
-                Self::Sequence(first.parse().map_err(|_| format!("'{first}' is no whole number"))?)
+                Self::Sequence(first.parse().map_err(|_| format!("'{first}' is not a whole number"))?)
             }
             (_, Some(("range", range))) => {
                 Self::Range(numbers::span(range).ok_or("write a range like 1..100 or 0.50..9.99")?)
@@ -185,7 +185,7 @@ impl Rule {
             (_, Some(("keys", topic))) => Self::KeysOf(topic.to_owned()),
             (_, Some(("pattern", pattern))) => Self::Pattern(pattern.to_owned()),
             (_, Some(("like", name))) => Self::Like(meaning::of(name, "").ok_or_else(|| {
-                format!("'{name}' says nothing to kt; try email, name, city, company, price or uuid")
+                format!("kt has no generator for '{name}'; try email, name, city, company, price or uuid")
             })?),
             (_, Some(("time", range))) => {
                 let (from, until) = range

@@ -25,7 +25,7 @@ pub struct Demands<'a> {
 impl<'a> Demands<'a> {
     pub fn new(text: &'a Text) -> Result<Self, String> {
         if text.length.min > MAX_LENGTH {
-            return Err(format!("kt makes up no more than {MAX_LENGTH} characters"));
+            return Err(format!("kt generates at most {MAX_LENGTH} characters"));
         }
         let compile =
             |pattern: &String| Regex::new(pattern).map_err(|e| format!("its pattern {pattern} cannot be read: {e}"));

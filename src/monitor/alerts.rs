@@ -173,7 +173,7 @@ impl Alerts {
 
         if let Some(away) = self.away.take() {
             self.ended.push(self.alert(None, &away, Utc::now()));
-            self.tell_slack(&format!("Cluster {} answers again", self.cluster));
+            self.tell_slack(&format!("Cluster {} responds again", self.cluster));
         }
         let gone = self.groups.keys().filter(|name| report.group(name).is_none());
         for name in Vec::from_iter(gone.cloned()) {
@@ -216,7 +216,7 @@ impl Alerts {
         }
         self.away = Some(Told::now(Verdict::Unknown, Some(why.to_owned())));
         self.repeated_at = None;
-        self.tell_slack(&format!("Cluster {} does not answer: {why}", self.cluster));
+        self.tell_slack(&format!("Cluster {} does not respond: {why}", self.cluster));
     }
 
     fn announce(&mut self, name: &str, previous: &Told, status: &str, group: Option<&Group>) {
@@ -287,7 +287,7 @@ impl Alerts {
             "cluster": cluster,
             "severity": if is_critical { "critical" } else { "warning" },
         });
-        let mut summary = format!("Cluster {cluster} does not answer");
+        let mut summary = format!("Cluster {cluster} does not respond");
         if let Some(group) = group {
             (labels["consumergroup"], labels["verdict"]) = (group.into(), verdict.into());
             summary = format!("Group {group} of cluster {cluster} is {verdict}");

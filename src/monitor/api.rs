@@ -128,8 +128,8 @@ impl Call {
         let latest = watched.latest();
         let Some(report) = latest.report else {
             let why = latest.error.map_or_else(
-                || "the first round has not ended".to_owned(),
-                |why| format!("the cluster does not answer: {why}"),
+                || "the first poll has not finished".to_owned(),
+                |why| format!("the cluster does not respond: {why}"),
             );
             return self.failure(StatusCode::SERVICE_UNAVAILABLE, &why);
         };

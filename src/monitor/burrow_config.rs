@@ -156,7 +156,7 @@ impl<'a> Reader<'a> {
 
     fn number(&self, section: Section<'_>, key: &str, least: u32) -> Result<Option<u32>, String> {
         let read = |item: &Item| u32::try_from(item.as_integer()?).ok().filter(|number| *number >= least);
-        self.value(section, key, &format!("a whole number from {least} on"), read)
+        self.value(section, key, &format!("a whole number of at least {least}"), read)
     }
 
     /// The section of the kind `key` that a key names.

@@ -68,9 +68,9 @@ fn assigned(group: &Group, partitions: &[PartitionLag]) -> impl Iterator<Item = 
 
 #[rustfmt::skip] // one per line
 static METRICS: &[(&str, &str, Source)] = &[
-    ("kt_cluster_up", "Whether the last round succeeded", Source::Latest(|l, f| f.add(&[], i64::from(l.report.is_some())))),
-    ("kt_round_age_seconds", "Time since the last round that succeeded", Source::Latest(|l, f| f.add_seconds(&[], l.round.and_then(|(at, _)| at.elapsed().as_millis().try_into().ok())))),
-    ("kt_round_duration_seconds", "How long that round took", Source::Latest(|l, f| f.add_seconds(&[], l.round.and_then(|(_, time)| time.as_millis().try_into().ok())))),
+    ("kt_cluster_up", "Whether the last poll succeeded", Source::Latest(|l, f| f.add(&[], i64::from(l.report.is_some())))),
+    ("kt_round_age_seconds", "Time since the last successful poll", Source::Latest(|l, f| f.add_seconds(&[], l.round.and_then(|(at, _)| at.elapsed().as_millis().try_into().ok())))),
+    ("kt_round_duration_seconds", "Duration of the last successful poll", Source::Latest(|l, f| f.add_seconds(&[], l.round.and_then(|(_, time)| time.as_millis().try_into().ok())))),
     ("kt_problems", "What kt status finds, by kind", Source::Latest(problems)),
     ("kt_consumergroup_lag_seconds", "Age of the oldest unread record", Source::Report(lag_seconds)),
     ("kt_consumergroup_unknown", "Whether a part of the lag is not known", Source::Groups(|g| Some((g.lag().is_none() || g.verdict() == Verdict::Unknown).into()))),

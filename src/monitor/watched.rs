@@ -124,7 +124,7 @@ impl Watched {
         alerts.update(Err(&why));
         let mut latest = self.latest.lock();
         if latest.error.is_none() {
-            tracing::warn!("cluster {} does not answer: {why}", self.name);
+            tracing::warn!("cluster {} does not respond: {why}", self.name);
         }
         (latest.report, latest.slow, latest.error) = (None, None, Some(why));
     }
@@ -167,7 +167,7 @@ impl Watched {
             told = (report.is_sampled, report.gaps.clone());
             let mut latest = self.latest.lock();
             if latest.error.take().is_some() {
-                tracing::info!("cluster {} answers again", self.name);
+                tracing::info!("cluster {} responds again", self.name);
             }
             (latest.report, latest.round) = (Some(Arc::new(report)), Some((Instant::now(), began.elapsed())));
         }

@@ -63,12 +63,12 @@ fn deliver(agent: &ureq::Agent, url: &str, messages: &Receiver<Value>) {
             };
             if !may_pass || attempt == ATTEMPTS {
                 tracing::error!(
-                    "the webhook has not taken an alert: {why}: {}",
+                    "the webhook did not accept an alert: {why}: {}",
                     message.get("text").unwrap_or(&message[0]["labels"])
                 );
                 break;
             } else if attempt == 1 {
-                tracing::warn!("the webhook fails, and is tried again: {why}");
+                tracing::warn!("the webhook failed, and kt will retry: {why}");
             }
             std::thread::sleep(backoff.before(attempt));
         }

@@ -189,7 +189,7 @@ impl Identity {
         }
         let names = brief(&Vec::from_iter(self.topics.keys()));
         Kinship::InItsPlace(format!(
-            "the cluster may have been set up anew: no topic that was seen in it is left ({names})"
+            "the cluster may have been recreated: no topic that was seen in it is left ({names})"
         ))
     }
 
@@ -206,7 +206,7 @@ impl Identity {
             return vec![why.to_owned()];
         }
         if self.is_replaced(LANDMARK, now) {
-            return vec!["the cluster has the same id and address, but was set up anew".to_owned()];
+            return vec!["the cluster has the same id and address, but was recreated".to_owned()];
         }
         let replaced = topics.iter().filter(|topic| self.is_replaced(topic, now));
         replaced

@@ -22,7 +22,7 @@ pub fn parse_rate(text: &str) -> Result<i64, String> {
     let rate = bytes
         .and_then(|bytes| i64::try_from(bytes.0).ok())
         .filter(|rate| *rate > 0);
-    rate.ok_or_else(|| format!("'{text}' is no rate; give bytes per second, such as 1048576 or 50MB"))
+    rate.ok_or_else(|| format!("'{text}' is not a rate; give bytes per second, such as 1048576 or 50MB"))
 }
 
 /// Quotes a word of a command that a message suggests, so that a shell passes it on as it is.

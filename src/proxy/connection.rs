@@ -118,7 +118,7 @@ impl Connection {
             // Its answer could name brokers in a new place.
             _ if version > api.versions().max => return Err(Error::Version(api, version)),
             (ApiKey::SaslHandshake | ApiKey::SaslAuthenticate, _) => {
-                Some((ErrorCode::ILLEGAL_SASL_STATE, "kt proxy needs no login."))
+                Some((ErrorCode::ILLEGAL_SASL_STATE, "kt proxy needs no authentication."))
             }
             // Also if its topics fail, the answer has to name the brokers.
             (ApiKey::Metadata, _) => {
@@ -142,7 +142,7 @@ impl Connection {
             None => Answer::OfBroker(request.call.version),
             Some((code, why)) if request.expects_answer()? => Answer::Own(refusal::answer(request, code, why)?),
             Some((_, why)) => {
-                tracing::warn!("refused records with acks=0, which their producer does not learn: {why}");
+                tracing::warn!("refused records with acks=0, so their producer gets no error: {why}");
                 Answer::HangUp
             }
         })

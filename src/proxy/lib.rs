@@ -52,7 +52,7 @@ pub enum Error {
     Version(ApiKey, i16),
     #[error("the client speaks TLS, but the proxy needs security.protocol=PLAINTEXT")]
     Tls,
-    #[error("the broker has answered another request")]
+    #[error("the broker's response has the wrong correlation id")]
     OutOfStep,
     #[error("the cluster names more than {} brokers", ports::MAX_BROKERS)]
     TooManyBrokers,

@@ -73,7 +73,7 @@ impl From<ApiError> for Failure {
             _ => KAFKA,
         };
         match e.code {
-            ErrorCode::REQUEST_TIMED_OUT => Self::new(code, e.text()).at("Kafka did not answer in time"),
+            ErrorCode::REQUEST_TIMED_OUT => Self::new(code, e.text()).at("Kafka did not respond in time"),
             _ => Self::new(code, e.text()),
         }
     }

@@ -83,7 +83,7 @@ impl ProxyOptions {
             .find(|(key, _)| !Protection::has_setting(key) && !known.iter().any(|start| key.starts_with(start)))
         {
             return Err(ApiError::config(format!(
-                "{PREFIX}{key} is no setting of the REST proxy; 'kt rest-proxy --help' lists them"
+                "{PREFIX}{key} is not a setting of the REST proxy; 'kt rest-proxy --help' lists them"
             )));
         }
         let Protection { tls, users } =

@@ -116,7 +116,9 @@ impl Cluster {
         is_wanted: impl Fn(i32) -> bool,
     ) -> Result<(Partitions, Vec<Span>, Vec<kt_ops::records::Gap>)> {
         if !self.may_read(topic) {
-            return Err(Error::Other(format!("there is no topic {topic} that you may read")));
+            return Err(Error::Other(format!(
+                "there is no topic {topic} that you are allowed to read"
+            )));
         }
         let mut partitions = Partitions::with(self.admin().await?, &self.props, topic, Patience::default()).await?;
         partitions.retain(is_wanted);

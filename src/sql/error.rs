@@ -39,7 +39,7 @@ impl Error {
                 if let SchemaError::FieldNotFound { field, .. } = &**inner =>
             {
                 Self::Other(format!(
-                    "there is no column {}, and topic {topic} has no values that tell its columns\n\
+                    "there is no column {}, and topic {topic} has no values to infer its columns from\n\
                      name them: CREATE STREAM s (id BIGINT, ...) WITH (KAFKA_TOPIC='{topic}', VALUE_FORMAT='JSON')",
                     field.flat_name()
                 ))

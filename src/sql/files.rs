@@ -53,7 +53,7 @@ fn failed(e: impl ToString) -> Error {
 /// DataFusion would take the brackets in a path for a pattern.
 pub fn url(path: &Path) -> Result<String> {
     let url = url::Url::from_file_path(std::path::absolute(path).map_err(failed)?);
-    Ok(url.map_err(|()| failed("it is no path"))?.into())
+    Ok(url.map_err(|()| failed("it is not a path"))?.into())
 }
 
 async fn read(context: &SessionContext, path: &str) -> Result<(Arc<dyn TableProvider>, Option<TempPath>)> {

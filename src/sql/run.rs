@@ -107,7 +107,7 @@ impl Run {
         let text = || format!("offset {offset} of partition {partition} cannot be decoded: {why}");
         if !self.skips_bad {
             return Err(Error::Other(format!(
-                "{}\n--skip-bad leaves such records out, and raw(\"{}\") shows them as they are",
+                "{}\n--skip-bad skips such records, and raw(\"{}\") shows them as they are",
                 text(),
                 partition.topic
             )));
@@ -191,7 +191,7 @@ impl Run {
     pub fn sum_up(&self) {
         if let Ok(rows @ 1..) = usize::try_from(self.open_windows.swap(0, Relaxed)) {
             self.tell(&format!(
-                "left out {} whose window is still open; a later record closes it",
+                "skipped {} whose window is still open; a later record closes it",
                 count(rows, "row")
             ));
         }

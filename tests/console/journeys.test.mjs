@@ -478,7 +478,7 @@ test("a cluster that is away says so, and the others go on", async () => {
   await button("Open the console").click();
   await says("No topics yet");
   await other.stop();
-  await heading("The cluster does not answer");
+  await heading("The cluster does not respond");
   await audit("away");
   await page.getByText("Cluster:").click({ force: true });
   await link("shop").click();

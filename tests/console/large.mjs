@@ -20,7 +20,7 @@ await page.addInitScript(() => {
   const note = (list) => list.getEntries().forEach((task) => (window.longestTask = Math.max(window.longestTask, task.duration)));
   new PerformanceObserver(note).observe({ type: "longtask" });
 });
-// A user's browser is running already.
+// A user's browser is already running.
 await page.setContent("<table><tr><td>Warm</td></tr></table>");
 await page.screenshot();
 const own = await start(["ui", "--port", "0", "--bootstrap-server", broker["bootstrap.servers"]], "ui.url");

@@ -175,7 +175,7 @@ def main():
         sick.send_signal(signal.SIGKILL)
         wait_until("one has ended, and one is new", lambda: managed() == alerts - {("stopped", "critical")} | {("sick", "critical")})
         wait_until("KafkaClusterAway fires", lambda: firing("KafkaClusterAway"))
-        for text in ("stopped of cluster prod is ERR", "stopped of cluster prod is OK", "Cluster sick does not answer"):
+        for text in ("stopped of cluster prod is ERR", "stopped of cluster prod is OK", "Cluster sick does not respond"):
             wait_until(f"Slack has '{text}'", lambda text=text: any(text in told for told in Slack.texts))
 
 

@@ -75,7 +75,7 @@ fn check_one_cluster(bound: &[BoundNode]) -> io::Result<()> {
             _ => continue,
         };
         return Err(super::invalid(format!(
-            "{why}. Put the node's own directory back, or start in another one"
+            "{why}. Restore the node's directory, or start in another one"
         )));
     }
     Ok(())
@@ -104,14 +104,14 @@ async fn ask(config: &BrokerConfig, faults: &Arc<Faults>, options: NodeOptions) 
         }
         if Instant::now() >= deadline || servers.is_empty() {
             return Err(io::Error::other(format!(
-                "the directories are new, and no controller tells which cluster they belong to ({why}). Start the \
+                "the directories are new, and no controller reports which cluster they belong to ({why}). Start the \
                  controllers first, or format the directories with kafka-storage.sh"
             )));
         }
         if let Some(log) = log.take() {
             let addresses: Vec<String> = servers.iter().map(|s| format!("{}:{}", s.host, s.port)).collect();
             log.warn(&format!(
-                "waiting for a controller: no answer from {}",
+                "waiting for a controller: no response from {}",
                 addresses.join(", ")
             ));
         }

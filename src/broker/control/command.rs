@@ -33,7 +33,7 @@ pub const VOCABULARY: &[(&str, &str)] = &[
     ("stop NODE...", "Shuts nodes down cleanly. Their partitions move first."),
     (
         "kill NODE...",
-        "Ends nodes like kill -9: nothing is flushed or answered.",
+        "Ends nodes like kill -9: nothing is flushed, and no response is sent.",
     ),
     (
         "restart [NODE...]",

@@ -214,7 +214,7 @@ fn rule(words: &mut Words) -> Result<Rule, ControlError> {
     let (api, action) = match verb.as_str() {
         "hold" if words.accept("request") => (words.api()?, Action::Hold(Phase::Request)),
         "hold" if words.accept("response") => (words.api()?, Action::Hold(Phase::Response)),
-        "hold" => return Err(words.usage("say what to hold")),
+        "hold" => return Err(words.usage("specify the API whose requests to hold")),
         _ => (words.api()?, Action::Effect(effect(words)?)),
     };
 

@@ -30,7 +30,7 @@ impl Nodes {
             let images = Survey::new(self).images();
             let mut brokers = images.iter().flat_map(|image| image.brokers.values());
             match brokers.find(|b| ids.contains(&b.id) && !b.fenced) {
-                Some(b) => Err(format!("broker {} counts as running", b.id)),
+                Some(b) => Err(format!("broker {} is still registered as live", b.id)),
                 None => Ok(()),
             }
         };

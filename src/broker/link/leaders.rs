@@ -36,7 +36,7 @@ impl Node {
     /// NETWORK_EXCEPTION. The broker may have received the request all the same.
     pub(crate) async fn call_broker<R: Request>(&self, id: i32, request: &R) -> Result<R::Response, ErrorCode> {
         let failed = |why: &dyn std::fmt::Display| {
-            self.debug(|| format!("broker {id} does not answer: {why}"));
+            self.debug(|| format!("broker {id} does not respond: {why}"));
             ErrorCode::NETWORK_EXCEPTION
         };
         let peer = self.broker_peer(id).ok_or_else(|| failed(&"its address is unknown"))?;

@@ -57,7 +57,7 @@ pub enum LinkError {
     Frame(#[from] FrameError),
     #[error("{0}")]
     Login(#[from] LoginError),
-    #[error("no answer within {0:?}")]
+    #[error("no response within {0:?}")]
     Timeout(Duration),
     #[error("the other node does not support {0}")]
     Unsupported(String),

@@ -85,7 +85,7 @@ fn credentials(config: &BrokerConfig, listener: &str, mechanism: &str) -> io::Re
         let missing = || {
             let scope = format!("listener.name.{listener}.{mechanism}").to_ascii_lowercase();
             tls::invalid(format!(
-                "{scope}.sasl.jaas.config has no {name}, which this node needs to log in"
+                "{scope}.sasl.jaas.config has no {name}, which this node needs to authenticate"
             ))
         };
         options.remove(name).ok_or_else(missing)

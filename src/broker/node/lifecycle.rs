@@ -50,7 +50,8 @@ pub(crate) async fn join(node: &Arc<Node>) -> Result<(), RequestError> {
                 if e.code == ErrorCode::DUPLICATE_BROKER_REGISTRATION && !has_warned && !node.roles().is_controller =>
             {
                 node.log(
-                    "this id is registered already; waiting for its session to end, unless another broker uses it",
+                    "this id is already registered; waiting for the old session to expire. Check that no \
+                     other broker uses the id",
                 );
                 has_warned = true;
             }

@@ -86,9 +86,9 @@ fn waiting_line(voters: usize, missing: &[(Peer, String)]) -> String {
     };
     let names = missing.iter().map(name).collect::<Vec<_>>().join(", ");
     match voters {
-        0 | 1 => format!("waiting for a controller: no answer from {names}"),
+        0 | 1 => format!("waiting for a controller: no response from {names}"),
         _ => format!(
-            "waiting for a quorum of {} of {voters} controllers: no answer from {names}",
+            "waiting for a quorum of {} of {voters} controllers: no response from {names}",
             voters / 2 + 1
         ),
     }

@@ -35,7 +35,9 @@ pub(crate) async fn run(node: Arc<Node>) {
     node.quorum().resign();
 
     if node.quorum().has_failed() {
-        node.log("the metadata log cannot be written, so this node takes no part in the quorum until it restarts");
+        node.log(
+            "the metadata log cannot be written, so this node does not participate in the quorum until it restarts",
+        );
     }
 }
 

@@ -272,7 +272,7 @@ impl Source {
             },
             error => {
                 self.node
-                    .debug(|| format!("{}: the leader answers {}", partition.tp, error.name()));
+                    .debug(|| format!("{}: the leader responded with {}", partition.tp, error.name()));
                 return false;
             }
         };
@@ -280,7 +280,7 @@ impl Source {
             Ok(()) => true,
             Err(e) => {
                 self.node.log(&format!(
-                    "{}: cannot copy from broker {}: {e}",
+                    "{}: cannot replicate from broker {}: {e}",
                     partition.tp, self.leader
                 ));
                 false

@@ -142,7 +142,7 @@ impl ReplicaManager {
             ))
         };
         if cfg!(windows) && topic.split_once('.').is_some_and(|(start, _)| is_device(start)) {
-            return refuse("begins with the name of a device of Windows.".to_owned());
+            return refuse("begins with a reserved Windows device name.".to_owned());
         }
         if self
             .dirs()

@@ -33,7 +33,7 @@ pub fn journal() -> CliResult<Option<Journal>> {
     match base.or_else(|| variable("LOCALAPPDATA")) {
         Some(base) => Ok(Some(Journal::at(base.join("kt/journal")))),
         None => Err(CliError::failed(format!(
-            "there is no place for the journal; set HOME or {JOURNAL_VARIABLE}"
+            "cannot choose a directory for the journal; set HOME or {JOURNAL_VARIABLE}"
         ))),
     }
 }

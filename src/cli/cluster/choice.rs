@@ -210,7 +210,7 @@ impl Choice {
             if !ui.common.has(opts::YES) {
                 protection::check(&self.connect)?;
             }
-            shutdown::report_progress(|| "a part of the work may be done".to_owned());
+            shutdown::report_progress(|| "some changes may have been made".to_owned());
             let asks = ui.can_ask() && !ui.common.has(opts::YES);
             ui.changes
                 .gate(self.origin())

@@ -142,7 +142,7 @@ fn read(path: &Path) -> CliResult<String> {
 /// # Errors
 /// The file cannot be read or written, or `change` fails.
 pub fn edit(change: impl FnOnce(&Contexts, &mut Table) -> CliResult) -> CliResult {
-    let no_place = || CliError::failed("no place for the contexts file: set KT_CONFIG or HOME");
+    let no_place = || CliError::failed("cannot choose a directory for the contexts file: set KT_CONFIG or HOME");
     let path = Contexts::path().ok_or_else(no_place)?;
     // Keep a symbolic link to the file.
     let path = path.canonicalize().unwrap_or(path);

@@ -131,9 +131,7 @@ impl Translation<'_> {
             return Ok(());
         };
         let [Some(name), Some(password)] = pair else {
-            return Err(CliError::failed(
-                "sasl.username and sasl.password go together; set both",
-            ));
+            return Err(CliError::failed("sasl.username and sasl.password must both be set"));
         };
         let module = match self.props.get("sasl.mechanism").map(str::trim) {
             Some("PLAIN") => "plain.PlainLoginModule",
@@ -225,7 +223,7 @@ fn pem(key: &str, text: Option<String>, file: Option<String>) -> CliResult<Strin
             kt_formats::text::read_settings(file.trim()).map_err(|e| CliError::failed(format!("{key}: {file}: {e}")))
         }
         (None, None) => Err(CliError::failed(format!(
-            "{key} is missing: a client's certificate and its key go together"
+            "{key} is missing: mTLS needs both the client's certificate and its key"
         ))),
     }
 }

@@ -283,9 +283,9 @@ fn describe(changes: &Changes) -> String {
     let requests = |n: u64| count(usize::try_from(n).unwrap_or(usize::MAX), "request");
     match (changes.answered(), changes.unanswered()) {
         (0, 0) => "nothing was changed".to_owned(),
-        (done, 0) => format!("the cluster has answered {} for changes", requests(done)),
+        (done, 0) => format!("the cluster has responded to {} for changes", requests(done)),
         (done, open) => format!(
-            "the cluster has answered {} for changes; {} without an answer may still take effect",
+            "the cluster has responded to {} for changes; {} without a response may still take effect",
             requests(done),
             requests(open)
         ),

@@ -94,7 +94,8 @@ impl Connect {
             (None, None) => super::default_url(URL_VARIABLE, DEFAULT_URL)?,
             (None, Some(name)) => {
                 return Err(CliError::failed(format!(
-                    "context '{name}' names no Connect workers; use --connect-url, or 'kt context edit {} --property {URL}=URL'",
+                    "context '{name}' has no Connect URL; use --connect-url, \
+                     or 'kt context edit {} --property {URL}=URL'",
                     shell_word(name)
                 )));
             }
@@ -131,7 +132,7 @@ impl Connect {
         if steps.is_empty() {
             return Ok(Vec::new());
         }
-        shutdown::report_progress(|| "a part of the work may be done".to_owned());
+        shutdown::report_progress(|| "some changes may have been made".to_owned());
         let apply = |gate: Option<&Gate>| Step::apply_all(steps.iter().copied(), &self.workers, gate);
         let Some(admin) = admin else {
             return Ok(apply(self.gate(ui)?.as_deref()));

@@ -125,7 +125,7 @@ pub static HOLDINGS: Shape = Shape {
             "all that the source had at this time is accounted for; null if unknown",
         )
         .above_if_narrow(),
-        table::list("with", "what went along with the records").above_if_narrow(),
+        table::list("with", "what was backed up in addition to the records").above_if_narrow(),
         table::boolean("encrypted", "whether all its files are").above_if_narrow(),
     ],
 };
@@ -276,7 +276,9 @@ async fn prune(ui: &mut Ui, which: Which, age: Duration, is_dry_run: bool, is_ag
     ui.announce(|ui| sheet.print(ui))?;
     if !plan.spared.is_empty() {
         let topics = waits::list("topic", &plan.spared);
-        ui.print_err(&format!("leaving out {topics}, whose old records may be the current ones of their keys; --topic prunes them all the same"))?;
+        ui.print_err(&format!(
+            "skipping {topics}, whose old records may be the current ones of their keys; --topic prunes them anyway"
+        ))?;
     }
     if is_dry_run {
         return ui.print_err("dry run: nothing was changed");

@@ -58,7 +58,7 @@ const LEADERS: Column = table::number(
     "leaders",
     "partitions that it leads, of the topics that you can describe",
 );
-const REPLICAS: Column = table::number("replicas", "replicas that it has, likewise");
+const REPLICAS: Column = table::number("replicas", "replicas that it has, of the same topics");
 
 static BROKERS: Shape = Shape {
     action: "--list",

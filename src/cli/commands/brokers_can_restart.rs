@@ -51,7 +51,7 @@ static OBSTACLES: Shape = Shape {
             "offline, below-min-isr or quorum; unknown for what could not be checked",
         ),
         table::text("topic", "the topic, null for the controller quorum"),
-        table::number("partition", "the partition, likewise"),
+        table::number("partition", "the partition, null if the topic is null"),
         table::list("remaining", "the replicas or controllers that would stay in sync"),
         table::number("needed", "min.insync.replicas, or the majority of the controllers"),
         table::text("advice", "what would make the restart safe, or why that is not known").below_if_narrow(),

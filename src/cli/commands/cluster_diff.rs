@@ -53,7 +53,7 @@ static DIFFERENCES: Shape = Shape {
         table::text("resource", "the topic, or what else the setting belongs to"),
         table::text("name", "name of the setting, or why it could not be compared"),
         table::text("a", "its value in the first cluster, null if it is missing"),
-        table::text("b", "its value in the second cluster, likewise"),
+        table::text("b", "its value in the second cluster, null if it is missing"),
         table::list("default_in", "where the value is a default: a, b, both or neither"),
     ],
 };

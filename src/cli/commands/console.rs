@@ -155,7 +155,7 @@ fn clusters(ui: &mut Ui, server: &ServerArgs) -> CliResult<Vec<Cluster>> {
         match choice.and_then(|choice| cluster(&choice, &contexts, server.has_yes())) {
             Ok(other) if all.iter().any(|known| known.name == other.name) => {}
             Ok(other) => all.push(other),
-            Err(e) => ui.print_err(&format!("leaving out context '{name}': {}", e.plain_text()))?,
+            Err(e) => ui.print_err(&format!("skipping context '{name}': {}", e.plain_text()))?,
         }
     }
     match all.is_empty() {

@@ -118,7 +118,7 @@ fn translate(given: &Parsed) -> CliResult<Parsed> {
             Ok(_) if given.has(opt::PARTITION) => p.set(console::OFFSET, text(offset)),
             Ok(_) => {
                 return Err(CliError::usage(
-                    "each partition has its own offsets; say which one with --partition",
+                    "each partition has its own offsets; choose one with --partition",
                 ));
             }
             Err(_) => {

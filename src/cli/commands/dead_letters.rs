@@ -67,9 +67,9 @@ static GROUPS: Shape = Shape {
     columns: &[
         table::text(
             "origin",
-            "the topic that the letters came from, null if no header tells",
+            "the topic that the records came from, null if no header names it",
         ),
-        table::number("count", "number of letters"),
+        table::number("count", "number of dead-letter records"),
         table::text(
             "state",
             "waiting, resent, unconfirmed, unknown, no-origin, bad-origin, no-copy, exhausted, duplicate or superseded, unchecked",
@@ -79,19 +79,19 @@ static GROUPS: Shape = Shape {
         table::text("exception", "the class of the cause").below_if_narrow(),
         table::text(
             "message",
-            "that of one letter; the others differ only in words with digits",
+            "the message of one record; the others differ only in words with digits",
         )
         .below_if_narrow(),
-        table::text("writer", "the framework whose headers that letter has"),
-        table::number("partition", "where that letter is"),
-        table::number("offset", "where that letter is"),
+        table::text("writer", "the framework whose headers that record has"),
+        table::number("partition", "where that record is"),
+        table::number("offset", "where that record is"),
     ],
 };
 
 static RESENT: Shape = Shape {
     action: "--resend",
     columns: &[
-        table::text("origin", "the topic that letters go back to"),
+        table::text("origin", "the topic that the records are replayed to"),
         table::number("planned", "how many were waiting or unconfirmed"),
         table::number("sent", "how many have arrived, null in a dry run"),
     ],

@@ -51,7 +51,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let mut paths = args.dir.iter().flat_map(|dir| FILES.map(|name| dir.join(name)));
     if let Some(path) = paths.find(|path| !args.force && path.exists()) {
         return Err(CliError::failed(format!(
-            "{} exists already; --force replaces it",
+            "{} already exists; --force replaces it",
             path.display()
         )));
     }

@@ -49,7 +49,7 @@ static CAUSES: Shape = Shape {
             "such as no-members or stuck-record; unknown for what could not be checked",
         ),
         table::text("topic", "the topic, null if it concerns the whole group"),
-        table::number("partition", "the partition, likewise"),
+        table::number("partition", "the partition, null if the topic is null"),
         table::text("evidence", "what kt has seen"),
         table::object(
             "record",

@@ -29,11 +29,11 @@ pub static ENTRIES: Shape = Shape {
         table::text("command", "the command, without its options"),
         table::text(
             "status",
-            "done, unconfirmed if the command got no answer, undone, or final if nothing can come back",
+            "done, unconfirmed if the command got no response, undone, or final if nothing can be restored",
         ),
         table::number("changes", "how many things it changed"),
         table::text("summary", "the first of them").below_if_narrow(),
-        table::text("user", "who made it: a login of this machine, or of a team's console").above_if_narrow(),
+        table::text("user", "who made it: a user of this machine, or of a team's console").above_if_narrow(),
     ],
 };
 

@@ -144,10 +144,10 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             Plan::of(proposal.moves.iter().map(Move::change))
                 .apply_all(&admin)
                 .await?;
-            ui.print_err("the moves have started; 'kt reassign-partitions list' shows how far they are")
+            ui.print_err("the moves have started; 'kt reassign-partitions list' shows their progress")
         }
         None if ui.wants_data() || p.has(opt::SNAPSHOT) => Ok(()),
-        None => ui.print_err("nothing was changed; --execute --wait does it, and -o table lists the moves"),
+        None => ui.print_err("nothing was changed; --execute --wait runs the plan, and -o table lists the moves"),
     }
 }
 

@@ -54,8 +54,8 @@ pub(super) static QUOTAS: Shape = Shape {
     action: "--list",
     columns: &[
         table::text("user", "name of the user, <default> for the default"),
-        table::text("client_id", "client id, likewise"),
-        table::text("ip", "IP address, likewise"),
+        table::text("client_id", "client id, <default> for the default"),
+        table::text("ip", "IP address, <default> for the default"),
         table::text("name", "name of the quota"),
         table::number("value", "the quota"),
     ],
@@ -82,7 +82,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 
     if entity.0.is_empty() {
         return Err(CliError::usage(
-            "say whose quota it is, with --user, --client-id or --ip",
+            "specify the quota's entity with --user, --client-id or --ip",
         ));
     }
     let admin = nouns::connect(ui, options, true).await?;

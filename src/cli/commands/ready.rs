@@ -174,7 +174,7 @@ async fn round_trip(
         create(&admin, &topic).await?;
         send_and_read(connect, servers, &topic).await
     };
-    let left = format!("the topic {topic} may be left");
+    let left = format!("the topic {topic} may not have been deleted");
     shutdown::report_progress(move || left.clone());
     let done = tokio::select! {
         done = tokio::time::timeout_at(deadline, trip) => done,

@@ -154,7 +154,7 @@ fn plan_connectors(
 fn check_open(journal: &Journal, entry: &Entry, args: &Args) -> CliResult {
     let (id, command) = (entry.id, &entry.origin.command);
     if entry.status == Status::Undone {
-        return Err(CliError::failed(format!("change {id} is undone already")));
+        return Err(CliError::failed(format!("change {id} has already been undone")));
     }
     let Some(lost) = entry.edits.iter().map(Edit::loss).collect::<Option<Vec<_>>>() else {
         return Ok(());
@@ -188,7 +188,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     }
     if let Some(reader) = &reader {
         (undo, unchecked) = ui
-            .waiting("reading what is there now", Undo::of(reader, &journal, &recorded))
+            .waiting("reading the current state", Undo::of(reader, &journal, &recorded))
             .await?;
         planned.extend(undo.plans.rehearse(reader).await);
         course = Course::of(reader, survey::moves_to(reader, &undo.moves).await?).await?;

@@ -144,7 +144,7 @@ fn exit_codes(name: &str) -> [&'static str; 2] {
         }
         "chaos" => [
             "Every scenario that applies has fired, and the guarantee held.",
-            "There is a finding, or a scenario could not be judged.",
+            "There is a finding, or a scenario could not be evaluated.",
         ],
         "dev" => [
             "The command succeeded. Any other exit code of it is passed on, too.",

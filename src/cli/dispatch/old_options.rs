@@ -50,7 +50,7 @@ const OPTIONS: &[(&str, &[&str], Fate)] = &[
     ("new-producer", &[PRODUCER], Ignored(Arity::Flag)),
     ("num-fetch-threads", &[CONSUMER_PERF], Ignored(Arity::Required)),
     ("offsets", &["kafka-get-offsets"], Ignored(Arity::Required)),
-    ("old-producer", &[PRODUCER], Gone("there is only one producer. Leave the option out")),
+    ("old-producer", &[PRODUCER], Gone("there is only one producer. Omit the option")),
     ("queue-enqueuetimeout-ms", &[PRODUCER], Gone("use --max-block-ms")),
     ("queue-size", &[PRODUCER], Gone("use --max-memory-bytes, which counts bytes and not records")),
     ("threads", &[CONSUMER_PERF], Ignored(Arity::Required)),

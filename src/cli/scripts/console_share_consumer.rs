@@ -60,7 +60,7 @@ crate::options! {
     MAX_MESSAGES = Opt::value("max-messages", "Integer: num_messages").help("Exit after this many records."),
     PROPERTY = Opt::value("property", "String: prop").deprecated().help("Same as --formatter-property, which replaces it."),
     REJECT = Opt::flag("reject").help("Reject the records: the group does not deliver them again."),
-    REJECT_MESSAGE_ON_ERROR = Opt::flag("reject-message-on-error").help("Reject records that cannot be printed, and go on."),
+    REJECT_MESSAGE_ON_ERROR = Opt::flag("reject-message-on-error").help("Reject records that cannot be printed, and continue."),
     RELEASE = Opt::flag("release").help("Release the records: the group delivers them again."),
     TIMEOUT_MS = Opt::value("timeout-ms", "Integer: timeout_ms").help("Exit if no record arrives for this long, in ms."),
     TOPIC = Opt::value("topic", "String: topic").help("Topic to read."),

@@ -74,8 +74,8 @@ crate::options! {
 static TOKENS: Shape = Shape {
     action: "--describe",
     columns: &[
-        table::text("token_id", "id of the token, the user name to log in with"),
-        table::text("hmac", "secret of the token, the password to log in with"),
+        table::text("token_id", "id of the token, the user name to authenticate with"),
+        table::text("hmac", "secret of the token, the password to authenticate with"),
         table::text("owner", "who the token is for"),
         table::text("requester", "who created it"),
         table::list("renewers", "who else may renew it"),

@@ -88,7 +88,7 @@ async fn list(ui: &mut Ui, target: &Target) -> CliResult<Vec<GroupListing>> {
         .map_err(|_| {
             ApiError::with_class(
                 "java.util.concurrent.TimeoutException",
-                ui.worded("null", "no answer in time"),
+                ui.worded("null", "no response in time"),
             )
         })??
         .all()?;

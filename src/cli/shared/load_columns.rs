@@ -16,7 +16,7 @@ pub static LOAD: Shape = Shape {
     action: "with kt.jmx.port, in addition",
     columns: &[
         table::number("bytes_in_per_sec", "bytes from producers, averaged over a minute"),
-        table::number("bytes_out_per_sec", "bytes to consumers, likewise"),
+        table::number("bytes_out_per_sec", "bytes to consumers, averaged over a minute"),
         table::number("produce_p99_ms", "99th percentile of the time of Produce requests"),
         table::number(
             "fetch_p99_ms",

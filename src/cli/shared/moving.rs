@@ -32,7 +32,7 @@ pub const WAIT: &Opt = &Opt::optional("wait", "DURATION").extension().help(
      long to wait for a cluster that does not respond (10s by default).",
 );
 
-pub const BYTES_LEFT: Column = table::number("bytes_left", "what is still to be copied, if the brokers tell");
+pub const BYTES_LEFT: Column = table::number("bytes_left", "what is still to be copied, if the brokers report it");
 pub const PERCENT: Column = table::number("percent", "how much has been copied");
 
 /// How often the progress is printed where there is no terminal for bars.

@@ -47,7 +47,7 @@ impl TopicFilter {
         Ok(selected)
     }
 
-    #[deprecated = "use `try_allows`, which tells a pattern that gives up from one that does not match"]
+    #[deprecated = "use `try_allows`, which distinguishes a pattern that gives up from one that does not match"]
     pub fn allows(&self, topic: &str, exclude_internal: bool) -> bool {
         self.try_allows(topic, exclude_internal).unwrap_or(false)
     }

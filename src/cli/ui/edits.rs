@@ -25,7 +25,10 @@ pub static EDITS: Shape = Shape {
             "before",
             "the old value, null if there was none, '(secret)' or '(unknown)'",
         ),
-        table::any("after", "the new value, likewise"),
+        table::any(
+            "after",
+            "the new value, null if there is none, '(secret)' or '(unknown)'",
+        ),
         table::ERROR,
     ],
 };

@@ -418,9 +418,7 @@ impl Ui {
     fn check_jq(&self) -> CliResult {
         match self.out.jq.is_none() || matches!(self.format, Some(Format::Json | Format::Jsonl)) {
             true => Ok(()),
-            false => Err(CliError::usage(
-                "--jq reads JSON; use -o json or -o jsonl, or leave -o out",
-            )),
+            false => Err(CliError::usage("--jq reads JSON; use -o json or -o jsonl, or omit -o")),
         }
     }
 }

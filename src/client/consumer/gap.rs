@@ -54,7 +54,7 @@ impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const RECREATED: &str = "the topic was deleted and created again";
         match self {
-            Self::Partitions { all, why } => write!(f, "leaving out {}: {why}", waits::list("partition", all)),
+            Self::Partitions { all, why } => write!(f, "skipping {}: {why}", waits::list("partition", all)),
             Self::Offsets {
                 partition,
                 offsets,
@@ -62,8 +62,8 @@ impl fmt::Display for Gap {
             } => {
                 let (first, last) = (offsets.start, offsets.end - 1);
                 match first == last {
-                    true => write!(f, "leaving out offset {first} of partition {partition}: ")?,
-                    false => write!(f, "leaving out offsets {first} to {last} of partition {partition}: ")?,
+                    true => write!(f, "skipping offset {first} of partition {partition}: ")?,
+                    false => write!(f, "skipping offsets {first} to {last} of partition {partition}: ")?,
                 }
                 match cause {
                     Cause::Deleted => write!(f, "offset {first} has been deleted, for example by retention"),
@@ -75,11 +75,11 @@ impl fmt::Display for Gap {
             Self::Rewound { partition, from, to } => {
                 write!(
                     f,
-                    "going on at offset {to} of partition {partition}: its log does not reach offset {from}"
+                    "resuming at offset {to} of partition {partition}: its log does not reach offset {from}"
                 )
             }
             Self::Recreated { partition, offset } => {
-                write!(f, "going on at offset {offset} of partition {partition}: {RECREATED}")
+                write!(f, "resuming at offset {offset} of partition {partition}: {RECREATED}")
             }
         }
     }

@@ -225,9 +225,9 @@ impl Ledger {
             }
             (Policy::SkipNothing, _) => "reading from the start",
             (Policy::AsKafka, ChangeKind::Recreated) => {
-                "going on at the old offsets, as Kafka's consumer does, so its first records may be left out"
+                "resuming at the old offsets, as Kafka's consumer does, so its first records may be skipped"
             }
-            (Policy::AsKafka, _) => "starting where auto.offset.reset says, so the first records may be left out",
+            (Policy::AsKafka, _) => "starting where auto.offset.reset says, so the first records may be skipped",
         };
         format!("{what}; {then}")
     }

@@ -325,7 +325,7 @@ impl Conn {
 
         let opened = match tokio::time::timeout(settings.request_timeout, opening).await {
             Ok(opened) => opened,
-            Err(_) => Err(ApiError::disconnected(format!("{address} did not answer in time"))),
+            Err(_) => Err(ApiError::disconnected(format!("{address} did not respond in time"))),
         };
 
         match &opened {

@@ -88,7 +88,7 @@ impl Finding {
             Finding::Up(_) => Vec::new(),
             Finding::Down(answers) => lines(answers),
             Finding::BrokersUnreachable { server, brokers, .. } => {
-                let first = format!("{server}: answers, but the brokers that it advertises do not");
+                let first = format!("{server}: responds, but the brokers that it advertises do not");
                 std::iter::once(first).chain(lines(brokers)).collect()
             }
         }
@@ -115,9 +115,9 @@ impl fmt::Display for Refusal {
             Refusal::InvalidName => "not a valid host name",
             Refusal::Unresolved => "the host name does not resolve",
             Refusal::Refused => "connection refused",
-            Refusal::Silent { connected: false } => "no answer",
-            Refusal::Silent { connected: true } => "accepts connections, but does not answer",
-            Refusal::HungUp => "closes connections without an answer",
+            Refusal::Silent { connected: false } => "no response",
+            Refusal::Silent { connected: true } => "accepts connections, but does not respond",
+            Refusal::HungUp => "closes connections without a response",
             Refusal::NoBrokers => "is starting and does not know any brokers yet",
             Refusal::Expects(SecurityProtocol::Plaintext, _) => "the port expects neither TLS nor SASL",
             Refusal::Expects(SecurityProtocol::Ssl, _) => "the port expects TLS",
@@ -365,7 +365,7 @@ mod tests {
         let closed = closed_port().await;
         let finding = survey(&format!("{address},127.0.0.1:{closed},a..b:1")).await;
         let expected = [
-            format!("{address}: accepts connections, but does not answer"),
+            format!("{address}: accepts connections, but does not respond"),
             format!("127.0.0.1:{closed}: connection refused"),
             "a..b:1: not a valid host name".to_owned(),
         ];
@@ -398,7 +398,7 @@ mod tests {
         let port = serve(None, script).await;
         let finding = survey(&format!("127.0.0.1:{port}")).await;
         let expected = [
-            format!("127.0.0.1:{port}: answers, but the brokers that it advertises do not"),
+            format!("127.0.0.1:{port}: responds, but the brokers that it advertises do not"),
             format!("127.0.0.1:{closed}: connection refused"),
         ];
         assert_eq!(finding.lines(), expected);

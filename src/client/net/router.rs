@@ -348,7 +348,7 @@ impl Router {
     ) -> Result<(), ApiError> {
         self.check_online()?;
         if is_change(api.key) && self.is_read_only {
-            let text = format!("{} would change the cluster, but this client may only read", spec.name);
+            let text = format!("{} would change the cluster, but this client is read-only", spec.name);
             return Err(ApiError::with_class("java.lang.IllegalStateException", text));
         }
         let mut attempts = Attempts::new(self, spec);
@@ -395,7 +395,7 @@ impl Router {
         } else {
             ""
         };
-        wait.set(|| waits::broker(node), || format!("no answer to {}{hint}", spec.name));
+        wait.set(|| waits::broker(node), || format!("no response to {}{hint}", spec.name));
 
         let timeouts = self.timeouts(spec);
         let check = self.nodes.check(&connected, timeouts);
@@ -454,7 +454,7 @@ impl Router {
         match (spec.target, candidates.first()) {
             // If none answers, the whole cluster is away, which `reach` reports.
             (Target::Any, _) => wait.clear(),
-            (_, Some(node)) => wait.set(|| waits::broker(node), || "it does not answer".to_owned()),
+            (_, Some(node)) => wait.set(|| waits::broker(node), || "it does not respond".to_owned()),
             (Target::Controller, None) => wait.set(|| "the controller".to_owned(), || "there is none".to_owned()),
             (Target::Node(id), None) => wait.set(|| format!("broker {id}"), || waits::obstacle(&no_assignment())),
         }

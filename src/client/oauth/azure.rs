@@ -299,7 +299,7 @@ impl Entra {
                 )
             }
         };
-        serde_json::from_str(&answer?).map_err(|_| "the metadata service does not answer with JSON".to_owned())
+        serde_json::from_str(&answer?).map_err(|_| "the metadata service does not respond with JSON".to_owned())
     }
 
     fn ask_az(&self) -> Result<Value, String> {

@@ -137,7 +137,7 @@ fn of_provider(provider: &impl ProvideCredential<Credential = Credential>, conte
     Ok(Token {
         value: token.access_token,
         principal: signer_email.unwrap_or_default(),
-        expires_ms: token.expires_at.ok_or("the token has no time of expiry")?.as_second() * 1000,
+        expires_ms: token.expires_at.ok_or("the token has no expiry time")?.as_second() * 1000,
     })
 }
 

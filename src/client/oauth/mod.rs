@@ -30,7 +30,7 @@ fn token_in(answer: &Value) -> Result<Token, String> {
         .iter()
         .find_map(|name| answer[name].as_str());
     let value = value.filter(|value| !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic()));
-    let value = value.ok_or("the answer is neither one token, nor JSON with an access_token")?;
+    let value = value.ok_or("the response is neither a single token, nor JSON with an access_token")?;
     let number = |name: &str| answer[name].as_i64().or_else(|| answer[name].as_str()?.parse().ok());
     let from_now = (now_ms() / 1000).saturating_add(number("expires_in").unwrap_or(ASSUMED_SECONDS));
     Ok(parse_jwt(value).unwrap_or_else(|_| Token {

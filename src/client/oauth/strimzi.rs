@@ -198,7 +198,7 @@ impl Request {
 
 fn missing(options: &str) -> ApiError {
     ApiError::config(format!(
-        "Strimzi's login needs {options} among the options in sasl.jaas.config"
+        "Strimzi's OAuth authentication needs {options} among the options in sasl.jaas.config"
     ))
 }
 

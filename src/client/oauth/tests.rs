@@ -331,7 +331,8 @@ fn strimzis_options_choose_the_grant() {
     }
     let e = strimzi(&issuer(&[]), "", &[]).unwrap_err();
     assert!(
-        e.text().starts_with("Strimzi's login needs oauth.client.secret, "),
+        e.text()
+            .starts_with("Strimzi's OAuth authentication needs oauth.client.secret, "),
         "{e}"
     );
 }

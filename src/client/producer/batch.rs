@@ -116,7 +116,7 @@ impl Batch {
 }
 
 fn cut_off() -> RecordError {
-    RecordError::Corrupt("a batch is cut off".to_owned())
+    RecordError::Corrupt("a batch is truncated".to_owned())
 }
 
 pub(super) fn parse(bytes: &[u8]) -> Result<record::Batch<'_>, RecordError> {

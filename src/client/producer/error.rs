@@ -20,7 +20,7 @@ pub enum Error {
         limit: usize,
     },
     /// `cause` is the last obstacle. The records may have been written.
-    #[error("partition {partition} takes no records: {}", waits::obstacle(.cause))]
+    #[error("partition {partition} does not accept records: {}", waits::obstacle(.cause))]
     TimedOut { partition: TopicPartition, cause: ApiError },
     #[error("topic {0} does not exist")]
     NoTopic(Arc<str>),

@@ -111,7 +111,7 @@ pub(crate) fn ask_machine(url: &str, (header, value): (&str, &str)) -> std::resu
     let response = pollster::block_on(System.http_send(request)).map_err(|e| e.to_string())?;
     match response.status() {
         status if status.is_success() => Ok(String::from_utf8_lossy(response.body()).trim().to_owned()),
-        status => Err(format!("the metadata service answers {status}")),
+        status => Err(format!("the metadata service responded with {status}")),
     }
 }
 
@@ -242,7 +242,7 @@ impl CryptoProvider for System {
     fn rsa_pkcs1v15_sha256_sign(&self, pem: &[u8], message: &[u8]) -> Result<Vec<u8>> {
         let key =
             tls::private_key(&String::from_utf8_lossy(pem), None).map_err(|e| Error::config_invalid(e.with_cause()))?;
-        sign_rs256(&key, message).ok_or_else(|| Error::config_invalid("the private key is not one for RSA"))
+        sign_rs256(&key, message).ok_or_else(|| Error::config_invalid("the private key is not an RSA key"))
     }
 
     fn hmac_sha1(&self, key: &[u8], input: &[u8]) -> Result<[u8; 20]> {

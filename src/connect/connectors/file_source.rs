@@ -182,9 +182,7 @@ impl Task {
                 self.position = fingerprint.end;
                 return Ok(Input::File(file));
             }
-            tracing::warn!(
-                "{name} was rotated or truncated, and what was unread of it is gone; reading it from its start"
-            );
+            tracing::warn!("{name} was rotated or truncated, and its unread lines are lost; reading it from its start");
             (self.position, self.fingerprint) = (0, None);
         }
         if found.len() < self.position {

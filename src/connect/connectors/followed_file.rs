@@ -249,7 +249,7 @@ impl FollowedFile {
             return Ok(Found::Bytes(Vec::new()));
         }
         let (next, path) = (Self::open(&self.path, 0)?, self.path.display());
-        tracing::warn!("{path} was truncated, and what was unread of it is gone; reading it from its start");
+        tracing::warn!("{path} was truncated, and its unread lines are lost; reading it from its start");
         Ok(Found::End(Box::new(next)))
     }
 }

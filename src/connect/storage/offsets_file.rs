@@ -29,7 +29,7 @@ pub(super) fn load(path: &Path) -> Result<Entries, ApiError> {
         Err(e) => Err(fail(&e.to_string())),
         Ok(bytes) if bytes.is_empty() => Ok(Entries::new()),
         Ok(bytes) => decode(&bytes).ok_or_else(|| {
-            fail("it is damaged, or not a worker's; correct offset.storage.file.filename, or delete it to start anew")
+            fail("it is damaged, or not a worker's; correct offset.storage.file.filename, or delete it to start over")
         }),
     }
 }

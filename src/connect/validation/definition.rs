@@ -50,7 +50,7 @@ pub(crate) fn common() -> Vec<Key> {
             .group(ERRORS, 3, Width::Short, "Error Tolerance").default("none").valid(Valid::OneOf(&["none", "all"])),
         Key::new("errors.log.enable", Boolean, Medium, "Whether each bad record is logged.")
             .group(ERRORS, 4, Width::Short, "Log Errors").default("false"),
-        Key::new("errors.log.include.messages", Boolean, Medium, "Whether the log tells where the record is.")
+        Key::new("errors.log.include.messages", Boolean, Medium, "Whether the log reports where the record is.")
             .group(ERRORS, 5, Width::Short, "Log Error Details").default("false"),
     ]);
     keys
@@ -67,7 +67,7 @@ fn of_sinks() -> [Key; 5] {
             .group(ERRORS, 6, Width::Medium, "Dead Letter Queue Topic Name").default(""),
         Key::new("errors.deadletterqueue.topic.replication.factor", Short, Medium, "For creating that topic.")
             .group(ERRORS, 7, Width::Medium, "Dead Letter Queue Topic Replication Factor").default("3"),
-        Key::new("errors.deadletterqueue.context.headers.enable", Boolean, Medium, "Whether headers tell what failed.")
+        Key::new("errors.deadletterqueue.context.headers.enable", Boolean, Medium, "Whether headers describe what failed.")
             .group(ERRORS, 8, Width::Medium, "Enable Error Context Headers").default("false"),
     ]
 }

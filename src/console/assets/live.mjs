@@ -68,7 +68,7 @@ async function refresh() {
     tell("");
   } catch {
     if (signal.aborted) return;
-    tell("The console does not answer, so this page is out of date.");
+    tell("The console does not respond, so this page is out of date.");
   }
   schedule();
 }

@@ -17,7 +17,7 @@ async function toggle(row) {
     const failure = page.querySelector("h1")?.textContent ?? "The record cannot be read.";
     cell.replaceChildren(page.querySelector(".record") ?? page.querySelector(".cause") ?? failure);
   } catch {
-    cell.textContent = "The console does not answer.";
+    cell.textContent = "The console does not respond.";
   }
 }
 

@@ -115,7 +115,7 @@ export function search(results) {
     source.onmessage = ({ data }) => take(JSON.parse(data));
     // The browser would start again from the same place, and repeat rows.
     source.onerror = () => {
-      note("The search was cut off: the console or its cluster does not answer.", "bad");
+      note("The search was cut off: the console or its cluster does not respond.", "bad");
       stop();
     };
     show();

@@ -101,7 +101,7 @@ pub(super) fn add(visit: &Visit) -> Result<Proposal, Failure> {
 }
 
 fn parse(json: &str) -> Result<AclBinding, Failure> {
-    serde_json::from_str(json).map_err(|e| Failure::invalid(format!("That is no ACL: {e}")))
+    serde_json::from_str(json).map_err(|e| Failure::invalid(format!("That is not a valid ACL: {e}")))
 }
 
 pub(super) fn remove(visit: &Visit) -> Result<Proposal, Failure> {

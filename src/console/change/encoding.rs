@@ -55,7 +55,8 @@ pub async fn encode(visit: &Visit, topic: &str, part: &str, text: Option<&str>) 
     }
     if part == "value" && names_schemas(visit, topic).await == Some(true) {
         return Err(Failure::invalid(format!(
-            "The newest values of {topic} name a schema, but the console knows no subject {subject}. To send text all the same, tick the box."
+            "The newest values of {topic} name a schema, but the console knows no subject {subject}. To send \
+             text anyway, tick the box."
         )));
     }
     Ok((Some(text.into()), None))

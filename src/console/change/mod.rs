@@ -254,7 +254,7 @@ pub async fn apply(visit: &Visit, page: &str) -> Result<Answer, Failure> {
     let body = html! {
         @if failures.is_empty() { (parts::notice(Tone::Good, "Done.")) }
         @for failure in failures.iter().take(20) { (parts::notice(Tone::Bad, failure)) }
-        @if is_unsure { (parts::notice(Tone::Warn, "The cluster did not answer, so the change may still take effect.")) }
+        @if is_unsure { (parts::notice(Tone::Warn, "The cluster did not respond, so the change may still take effect.")) }
         @for warning in &done.warnings { (parts::notice(Tone::Warn, warning)) }
         @if !made.is_empty() { (edits("Changes", &made)) }
         div.actions {

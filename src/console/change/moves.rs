@@ -67,7 +67,7 @@ fn goal(visit: &Visit) -> Result<(Goal, Command), Failure> {
                 command.option("replication-factor", factor),
             ))
         }
-        other => Err(Failure::invalid(format!("'{other}' is no goal."))),
+        other => Err(Failure::invalid(format!("'{other}' is not a goal."))),
     }
 }
 

@@ -22,7 +22,7 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
     let entry = recorded.entry.clone();
     let id = entry.id;
     if entry.status == Status::Undone {
-        return Err(Failure::invalid(format!("Change {id} is undone already.")));
+        return Err(Failure::invalid(format!("Change {id} has already been undone.")));
     }
     let (mut undo, mut unchecked) = Undo::of(&admin, journal::journal(visit)?, &recorded).await?;
     if entry

@@ -128,7 +128,7 @@ impl Shared {
             .await
             {
                 Ok(sent) => sent.map_err(|e| e.full_text()),
-                Err(_) => Err("its cluster does not answer".to_owned()),
+                Err(_) => Err("its cluster does not respond".to_owned()),
             },
         };
         written.map_err(|why| {

@@ -140,7 +140,7 @@ impl Config {
     }
 }
 
-const NEEDS_LOGIN: &str = "others can reach this address, so the console needs a login; add [oidc] or [proxy]";
+const NEEDS_LOGIN: &str = "others can reach this address, so the console needs authentication; add [oidc] or [proxy]";
 
 fn has_login(file: &File) -> bool {
     file.oidc.is_some() || file.proxy.is_some()
@@ -192,7 +192,7 @@ fn site(source: &Source, file: &File) -> Result<Site> {
         }
         let own = base_path(url.path())?;
         if !own.is_empty() && base.as_ref().is_some_and(|base| *base != own) {
-            return Err("its path differs from base_path; leave that out");
+            return Err("its path differs from base_path; remove base_path");
         }
         Ok(Site {
             origin: Some(url.origin().ascii_serialization()),
@@ -324,7 +324,7 @@ fn audit(source: &Source, file: &File, clusters: &[Named]) -> Result<Option<(Sin
 }
 
 fn login(source: &Source, file: &File, site: &Site, state: &Text, purpose: Purpose) -> Result<Login> {
-    const NEEDS_ROLE: &str = "nobody would be allowed anything; add a [[role]]";
+    const NEEDS_ROLE: &str = "no user would have any permission; add a [[role]]";
     let dir = || {
         source.parse(state, |name| {
             kt_ops::journal::create_private_dir(&source.beside(name)).map(|()| source.beside(name))
@@ -334,7 +334,7 @@ fn login(source: &Source, file: &File, site: &Site, state: &Text, purpose: Purpo
         (Some(_), Some(proxy), _) => Err(source.line(&proxy.trusted).error("choose between [oidc] and [proxy]")),
         (None, None, Some(role)) => Err(source
             .line(&role.name)
-            .error("roles need a login; add [oidc] or [proxy]")),
+            .error("roles need authentication; add [oidc] or [proxy]")),
         (Some(oidc), _, None) => Err(source.line(&oidc.issuer).error(NEEDS_ROLE)),
         (_, Some(proxy), None) => Err(source.line(&proxy.trusted).error(NEEDS_ROLE)),
         (oidc, proxy, _) if purpose == Purpose::Check => {

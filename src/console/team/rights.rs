@@ -28,7 +28,7 @@ impl Right {
 
     pub fn verb(self) -> &'static str {
         match self {
-            Self::Look => "look at",
+            Self::Look => "view",
             Self::Read => "read the records of",
             Self::Write => "write records to",
             Self::Change => "change",

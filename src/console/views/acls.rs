@@ -30,8 +30,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let command = visit.here(Command::new("acls list"));
     let all = match all_acls(&visit.cluster.admin().await?).await {
         Err(e) if e.code == ErrorCode::SECURITY_DISABLED && !visit.wants_json() => {
-            let advice =
-                html! { "Everybody may do everything until the brokers have an " code { "authorizer.class.name" } "." };
+            let advice = html! { "Every client has all permissions until the brokers have an " code { "authorizer.class.name" } "." };
             return Ok(Page::new("ACLs", parts::empty("This cluster has no authorizer", advice)).command(command));
         }
         all => all?,

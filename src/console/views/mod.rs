@@ -37,7 +37,7 @@ async fn seen(visit: &Visit, is_enough: impl Fn(&Seen) -> bool) -> Result<Seen, 
     let seen = watch.seen(&visit.rights, is_enough).await;
     match visit.wants_json() && seen.round < Some(asked) {
         true => Err(Failure::away(
-            "The cluster does not answer",
+            "The cluster does not respond",
             "the cluster has not been described in time",
         )),
         false => Ok(seen),

@@ -117,7 +117,7 @@ impl Manifest {
             // Names become paths.
             kt_formats::topic_name::validate(name).map_err(|e| damaged(&e))?;
             if stored.partitions.len() != stored.source.partitions.len() {
-                return Err(damaged(&format!("the partitions of {name} do not add up")));
+                return Err(damaged(&format!("the partitions of {name} are inconsistent")));
             }
         }
         Ok(Some((manifest, revision)))

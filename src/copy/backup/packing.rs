@@ -138,7 +138,7 @@ impl Keys {
     /// # Errors
     /// A file is not one of `age-keygen`.
     pub fn read(files: &[PathBuf]) -> Result<Self> {
-        const EXPECTED: &str = "expected a file of age-keygen, with a line AGE-SECRET-KEY-...";
+        const EXPECTED: &str = "expected an identity file from age-keygen, with a line AGE-SECRET-KEY-...";
         let mut keys = Vec::new();
         for path in files {
             let text = kt_formats::text::read_settings_or_windows_1252(path).map_err(about(path))?;
@@ -182,7 +182,7 @@ impl Keys {
             let opened = Decryptor::new_buffered(BufReader::new(&mut parts)).and_then(|part| part.decrypt(keys));
             let mut part = opened.map_err(|e| match e {
                 DecryptError::NoMatchingKeys => {
-                    io::Error::other("it is encrypted to another key; name the file with that one by --identity")
+                    io::Error::other("it is encrypted to another key; pass the file with that key to --identity")
                 }
                 other => io::Error::other(other),
             })?;

@@ -187,8 +187,8 @@ impl Prepared {
         *is_compressed = self.storing.compresses.unwrap_or(*is_compressed || is_new_in_bucket);
         if !self.storing.recipients.is_empty() && self.storing.recipients != *recipients {
             match (&self.revision, recipients.is_empty()) {
-                (Some(_), true) => tell("warning: the files that the backup has already stay unencrypted"),
-                (Some(_), false) => tell("the files that the backup has already still need the earlier keys"),
+                (Some(_), true) => tell("warning: the backup's existing files stay unencrypted"),
+                (Some(_), false) => tell("the backup's existing files still need the earlier keys"),
                 (None, _) => {}
             }
             recipients.clone_from(&self.storing.recipients);

@@ -56,7 +56,7 @@ impl fmt::Display for Damage {
         } = self;
         write!(
             f,
-            "{} is damaged: {flaw}; that costs {} of partition {partition}",
+            "{} is damaged: {flaw}; this affects {} of partition {partition}",
             path.display(),
             in_words(offsets)
         )
@@ -72,7 +72,7 @@ impl Backup {
 
     pub(crate) fn open_blocking(place: Place, keys: Keys) -> Result<Self> {
         let store = place.open()?;
-        let missing = || refused(format!("{place} is no backup: there is no manifest.json in it"));
+        let missing = || refused(format!("{place} is not a backup: there is no manifest.json in it"));
         let (manifest, revision) = Manifest::read(&*store)?.ok_or_else(missing)?;
         Ok(Self {
             place,
@@ -212,7 +212,7 @@ impl Backup {
             }
             if segment.encoding.is_encrypted() && self.keys.is_empty() {
                 return Err(refused(format!(
-                    "{} is encrypted; name the file with its secret key by --identity",
+                    "{} is encrypted; pass the file with its secret key to --identity",
                     self.place
                 )));
             }

@@ -247,7 +247,7 @@ fn safe_moves(
     }
     if !ahead.is_empty() {
         remarks.warnings.push(format!(
-            "warning: group '{group}' is further in {} of the target than in the source, and stays there; if it should read those \
+            "warning: group '{group}' is further ahead in {} of the target than in the source, and keeps its offsets; if it should read those \
              records again, delete its offsets in the target, and run this again",
             waits::list("partition", &ahead)
         ));

@@ -193,13 +193,13 @@ impl History {
             }
             if name == crate::SCHEMAS_TOPIC {
                 return Err(refused(format!(
-                    "topic {name} of the target is that of a schema registry, and more records would replace its \
+                    "topic {name} of the target belongs to a schema registry, and more records would replace its \
                      schemas; exclude it, or name that registry with --to-registry, so that schemas are copied with \
                      their topics"
                 )));
             }
             tell(&format!(
-                "topic {name} of the target has had records before; the copies come after them"
+                "topic {name} of the target has had records before; the copies are appended after them"
             ));
         }
         if !related.is_empty() {
@@ -208,7 +208,7 @@ impl History {
                 &Vec::from_iter(related.iter().map(|index| &copies[*index].name)),
             );
             tell(&format!(
-                "leaving out the records of {names} that another copy has brought to the target, or taken from it"
+                "skipping the records of {names} that another copy has brought to the target, or taken from it"
             ));
         }
         Ok(())

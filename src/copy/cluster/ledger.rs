@@ -317,7 +317,7 @@ impl Ledger {
             };
             match serde_json::from_slice(&line).map_err(|_| unusable("is damaged"))? {
                 Entry::Start { version, .. } if version > VERSION => return Err(unusable("needs a newer kt")),
-                Entry::Start { copy, .. } if copy != self.copy => return Err(unusable("is that of another copy")),
+                Entry::Start { copy, .. } if copy != self.copy => return Err(unusable("belongs to another copy")),
                 entry => state.apply(entry, each),
             }
             line.clear();

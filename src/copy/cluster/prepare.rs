@@ -69,7 +69,8 @@ pub(crate) struct Prepared {
 
 pub(super) fn replaced_timestamps(topic: &str) -> Error {
     refused(format!(
-        "topic {topic} of the target would replace the timestamps; set {TIMESTAMP_TYPE}=CreateTime for the time of the copy"
+        "topic {topic} of the target would replace the timestamps; \
+         set {TIMESTAMP_TYPE}=CreateTime for the duration of the copy"
     ))
 }
 
@@ -82,7 +83,8 @@ fn check(topic: &Topic, target: &TopicDescription, may_grow: bool, tell: &dyn Fn
     }
     if has > needs {
         tell(&format!(
-            "topic {name} has {has} partitions in the target, not {needs}, so producers there put keys elsewhere"
+            "topic {name} has {has} partitions in the target, not {needs}, \
+             so producers there assign keys to different partitions"
         ));
     }
     let may_write = [AclOperation::Write, AclOperation::All]
@@ -305,7 +307,7 @@ impl Prepared {
         }
         if !foreign.is_empty() {
             let keys = waits::list("config", &Vec::from_iter(foreign));
-            tell(&format!("leaving out the {keys}, which the target does not know"));
+            tell(&format!("skipping the {keys}, which the target does not know"));
         }
         self.plans.push(created);
         self.plans.push(grown);

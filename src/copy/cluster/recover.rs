@@ -64,7 +64,7 @@ pub(super) async fn recover(
             if !is_known || header.base_sequence != position.sequence {
                 let (partition, offset) = (&load.partition, header.base_offset);
                 return Err(refused(format!(
-                    "from offset {offset} on, partition {partition} of the target has records of this copy whose note was lost; \
+                    "from offset {offset} on, partition {partition} of the target has records of this copy that are missing from the ledger; \
                      delete the topic there, and run the copy again"
                 )));
             }

@@ -85,15 +85,17 @@ impl Relative {
             relative.recover(&keys, to, tell).await?;
         } else if direction == Direction::Back {
             return Err(refused(format!(
-                "a copy of topic {name} in the other direction is running, so records would go in circles; stop it first"
+                "a copy of topic {name} in the other direction is running, so records would be copied in a loop; \
+                 stop it first"
             )));
         } else if options.selection.filters.is_empty() && options.until.is_none() {
             return Err(refused(format!(
-                "a copy of topic {name} with other options is running already; stop it first"
+                "a copy of topic {name} with other options is already running; stop it first"
             )));
         } else {
             tell(&format!(
-                "warning: a copy of topic {name} with other options is running; what both choose arrives twice"
+                "warning: a copy of topic {name} with other options is running; \
+                 records that both select are copied twice"
             ));
         }
         relative.link(&keys, [from, to]).await?;

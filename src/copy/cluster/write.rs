@@ -213,7 +213,7 @@ impl Writer {
         })?;
         if arrival.known_offset().is_none() {
             return Err(refused(format!(
-                "partition {} of the target has taken a batch without reporting its offset",
+                "partition {} of the target accepted a batch without reporting its offset",
                 part.partition
             )));
         }

@@ -21,7 +21,7 @@ impl Filter {
         };
         let is_admitted = matches(&self.include).and_then(|is_included| Ok(is_included && !matches(&self.exclude)?));
         is_admitted
-            .inspect_err(|why| tracing::warn!("leaving out {name}: {why}"))
+            .inspect_err(|why| tracing::warn!("skipping {name}: {why}"))
             .unwrap_or(false)
     }
 }

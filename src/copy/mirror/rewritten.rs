@@ -43,7 +43,7 @@ impl Rewritten {
             offset: 0,
         };
         for bytes in &load.batches {
-            let batch = Batch::parse(bytes)?.ok_or_else(|| refused("a batch is cut off"))?;
+            let batch = Batch::parse(bytes)?.ok_or_else(|| refused("a batch is truncated"))?;
             let mut records = batch.records()?;
             while let Some(record) = records.next() {
                 let record = record?;

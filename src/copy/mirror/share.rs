@@ -124,7 +124,7 @@ async fn keep_looking(
             Ok(items) => items,
             Err(e) if is_first && !e.is_retriable() => return Err(e),
             Err(e) => {
-                warnings.set(flow, [format!("cannot look for the work of tasks: {e}")]);
+                warnings.set(flow, [format!("cannot determine the tasks' partitions: {e}")]);
                 backoff.wait().await;
                 continue;
             }

@@ -134,7 +134,8 @@ impl<'a> Shift<'a> {
         if !skipped.is_empty() {
             let partitions = waits::list("partition", &skipped);
             tracing::warn!(
-                "{flow}: leaving out what is in {partitions} so far: there is no position, and auto.offset.reset is latest"
+                "{flow}: skipping the existing records of {partitions}: there is no position, \
+                 and auto.offset.reset is latest"
             );
         }
         flow.gauge.assign(

@@ -65,7 +65,7 @@ pub(super) async fn list(flow: &Flow) -> Result<Vec<Listed>> {
         let pulse = trouble::pulse(admin).await;
         pulse.map_err(|e| {
             refused(format!(
-                "cluster {} does not answer: {}",
+                "cluster {} does not respond: {}",
                 side.alias,
                 waits::obstacle(&e)
             ))
@@ -131,7 +131,9 @@ impl<'a> Survey<'a> {
         let wanted = all.filter(|name| self.flow.names.copies(name));
         let (circular, mut names): (Vec<_>, Vec<_>) = wanted.partition(|name| self.flow.is_circular(name));
         self.problems.extend(circular.iter().map(|name| {
-            format!("leaving out topic {name}: another flow would bring its records back, to be copied again; exclude it there")
+            format!(
+                "skipping topic {name}: another flow would bring its records back, to be copied again; exclude it there"
+            )
         }));
         if self.is_one_cluster().await? {
             self.leave_out_own_copies(&mut names)?;

@@ -35,7 +35,7 @@ pub(super) async fn patiently<T>(flow: &Flow, partitions: impl Fn() -> String, w
     if let Ok(done) = tokio::time::timeout(SLOW_WRITE, &mut write).await {
         return done;
     }
-    tracing::warn!("{flow}: waiting for the target to take records of {}", partitions());
+    tracing::warn!("{flow}: waiting for the target to accept records of {}", partitions());
     write.await
 }
 

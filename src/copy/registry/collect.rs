@@ -66,7 +66,9 @@ impl Catalog {
             return Ok(());
         }
         if depth > MAX_DEPTH {
-            return Err(refused(format!("the references of subject {subject} do not end")));
+            return Err(refused(format!(
+                "the references of subject {subject} are circular, or nested too deeply"
+            )));
         }
         for reference in &schema.references {
             self.add(

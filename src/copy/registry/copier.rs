@@ -166,7 +166,7 @@ impl<'a> SchemaCopier<'a> {
     fn warn(&self, topic: &mut Carried, side: Side, what: &str) {
         if !std::mem::replace(&mut topic.sides[side as usize].has_warned, true) {
             (self.route.tell)(&format!(
-                "warning: a {side} of topic {} {what}; such records are copied as they are, and no schema goes along",
+                "warning: a {side} of topic {} {what}; such records are copied as they are, and no schema is copied",
                 topic.name
             ));
         }

@@ -17,7 +17,7 @@ const AMPLE_VALUES: usize = 3000;
 const MAX_DEPTH: usize = 120;
 const MAX_VALUES: usize = 200_000;
 const MAX_ITEMS: usize = 100_000;
-const ENDLESS: &str = "it contains itself without an end";
+const ENDLESS: &str = "it contains itself recursively, without a base case";
 
 pub struct Compiled {
     pub maker: Maker,
@@ -180,7 +180,7 @@ impl<'a> Compiler<'a> {
             && why != ENDLESS
             && self.notes.len() < 10
         {
-            self.notes.push(format!("leaving out {field}: {why}"));
+            self.notes.push(format!("skipping {field}: {why}"));
         }
     }
 

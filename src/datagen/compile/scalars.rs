@@ -190,7 +190,7 @@ impl Compiler<'_> {
             (Rule::Pattern(pattern), Form::Text(text)) => {
                 self.needs_check |= !texts::takes_any(text, Size::default());
                 Some(Maker::Pattern(texts::source_of(pattern, 8).ok_or(
-                    "it is no regular expression, or has look-around or back-references",
+                    "it is not a regular expression, or has look-around or back-references",
                 )?))
             }
             (Rule::Like(Meaning::Text(invent)), Form::Text(text)) => {

@@ -61,7 +61,7 @@ pub async fn give_up_on_some(admin: &Admin, props: &Properties) -> Result {
         let (class, message) = match order.offset {
             300 | 900 | 1500 => (
                 "java.net.SocketTimeoutException",
-                "The warehouse did not answer within 30 s",
+                "The warehouse did not respond within 30 s",
             ),
             1800 => ("java.lang.IllegalArgumentException", "The address has no postcode"),
             _ => return ControlFlow::Continue(()),

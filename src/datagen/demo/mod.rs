@@ -183,7 +183,7 @@ impl Demo {
                 )
                 .await
                 {
-                    tracing::warn!("--demo writes no more to {topic}: {e}");
+                    tracing::warn!("--demo stops writing to {topic}: {e}");
                 }
             });
         }

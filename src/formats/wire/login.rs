@@ -121,7 +121,7 @@ impl Server {
             }),
             None => Err(LoginError {
                 code: ErrorCode::UNSUPPORTED_SASL_MECHANISM,
-                text: format!("{host} does not support SaslAuthenticate. Logins need Kafka 1.0 or newer"),
+                text: format!("{host} does not support SaslAuthenticate. SASL authentication needs Kafka 1.0 or newer"),
             }),
         }
     }
@@ -136,7 +136,7 @@ pub async fn unblock<T: Send + 'static>(step: impl FnOnce() -> T + Send + 'stati
     let thread = std::thread::Builder::new().name("login".into());
     // Sending fails if the connection has timed out meanwhile.
     let started = thread.spawn(move || drop(sender.send(step())));
-    started.map_err(|e| SaslError(format!("Cannot start a thread to log in: {e}")))?;
+    started.map_err(|e| SaslError(format!("Cannot start a thread for authentication: {e}")))?;
     Ok(result.await.map_err(|e| SaslError(e.to_string()))?)
 }
 

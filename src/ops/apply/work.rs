@@ -146,14 +146,18 @@ impl Work {
 }
 
 fn password(user: &str, mechanism: &str, files: &Wanted) -> Result<AlterCredentials, ApiError> {
-    let lacking = |how: &str| ApiError::kafka(format!("user {user} needs a password, and no plan holds one; {how}"));
+    let lacking = |how: &str| {
+        ApiError::kafka(format!(
+            "user {user} needs a password, and a saved plan contains no secrets; {how}"
+        ))
+    };
     let key = ScramMechanism::by_name(mechanism).map(|mechanism| (user.to_owned(), mechanism.name()));
     let (_, credential) = key
         .and_then(|key| files.credentials.get(&key))
         .ok_or_else(|| lacking("the files lack the user"))?;
     let password = credential.password.clone().map_err(|how| lacking(&how))?;
     if password.is_empty() {
-        return Err(lacking("that of the files is empty"));
+        return Err(lacking("the password in the files is empty"));
     }
     Ok(AlterCredentials {
         user: user.to_owned(),

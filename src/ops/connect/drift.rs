@@ -61,7 +61,7 @@ pub fn of_edits(workers: &Workers, edits: &[Edit], files: &Wanted) -> Result<Vec
         for (part, edit) in parts {
             let lacking = || {
                 Error::refused(format!(
-                    "no plan holds secrets, and the files lack that of {}",
+                    "a saved plan contains no secrets, and the files lack the secret of {}",
                     edit.thing
                 ))
             };

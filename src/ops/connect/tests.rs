@@ -135,13 +135,13 @@ fn a_change_without_an_answer_stays_in_the_journal() {
 #[test]
 fn what_is_no_worker_is_named() {
     for (answer, text) in [
-        (Ok((200, "<html>".to_owned())), "it does not answer in JSON"),
+        (Ok((200, "<html>".to_owned())), "it does not respond with JSON"),
         (ok(&json!({"a": 1})), "its JSON has other fields"),
         (Ok((302, String::new())), "HTTP 302"),
         (Ok((401, "no".to_owned())), "connect.basic.auth.user.info"),
         (
             Err(NoAnswer::Away("refused".to_owned())),
-            "no Connect worker answers at http://w: refused",
+            "no Connect worker responds at http://w: refused",
         ),
     ] {
         let e = workers(vec![("GET", answer)]).0.names().unwrap_err();

@@ -184,7 +184,7 @@ impl Workers {
             let (urls, is_busy) = (self.urls(), std::mem::take(&mut obstacles.is_busy));
             let what = match is_busy {
                 true => format!("Kafka Connect at {urls} is not ready: {cause}"),
-                false => format!("no Connect worker answers at {urls}: {cause}"),
+                false => format!("no Connect worker responds at {urls}: {cause}"),
             };
             if !std::mem::take(&mut obstacles.may_pass) || started.elapsed() + pause >= limit() {
                 return Err(
@@ -264,7 +264,9 @@ impl Workers {
         };
         match (status, message(text)) {
             (200..=299, _) if text.trim().is_empty() => Ok(Value::Null),
-            (200..=299, _) => serde_json::from_str(text).map_err(|_| self.is_no_worker("it does not answer in JSON")),
+            (200..=299, _) => {
+                serde_json::from_str(text).map_err(|_| self.is_no_worker("it does not respond with JSON"))
+            }
             (401, _) => denied("set or correct connect.basic.auth.user.info=USER:PASSWORD"),
             (403, _) => denied("check the permissions of this user"),
             (404, Some(message)) if message != "HTTP 404 Not Found" => {

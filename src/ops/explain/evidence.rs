@@ -160,7 +160,7 @@ async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Evidence) {
             Ok(found) => found.offset,
             Err(e) => {
                 evidence.gaps.push(format!(
-                    "cannot look for open transactions in {partition}: {}",
+                    "cannot check for open transactions in {partition}: {}",
                     lag::why(&e)
                 ));
                 continue;

@@ -63,7 +63,7 @@ impl Journal {
             topics.remove(deleted);
         }
         let Some(mut seen) = recorded.identity.clone() else {
-            let mut unchecked = "it cannot be told from another cluster with the same id".to_owned();
+            let mut unchecked = "it cannot be distinguished from another cluster with the same id".to_owned();
             if !topics.is_empty() {
                 let names = list("topic", &Vec::from_iter(topics));
                 unchecked += &format!(", and kt cannot check whether {names} may have been created again");
@@ -71,7 +71,7 @@ impl Journal {
             return Comparison {
                 conflicts: Vec::new(),
                 unchecked: vec![format!(
-                    "an earlier kt has noted only the id of the cluster, so {unchecked}"
+                    "an earlier version of kt recorded only the id of the cluster, so {unchecked}"
                 )],
             };
         };
@@ -82,7 +82,7 @@ impl Journal {
         if !without_id.is_empty() {
             let names = list("topic", &without_id);
             unchecked.push(format!(
-                "the cluster told no id for {names}, so kt cannot check whether it is the same topic"
+                "the cluster reported no id for {names}, so kt cannot check whether it is the same topic"
             ));
         }
         seen.topics.retain(|name, _| !deleted.contains(name));

@@ -66,9 +66,14 @@ impl Sight {
     pub fn caveat(self) -> Option<&'static str> {
         match (self.lacks_topics, self.lacks_groups) {
             (false, false) => None,
-            (true, false) => Some("this user may not describe all topics, so offsets in the others do not show"),
-            (false, true) => Some("this user may not describe the cluster, so only groups that it may describe show"),
-            (true, true) => Some("only the groups and topics that this user may describe show"),
+            (true, false) => {
+                Some("this user is not allowed to describe all topics, so offsets in the others are hidden")
+            }
+            (false, true) => Some(
+                "this user is not allowed to describe the cluster, \
+                 so groups without the Describe permission are hidden",
+            ),
+            (true, true) => Some("only the groups and topics that this user is allowed to describe are shown"),
         }
     }
 }

@@ -74,7 +74,10 @@ impl<C: Change> Plan<C> {
         if let Some(seen) = &self.identity {
             match seen.read_again(admin).await {
                 Ok(now) => all = seen.differences(&now, &topics_of(&then)),
-                Err(e) => all.push(format!("the cluster does not tell how it is now: {}", obstacle(&e))),
+                Err(e) => all.push(format!(
+                    "the cluster does not report its current state: {}",
+                    obstacle(&e)
+                )),
             }
         }
         // What could not be read then may take long again, and shows no difference.

@@ -165,7 +165,7 @@ async fn topics_with_records(admin: &Admin, topics: &[DeleteTopic]) -> Vec<Strin
                 change.partition.topic
             ),
             Err(_) => format!(
-                "topic {} may have records; {} does not answer",
+                "topic {} may have records; {} does not respond",
                 change.partition.topic, change.partition
             ),
         })

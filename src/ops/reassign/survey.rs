@@ -90,7 +90,7 @@ pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Sn
             };
             ApiError::with_text(
                 e.code,
-                format!("broker {id} does not tell the sizes of its replicas: {why}"),
+                format!("broker {id} does not report the sizes of its replicas: {why}"),
             )
         };
         all_disks.insert(id, Disks::of(dirs.map_err(unknown)?));

@@ -26,7 +26,7 @@ pub struct Path {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("'{0}' is no path; write one like value.email, value.items[].card or key.id")]
+#[error("'{0}' is not a path; write one like value.email, value.items[].card or key.id")]
 pub struct NoPath(String);
 
 impl FromStr for Path {

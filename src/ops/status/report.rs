@@ -71,7 +71,7 @@ pub fn problems_with_subjects(status: &Status) -> Vec<(Problem, Subjects)> {
     for (node, why) in &s.silent_brokers {
         add(
             true,
-            format!("{} does not answer: {why}", waits::broker(node)),
+            format!("{} does not respond: {why}", waits::broker(node)),
             "start the broker, or check that this machine can reach its advertised address",
             Subjects::Brokers(vec![node.id]),
         );
@@ -184,7 +184,7 @@ pub fn problems_with_subjects(status: &Status) -> Vec<(Problem, Subjects)> {
         add(
             true,
             format!("{part}: not fully known: {}", waits::obstacle(e)),
-            "ask again when the cluster has recovered, or wait longer with --wait",
+            "try again when the cluster has recovered, or wait longer with --wait",
             Subjects::Cluster,
         );
     }
@@ -230,7 +230,7 @@ pub fn disk_text(disk: &Disk) -> String {
     let state = match (disk.percent_full(), disk.usable_bytes) {
         _ if disk.is_offline => "offline".to_owned(),
         (Some(percent), Some(free)) => format!("{percent}% full, {:.2} free", bytesize::ByteSize(free.unsigned_abs())),
-        _ => "only Kafka 3.3 and later tell how full it is".to_owned(),
+        _ => "only Kafka 3.3 and later report disk usage".to_owned(),
     };
     format!("broker {}, {}: {state}", disk.broker, disk.log_dir)
 }

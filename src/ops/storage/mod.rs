@@ -47,7 +47,7 @@ pub async fn offsets(
         ApiError::with_text(
             e.code,
             format!(
-                "partition {partition} does not tell its offsets: {}",
+                "partition {partition} does not report its offsets: {}",
                 waits::obstacle(&e)
             ),
         )

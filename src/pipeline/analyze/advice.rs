@@ -41,7 +41,8 @@ impl Placement {
                  write, set partitioner=murmur2_random in librdkafka. That moves its keys once, so let consumers catch up first."
             }
             _ => {
-                "If partitions were added, that passes with the old records. Otherwise, give all producers the same partitioner."
+                "If partitions were added, this ends when the old records expire. Otherwise, \
+                 give all producers the same partitioner."
             }
         };
 
@@ -109,7 +110,8 @@ fn of_skew(all: &Analysis) -> Option<String> {
         None if all.distinct_keys < 20 * partitions => {
             "There are too few keys for so many partitions: choose a finer key.".to_owned()
         }
-        None => "If partitions were added, this passes. Otherwise look at how the producers choose them.".to_owned(),
+        None => "If partitions were added recently, this is temporary. Otherwise check how the producers choose them."
+            .to_owned(),
     };
     Some(format!(
         "Partition {} has {skew} times its share of the bytes, so its consumer falls behind first. {remedy}",
@@ -156,7 +158,7 @@ fn of_codecs(all: &Analysis, topic_codec: Option<&str>) -> Option<String> {
 fn of_compaction(all: &Analysis, policy: Option<&str>) -> Option<String> {
     let remedy = match policy?.contains("compact") {
         true => "Compaction leaves the newest segment alone: lower segment.ms or max.compaction.lag.ms.",
-        false => "If readers need only the last one, set cleanup.policy=compact, which deletes the others for good.",
+        false => "If readers need only the last one, set cleanup.policy=compact, which permanently deletes the others.",
     };
     let share = percent(all.compaction_saves_bytes, all.bytes);
     (all.compaction_saves_bytes > all.bytes / 2 && all.records_without_key == 0)

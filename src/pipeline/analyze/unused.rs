@@ -116,7 +116,8 @@ pub async fn survey(admin: &Admin, idle: Duration) -> Result<Survey> {
     all.sort_by_key(|own| (own.state != "unused", std::cmp::Reverse(own.disk_bytes)));
     let mut notes = Vec::from_iter(report.sight.caveat().map(str::to_owned));
     notes.push(format!(
-        "this looks back {} by the timestamps of records; a backfill and readers without a group may not show, so ask before you delete",
+        "this looks back {} by the timestamps of records; a backfill and consumers without a group may go unnoticed, \
+         so ask the topic's owners before you delete",
         humantime::format_duration(idle)
     ));
     Ok(Survey {

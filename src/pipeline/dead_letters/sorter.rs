@@ -79,10 +79,10 @@ impl Fate {
             }
             Self::Unchecked => "the compacted topic cannot be checked for newer values now; try again later",
             Self::NoOrigin => "no header names the origin; if one does, name it with --topic-header, or else use --to",
-            Self::UnknownOrigin => "the origin does not exist, or you may not see it",
+            Self::UnknownOrigin => "the origin does not exist, or you are not allowed to describe it",
             Self::OwnOrigin => "the origin is this topic itself, or an internal one",
             Self::NoCopy => "it has no value, and the origin does not show that the record was a tombstone",
-            Self::Exhausted => "sending back has not helped before; --max-attempts allows more",
+            Self::Exhausted => "it has failed again after earlier replays; --max-attempts allows more",
         })
     }
 }

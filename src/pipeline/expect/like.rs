@@ -236,7 +236,7 @@ impl Like {
         {
             let (line, stray) = (missing.remove(line), strays.remove(stray));
             all.push(Evidence {
-                title: format!("line {} did not come; nearest is {}", line.number, stray.place),
+                title: format!("line {} did not arrive; nearest is {}", line.number, stray.place),
                 record: document::shown(&stray.record),
                 fields: [compared(&line, stray), self.extra_fields(&line.record, &stray.record)].concat(),
             });
@@ -249,7 +249,7 @@ impl Like {
         all.extend(
             missing
                 .iter()
-                .map(|line| alone(format!("line {} did not come", line.number), &line.record)),
+                .map(|line| alone(format!("line {} did not arrive", line.number), &line.record)),
         );
         all.extend(
             strays

@@ -239,5 +239,7 @@ impl Watch {
 }
 
 fn deleted(topic: &str) -> Error {
-    Error::Changed(format!("topic {topic} was deleted meanwhile, with whatever had come"))
+    Error::Changed(format!(
+        "topic {topic} was deleted during the check, with any records that had arrived"
+    ))
 }

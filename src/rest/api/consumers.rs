@@ -110,7 +110,7 @@ impl Offsets {
                 )),
                 _ => Err(Failure::new(
                     INVALID,
-                    format!("{} is no offset in {partition}.", given.offset.0),
+                    format!("{} is not an offset in {partition}.", given.offset.0),
                 )),
             }
         };

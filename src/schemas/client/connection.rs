@@ -123,7 +123,7 @@ pub(super) fn setting<'a>(props: &'a Properties, name: &str) -> Option<&'a str> 
 
 fn number(props: &Properties, name: &str) -> Result<Option<u32>, ClientError> {
     let parse = |text: &str| {
-        let wrong = |_| ClientError::Settings(format!("{name}={text} is not a whole number from 0 on"));
+        let wrong = |_| ClientError::Settings(format!("{name}={text} is not a whole number of at least 0"));
         text.parse().map_err(wrong)
     };
     setting(props, name).map(parse).transpose()

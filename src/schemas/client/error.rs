@@ -6,7 +6,7 @@ pub enum ClientError {
     /// The settings contradict each other, or one is missing.
     #[error("{0}")]
     Settings(String),
-    #[error("no schema registry answers at {urls}: {cause}")]
+    #[error("no schema registry responds at {urls}: {cause}")]
     Unreachable { urls: String, cause: String },
     #[error("{url} denied access (HTTP {status}): set basic.auth.user.info=USER:PASSWORD or bearer.auth.token")]
     Credentials { url: String, status: u16 },

@@ -215,7 +215,8 @@ fn read(url: &str, status: u16, text: &str) -> Result<Value, ClientError> {
         (200..=299, Some(json), _) => Ok(json),
         (407, ..) => Err(ClientError::Unreachable {
             urls: url,
-            cause: "the proxy wants a login (HTTP 407): set http_proxy=http://USER:PASSWORD@HOST:PORT".to_owned(),
+            cause: "the proxy requires authentication (HTTP 407): set http_proxy=http://USER:PASSWORD@HOST:PORT"
+                .to_owned(),
         }),
         (401 | 403, ..) => Err(ClientError::Credentials { url, status }),
         (_, _, Some((code, message))) => Err(ClientError::Refused { url, code, message }),

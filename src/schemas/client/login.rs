@@ -102,7 +102,7 @@ impl Login {
 }
 
 fn no_login(why: &str) -> ClientError {
-    ClientError::Settings(format!("cannot log in to the schema registry: {why}"))
+    ClientError::Settings(format!("cannot authenticate with the schema registry: {why}"))
 }
 
 /// The credentials of the Kafka client.

@@ -136,7 +136,10 @@ fn retries_end() {
     let error = first_schema(&client(&server.url(), &[])).unwrap_err();
     assert!(error.starts_with("Store error"), "{error}");
     let error = try_client("a", &[("max.retries", "many")]).unwrap_err();
-    assert_eq!(error.to_string(), "max.retries=many is not a whole number from 0 on");
+    assert_eq!(
+        error.to_string(),
+        "max.retries=many is not a whole number of at least 0"
+    );
 }
 
 #[test]

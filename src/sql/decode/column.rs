@@ -17,6 +17,7 @@ use datafusion::arrow::error::ArrowError;
 use kt_schemas::avro::Evolved;
 use kt_schemas::kind::Kind;
 
+use super::WRONG_TYPE;
 use super::number::{self, Number, Room};
 use crate::types;
 
@@ -179,7 +180,7 @@ impl<'k> Column<'k> {
             _ => "VARCHAR".to_owned(),
         };
         format!(
-            "{} is no {}; CREATE STREAM can declare it {wider}",
+            "{} {WRONG_TYPE} {}; CREATE STREAM can declare it {wider}",
             excerpt(text),
             excerpt(types::name(self.kind))
         )

@@ -5,6 +5,7 @@ use base64::prelude::BASE64_STANDARD;
 use jiter::{Jiter, JiterError, NumberAny, NumberInt, Peek};
 use kt_schemas::kind::Kind;
 
+use super::WRONG_TYPE;
 use super::cases::Cases;
 use super::column::{Column, Fields, Fit, Values};
 use super::delimited;
@@ -60,7 +61,7 @@ impl Reading {
         match json.peek().map_err(invalid)? {
             Peek::Object => self.object(&mut json, fields, row)?,
             Peek::Null => json.known_null().map_err(invalid)?,
-            _ => return Err("it is no JSON object".to_owned()),
+            _ => return Err(format!("it {WRONG_TYPE} JSON object")),
         }
         json.finish().map_err(invalid)
     }

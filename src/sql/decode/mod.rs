@@ -24,6 +24,9 @@ use crate::run::Run;
 use crate::topic::bounds::Bounds;
 use crate::topic::layout::{Layout, Source};
 
+/// Part of each message about a value of an unexpected type. A larger sample may prevent those.
+const WRONG_TYPE: &str = "is not of type";
+
 /// A compressed chunk can hold far more than a batch should.
 pub const BATCH_ROWS: usize = 8192;
 const MAX_BATCH_BYTES: usize = 4 << 20;
@@ -144,7 +147,7 @@ impl<'k> Rows<'k> {
         ] {
             let Some(part) = part else { continue };
             part.read(record).map_err(|fault| match fault {
-                Fault::Record(why) if own.is_sampled && why.contains(" is no ") => Fault::Record(format!(
+                Fault::Record(why) if own.is_sampled && why.contains(WRONG_TYPE) => Fault::Record(format!(
                     "{name}{why} (the types are those of a sample; try --sample all)"
                 )),
                 Fault::Record(why) => Fault::Record(format!("{name}{why}")),
@@ -172,7 +175,7 @@ impl<'k> Rows<'k> {
         }
         if layout.is_table && record.key.is_none() {
             run.warn(&format!("no key {}", record.topic), || {
-                format!("{} has records without a key, which a table leaves out", record.topic)
+                format!("{} has records without a key, which a table skips", record.topic)
             });
         }
         let timestamp = record.timestamp.ms().filter(|ms| *ms != -1);

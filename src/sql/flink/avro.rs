@@ -29,7 +29,8 @@ pub struct Record {
 
 fn unfit(layout: &Layout, field: &str, what: &str) -> Error {
     Error::Other(format!(
-        "{field} of {} has {what}, which Flink's Avro lacks; leave it out in CREATE STREAM, or let a job of kt write the topic as JSON",
+        "{field} of {} has {what}, which Flink's Avro lacks; omit it in CREATE STREAM, \
+         or let a job of kt write the topic as JSON",
         layout.topic
     ))
 }
@@ -72,7 +73,7 @@ impl Record {
         let (mut fields, mut types, mut named) = (Vec::new(), Vec::new(), NamedTypes::default());
         for (name, kind) in layout.fields() {
             let Some(mut field) = field_for(known, name, kind) else {
-                refuse!("the latest schema of {subject} lacks {name}; for Flink, leave it out in CREATE STREAM");
+                refuse!("the latest schema of {subject} lacks {name}; for Flink, omit it in CREATE STREAM");
             };
             types.push(
                 named

@@ -313,7 +313,7 @@ impl VisitorMut for Dialect {
             .contains(&call.name.to_string().as_str())
         {
             return ControlFlow::Break(Error::Other(format!(
-                "{} means something else in Flink; leave it out, and add Flink's own to the result",
+                "{} means something else in Flink; remove it, and add Flink's own to the result",
                 call.name
             )));
         }

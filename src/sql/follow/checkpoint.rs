@@ -190,7 +190,7 @@ impl Checkpoint {
     pub async fn claim(&self, job: &Job, id: &JobId) -> Result {
         if self.has_aggregates {
             refuse!(
-                "the state of job {} is that of a query with aggregates\n{}",
+                "the state of job {} belongs to a query with aggregates\n{}",
                 job.id,
                 state::advice(job)
             );

@@ -145,7 +145,7 @@ impl Job {
             match done {
                 Ok(()) if trouble.take().is_some() => {
                     backoff.reset();
-                    self.following.run.tell(&format!("job {} goes on", self.id));
+                    self.following.run.tell(&format!("job {} has resumed", self.id));
                 }
                 Ok(()) => {}
                 Err(Error::Passing(why)) => {

@@ -42,7 +42,7 @@ impl Jobs {
     pub fn check_free(&mut self, id: &str) -> Result {
         self.0.retain(|job| job.id != id || job.is_running());
         if self.0.iter().any(|job| job.id == id) {
-            refuse!("job {id} runs already; TERMINATE it, or give this one another id: WITH (QUERY_ID='...')");
+            refuse!("job {id} is already running; TERMINATE it, or give this one another id: WITH (QUERY_ID='...')");
         }
         Ok(())
     }

@@ -129,7 +129,8 @@ impl Job {
                     continue;
                 }
                 (true, ..) => self.warn(&format!(
-                    "topic {} is new, but it goes on from its offsets; to start over, delete group {} and topic {}",
+                    "topic {} is new, but the job resumes from its offsets; to start over, \
+                     delete group {} and topic {}",
                     self.sink.topic,
                     self.group,
                     super::state::topic(&self.group)

@@ -57,7 +57,8 @@ impl Writer {
                         Some(encoder.with_dialect(kt_schemas::record::Dialect::Readable))
                     }
                     None => refuse!(
-                        "kt makes only Avro schemas; register one for {subject} with 'kt schema register', or use another format"
+                        "kt generates only Avro schemas; register one for {subject} with 'kt schema register', \
+                         or use another format"
                     ),
                 }
             }

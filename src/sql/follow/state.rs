@@ -103,7 +103,7 @@ pub(super) fn advice(job: &Job) -> String {
 pub fn recreated(job: &Job) -> Error {
     let (source, advice) = (&job.following.source.layout.topic, advice(job));
     Error::Other(format!(
-        "topic {source} was deleted and created again, and the job's state is that of the old one\n{advice}"
+        "topic {source} was deleted and created again, and the job's state belongs to the old one\n{advice}"
     ))
 }
 
@@ -131,7 +131,7 @@ pub async fn load(job: &Job, topics: Topics, aggregate: &mut Aggregate) -> Resul
             START_KEY => start = start.take().or_else(|| record.value.map(<[u8]>::to_vec)),
             DEFINITION_KEY => {
                 end = Err(Error::Other(format!(
-                    "its state is that of a query without aggregates\n{}",
+                    "its state belongs to a query without aggregates\n{}",
                     advice(job)
                 )))
             }
@@ -165,7 +165,7 @@ pub async fn load(job: &Job, topics: Topics, aggregate: &mut Aggregate) -> Resul
         return Err(recreated(job));
     }
     if (&header.query, &header.source) != (&job.fingerprint, &source.layout.topic) {
-        refuse!("its state is that of another query: {}\n{advice}", header.query);
+        refuse!("its state belongs to another query: {}\n{advice}", header.query);
     }
     let types = if header.version == 1 {
         aggregate.types_in_version_1()

@@ -61,7 +61,8 @@ fn extract(arguments: &[ColumnarValue]) -> Result<ColumnarValue> {
         let Some((json, path)) = json.zip(path) else {
             return Ok(None);
         };
-        let steps = steps(path).ok_or_else(|| exec_datafusion_err!("'{path}' is no path such as '$.items[0].name'"))?;
+        let steps =
+            steps(path).ok_or_else(|| exec_datafusion_err!("'{path}' is not a path such as '$.items[0].name'"))?;
         let found = serde_json::from_str(json)
             .ok()
             .and_then(|whole| steps.into_iter().try_fold(whole, member));

@@ -57,13 +57,17 @@ fn distance(row: &mut Row<'_>) -> Outcome {
         "mi" | "mile" => 3959.0,
         _ => {
             return Err(format!(
-                "'{}' is no unit of GEO_DISTANCE; use 'KM' or 'MILES'",
+                "'{}' is not a unit of GEO_DISTANCE; use 'KM' or 'MILES'",
                 row.text(4)
             ));
         }
     };
     if let Some(n) = (0..4).find(|n| row.float(*n).abs() > [90.0, 180.0][n % 2]) {
-        return Err(format!("{} is no {}", row.float(n), ["latitude", "longitude"][n % 2]));
+        return Err(format!(
+            "{} is not a valid {}",
+            row.float(n),
+            ["latitude", "longitude"][n % 2]
+        ));
     }
     let [from_north, from_east, to_north, to_east] = [0, 1, 2, 3].map(|n| row.float(n).to_radians());
     let haversine = |angle: f64| (angle / 2.0).sin().powi(2);

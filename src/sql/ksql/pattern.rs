@@ -43,14 +43,14 @@ fn zone(name: &str) -> Result<Tz> {
     let plain = if name == "Z" { "UTC" } else { offset.unwrap_or(name) };
     plain
         .parse()
-        .map_err(|_| format!("'{name}' is no time zone such as 'Europe/Berlin' or '+01:00'"))
+        .map_err(|_| format!("'{name}' is not a time zone such as 'Europe/Berlin' or '+01:00'"))
 }
 
 pub fn at(ms: i64, zone_name: &str) -> Result<DateTime<Tz>> {
     // Far enough from chrono's limits for any offset.
     let time = DateTime::from_timestamp_millis(ms).filter(|_| ms.unsigned_abs() < 8_000_000_000_000_000);
     Ok(time
-        .ok_or_else(|| format!("{ms} ms are beyond the calendar"))?
+        .ok_or_else(|| format!("{ms} ms is outside the range of timestamps"))?
         .with_timezone(&zone(zone_name)?))
 }
 
@@ -105,7 +105,7 @@ fn field(letter: char, count: usize) -> Result<Piece> {
                 is_short: letter == 'z',
             });
         }
-        ('Y', _) => return Err("Y is the year of the week; write y for that of the day".to_owned()),
+        ('Y', _) => return Err("Y is the week-based year; write y for the calendar year".to_owned()),
         _ => {
             return Err(format!(
                 "kt does not have {}; text goes in single quotes",
@@ -130,7 +130,7 @@ fn pieces(chars: &mut Peekable<Chars<'_>>) -> Result<Vec<Piece>> {
         }
     }
     if is_quoted {
-        Err("a quote does not end".to_owned())
+        Err("a quote is not closed".to_owned())
     } else {
         Ok(all)
     }
@@ -161,7 +161,7 @@ impl Pattern {
 
     /// Returns milliseconds. `zone` holds unless the text has its own. Missing fields are those of the start of 1970.
     pub fn parse(&self, text: &str, zone: &str) -> Result<i64> {
-        let wrong = || format!("'{text:.60}' is no time of the pattern '{}'", self.text);
+        let wrong = || format!("'{text:.60}' does not match the time pattern '{}'", self.text);
         let start = Reading {
             rest: text,
             fields: Parsed::new(),

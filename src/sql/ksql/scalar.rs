@@ -116,7 +116,7 @@ impl<'a> Row<'a> {
                 .build();
             built.map_err(|e| e.to_string())
         };
-        cached(&mut self.regex, text, compile).map_err(|why| format!("'{text}' is no regular expression: {why}"))
+        cached(&mut self.regex, text, compile).map_err(|why| format!("'{text}' is not a regular expression: {why}"))
     }
 
     pub fn pattern(&mut self, n: usize) -> Outcome<Arc<Pattern>> {

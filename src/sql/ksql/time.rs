@@ -24,7 +24,7 @@ fn add(row: &mut Row<'_>) -> Outcome {
         .find(|(name, _)| name.eq_ignore_ascii_case(row.text(0).trim_end_matches(['s', 'S'])));
     let (_, unit_ms) = unit.ok_or_else(|| {
         format!(
-            "{} is no unit; use MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS",
+            "{} is not a unit; use MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS",
             row.text(0)
         )
     })?;
@@ -32,7 +32,7 @@ fn add(row: &mut Row<'_>) -> Outcome {
         .whole(1)
         .checked_mul(*unit_ms)
         .and_then(|more| more.checked_add(row.whole(2)));
-    Ok(sum.ok_or("a time is beyond the calendar")?.into())
+    Ok(sum.ok_or("a time is outside the range of timestamps")?.into())
 }
 
 /// From what a clock shows in one zone to what it shows in another.

@@ -16,7 +16,7 @@ impl Session {
     pub(super) fn claims(&self, head: &Head) -> Result<bool> {
         match self.defined(&head.name) {
             Some(_) if head.if_not_exists => Ok(false),
-            Some(_) if !head.replaces => refuse!("{} is defined already; use CREATE OR REPLACE", head.name),
+            Some(_) if !head.replaces => refuse!("{} is already defined; use CREATE OR REPLACE", head.name),
             _ => Ok(true),
         }
     }

@@ -226,7 +226,7 @@ impl Session {
             ),
         };
         if !is_valid {
-            refuse!("'{value}' is no value of {key}");
+            refuse!("'{value}' is not a valid value of {key}");
         }
         self.options.props.set(key, value);
         let access = self.cluster.access.get().cloned();

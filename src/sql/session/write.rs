@@ -290,7 +290,7 @@ fn fit(selected: Selected, target: &mut Layout, source: Option<&Layout>, is_defi
     let (key, value) = (is_told(target.key.format), is_told(target.value.format));
     if let (Some(Format::Delimited(_)), Kind::Struct(cells)) = (value, &target.value.kind) {
         refuse!(
-            "{} has {} cells of CSV, whose order only CREATE STREAM can tell",
+            "{} has {} cells of CSV, whose order must be declared with CREATE STREAM",
             target.topic,
             cells.len()
         );

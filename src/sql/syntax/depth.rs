@@ -42,7 +42,7 @@ pub fn check(tokens: &[TokenWithSpan]) -> Result {
         }
         level.deepest = level.deepest.max(level.chain + level.inner);
         if level.deepest > MAX_DEPTH {
-            refuse!("an expression may have {MAX_DEPTH} words and signs without a comma; use IN (...), or join a file");
+            refuse!("an expression may have {MAX_DEPTH} tokens without a comma; use IN (...), or join a file");
         }
     }
     if tokens

@@ -157,7 +157,7 @@ fn statement(whole: Cursor<'_>) -> Result<Parsed> {
     } else if at.eat("DROP STREAM") || at.eat("DROP TABLE") {
         let (if_exists, name) = (at.eat("IF EXISTS"), at.text("a name")?);
         if at.eat("DELETE TOPIC") {
-            refuse!("DROP only forgets a name; 'kt topics delete' deletes a topic");
+            refuse!("DROP only removes a definition; 'kt topics delete' deletes a topic");
         }
         let otherwise = is_word(&whole.0[1].token, "TABLE")
             .then(|| Query::parse(whole))

@@ -119,7 +119,7 @@ fn an_export_applies_without_a_change_and_rebuilds_a_cluster() {
             "",
             "seed {seed}"
         );
-        user.fail("kt export k", "exists already");
+        user.fail("kt export k", "already exists");
 
         // Passwords cannot be exported.
         user.write(

@@ -36,7 +36,7 @@ fn what_cannot_be_checked_is_said() {
     assert!(
         user.run("kt undo --dry-run")
             .err()
-            .contains("told no id for topic orders")
+            .contains("reported no id for topic orders")
     );
     // As release c29ec881 wrote it.
     user.succeed(r#"sed -i -E 's/,"seen":\{.*\}$/}/' .local/state/kt/journal/1.jsonl"#);

@@ -34,7 +34,7 @@ fn a_plan_has_no_secrets_and_is_applied_as_it_was_reviewed() {
     );
     user.fail("kt apply --from-plan edited.md", "no longer says what it would do");
     user.succeed("mv k moved");
-    user.fail("kt apply --from-plan plan.md", "no plan holds secrets");
+    user.fail("kt apply --from-plan plan.md", "a saved plan contains no secrets");
     // What the files have gained since is not a part of the plan.
     user.write("moved/later.yaml", topic("shop-later", ""));
     assert_eq!(user.succeed("kt apply moved --from-plan plan.md"), lines);

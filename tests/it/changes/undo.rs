@@ -100,7 +100,7 @@ fn an_undo_refuses_what_has_changed_since_and_can_be_undone() {
     user.succeed("kt undo --force");
     assert_eq!(retention(), "");
     user.fail("kt undo", "nothing to undo");
-    user.fail("kt undo 1", "undone already");
+    user.fail("kt undo 1", "has already been undone");
     user.succeed("kt undo 2");
     assert_eq!(retention(), "6000\n");
     let log = user.succeed(r#"kt log --jq '.[] | "\(.id) \(.command) \(.status)"'"#);

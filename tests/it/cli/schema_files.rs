@@ -211,7 +211,11 @@ fn json_is_checked_with_the_files_that_its_schema_refers_to() {
     );
     let shown = s.attempt("console-consumer framed --stop-at-end --json-schema sale.json", "");
     assert_eq!((shown.exit, shown.out().lines().count()), (0, 2));
-    assert!(shown.err().contains("it breaks its schema: /total"), "{}", shown.err());
+    assert!(
+        shown.err().contains("it violates its schema: /total"),
+        "{}",
+        shown.err()
+    );
 }
 
 #[test]

@@ -113,7 +113,7 @@ fn a_node_says_for_whom_it_waits() {
     let (dir, ports) = (tempfile::tempdir().expect("a temp dir"), free_ports(3));
     let mut first = node(dir.path(), 1, "broker,controller", &ports, &[]);
     first.wait_for(&format!(
-        "[broker 1] waiting for a quorum of 2 of 3 controllers: no answer from node 2 at 127.0.0.1:{}",
+        "[broker 1] waiting for a quorum of 2 of 3 controllers: no response from node 2 at 127.0.0.1:{}",
         ports[1]
     ));
     let _second = node(dir.path(), 2, "broker,controller", &ports, &[]);
@@ -121,7 +121,7 @@ fn a_node_says_for_whom_it_waits() {
 
     let unused = free_ports(1);
     let waiting = format!(
-        "[broker 4] waiting for a controller: no answer from 127.0.0.1:{}",
+        "[broker 4] waiting for a controller: no response from 127.0.0.1:{}",
         unused[0]
     );
     node(dir.path(), 4, "broker", &unused, &[]).wait_for(&waiting);

@@ -70,7 +70,7 @@ fn a_listener_that_never_answers_is_named_after_the_given_time() {
     let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
     let server = silent.local_addr().expect("an address").to_string();
     let expected =
-        format!("{server}: accepts connections, but does not answer\nno connection to the cluster after 1s: ");
+        format!("{server}: accepts connections, but does not respond\nno connection to the cluster after 1s: ");
     let list = ["topics", "--list", "--bootstrap-server", &server];
     let done = run_kt(&[&list[..], &["--wait", "1s"]].concat(), b"");
     assert_eq!(done.exit, 1);
@@ -83,7 +83,7 @@ fn a_listener_that_never_answers_is_named_after_the_given_time() {
     assert!(done.err().starts_with(&expected), "{}", done.err());
     let ready = run_kt(&["ready", "--timeout", "300ms", "--bootstrap-server", &server], b"");
     assert!(
-        ready.err().contains(" s: 127.0.0.1:") && ready.err().contains("does not answer"),
+        ready.err().contains(" s: 127.0.0.1:") && ready.err().contains("does not respond"),
         "{}",
         ready.err()
     );
@@ -210,7 +210,7 @@ fn brokers_that_advertise_a_wrong_address_are_named() {
     let text = done.err();
     assert_eq!(done.exit, 1, "{text}");
     let expected = format!(
-        "{server}: answers, but the brokers that it advertises do not\n127.0.0.1:{}: connection refused\n",
+        "{server}: responds, but the brokers that it advertises do not\n127.0.0.1:{}: connection refused\n",
         ports[1]
     );
     assert!(

@@ -18,7 +18,7 @@ fn the_option_goes_before_the_context_and_that_before_the_variable() {
         let line = format!("unset KT_BOOTSTRAP_SERVER; KAFKA_CONNECT_URL={url}/variable kt connect {line}");
         user.fail(
             &line,
-            &format!("no Connect worker answers at {url}/{path}: connection refused"),
+            &format!("no Connect worker responds at {url}/{path}: connection refused"),
         )
     };
     asks("list", "variable");
@@ -37,7 +37,7 @@ fn the_option_goes_before_the_context_and_that_before_the_variable() {
     user.succeed(&format!("kt context add brokers --bootstrap-server {}", user.servers));
     user.fail(
         "kt connect list --context brokers",
-        "context 'brokers' names no Connect workers",
+        "context 'brokers' has no Connect URL",
     );
 }
 
@@ -56,8 +56,8 @@ fn every_change_of_protected_workers_needs_yes() {
     ] {
         let line = format!("kt connect {change} --connect-url {url}/");
         user.fail(&line, "context 'prod' is protected");
-        user.fail(&format!("{line} --yes"), "no Connect worker answers");
-        user.fail(&format!("{line} --dry-run"), "no Connect worker answers");
+        user.fail(&format!("{line} --yes"), "no Connect worker responds");
+        user.fail(&format!("{line} --dry-run"), "no Connect worker responds");
     }
 }
 
@@ -76,7 +76,7 @@ fn bad_files_are_refused_before_any_worker_is_asked() {
     user.write("nameless.json", r#"{"connector.class": "A"}"#);
     for (line, text) in [
         ("apply two", "choose the connectors (east, west) with --connect-cluster"),
-        ("apply two --connect-cluster east", "no Connect worker answers"),
+        ("apply two --connect-cluster east", "no Connect worker responds"),
         ("apply cut", "cut/a.json: line 2"),
         ("apply nameless.json", "the connector has no name"),
         ("connect create nameless.json", "add --name"),

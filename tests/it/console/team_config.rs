@@ -9,11 +9,11 @@ fn a_wrong_file_stops_the_start_and_names_its_line() {
     let role = "[[role]]\nname = 'r'\nusers = ['a']\nnames = ['*']\n";
     let whole_role = format!("{role}rights = ['read']\nclusters = ['a']\n");
     for (text, line, advice) in [
-        ("listen = '0.0.0.0:0'".to_owned(), 2, "needs a login"),
+        ("listen = '0.0.0.0:0'".to_owned(), 2, "needs authentication"),
         (
             "public_url = 'https://kafka.example.com'".to_owned(),
             2,
-            "needs a login",
+            "needs authentication",
         ),
         ("lisen = 'x'".to_owned(), 2, "lisen"),
         ("version = 2".to_owned(), 2, "version 1"),
@@ -24,7 +24,7 @@ fn a_wrong_file_stops_the_start_and_names_its_line() {
         ),
         (format!("{role}clusters = ['a']\nrights = ['all']"), 7, "look"),
         (format!("{role}rights = ['read']\nclusters = ['b']"), 7, "no such"),
-        (whole_role.clone(), 3, "roles need a login"),
+        (whole_role.clone(), 3, "roles need authentication"),
         (format!("{whole_role}mask = {{ '.*' = ['value.a'] }}"), 8, "any text"),
         (
             format!("{whole_role}[proxy]\nuser_header = 'X-User'\ntrusted = ['0.0.0.0/0']"),

@@ -293,7 +293,7 @@ fn an_export_over_http_1_0_has_a_length_or_fails() {
     let export = || {
         (0..30)
             .map(|_| request())
-            .find(|response| !response.contains("does not answer"))
+            .find(|response| !response.contains("does not respond"))
             .unwrap()
     };
 

@@ -64,8 +64,8 @@ fn what_came_by_another_way_is_not_copied_again() {
 
         let mut forth = user.start(&format!("{COPY} --follow"));
         forth.wait_for("resuming");
-        user.fail("kt copy --from there --topic t", "would go in circles");
-        user.fail(&format!("{COPY} --partition 0"), "running already");
+        user.fail("kt copy --from there --topic t", "would be copied in a loop");
+        user.fail(&format!("{COPY} --partition 0"), "already running");
     }
 }
 

@@ -95,7 +95,7 @@ fn damage_is_named_and_costs_only_its_file() {
             "sed -i 's/\"version\": 2/\"version\": 99/' bad/manifest.json".to_owned(),
             "needs a newer kt",
         ),
-        ("rm bad/manifest.json".to_owned(), "is no backup"),
+        ("rm bad/manifest.json".to_owned(), "is not a backup"),
     ] {
         user.succeed(&format!("rm -rf bad && cp -r good bad && {damage}"));
         user.fail("kt copy --from ./bad --to there", why);
@@ -170,10 +170,7 @@ fn pruning_takes_old_files_and_spares_compacted_topics() {
         user.write_aged(&days.to_string(), days * 86_400);
     }
     user.succeed("kt copy --to ./b --topic t,users && touch b/t-0/notes");
-    user.warn(
-        "kt backup prune b --older-than 30d --dry-run",
-        "leaving out topic users",
-    );
+    user.warn("kt backup prune b --older-than 30d --dry-run", "skipping topic users");
     assert_eq!(user.rows("kt backup prune b --older-than 30d")[0]["records"], 1);
     user.succeed("kt copy --to ./b --topic t,users --keep 15d");
     assert_eq!(user.succeed("ls b/t-0 | wc -l"), "3\n");

@@ -200,7 +200,7 @@ fn of_two_writers_the_later_takes_over() {
     user.succeed(BACKUP);
     first.signal(libc::SIGCONT);
     let (code, printed) = first.finish();
-    assert!(code == 1 && printed.contains("gives way"), "{printed}");
+    assert!(code == 1 && printed.contains("so this one stops"), "{printed}");
     sides.copy("--from s3://backups/shop --identity key");
     sides.assert_equal("t");
 }

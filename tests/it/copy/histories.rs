@@ -294,7 +294,7 @@ impl History {
         self.sides.to.succeed("kt broker-ctl delay Produce 1s");
         let running = self.user().start(&self.copy_line("--follow --rate 1kB"));
         wait_until(LIMIT, "records arrive", || ends() != before);
-        self.user().fail(&self.copy_line(""), "running already");
+        self.user().fail(&self.copy_line(""), "already running");
         drop(running);
         self.sides.to.succeed("kt broker-ctl heal");
     }

@@ -380,7 +380,9 @@ fn a_target_that_cannot_take_the_records_gets_none() {
         "both read and written",
     );
     sides.from.fail("kt copy --to there --topic nope", "no topic 'nope'");
-    sides.from.fail("kt copy --to thre --topic t", "a directory a slash");
+    sides
+        .from
+        .fail("kt copy --to thre --topic t", "a directory needs a slash");
     // Batches are split if their records fit.
     assert_eq!(sides.copy("--topic t --rename small --filter 'key~k'"), 300);
 }
@@ -401,7 +403,7 @@ fn a_source_that_has_changed_since_is_noticed() {
     let mut follower = sides.from.start("kt copy --to there --topic t --follow");
     sides.from.fill(60..63, "");
     wait_until(LIMIT, "new records arrive", || sides.to.records("t").len() == 48);
-    sides.from.fail("kt copy --to there --topic t", "running already");
+    sides.from.fail("kt copy --to there --topic t", "already running");
     sides.from.succeed("kt topics delete t && kt topics create t -p 3");
     sides.from.fill(100..400, "");
     follower.wait_for("deleted and created again");

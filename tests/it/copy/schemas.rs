@@ -68,7 +68,7 @@ fn schema_ids_are_translated_also_through_a_backup() {
     shop.produce(2);
     user.succeed(&format!("{copy} --dry-run"));
     assert!(!shop.in_target("kt schema list").contains("t-value"));
-    user.warn(&format!("{copy} --include '.*'"), "leaving out topic _schemas");
+    user.warn(&format!("{copy} --include '.*'"), "skipping topic _schemas");
     user.fail("kt copy --to there --topic _schemas", "would replace its schemas");
     user.warn(&format!("{copy} --verify"), "groups, schemas");
     assert_eq!(shop.read("t"), [FIRST, SECOND].concat());
@@ -157,5 +157,5 @@ fn a_backup_learns_schemas_as_it_follows_and_forgets_none() {
     );
     shop.sides.copy(&format!("--from ./b --to-registry {to}"));
     assert_eq!(shop.read("t"), [FIRST, SECOND].concat());
-    user.fail(&backup.replace(from, to), "is another schema than it was");
+    user.fail(&backup.replace(from, to), "this is a different registry");
 }

@@ -15,7 +15,7 @@ fn a_call_whose_leader_dies_goes_to_the_new_one() {
     cluster.control("delay ListOffsets 100s client=GetOffsetShell times=1");
     let mut tool = cluster.home.start("get-offsets --topic t");
     let before = tool.wait_for(&format!(
-        "waiting for broker 3 ({}): no answer to listOffsets",
+        "waiting for broker 3 ({}): no response to listOffsets",
         cluster.address_of(3)
     ));
     assert!(before.is_empty(), "{before:?}");
@@ -81,7 +81,7 @@ fn ranges_leave_out_an_offline_partition_and_fail() {
             "{printed}"
         );
         assert!(
-            printed.contains("leaving out partition t-1: there is no leader"),
+            printed.contains("skipping partition t-1: there is no leader"),
             "{printed}"
         );
     }
@@ -111,7 +111,7 @@ fn a_list_of_groups_says_if_some_are_offline() {
     cluster.control("stop 2");
     let (code, printed) = cluster.home.run("consumer-groups list");
     assert!(
-        code == 1 && printed.contains("the groups in there are offline"),
+        code == 1 && printed.contains("the groups in them are offline"),
         "{printed}"
     );
 }

@@ -128,7 +128,7 @@ async fn a_client_that_only_reads_refuses_changes() {
     };
     let admin = kt::client::admin::Admin::connect(&connect).await.unwrap().read_only();
     let refusal = admin.delete_topics(&["t".to_owned()]).await.remove(0).1.unwrap_err();
-    assert!(refusal.text().contains("may only read"), "{refusal}");
+    assert!(refusal.text().contains("is read-only"), "{refusal}");
     assert_eq!(admin.list_topics(false).await.unwrap().len(), 1);
 }
 

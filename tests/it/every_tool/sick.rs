@@ -16,11 +16,11 @@ const NAMINGS: &[&str] = &[
     "waiting for broker ",
     "waiting for partition",
     "waiting for the coordinator of ",
-    "leaving out partition",
+    "skipping partition",
     "missing in partition",
     // status and ready
     " down: ",
-    " does not answer: ",
+    " does not respond: ",
     " is offline",
     "have no quorum",
     // lag, whose rounds must not wait

@@ -77,9 +77,10 @@ fn an_interrupted_change_may_still_take_effect() {
     let cluster = Cluster::start(&[]);
     cluster.control("delay CreateTopics 100s");
     let mut tool = cluster.home.start("topics create t");
-    tool.wait_for("no answer to createTopics");
+    tool.wait_for("no response to createTopics");
     tool.signal(libc::SIGTERM);
-    let summary = "the cluster has answered 0 requests for changes; 1 request without an answer may still take effect";
+    let summary =
+        "the cluster has responded to 0 requests for changes; 1 request without a response may still take effect";
     assert_eq!(tool.finish(), (143, format!("interrupted: {summary}")));
 }
 

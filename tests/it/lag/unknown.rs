@@ -58,7 +58,7 @@ fn a_user_with_half_the_rights_is_told_what_does_not_show() {
     wait_until(LIMIT, "the rights are gone", || {
         lag(&user, "").starts_with("g UNKNOWN null")
     });
-    user.fail("kt lag", "that this user may describe");
+    user.fail("kt lag", "that this user is allowed to describe");
     assert!(user.succeed("kt status").contains("reassignments: "));
 }
 

@@ -47,7 +47,7 @@ fn counts_and_filters() {
             "no record had JSON with the field value.ordr",
         ),
         ("emty --none", "did you mean 'empty'?"),
-        ("empty --none --within 5s", "say with --for"),
+        ("empty --none --within 5s", "use --for"),
         ("empty --none --for 5", "add a unit"),
     ] {
         let printed = failure(&user, &format!("kt expect {line}"));
@@ -77,7 +77,7 @@ fn a_file_is_compared_and_written() {
     user.succeed("kt expect t --like reversed --any-order");
     user.write("wrong", file.replace(":20", r#":"<20>""#));
     assert!(
-        failure(&user, "kt expect t --like wrong --junit out/r.xml").contains("line 3 did not come; nearest is t-")
+        failure(&user, "kt expect t --like wrong --junit out/r.xml").contains("line 3 did not arrive; nearest is t-")
     );
     let report = std::fs::read_to_string(user.path("out/r.xml")).unwrap();
     assert!(
@@ -106,7 +106,10 @@ fn only_what_a_command_writes_counts() {
             "t-1 at offset 0",
         ),
         ("exit 3", "sh ended with exit code 3"),
-        ("kt topics delete t && kt topics create t", "was deleted meanwhile"),
+        (
+            "kt topics delete t && kt topics create t",
+            "was deleted during the check",
+        ),
     ] {
         let printed = failure(&user, &around("t --none", script));
         assert!(printed.contains(text), "{printed}");

@@ -129,7 +129,7 @@ fn a_reset_is_told() {
     let done = b.run("console-consumer t --from-beginning --group g --max-messages 1", "");
     assert_eq!((done.exit, done.out()), (0, lines(5..6)));
     assert!(
-        done.err().contains("leaving out offsets 2 to 4 of partition t-0"),
+        done.err().contains("skipping offsets 2 to 4 of partition t-0"),
         "{}",
         done.err()
     );

@@ -28,7 +28,7 @@ fn offsets_that_are_deleted_meanwhile_are_named_and_the_rest_is_read() {
     let (exit, out, err) = reader.finish();
     let first = first_missing(&out);
     assert!(out == lines(0..first) + &lines(399_000..MANY), "{err}");
-    let named = format!("leaving out offsets {first} to 398999 of partition t-0: offset {first} has been deleted");
+    let named = format!("skipping offsets {first} to 398999 of partition t-0: offset {first} has been deleted");
     assert!(exit == Some(1) && err.contains(&named), "{exit:?}: {err}");
 }
 
@@ -45,7 +45,7 @@ fn a_topic_that_is_deleted_or_replaced_meanwhile_fails_the_range() {
         let (exit, out, err) = reader.finish();
         let first = first_missing(&out);
         assert!(out == lines(0..first), "no record of the new topic is printed");
-        let named = format!("leaving out offsets {first} to 399999 of partition t-0: the topic was deleted");
+        let named = format!("skipping offsets {first} to 399999 of partition t-0: the topic was deleted");
         assert!(exit == Some(1) && err.contains(&named), "{exit:?}: {err}");
     }
 }
@@ -56,7 +56,7 @@ fn a_broker_that_dies_meanwhile_fails_the_range() {
     let reader = stalled(&b);
     b.broker.kill();
     let (exit, out, err) = reader.finish();
-    let named = format!("leaving out offsets {} to 399999 of partition t-0", first_missing(&out));
+    let named = format!("skipping offsets {} to 399999 of partition t-0", first_missing(&out));
     assert!(exit == Some(1) && err.contains(&named), "{exit:?}: {err}");
 }
 
@@ -73,7 +73,7 @@ fn an_offset_outside_of_the_log_is_reported() {
     };
     let early = from(2);
     assert_eq!((early.exit, early.out()), (1, lines(7..10)));
-    assert!(early.err().contains("leaving out offsets 2 to 6"), "{}", early.err());
+    assert!(early.err().contains("skipping offsets 2 to 6"), "{}", early.err());
     assert_eq!((from(10).exit, from(11).exit), (0, 1));
     assert!(
         from(11)

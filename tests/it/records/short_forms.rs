@@ -32,7 +32,7 @@ fn the_daily_options_have_letters() {
     for (line, why) in [
         ("consume", "name one topic"),
         ("consume order", "did you mean 'orders'?"),
-        ("consume orders -O 1", "say which one with --partition"),
+        ("consume orders -O 1", "choose one with --partition"),
         ("consume orders -n many", "--count takes a number"),
         ("produce orders -H from", "--header takes NAME=VALUE"),
         ("produce orders -K :", "No key separator found on line number 1"),

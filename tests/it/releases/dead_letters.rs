@@ -80,7 +80,7 @@ fn the_log_says_why_a_record_gets_none() {
         (
             "early",
             "dlq.g",
-            "group early gets no dead letters before 'kt features upgrade",
+            "group early cannot write dead-letter records until you run 'kt features upgrade",
         ),
         ("a", "dlq.gone", "offsets 0-1 of jobs-0: topic dlq.gone does not exist"),
         (

@@ -120,7 +120,7 @@ fn columns_come_from_all_versions_of_a_schema() {
     user.sql_fails(
         "--schema-registry http://127.0.0.1:1 --skip-bad",
         "select n from a",
-        "no schema registry answers",
+        "no schema registry responds",
     );
 }
 
@@ -197,7 +197,7 @@ fn bad_records_and_missed_fields_are_never_passed_over() {
     user.sql_fails(
         "--sample 10",
         "select sum(n) from t where _offset > 50",
-        "offset 51 of partition t-0 cannot be decoded: n: 1.5 is no BIGINT",
+        "offset 51 of partition t-0 cannot be decoded: n: 1.5 is not of type BIGINT",
     );
     assert_eq!(user.sql("--sample 10 --skip-bad", query), ["98|100|98"]);
     let said = user.run("kt sql -f q.sql --sample 10 --skip-bad").err();
@@ -227,7 +227,11 @@ fn bad_records_and_missed_fields_are_never_passed_over() {
 fn an_empty_topic_says_why_it_has_no_columns() {
     let (user, _broker) = User::with_broker("--topic t:1");
     assert_eq!(user.sql("", "select count(*) from t"), ["0"]);
-    user.sql_fails("", "select total from t", "topic t has no values that tell its columns");
+    user.sql_fails(
+        "",
+        "select total from t",
+        "topic t has no values to infer its columns from",
+    );
     let named = "create stream s (id bigint) with (kafka_topic='t', value_format='json'); select total from s";
     user.sql_fails("", named, "the columns are: _key, id");
 }

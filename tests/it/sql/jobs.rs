@@ -152,7 +152,7 @@ fn aggregates_outlive_a_restart_and_the_records_that_they_count() {
     user.sql_fails(
         END,
         "CREATE TABLE sums AS SELECT userId, count(*) FROM orders GROUP BY 1",
-        "state is that of another query",
+        "state belongs to another query",
     );
 }
 

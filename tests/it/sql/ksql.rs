@@ -72,7 +72,7 @@ fn functions_mean_what_they_do_in_ksqldb() {
     user.sql_fails(
         "",
         "select parse_date('2026-02-30', 'yyyy-MM-dd')",
-        "is no time of the pattern",
+        "does not match the time pattern",
     );
 }
 

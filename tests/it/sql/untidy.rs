@@ -41,7 +41,7 @@ fn a_column_widens_exactly_or_the_query_stops() {
     user.sql_fails(
         "",
         &(stream("huge decimal(38, 1)") + "select * from s"),
-        "0.75 is no DECIMAL(38, 1)",
+        "0.75 is not of type DECIMAL(38, 1)",
     );
     user.sql_fails(
         "",

@@ -189,7 +189,7 @@ impl Authentication {
             return Ok(true);
         }
         if login.expires.is_some_and(|expires| now > expires) {
-            let text = format!("the login of {} has expired", login.user);
+            let text = format!("the SASL session of {} has expired", login.user);
             return Err(ConnectionError::Protocol(text));
         }
         Ok(false)

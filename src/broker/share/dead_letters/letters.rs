@@ -128,7 +128,8 @@ impl<'a> Letters<'a> {
     fn without_copy(&self, offset: i64, why: &str) -> Content {
         let (group_id, tp) = (self.group_id, &self.source.tp);
         self.node.log(&format!(
-            "share group {group_id}: the dead letter for offset {offset} of {tp} has no copy of the record: {why}"
+            "share group {group_id}: the dead-letter record for offset {offset} of {tp} has no copy of the \
+             record: {why}"
         ));
         Content::default()
     }

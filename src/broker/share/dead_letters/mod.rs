@@ -102,7 +102,7 @@ async fn write(node: &Arc<Node>, entry: &Entry, source: &Partition, failed: &[Ru
         let lost = failed.iter().filter(|run| run.last >= first_unwritten);
         let lost = Vec::from_iter(lost.map(|run| format!("{}-{}", run.first.max(first_unwritten), run.last)));
         node.log(&format!(
-            "share group {group_id}: no dead letters for offsets {} of {}: {why}",
+            "share group {group_id}: no dead-letter records were written for offsets {} of {}: {why}",
             lost.join(", "),
             source.tp
         ));

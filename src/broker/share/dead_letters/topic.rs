@@ -58,7 +58,8 @@ pub(crate) fn are_wanted(node: &Node, group_id: &str) -> bool {
     }
     if node.feature_level(SHARE_VERSION) < LEVEL {
         node.log(&format!(
-            "share group {group_id} gets no dead letters before 'kt features upgrade --feature {SHARE_VERSION}={LEVEL}'"
+            "share group {group_id} cannot write dead-letter records until you run 'kt features upgrade \
+             --feature {SHARE_VERSION}={LEVEL}'"
         ));
         return false;
     }

@@ -82,12 +82,12 @@ static ANALYSIS: Shape = Shape {
         table::list("schemas", "objects with part, id, version and records"),
         table::number(
             "undecodable_records",
-            "records that do not decode, null if schemas are not at hand",
+            "records that do not decode, null if the schemas are unavailable",
         ),
         table::list("undecodable_examples", "objects with partition, offset and reason"),
         table::list("estimated", "the names of the fields that are estimates"),
         table::list("gaps", "what could not be read"),
-        table::list("notes", "what else was left out"),
+        table::list("notes", "what else was skipped"),
         table::list("advice", "what to do, in a few sentences each"),
     ],
 };
@@ -100,7 +100,7 @@ static UNUSED: Shape = Shape {
         table::boolean("is_written", "whether it has a record within --idle, null if not known").headed("WRITTEN"),
         table::boolean(
             "is_read",
-            "whether a group has a member on it or has committed such a record, likewise",
+            "whether a group has a member on it or has committed such a record, null if not known",
         )
         .headed("READ"),
         table::number("records", "how many offsets its logs span"),
@@ -129,7 +129,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     drop(bar);
     found
         .notes
-        .extend(is_cut.then(|| "older records were left out".to_owned()));
+        .extend(is_cut.then(|| "older records were skipped".to_owned()));
     #[cfg(feature = "schemas")]
     if let Some(registry) = crate::records::record_format::known_registry(options, &source.props)? {
         found.name_versions(&registry);

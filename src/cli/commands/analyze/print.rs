@@ -49,7 +49,7 @@ pub fn analysis(ui: &mut Ui, all: &Analysis) -> CliResult {
         }
         lines.push(
             if all.advice.is_empty() {
-                "\nNothing here calls for a change."
+                "\nNo changes are recommended."
             } else {
                 "\nWhat to do"
             }

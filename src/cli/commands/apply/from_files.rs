@@ -18,7 +18,7 @@ use crate::{CliError, CliResult, Ui};
 fn read(ui: &mut Ui, args: &Args) -> CliResult<Wanted> {
     if args.prune != (args.scope.is_given() || args.connect.connectors.is_some()) {
         return Err(CliError::usage(
-            "--prune and a scope go together, as in --prune --topics 'shop-.*' --users 'shop-.*'",
+            "--prune and a scope must be used together, as in --prune --topics 'shop-.*' --users 'shop-.*'",
         ));
     }
     let wanted = super::read(args.sources())?;

@@ -25,7 +25,7 @@ fn secrets(args: &Args, plan: &SavedPlan) -> CliResult<Wanted> {
     let (given, saved) = (args.sources(), plan.sources.clone());
     if given.paths.is_empty() && !saved.paths.iter().all(|path| path.exists()) {
         return Err(CliError::failed(format!(
-            "no plan holds secrets, and that of {} is in the files that it was made from; name them, too, as in \
+            "a saved plan contains no secrets, so the secret of {} must come from the original files; pass them too, as in \
              'kt apply PATH --from-plan FILE'\n{NOTHING_APPLIED}",
             edit.thing
         )));
@@ -45,7 +45,7 @@ fn secrets(args: &Args, plan: &SavedPlan) -> CliResult<Wanted> {
 pub async fn propose(ui: &mut Ui, args: &Args, path: &Path) -> CliResult<Proposal> {
     let plan = SavedPlan::read(path).map_err(|fault| CliError::failed(fault.0))?;
     let out_of_date = format!(
-        "{} does not hold for this cluster as it is now, so {NOTHING_APPLIED}; make a new plan",
+        "{} does not match the current state of this cluster, so {NOTHING_APPLIED}; make a new plan",
         path.display()
     );
     let refuse = |differences: Vec<String>| edits::fail_with(differences, &out_of_date);
@@ -65,7 +65,7 @@ pub async fn propose(ui: &mut Ui, args: &Args, path: &Path) -> CliResult<Proposa
         if plan.changes.iter().any(is_of_old_topic) {
             proposal
                 .notes
-                .push("the cluster told no ids of topics, so kt cannot check whether one was created again".to_owned());
+                .push("the cluster reported no topic ids, so kt cannot check whether one was created again".to_owned());
         }
     }
     let mut now = proposal.work.edits();

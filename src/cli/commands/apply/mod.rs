@@ -146,7 +146,9 @@ fn conclude(ui: &mut Ui, args: &Args, proposal: &Proposal) -> CliResult {
         (false, _) if args.check => Err(CliError::failed(format!(
             "the cluster differs from the files by {changes}"
         ))),
-        (true, false) if args.check => Err(CliError::failed("the cluster does not match the files, or may not")),
+        (true, false) if args.check => Err(CliError::failed(
+            "the cluster does not match the files, or could not be compared completely",
+        )),
         (false, _) => ui.print_err(&format!("dry run: {changes} not made")),
         (true, _) => {
             ui.print_err(match &args.from_plan {

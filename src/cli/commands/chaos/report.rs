@@ -125,7 +125,7 @@ impl<'a> Report<'a> {
         if self.count("failed") > 0 {
             Truth::No
         } else if self.count("unknown") > 0 {
-            Truth::Unknown("some scenarios could not be judged")
+            Truth::Unknown("some scenarios could not be evaluated")
         } else if self.count("passed") == 0 {
             Truth::Unknown("no scenario has run")
         } else {

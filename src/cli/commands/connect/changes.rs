@@ -42,7 +42,7 @@ impl Running {
         let Some(limit) = self.wait_running.filter(|_| !ui.is_rehearsing() && !names.is_empty()) else {
             return Ok(());
         };
-        shutdown::report_progress(|| "only the wait for RUNNING was left".to_owned());
+        shutdown::report_progress(|| "the change was made, but the connector may not be RUNNING yet".to_owned());
         let spinner = ui.progress(Work::Waiting("waiting for the tasks to run"));
         let failures = workers.await_running(names, limit)?;
         drop(spinner);
@@ -68,7 +68,7 @@ fn make(ui: &mut Ui, connect: &Connect, steps: &[Step], idle: &str) -> CliResult
     }
     edits::fail_with(objections, "nothing was changed")?;
     let gate = connect.gate(ui)?;
-    shutdown::report_progress(|| "a part of the work may be done".to_owned());
+    shutdown::report_progress(|| "some changes may have been made".to_owned());
     let (mut done, mut failures) = (Vec::new(), Vec::new());
     let spinner = ui.progress(Work::Waiting("changing the connectors"));
     for (n, step) in steps.iter().enumerate() {
@@ -105,7 +105,7 @@ pub fn create(ui: &mut Ui, connect: &Connect, name: &str, spec: &Spec, replace: 
     }
     let after = spec.over(before.as_ref());
     let step = Step::define(&connect.workers, name, before, Some(after))?;
-    make(ui, connect, &[step], "it has this config already").map(drop)
+    make(ui, connect, &[step], "the connector already has this config").map(drop)
 }
 
 pub fn delete(ui: &mut Ui, connect: &Connect, names: Vec<String>) -> CliResult {
@@ -150,5 +150,5 @@ pub fn restart(
 
 pub fn offsets(ui: &mut Ui, connect: &Connect, name: &str, wanted: Option<Vec<Offset>>) -> CliResult {
     let step = Step::offsets(&connect.workers, name, wanted)?;
-    make(ui, connect, &[step], "the offsets are like that already").map(drop)
+    make(ui, connect, &[step], "the connector already has these offsets").map(drop)
 }

@@ -35,7 +35,10 @@ pub static CONNECTOR: Shape = Shape {
         table::text("cause", "why it has failed, in one line"),
         table::text("trace", "the stack trace of that"),
         table::list("tasks", "task, state, worker, cause and trace of each task"),
-        table::list("topics", "the topics that it has used, null if the workers do not tell"),
+        table::list(
+            "topics",
+            "the topics that it has used, null if the workers do not report them",
+        ),
         table::object("config", "its config, without secrets"),
     ],
 };

@@ -208,7 +208,7 @@ impl Args {
         }
         if matches!(start, Start::Last(_)) && until.is_some() {
             return Err(CliError::usage(
-                "--last N counts from the end, so it does not go with --until-time",
+                "--last N counts from the end, so it cannot be used with --until-time",
             ));
         }
         let filters = self

@@ -67,7 +67,7 @@ impl Side {
                         "there is no context '{name}'; for the directory, write ./{name}"
                     )),
                     false => CliError::failed(format!(
-                        "{}\nservers need a port, and a directory a slash: ./{name}",
+                        "{}\na server address needs a port, and a directory needs a slash: ./{name}",
                         e.plain_text()
                     )),
                 };

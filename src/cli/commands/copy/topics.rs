@@ -37,7 +37,7 @@ impl TopicArgs {
                 if regex.try_matches(&name).map_err(|why| invalid(why.to_string()))? {
                     match has_registry && name == SCHEMAS_TOPIC && !names.contains(&name) {
                         true => progress::tell(&format!(
-                            "leaving out topic {name}, which would replace the schemas of the target's registry"
+                            "skipping topic {name}, which would replace the schemas of the target's registry"
                         )),
                         false => drop(names.insert(name)),
                     }

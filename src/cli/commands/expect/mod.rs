@@ -53,7 +53,7 @@ record_options! {
     IGNORE = Opt::value("ignore", "FIELD").help("Ignore a field in --like: value.created_at, header.trace, key. Repeatable."),
     ANY_ORDER = Opt::flag("any-order").help("The records of one key need not be in the file's order."),
     STRICT = Opt::flag("strict").help("With --like, reject a record that has more fields than its line."),
-    UPDATE = Opt::flag("update").help("Write the file of --like instead. Say with --count or --for when all records are there."),
+    UPDATE = Opt::flag("update").help("Write the --like file instead of comparing. --count or --for decides when all records have arrived."),
     VALID = Opt::flag("valid").help("Expect that every record fits its schema."),
     UNIQUE_KEYS = Opt::flag("unique-keys").help("Expect that every record has a unique key."),
     CAUGHT_UP = Opt::value("caught-up", "GROUP").help("Expect that this group commits up to the end of its topics. Records are evaluated after that."),
@@ -144,7 +144,7 @@ fn expectation(options: &Parsed, task: &Task<'_>) -> CliResult<Expectation> {
         && task.groups.is_empty()
     {
         return Err(CliError::usage(
-            "no record is missing, so --within would not wait; say with --for how long none may come",
+            "no record is missing, so --within would not wait; use --for to set how long no record may arrive",
         ));
     }
     let ignored = options

@@ -16,10 +16,10 @@ use crate::{CliError, CliResult, Ui};
 pub static FINDINGS: Shape = Shape {
     action: "",
     columns: &[
-        table::list("topics", "the topics that were judged"),
+        table::list("topics", "the topics that were checked"),
         table::text(
             "expected",
-            "one thing that was expected, null if nothing could be judged",
+            "one thing that was expected, null if nothing could be evaluated",
         ),
         table::boolean("holds", "whether it is so"),
         table::text("found", "what is the case, or why that is not known"),
@@ -30,7 +30,7 @@ pub static FINDINGS: Shape = Shape {
             "evidence",
             "objects with title, the start of a record's JSON as record, and fields: field, expected, found, is_met",
         ),
-        table::text("outcome", "yes, no, or unknown if it could not be judged"),
+        table::text("outcome", "yes, no, or unknown if it could not be evaluated"),
     ],
 };
 
@@ -133,7 +133,7 @@ impl Report {
             );
             page.line(
                 DIM,
-                &format!("looked at {records} of {} in {time}", self.topics.join(", ")),
+                &format!("checked {records} of {} in {time}", self.topics.join(", ")),
             );
         }
         page.text
@@ -203,7 +203,7 @@ impl Report {
                 case(&finding.expected, status)
             })),
             Err(why) => suite.add_test_case(case(
-                "the records can be judged",
+                "the records can be evaluated",
                 failure(NonSuccessKind::Error, why, format!("{why}\n")),
             )),
         };

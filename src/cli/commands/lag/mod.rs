@@ -50,7 +50,7 @@ pub static GROUPS: Shape = Shape {
     action: "",
     columns: &[
         GROUP,
-        table::text("verdict", "OK, WARN, ERR, or UNKNOWN if the lag cannot be told"),
+        table::text("verdict", "OK, WARN, ERR, or UNKNOWN if the lag cannot be determined"),
         table::number("members", "number of members"),
         LAG,
         LAG_MS,

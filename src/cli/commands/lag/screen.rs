@@ -93,7 +93,7 @@ impl Rounds for Screen {
                         ..Group::default()
                     }
                 });
-                Some(format!("the cluster does not answer: {}", waits::obstacle(&e)))
+                Some(format!("the cluster does not respond: {}", waits::obstacle(&e)))
             }
         };
         let remark = problem.unwrap_or_else(|| "q quits, the arrow keys scroll".to_owned());

@@ -20,7 +20,7 @@ pub static ENTRIES: Shape = Shape {
         table::text("event", "request, answer, refusal (by the proxy) or dropped"),
         table::text("api", "name of the API"),
         table::number("version", "its version"),
-        table::number("correlation_id", "the same for a request and its answer"),
+        table::number("correlation_id", "the same for a request and its response"),
         table::number("latency_us", "time since the request, in microseconds"),
         table::list("errors", "names of the errors in the body"),
         table::object("body", "the fields under Kafka's names, null if they cannot be decoded"),

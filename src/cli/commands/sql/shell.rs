@@ -140,7 +140,7 @@ impl Shell {
         let update = async {
             loop {
                 match counted.get() {
-                    (_, 0) => bar.describe(0, 1, "looking at the topics".to_owned()),
+                    (_, 0) => bar.describe(0, 1, "inspecting the topics".to_owned()),
                     (read, total) => bar.describe(read, total, format!("{read} of {total} offsets")),
                 }
                 tokio::time::sleep(Duration::from_millis(100)).await;

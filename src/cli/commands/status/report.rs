@@ -153,7 +153,7 @@ pub static STATUS: Shape = Shape {
         ),
         table::list(
             "silent_brokers",
-            "ids of brokers that count as running but do not answer",
+            "ids of brokers that are registered as live but do not respond",
         ),
         table::list(
             "disks",
@@ -166,7 +166,7 @@ pub static STATUS: Shape = Shape {
         ),
         table::list(
             "unchecked",
-            "what is not known, though that is no problem of the cluster, and why",
+            "what is not known, though it is not a problem with the cluster, and why",
         ),
     ],
 };

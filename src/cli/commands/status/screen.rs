@@ -35,7 +35,7 @@ impl Rounds for Screen {
         match round {
             // Writing to memory cannot fail.
             Ok((status, problems)) => drop(report::write_text(&mut text, &status, &problems)),
-            Err(e) => text.extend(format!("! the cluster does not answer: {}", waits::obstacle(&e)).bytes()),
+            Err(e) => text.extend(format!("! the cluster does not respond: {}", waits::obstacle(&e)).bytes()),
         }
         let text = String::from_utf8_lossy(&text);
         self.lines = text.lines().map(|line| printable::line(line).into_owned()).collect();

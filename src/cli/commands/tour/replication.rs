@@ -23,7 +23,7 @@ pub(super) const STEPS: &[Step] = &[
         &["topics", "--describe", "--topic", "orders"],
     ),
     Step {
-        description: "Write records. With acks=all, the leader answers once all in-sync replicas have them.",
+        description: "Write records. With acks=all, the leader responds once all in-sync replicas have them.",
         words: &[
             "console-producer",
             "--topic",
@@ -34,7 +34,7 @@ pub(super) const STEPS: &[Step] = &[
         stdin: "apples\nbread\n",
     },
     step(
-        "Kill the leader, without a chance to say goodbye.",
+        "Kill the leader, without a controlled shutdown.",
         &["broker-ctl", "kill", "{leader}"],
     ),
     step(

@@ -35,7 +35,7 @@ crate::options! {
     LIST = Opt::flag("list").help("List everybody who has SCRAM credentials, quotas or ACLs."),
     DESCRIBE = Opt::flag("describe").help("Show credentials, quotas and ACLs, including those for all users. Super users need no ACLs."),
     CREATE = Opt::flag("create").help("Create users. Each password comes from a prompt, or a line of standard input."),
-    ALTER = Opt::flag("alter").help("Change the passwords of users, likewise."),
+    ALTER = Opt::flag("alter").help("Change the passwords of users. They are read as for create."),
     DELETE = Opt::flag("delete").help("Delete the credentials of users. Their ACLs and quotas remain."),
     USER = Opt::value("user", "NAME").help("A user, with or without 'User:'. Repeatable."),
     MECHANISM = Opt::value("mechanism", "NAME").help(

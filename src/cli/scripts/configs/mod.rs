@@ -128,7 +128,7 @@ async fn with_timeout<T>(seconds: u64, call: impl Future<Output = T>) -> CliResu
     tokio::time::timeout(wait, call).await.map_err(|_| {
         CliError::Request(ApiError::with_class(
             "java.util.concurrent.TimeoutException",
-            "no answer in time",
+            "no response in time",
         ))
     })
 }

@@ -28,12 +28,12 @@ impl Filters {
         texts.map_or(Ok(true), |texts| Filter::test_all(&self.all, &texts.replace_in(r)))
     }
 
-    #[deprecated = "use `test`, which tells a regular expression that gives up from one that does not match"]
+    #[deprecated = "use `test`, which distinguishes a regular expression that gives up from one that does not match"]
     pub fn pass(&self, r: &Received<'_>) -> bool {
         self.test(r).unwrap_or(false)
     }
 
-    #[deprecated = "use `Filter::test_all`, which tells a regular expression that gives up from one that does not match"]
+    #[deprecated = "use `Filter::test_all`, which distinguishes a regular expression that gives up from one that does not match"]
     pub fn pass_read(&self, r: &Received<'_>) -> bool {
         Filter::test_all(&self.all, r).unwrap_or(false)
     }

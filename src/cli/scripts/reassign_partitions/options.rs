@@ -20,7 +20,7 @@ crate::options! {
     PRESERVE_THROTTLES = Opt::flag("preserve-throttles").help("Do not change throttles."),
     REASSIGNMENT_JSON_FILE = Opt::value("reassignment-json-file", "String: manual assignment json file path").help(
         "The plan: {\"partitions\": [{\"topic\": \"foo\", \"partition\": 1, \"replicas\": [1,2,3], \"log_dirs\": [\"dir1\",\"any\",\"any\"]}], \
-         \"version\": 1}. log_dirs may be left out.",
+         \"version\": 1}. log_dirs is optional.",
     ),
     REPLICA_ALTER_LOG_DIRS_THROTTLE = Opt::value("replica-alter-log-dirs-throttle", "Long: replicaAlterLogDirsThrottle").default("-1").help("Limit for moves between log directories of a broker, in bytes per second."),
     THROTTLE = Opt::value("throttle", "Long: throttle").default("-1").help("Limit for moves between brokers, in bytes per second."),

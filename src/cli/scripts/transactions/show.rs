@@ -110,7 +110,7 @@ pub(super) async fn describe(ui: &mut Ui, admin: &Admin, options: &Namespace) ->
     let described = admin.describe_transactions(std::slice::from_ref(&id)).await;
     let described = described.into_iter().next().map(|(_, result)| result);
     let t = described
-        .unwrap_or_else(|| Err(ApiError::kafka("no answer")))
+        .unwrap_or_else(|| Err(ApiError::kafka("no response")))
         .map_err(because(format!(
             "Failed to describe transaction state of transactional-id `{id}`"
         )))?;

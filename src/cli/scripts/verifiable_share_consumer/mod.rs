@@ -57,7 +57,7 @@ crate::options! {
     COMMAND_CONFIG = Opt::value("command-config", "CONFIG-FILE").help("Client properties file. The options override it."),
     ACK_PATTERN = Opt::value("ack-pattern", "ACK-PATTERN")
         .default("")
-        .help("A comma-separated cycle of accept, release, reject and renew, in which a record's offset chooses its answer."),
+        .help("A comma-separated cycle of accept, release, reject and renew, in which a record's offset chooses its acknowledgement."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "HOST1:PORT1[,HOST2:PORT2[...]]").help("Brokers to connect to."),
 }
 

@@ -30,7 +30,7 @@ crate::options! {
     ),
     TIMEOUT = Opt::value("timeout", "Long: timeout (ms)")
         .default("30000")
-        .help("Timeout of each call, for example while a group is rebalancing."),
+        .help("Timeout of each request, for example while a group is rebalancing."),
     TO_CURRENT = Opt::flag("to-current").help("Reset to the committed offsets."),
     TO_DATETIME = Opt::value("to-datetime", "String: datetime")
         .help("Reset to the first offset at or after a time. Format: 'YYYY-MM-DDThh:mm:ss.sss'"),
@@ -112,7 +112,7 @@ pub(crate) fn require_groups(p: &Parsed, action: &Opt) -> CliResult {
         return Ok(());
     }
     let text = format!("Option [{action}] takes one of these options: [all-groups], [group]");
-    Err(CliError::usage_with_help(text).with_plain_message("say which groups: --group GROUP or --all-groups"))
+    Err(CliError::usage_with_help(text).with_plain_message("specify the groups with --group GROUP or --all-groups"))
 }
 
 /// The options that determine the new offsets. One of them is required.

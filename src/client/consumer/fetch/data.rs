@@ -331,7 +331,9 @@ impl Fetched {
             ControlFlow::Continue(())
         })?;
         match flow {
-            ControlFlow::Break(_) => Err(RecordError::Corrupt("the offsets in a batch do not rise".to_owned())),
+            ControlFlow::Break(_) => Err(RecordError::Corrupt(
+                "the offsets in a batch are not increasing".to_owned(),
+            )),
             ControlFlow::Continue(()) => Ok(built.map(RecordBatchBuilder::build)),
         }
     }

@@ -367,7 +367,11 @@ impl Source {
             ErrorCode::OFFSET_OUT_OF_RANGE if cursor.replica.is_some() => Ok(Outcome::Lost),
             ErrorCode::OFFSET_OUT_OF_RANGE if is_unchecked => Ok(Outcome::Doubtful),
             ErrorCode::OFFSET_OUT_OF_RANGE => self.context.reset_of(cursor).map(Outcome::Reset),
-            ErrorCode::CORRUPT_MESSAGE => Err(corrupt(&cursor.partition, cursor.offset, "the broker finds it corrupt")),
+            ErrorCode::CORRUPT_MESSAGE => Err(corrupt(
+                &cursor.partition,
+                cursor.offset,
+                "the broker reports it as corrupt",
+            )),
             // Java's consumer asks again and again. A range has to reach its end or fail.
             code @ ErrorCode::UNKNOWN_SERVER_ERROR if cursor.end.is_some() && cursor.backoff.is_persistent() => {
                 let (offset, partition) = (cursor.offset, &cursor.partition);

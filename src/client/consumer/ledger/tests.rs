@@ -79,8 +79,8 @@ fn deleted_offsets_are_named_and_the_rest_is_read() {
     assert_eq!(f.enter(14..19), Some(Some(20)));
     f.enter(50..50);
     let expected = [
-        "leaving out offsets 10 to 13 of partition t-0: offset 10 has been deleted, for example by retention",
-        "leaving out offset 19 of partition t-0: offset 19 has been deleted, for example by retention",
+        "skipping offsets 10 to 13 of partition t-0: offset 10 has been deleted, for example by retention",
+        "skipping offset 19 of partition t-0: offset 19 has been deleted, for example by retention",
     ];
     assert_eq!(f.notes(), expected);
     assert!(f.ledger.is_finished());
@@ -88,7 +88,7 @@ fn deleted_offsets_are_named_and_the_rest_is_read() {
 
 #[test]
 fn a_range_never_returns_an_offset_twice_or_from_another_topic() {
-    const LEFT_OUT: &str = "leaving out offsets 10 to 19 of partition t-0";
+    const LEFT_OUT: &str = "skipping offsets 10 to 19 of partition t-0";
     let mut f = Fixture::range();
     assert_eq!(f.enter(0..0), None);
     assert_eq!(f.notes(), [format!("{LEFT_OUT}: its log was truncated")]);
@@ -110,7 +110,7 @@ fn a_log_that_shrinks_is_read_to_its_new_end() {
     f.ledger.check(&f.t, Ok(12));
     assert_eq!(
         f.notes(),
-        ["leaving out offsets 12 to 19 of partition t-0: its log was truncated"]
+        ["skipping offsets 12 to 19 of partition t-0: its log was truncated"]
     );
     assert_eq!(f.enter(10..14), Some(Some(12)));
     assert!(f.ledger.is_finished());
@@ -122,7 +122,7 @@ fn a_follower_without_an_end_goes_on() {
     assert_eq!(f.enter(3..5), Some(None));
     assert_eq!(
         f.notes(),
-        ["going on at offset 3 of partition t-0: its log does not reach offset 10"]
+        ["resuming at offset 3 of partition t-0: its log does not reach offset 10"]
     );
 }
 
@@ -148,5 +148,5 @@ fn kafkas_way_keeps_the_offsets_and_says_so() {
     assert_eq!(f.starts(), [Start::Offset(10)]);
     let notes = f.notes();
     assert!(notes[0].ends_with("reading only the partitions that were chosen"));
-    assert!(notes[1].ends_with("its first records may be left out"));
+    assert!(notes[1].ends_with("its first records may be skipped"));
 }

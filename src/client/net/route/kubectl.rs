@@ -59,7 +59,7 @@ impl Kubectl {
 
         let resource = resource(&target.host, &self.namespace, &pods).ok_or_else(|| {
             StartError::Failed(format!(
-                "{host} is no running pod or service of namespace {}; if it is, name it with --map '{host}=POD'",
+                "{host} is not a running pod or service of namespace {}; if it is, name it with --map '{host}=POD'",
                 self.namespace,
                 host = target.host
             ))

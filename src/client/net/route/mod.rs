@@ -125,7 +125,7 @@ impl Route {
             let Ok(target) = self.map.apply(broker) else { continue };
             if let Some(other) = seen.insert(target.clone(), broker).filter(|other| *other != broker) {
                 return Err(ApiError::config(format!(
-                    "--map leads both {other} and {broker} to {target}; each broker needs an address of its own"
+                    "--map sends both {other} and {broker} to {target}; each broker needs an address of its own"
                 )));
             }
         }

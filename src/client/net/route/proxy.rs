@@ -107,11 +107,11 @@ pub(super) async fn http(mut proxy: TcpStream, login: Option<&Login>, target: &A
                 let status = format!("{code} {}", answer.reason.unwrap_or_default());
                 return Err(match (code, login) {
                     (401 | 407, Some(login)) => login.reject(status),
-                    _ => io::Error::other(format!("it answers {status}")),
+                    _ => io::Error::other(format!("it responded with {status}")),
                 });
             }
             _ => break,
         }
     }
-    Err(io::Error::other("it does not answer as an HTTP proxy"))
+    Err(io::Error::other("it does not respond as an HTTP proxy"))
 }

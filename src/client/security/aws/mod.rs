@@ -126,7 +126,7 @@ impl Conversation for Confirmation {
         match serde_json::from_slice::<Value>(message) {
             Ok(response) if response["version"] == PROTOCOL_VERSION => Ok(None),
             _ => Err(SaslError(format!(
-                "The broker did not confirm the login in version {PROTOCOL_VERSION} of {AWS_MSK_IAM}"
+                "The broker did not confirm the authentication in version {PROTOCOL_VERSION} of {AWS_MSK_IAM}"
             ))),
         }
     }

@@ -92,11 +92,8 @@ impl Chosen {
 
     /// `None` leaves the bytes as they are.
     fn text(&self, format: Format, data: Option<&[u8]>) -> Option<String> {
-        let warn = |why| {
-            *self.misfit.lock() = Some(format!(
-                "showing records as they are that do not fit the decoder: {why}"
-            ))
-        };
+        let warn =
+            |why| *self.misfit.lock() = Some(format!("showing raw records where they do not fit the decoder: {why}"));
         match format {
             Format::BySchema => None,
             Format::Java(class) => class.text(data?).map_err(warn).ok().map(Into::into),

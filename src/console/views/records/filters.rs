@@ -34,7 +34,7 @@ pub fn columns(visit: &Visit) -> Result<Vec<Filter>, Failure> {
     }
     let wrong = |path: &str| {
         Failure::invalid(format!(
-            "'{path}' is no column. Write one like value.total or header.trace."
+            "'{path}' is not a column. Write one like value.total or header.trace."
         ))
     };
     visit

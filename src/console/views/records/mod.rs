@@ -125,7 +125,7 @@ fn results(visit: &Visit, query: &Query) -> Markup {
             }
             div.notices {}
             (parts::table("Records", &headings, html! {}))
-            div.nothing hidden { (parts::empty("No records", "The topic has none that fit this search.")) }
+            div.nothing hidden { (parts::empty("No records", "The topic has no records that match this search.")) }
             noscript { (parts::notice(Tone::Warn, "The search needs JavaScript.")) }
         }
     }

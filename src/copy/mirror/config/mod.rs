@@ -111,7 +111,7 @@ impl Config {
         aliases.retain(|alias| !alias.is_empty() && seen.insert(alias.clone()));
         if aliases.len() < 2 {
             return Err(ApiError::kafka(
-                "it takes two clusters or more, for example: clusters = a, b",
+                "mirroring needs at least two clusters, for example: clusters = a, b",
             ));
         }
         let named = keys.clusters_of_flows().chain(targets.iter().map(String::as_str));
@@ -258,7 +258,7 @@ impl Flow {
         if !separator.is_empty() && source.contains(&separator) {
             return Err(ApiError::kafka(format!(
                 "the name of cluster '{source}' must not contain replication.policy.separator ('{separator}'), \
-                 or records could be copied in circles"
+                 or records could be copied in a loop"
             )));
         }
         let is_everywhere = own.switch("replication.policy.internal.topic.separator.enabled", true)?;

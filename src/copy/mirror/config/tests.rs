@@ -123,7 +123,7 @@ fn mistakes_are_refused() {
         ("emit.checkpoints.interval.seconds = 0", "other than 0"),
         ("b.bootstrap.servers =", "cluster b has no servers"),
         ("a.consumer.fetch.max.bytes = much", "cluster a: Invalid value much"),
-        ("clusters = a", "two clusters or more"),
+        ("clusters = a", "at least two clusters"),
         ("clusters = a, b, c.d", "must not contain replication.policy.separator"),
         (
             "a->b.enabled = false\nemit.heartbeats.enabled = false",

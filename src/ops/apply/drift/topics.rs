@@ -67,7 +67,7 @@ impl Finder<'_> {
             return least;
         };
         if least.is_none() {
-            let note = "the cluster does not tell the replicas of topics, so their number is not compared".to_owned();
+            let note = "the cluster does not report the replicas of topics, so their number is not compared".to_owned();
             self.drift
                 .notes
                 .extend((!self.drift.notes.contains(&note)).then_some(note));
@@ -98,7 +98,7 @@ impl Finder<'_> {
         if !unlisted.is_empty() {
             let keys = list("config", &unlisted);
             self.drift.notes.push(format!(
-                "topic {name} keeps what its file lacks, as with topicctl: {keys}"
+                "topic {name} keeps the configs that its file omits, as with topicctl: {keys}"
             ));
         }
         change
@@ -128,7 +128,8 @@ impl Finder<'_> {
             if let Some(other) = seen.insert(name.replace('.', "_"), name) {
                 let [place, elsewhere] = [name, other].map(|topic| &self.wanted.topics[topic].0);
                 self.drift.faults.push(place.fault(format!(
-                    "topic {name} collides with {other} in {elsewhere}, because Kafka takes '.' and '_' for the same; rename one"
+                    "topic {name} collides with {other} in {elsewhere}, \
+                     because Kafka treats '.' and '_' as the same; rename one"
                 )));
             }
         }

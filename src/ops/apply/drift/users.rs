@@ -50,7 +50,7 @@ impl Finder<'_> {
             Need::Implied => match or_none(read.await) {
                 Err(e) if e.is_authorization() => {
                     self.drift.remains.push(format!(
-                        "this user may not see whether users have {what} that the files lack"
+                        "this user is not allowed to check whether users have {what} that the files lack"
                     ));
                     Ok(T::default())
                 }

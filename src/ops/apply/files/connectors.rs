@@ -103,7 +103,7 @@ pub fn read(document: Document<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
         return Ok(());
     }
     for key in ["autoRestart", "listOffsets", "alterOffsets"] {
-        let note = format!("left out, because it needs Strimzi's operator: {key}");
+        let note = format!("skipped, because it needs Strimzi's operator: {key}");
         if document.node.get("spec").get(key).given().is_some() && !wanted.notes.contains(&note) {
             wanted.notes.push(note);
         }

@@ -10,7 +10,7 @@ use super::super::wanted::{Doubt, Kind};
 use super::Document;
 use super::yaml::Node;
 
-pub const NAME_THE_FILES: &str = "or name only the files that count";
+pub const NAME_THE_FILES: &str = "or name only the files to apply";
 
 /// The kind of thing that a resource of Strimzi or Jikkou defines.
 pub fn kind_of(resource: &str) -> Option<Kind> {

@@ -116,7 +116,7 @@ fn authorization<'a>(principal: &str, spec: Node<'a>, named: &Named<'a>, wanted:
             rule.add(principal, wanted)?;
         } else if rule.resource_type()? == AclResourceType::Topic {
             let regex = fancy_regex::Regex::new(&format!("^(?:{})$", common::filled_in(rule.name)?));
-            let regex = regex.map_err(|e| rule.name.fault(format!("it is no regular expression: {e}")))?;
+            let regex = regex.map_err(|e| rule.name.fault(format!("it is not a regular expression: {e}")))?;
             let entries = rule.entries(principal)?.into_iter();
             wanted
                 .matching_acls
@@ -162,7 +162,7 @@ fn user(name: &str, spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
             .choice(&[ScramMechanism::Sha256, ScramMechanism::Sha512].map(|m| (m.name(), m)))?;
         let password = match login.get("password").optional_text()? {
             Some(text) => common::password(text, login.get("password").place(), Text::Password),
-            None => Err("kt makes none up, so give it as 'password'".to_owned()),
+            None => Err("kt does not generate passwords, so give it as 'password'".to_owned()),
         };
         let credential = Credential {
             mechanism,

@@ -143,7 +143,8 @@ impl Loaded {
             return;
         }
         if text.is_empty() {
-            let advice = "it is empty, as a tool that has failed leaves it; write a comment in it, or remove it";
+            let advice =
+                "it is empty, which may mean that the tool that wrote it failed; write a comment in it, or remove it";
             self.doubts.push(foreign::total_doubt(whole(path), advice.to_owned()));
         }
         if path.file_name().is_some_and(|name| name == "Chart.yaml") {
@@ -163,7 +164,7 @@ impl Loaded {
             .iter()
             .any(|word| lower.contains(word));
         if may_be_meant && foreign::declared_kinds(text).is_empty() {
-            let advice = format!("kt cannot parse it; mend or render it, {NAME_THE_FILES}");
+            let advice = format!("kt cannot parse it; fix or render it, {NAME_THE_FILES}");
             self.doubts.push(foreign::total_doubt(whole(path), advice));
         }
         self.unparsed.push(fault);

@@ -203,7 +203,7 @@ pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<Wanted, Vec<Fault>> 
         let kinds = Vec::from_iter(skipped).join(", ");
         wanted
             .notes
-            .push(format!("left out, because kt does not apply them: {kinds}"));
+            .push(format!("skipped, because kt does not apply them: {kinds}"));
     }
     wanted.notes.extend(wanted.reach.doubts.iter().map(ToString::to_string));
     if faults.is_empty() { Ok(wanted) } else { Err(faults) }

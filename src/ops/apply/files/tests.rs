@@ -103,7 +103,7 @@ fn strimzis_files_are_read_however_they_were_saved() {
         "acl DENY User:CN=no DESCRIBE_CONFIGS of transactional id prefix 007",
         "quota request_percentage of user CN=no 55",
         r#"bob SCRAM-SHA-512 Some("secret")"#,
-        "left out, because kt does not apply them: Kafka",
+        "skipped, because kt does not apply them: Kafka",
     ];
     assert_eq!(lines(STRIMZI), expected);
     let windows = format!("\u{feff}{}", STRIMZI.replace('\n', "\r\n"));
@@ -232,7 +232,7 @@ fn beside_a_topic(files: &[(&str, &str)]) -> String {
     let mut all = Vec::from_iter(files.iter().map(|(name, text)| (*name, text.as_bytes())));
     all.push(("t.yaml", TOPIC.as_bytes()));
     let mut lines = lines_of(&all, &Reading::default());
-    lines.retain(|line| line != "t {}" && !line.starts_with("left out"));
+    lines.retain(|line| line != "t {}" && !line.starts_with("skipped"));
     lines.join("\n")
 }
 

@@ -162,7 +162,7 @@ fn topic(name: Node<'_>, spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Faul
             placement.place()
         )),
         Some(other) => wanted.notes.push(format!(
-            "{}: kt leaves '{other}' out, and lets Kafka place the replicas",
+            "{}: kt ignores '{other}', and lets Kafka place the replicas",
             placement.place()
         )),
     }

@@ -220,7 +220,7 @@ impl<'a> Node<'a> {
     pub fn number<T: std::str::FromStr + PartialOrd + fmt::Display>(self, least: T) -> Result<Option<T>, Fault> {
         let parse = |node: Self| match node.setting().ok().and_then(|text| text.trim().parse().ok()) {
             Some(number) if number >= least => Ok(number),
-            _ => Err(node.is_not(&format!("a number from {least} on, without a unit"))),
+            _ => Err(node.is_not(&format!("a number of at least {least}, without a unit"))),
         };
         self.given().map(parse).transpose()
     }

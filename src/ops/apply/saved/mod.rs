@@ -100,7 +100,7 @@ impl SavedPlan {
         let embedded = markdown::json_in(text);
         let json = embedded.unwrap_or(text);
         if !json.contains(VERSION_FIELD) {
-            return Err("it is no plan, or not all of one; 'kt apply PATH --plan FILE' writes one".to_owned());
+            return Err("it is not a plan, or it is truncated; 'kt apply PATH --plan FILE' writes one".to_owned());
         }
         let damaged = |e: serde_json::Error| format!("it is damaged ({e}); make a new plan");
         let json: Value = serde_json::from_str(json).map_err(damaged)?;

@@ -138,7 +138,7 @@ impl Mover<'_> {
                     continue;
                 };
                 failures.insert(match e.is_retriable() {
-                    true => format!("{owner} does not answer, and keeps its throttle"),
+                    true => format!("{owner} does not respond, and keeps its throttle"),
                     false => format!("{owner} keeps its throttle: {}", e.text()),
                 });
             }

@@ -42,7 +42,8 @@ fn check<'a>(moves: impl Iterator<Item = &'a Move>, live: &BTreeSet<i32>) -> Res
     }
     if !stranded.is_empty() {
         return Err(Stop::Failed(format!(
-            "no broker that has {} is running, so there is nothing to copy from; start one, or leave the topic out with --topics",
+            "no broker that has {} is running, so there is nothing to copy from; start one, \
+             or exclude the topic with --topics",
             brief(&stranded)
         )));
     }
@@ -65,7 +66,7 @@ impl Outage {
             }
             Err(e) if !e.is_retriable() => Err(e.into()),
             Err(_) if self.0.elapsed() < OUTAGE_LIMIT => Ok(None),
-            Err(e) => Err(Stop::Failed(format!("the cluster does not answer: {}", obstacle(&e)))),
+            Err(e) => Err(Stop::Failed(format!("the cluster does not respond: {}", obstacle(&e)))),
         }
     }
 }
@@ -163,7 +164,7 @@ impl Mover<'_> {
             // Brokers hear of the end later than the controller.
             if since.elapsed() > CALL_LIMIT {
                 return Err(Stop::Failed(format!(
-                    "somebody has cancelled or changed the move of {}",
+                    "another client has cancelled or changed the move of {}",
                     brief(&elsewhere)
                 )));
             }

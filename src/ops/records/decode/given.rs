@@ -162,7 +162,7 @@ impl Given {
         let read = whole(framed.decode(&self.schema, self.dialect)).map_err(|misfit| {
             let misfit = self.misfit(&misfit);
             format!(
-                "{misfit}; it begins like a record of schema {id}, which is not at hand: {}",
+                "{misfit}; it begins like a record of schema {id}, which is unavailable: {}",
                 why()
             )
         })?;

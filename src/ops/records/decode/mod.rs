@@ -18,4 +18,4 @@ pub use {
 };
 
 /// How the warning begins about records that only look as if they named a schema.
-pub const LOOK_ALIKES: &str = "showing records as they are that begin with id";
+pub const LOOK_ALIKES: &str = "showing records without decoding them, because they begin with id";

@@ -281,7 +281,7 @@ impl SchemaDecoder {
             .entry(std::ptr::from_ref(schema).addr())
             .or_insert_with(compile);
         if let Some(Err(e)) = validator.as_ref().map(|validator| validator.check(&json)) {
-            let why = format!("it breaks its schema: {e}");
+            let why = format!("it violates its schema: {e}");
             if self.settings.validates == Some(true) {
                 return Err(format!("{why}; json.fail.invalid.schema=false shows it"));
             }

@@ -316,7 +316,7 @@ impl Filter {
         })
     }
 
-    #[deprecated = "use `test`, which tells a regular expression that gives up from one that does not match"]
+    #[deprecated = "use `test`, which distinguishes a regular expression that gives up from one that does not match"]
     pub fn passes(&self, r: &Received<'_>) -> bool {
         self.test(r).unwrap_or(self.condition.is_negated)
     }

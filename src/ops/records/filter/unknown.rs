@@ -16,7 +16,7 @@ pub enum Reason {
     Undecoded(&'static str),
     #[error("the {0} is binary; name its format or its schema")]
     Binary(&'static str),
-    #[error("the {0} is not a JSON object or array; to skip such records, rule them out with another filter")]
+    #[error("the {0} is not a JSON object or array; to skip such records, exclude them with another filter")]
     NotJson(&'static str),
     #[error("{found} cannot be compared with {wanted}")]
     TypeMismatch { found: String, wanted: String },

@@ -135,7 +135,10 @@ impl Writer<'_> {
             [] => {
                 let why = |(index, fault): &(usize, Fault)| format!("{} ({fault:.200})", name(*index));
                 let all: Vec<_> = faults.iter().map(why).collect();
-                Err(Fault::new(format_args!("the value is no {}", all.join(" and no "))))
+                Err(Fault::new(format_args!(
+                    "the value is not of type {}",
+                    all.join(" or ")
+                )))
             }
             several => Err(Fault::new(format_args!(
                 "the value fits several types; write {}",

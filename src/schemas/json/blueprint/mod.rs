@@ -86,9 +86,9 @@ impl<'a> Builder<'a> {
                 match self.places.find(&place.scope, reference) {
                     Some(target) => more.push_back(target),
                     None => {
-                        return self
-                            .blueprint
-                            .add(Form::Impossible(format!("its reference {reference} leads nowhere")));
+                        return self.blueprint.add(Form::Impossible(format!(
+                            "its reference {reference} cannot be resolved"
+                        )));
                     }
                 }
             }

@@ -11,7 +11,7 @@ use ratatui::widgets::{Row, Table, Widget};
 /// At most this many groups are shown.
 const MAX_GROUPS: usize = 8;
 
-const KEYS: &str = "q: stop the cluster and quit   up, down: scroll   kt broker-ctl: break and repair";
+const KEYS: &str = "q: stop the cluster and quit   up, down: scroll   kt broker-ctl: inject faults";
 
 #[derive(Clone, Copy)]
 enum Health {
