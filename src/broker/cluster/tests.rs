@@ -11,6 +11,7 @@ use kt_formats::wire::messages::{DeleteRecordsRequest, ProduceRequest, TopicName
 use super::Cluster;
 use super::testing::PATIENT;
 use crate::NewTopic;
+use crate::controller::brokers::Heartbeat;
 use crate::link::faults::Condition;
 use crate::link::{Dialer, Link};
 use crate::metadata::MetadataRecord;
@@ -251,4 +252,21 @@ async fn a_stopped_node_refuses_connections_and_keeps_its_port() {
 
     cluster.restart_node(1).await.unwrap();
     TcpStream::connect(address).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_late_heartbeat_does_not_unfence_a_broker_after_its_controlled_shutdown() {
+    let cluster = Cluster::builder().start().await.unwrap();
+    let node = cluster.node();
+    let late = Heartbeat {
+        broker_id: node.id(),
+        broker_epoch: node.registration().epoch(),
+        metadata_offset: node.registration().epoch(),
+        ..Heartbeat::default()
+    };
+
+    crate::node::lifecycle::leave(&node).await.unwrap();
+
+    let state = node.controller().heartbeat(&late).await.unwrap();
+    assert!(state.is_caught_up && state.is_fenced, "{state:?}");
 }

@@ -121,7 +121,10 @@ impl Controller {
                 let mut begins_shutdown = None;
                 if broker.fenced {
                     state.should_stop = beat.wants_shutdown;
-                    if !beat.wants_shutdown && !beat.wants_fence && is_caught_up {
+
+                    // A heartbeat that was sent before the shutdown began can arrive after it has finished.
+                    let is_leaving = beat.wants_shutdown || broker.in_controlled_shutdown;
+                    if !is_leaving && !beat.wants_fence && is_caught_up {
                         state.is_fenced = false;
                         records = unfence(image, &config, broker);
                     }

@@ -71,7 +71,7 @@ pub(crate) async fn join(node: &Arc<Node>) -> Result<(), RequestError> {
     node.follow_metadata();
     let mut backoff = Backoff::up_to(RETRY);
     loop {
-        match heartbeat(node, false).await {
+        match heartbeat(node).await {
             Ok(state) if !state.is_fenced => break,
             Err(e) if Instant::now() >= deadline || !is_transient(e.code) => return Err(e),
             _ => backoff.pause().await,
@@ -139,7 +139,7 @@ pub(crate) fn wants_fence(replicas: &ReplicaManager, image: &MetadataImage) -> b
 }
 
 /// Sends a heartbeat.
-async fn heartbeat(node: &Arc<Node>, wants_shutdown: bool) -> Result<BrokerState, RequestError> {
+async fn heartbeat(node: &Arc<Node>) -> Result<BrokerState, RequestError> {
     let cordoned = node.replicas().cordoned_dir_ids(&node.config());
     let image = node.image();
     let known = image.brokers.get(&node.id()).map(|b| &b.cordoned_log_dirs[..]);
@@ -148,7 +148,7 @@ async fn heartbeat(node: &Arc<Node>, wants_shutdown: bool) -> Result<BrokerState
         .with_broker_epoch(node.registration().epoch())
         .with_current_metadata_offset(node.quorum().status().applied - 1)
         .with_want_fence(wants_fence(node.replicas(), &image))
-        .with_want_shut_down(wants_shutdown)
+        .with_want_shut_down(node.registration().wants_shutdown.load(Ordering::Relaxed))
         .with_offline_log_dirs(node.replicas().offline_dir_ids())
         // Set only on a change, because controllers before 4.3 do not support the field.
         .with_cordoned_log_dirs(Some(cordoned).filter(|dirs| known.unwrap_or_default() != dirs));
@@ -163,7 +163,7 @@ async fn heartbeat(node: &Arc<Node>, wants_shutdown: bool) -> Result<BrokerState
 
 /// Tells the controller immediately which log directories have failed or are cordoned.
 pub(crate) async fn report(node: Arc<Node>) {
-    match heartbeat(&node, false).await {
+    match heartbeat(&node).await {
         Ok(_) => {}
         // The next heartbeat tells it.
         Err(e) if node.replicas().offline_dir_ids().is_empty() => node.debug(|| format!("no heartbeat: {}", e.text())),
@@ -195,7 +195,7 @@ pub(crate) async fn run(node: Arc<Node>) {
             registered = wanted;
         }
 
-        match heartbeat(&node, false).await {
+        match heartbeat(&node).await {
             Ok(state) => is_fenced = state.is_fenced,
             Err(e) if e.code == ErrorCode::STALE_BROKER_EPOCH || e.code == ErrorCode::BROKER_ID_NOT_REGISTERED => {
                 // The registration was lost or removed. Start over.
@@ -215,18 +215,24 @@ pub(crate) async fn run(node: Arc<Node>) {
 /// # Errors
 /// The controller does not answer.
 pub(crate) async fn leave(node: &Arc<Node>) -> Result<(), RequestError> {
+    node.registration().wants_shutdown.store(true, Ordering::Relaxed);
+
     let deadline = Instant::now() + SHUTDOWN_TIMEOUT;
-    let mut last_answer = Instant::now();
+    let mut last_response = Instant::now();
     let mut backoff = Backoff::up_to(RETRY);
     loop {
-        let heartbeat = tokio::time::timeout(CONTROLLER_SEARCH_TIMEOUT, heartbeat(node, true)).await;
+        let heartbeat = tokio::time::timeout(CONTROLLER_SEARCH_TIMEOUT, heartbeat(node)).await;
         match heartbeat.unwrap_or(Err(ErrorCode::REQUEST_TIMED_OUT.into())) {
             Ok(state) if state.should_stop => return Ok(()),
-            Ok(_) => last_answer = Instant::now(),
-            Err(e) if last_answer.elapsed() >= CONTROLLER_SEARCH_TIMEOUT || !is_transient(e.code) => return Err(e),
-            _ if Instant::now() >= deadline => return Err(ErrorCode::REQUEST_TIMED_OUT.into()),
-            _ => backoff.pause().await,
+            Ok(_) => last_response = Instant::now(),
+            Err(e) if last_response.elapsed() >= CONTROLLER_SEARCH_TIMEOUT || !is_transient(e.code) => return Err(e),
+            Err(_) => {}
         }
+
+        if Instant::now() >= deadline {
+            return Err(ErrorCode::REQUEST_TIMED_OUT.into());
+        }
+        backoff.pause().await;
     }
 }
 

@@ -1,6 +1,6 @@
 //! This run of the broker, as the controller knows it.
 
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 
 use uuid::Uuid;
 
@@ -12,6 +12,8 @@ pub(crate) struct Registration {
     pub(super) epoch: AtomicI64,
     /// The epoch of the last run, if it ended cleanly.
     pub(super) previous_epoch: i64,
+    /// Set when a controlled shutdown begins. Every later heartbeat says so, to avoid being unfenced again.
+    pub(super) wants_shutdown: AtomicBool,
 }
 
 impl Registration {
@@ -20,6 +22,7 @@ impl Registration {
             incarnation_id: Uuid::new_v4(),
             epoch: AtomicI64::new(-1),
             previous_epoch,
+            wants_shutdown: AtomicBool::new(false),
         }
     }
 
