@@ -69,7 +69,7 @@ fn damage_is_named_and_costs_only_its_file() {
         user.fail("kt copy --from ./bad --to there --dry-run", why);
         user.fail(
             "kt copy --from ./bad --to there",
-            "that costs offsets 0 to 99 of partition t-2",
+            "this affects offsets 0 to 99 of partition t-2",
         );
         assert_eq!(sides.to.records("t").len(), 230);
         assert_eq!(

@@ -39,7 +39,7 @@ fn counts_and_filters() {
             "- value.order  expected  17\n    +              found     16\n      key          is        a",
         ),
         ("t --count 2 --within 1h", "expected exactly 2 records, but found 3"),
-        ("t --count 4 --within 100ms", "looked at 3 records of t"),
+        ("t --count 4 --within 100ms", "checked 3 records of t"),
         ("t --none --for 1h", "is one too many"),
         ("t --unique-keys", "has the key of t-"),
         (

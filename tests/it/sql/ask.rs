@@ -354,7 +354,7 @@ fn no_statement_overflows_the_stack() {
     let sum = |terms: usize| format!("select {} from generate_series(1, 1)", vec!["value"; terms].join(" + "));
     assert_eq!(user.sql("", &sum(490)), ["490"]);
     assert_eq!(user.sql("", &vec!["select 1"; 400].join(" union ")), ["1"]);
-    user.sql_fails("", &sum(100_000), "an expression may have 1000 words");
+    user.sql_fails("", &sum(100_000), "an expression may have 1000 tokens");
     user.sql_fails(
         "",
         &vec!["select 1, 2"; 100_000].join(" union "),
