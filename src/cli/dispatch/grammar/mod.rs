@@ -275,10 +275,14 @@ impl Line {
         })
     }
 
-    /// `--last 10m` and `--since 10m` mean `--from-time '10m ago'`.
+    /// `--last 10m` and `--since 10m` mean `--from-time '10m ago'`. `--until 5m` also counts back from now.
     fn as_time_range(&self, option: &GivenOption) -> Option<Vec<Token>> {
         let value = option.value.as_ref()?;
         let is_duration = value.parse::<i64>().is_err() && parse_duration(value).is_ok();
+
+        if is_duration && option.spelling == "--until" && self.syntax.has("until-time") {
+            return Some(vec![Token::option("until-time", Some(format!("{value} ago")))]);
+        }
 
         // The ledger of `kt copy`, which reads durations itself, depends on the options as they were given.
         let is_last = option.long.as_deref() == Some("last") && self.tool.is_some();

@@ -137,6 +137,12 @@ fn shared_spellings_are_translated() {
 }
 
 #[test]
+fn an_end_time_can_be_a_duration() {
+    assert_eq!(translated("consume t --until 5m"), "consume t --until-time 5m ago");
+    assert_eq!(translated("consume t --until 5"), "consume t --until 5");
+}
+
+#[test]
 fn a_wrong_guess_gets_a_command_with_the_users_arguments() {
     for (typed, meant) in [
         ("-b host:1 get topics", "kt -b host:1 topics list"),
@@ -152,6 +158,40 @@ fn a_wrong_guess_gets_a_command_with_the_users_arguments() {
         (
             "topics purge t -p 1",
             "kt delete-records t --partition 1 '--before-offset=-1'",
+        ),
+        ("topic consume t -o :end", "kt consume t"),
+        ("consume --print-keys t --exit", "kt consume --key-separator : t"),
+        (
+            "group commit g -t t --offset oldest --all-partitions",
+            "kt groups reset g -t t --to-earliest",
+        ),
+        (
+            "reset offset g --topic t --partition 1 --newest",
+            "kt groups reset g --topic t:1 --to-latest",
+        ),
+        (
+            "delete consumer-group-offset g -t t -p 1",
+            "kt groups delete-offsets g --topic t:1",
+        ),
+        (
+            "topic trim-prefix t -o 1 -p 0",
+            "kt delete-records t --before-offset 1 -p 0",
+        ),
+        ("-C -t t -o s@17 -J", "kt consume -t t --from-time 17 --output jsonl"),
+        ("-G g t", "kt consume --group g t"),
+        ("-Q -t t:0:17", "kt get-offsets --topic-partitions t:0 --time 17"),
+        ("kafka topic list", "kt topic list"),
+        (
+            "kafka topic produce t --parse-key --delimiter :",
+            "kt produce t --key-separator :",
+        ),
+        ("kafka consumer group lag summarize g", "kt lag g"),
+        ("describe topic/t", "kt topics describe t"),
+        ("cluster", "kt cluster describe"),
+        ("get nodes", "kt brokers list"),
+        (
+            "group seek g -p 1 --to end",
+            "kt groups reset g -p 1 --to-latest\nBut it has no option -p; see 'kt groups reset --help'.",
         ),
         ("tpoics lsit --jq .", "kt topics list --jq ."),
         ("topics create t --partitoins 3", "kt topics create t --partitions 3"),
