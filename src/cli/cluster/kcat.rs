@@ -75,6 +75,9 @@ pub(super) fn rename_typed(props: &mut Properties) {
     }
     rename(props, TUNING);
     rename(props, CONNECTING);
+
+    // This is rpk's name. If it were ignored, the command would act on the default cluster.
+    rename(props, &[("brokers", "bootstrap.servers")]);
 }
 
 fn rename(props: &mut Properties, names: &[(&str, &str)]) {
