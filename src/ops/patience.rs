@@ -303,7 +303,7 @@ fn give_up(finding: &Finding, route: &Route, told: &[String], waited: Option<Dur
 
 /// What the user can do.
 fn advice(finding: &Finding, route: &Route) -> String {
-    const FILE: &str = "in a properties file, and pass it with --command-config";
+    const FILE: &str = "with -X, or in a properties file for --command-config";
     let answers = match finding {
         Finding::Up(_) => return String::new(),
         Finding::BrokersUnreachable { server, view, .. } => return way_to_brokers(server, view),

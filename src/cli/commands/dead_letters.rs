@@ -178,7 +178,7 @@ fn print_groups(ui: &mut Ui, groups: &[Group]) -> CliResult {
                 .class
                 .as_deref()
                 .or(group.message.as_deref())
-                .unwrap_or("no cause is given")
+                .unwrap_or("no header names a cause")
         )?;
         let mut lines = Vec::from_iter(group.class.as_ref().and(group.message.clone()));
         lines.extend(

@@ -242,6 +242,9 @@ fn conclude(ui: &mut Ui, tool: Option<&Tool>, end: CliResult) -> CliResult {
                 ))
             }
         },
+        Err(e @ (CliError::Request(cause) | CliError::Exception(cause))) => ui
+            .print_err(&ui.worded(e.to_string(), e.plain_text()))
+            .and_then(|()| ui.advise(cause)),
         Err(e) => ui.print_err(&ui.worded(e.to_string(), e.plain_text())),
     };
     let advice = ui.clusters.advice().filter(|_| end.is_err());

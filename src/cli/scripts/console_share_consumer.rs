@@ -136,7 +136,7 @@ fn conclude(ui: &mut Ui, opts: &Parsed, mut session: Session, end: End) -> CliRe
         End::TimedOut => {
             ui.log_again(text, CLASS)?;
             let exception = "org.apache.kafka.common.errors.TimeoutException: null";
-            ui.print_err(ui.worded(exception, "no more records within the time of --timeout-ms"))?;
+            ui.print_err(ui.worded(exception, "no more records within --timeout-ms"))?;
         }
         End::Failed(e) => ui.log_exception(text, e, CLASS)?,
         End::Done | End::Fatal(_) => {}

@@ -92,7 +92,7 @@ pub(crate) fn print_destroyed(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
     if destroyed.is_empty() {
         return Ok(());
     }
-    ui.print_err(&format!("kt undo could not restore {}", brief(&destroyed)))
+    ui.print_err(&format!("kt undo would not be able to restore {}", brief(&destroyed)))
 }
 
 /// A line for each edit that failed.

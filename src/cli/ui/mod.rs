@@ -3,6 +3,7 @@
 //! Names and messages come from other clients, so control characters are escaped on their way to a terminal. Only a
 //! script's stdout stays as Kafka's. What `kt` draws itself goes through [`Ui::write_styled`].
 
+mod advice;
 pub mod edits;
 pub mod error;
 mod jq;

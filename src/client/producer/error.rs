@@ -58,8 +58,8 @@ fn explain_refusal(cause: &ApiError) -> String {
 fn explain_no_id(cause: &ApiError) -> &'static str {
     match cause.code {
         ErrorCode::CLUSTER_AUTHORIZATION_FAILED => {
-            "; that requires permission to write to some topic, or before Kafka 2.8 an ACL for IdempotentWrite. \
-             enable.idempotence=false avoids this, but may write a record twice"
+            "; this user needs the Write permission on the topic. Before Kafka 2.8, it also needs IdempotentWrite on \
+             the cluster, or enable.idempotence=false, which may write a record twice"
         }
         _ => "",
     }

@@ -314,10 +314,7 @@ pub async fn add(admin: &Admin, names: Vec<String>, policy: &Policy, report: &mu
         report.groups.push(group);
     }
     if let Some(e) = failure {
-        report.add_gap(
-            format!("nothing is known of {}: {}", list("group", &untold), why(&e)),
-            &e,
-        );
+        report.add_gap(format!("cannot describe {}: {}", list("group", &untold), why(&e)), &e);
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, NodeInfo, OffsetSpec};
 use kt_client::waits::{brief, obstacle};
+use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed, join_all};
 
 use super::{Partition, Policy, Report, Sight, Topic, groups};
@@ -81,6 +82,8 @@ pub async fn with_identity(admin: &Admin) -> Result<(Report, Identity), ApiError
 pub fn why(e: &ApiError) -> String {
     if e.is_retriable() {
         obstacle(e)
+    } else if e.code == ErrorCode::GROUP_AUTHORIZATION_FAILED {
+        "this user is not authorized to describe the group".to_owned()
     } else {
         e.text().to_owned()
     }
@@ -140,7 +143,10 @@ pub async fn add_offsets(admin: &Admin, wanted: Option<&HashSet<TopicPartition>>
     }
     failed.sort();
     if let Some(e) = cause {
-        report.add_gap(format!("the end of {} is not known: {}", brief(&failed), why(&e)), &e);
+        report.add_gap(
+            format!("the end offset of {} is not known: {}", brief(&failed), why(&e)),
+            &e,
+        );
     }
     if !offline.is_empty() {
         report.gaps.push(format!("there is no leader for {}", brief(&offline)));

@@ -95,7 +95,8 @@ fn kt_keeps_its_own_way_in() {
     assert!(done.err().contains("users *, admin"), "{}", done.err());
     let named = with("kt apply users.yaml --prune --users 'shop|admin' --dry-run");
     assert!(
-        named.out().contains("- password SCRAM-SHA-512 of user admin") && named.err().contains("could not restore")
+        named.out().contains("- password SCRAM-SHA-512 of user admin")
+            && named.err().contains("would not be able to restore")
     );
 }
 

@@ -166,3 +166,44 @@ fn a_dry_run_of_a_deletion_needs_the_permission() {
     user.fail("kt topics purge t --dry-run", "Delete permission");
     user.fail("kt topics delete t --dry-run", "Delete permission");
 }
+
+#[test]
+fn rpks_property_for_brokers_chooses_the_cluster() {
+    let (user, _default) = User::with_broker("--topic t");
+    let (other, _named) = User::with_broker("--topic t");
+
+    user.succeed(&format!("kt topics delete t -X brokers={}", other.servers));
+
+    assert_eq!(user.succeed("kt topics list"), "t\n");
+    other.fail("kt topics describe t", "does not exist");
+}
+
+#[test]
+fn a_missing_permission_is_reported_as_such() {
+    let (user, _broker) = User::with_broker(
+        "--topic secret --override super.users=User:nobody --override allow.everyone.if.no.acl.found=true",
+    );
+    user.succeed("kt acls add --topic secret --group g --allow-principal User:other --operation All");
+
+    for verb in ["describe", "purge", "delete"] {
+        user.fail(
+            &format!("kt topics {verb} secret"),
+            "not authorized to describe topic 'secret'",
+        );
+    }
+    user.fail("kt topics describe typo", "Topic 'typo' does not exist");
+    user.fail("kt groups describe g", "lacks an ACL on the group");
+}
+
+#[test]
+fn common_mistakes_with_groups_get_advice() {
+    let (user, _broker) = User::with_broker("--topic t");
+    user.fail("kt groups reset g -t t", "for example with --to-earliest");
+    user.fail("kt groups reset g -t typo --to-earliest", "topic 'typo'");
+
+    let _member = user.start("kt consume t -g g");
+    user.succeed("kt broker-ctl wait stable g");
+
+    user.fail("kt groups reset g -t t --to-earliest", "stop the group's consumers");
+    user.fail("kt groups delete g", "stop the group's consumers");
+}

@@ -26,7 +26,7 @@ const NAMINGS: &[&str] = &[
     // lag, whose rounds must not wait
     "there is no leader for ",
     " is not known: ",
-    "nothing is known of group",
+    "cannot describe group",
     "a broker did not list its own",
     // replica-verification
     " is not running",

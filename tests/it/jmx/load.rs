@@ -92,7 +92,7 @@ fn the_load_of_another_jvm_is_not_shown() {
     user.warn(&format!("kt brokers list {port}"), "is not this broker");
     assert!(
         user.succeed(&format!("kt status {port}"))
-            .contains("No problem in what could be checked")
+            .contains("some checks could not run")
     );
     user.fail(&format!("kt status --strict {port}"), "load: broker 1");
 }

@@ -40,7 +40,7 @@ fn a_group_whose_offsets_cannot_be_fetched_does_not_vanish() {
     let (user, _broker) = User::with_broker("--topic t");
     user.succeed("kt consumer-groups reset-offsets g --topic t --to-latest --execute && kt status");
     user.succeed("kt broker-ctl fail OffsetFetch UNKNOWN_SERVER_ERROR");
-    user.fail("kt lag", "nothing is known of group g");
+    user.fail("kt lag", "cannot describe group g");
     assert_eq!(
         user.run("kt status --jq '[.ok, .groups[0].group, .groups[0].lag]'")
             .out(),

@@ -58,7 +58,7 @@ pub fn write_text(out: &mut dyn Write, s: &Status, problems: &[Problem]) -> io::
     let unchecked = unchecked(s);
     match is_healthy(s, problems) {
         Truth::Yes => writeln!(out, "\nAll is well.")?,
-        Truth::Unknown(_) => writeln!(out, "\nNo problem in what could be checked.")?,
+        Truth::Unknown(_) => writeln!(out, "\nNo problems found, but some checks could not run.")?,
         Truth::No => {}
     }
     for problem in problems {

@@ -40,7 +40,7 @@ pub(super) async fn change(ui: &mut Ui, admin: &Admin, options: &Parsed, users: 
             }
             (false, true) => {
                 return Err(CliError::failed(format!(
-                    "user '{user}' has no such SCRAM credentials; see 'kt users list'"
+                    "user '{user}' has no matching SCRAM credentials; see 'kt users list'"
                 )));
             }
             (false, false) => {}

@@ -136,7 +136,7 @@ pub(crate) async fn read(ui: &mut Ui, opts: &Parsed, manner: Manner) -> CliResul
     }
     match end {
         End::Done | End::TimedOut if !incomplete.is_empty() => Err(CliError::failed(format!(
-            "{} could not be read completely; if a broker is away, see 'kt status', or wait longer with --wait",
+            "{} could not be read completely; if a broker is down or slow, see 'kt status', or wait longer with --wait",
             count(incomplete.len(), "partition")
         ))),
         End::Done => Ok(()),

@@ -200,7 +200,7 @@ impl<'a> Session<'a> {
             };
             let handled = match event {
                 None => {
-                    let gaps = source.give_up("no record came within the time of --timeout-ms");
+                    let gaps = source.give_up("no record came within --timeout-ms");
                     let reported = gaps.iter().try_for_each(|gap| self.report(gap));
                     return reported.map_or_else(End::Fatal, |()| timed_out(self.ui));
                 }
@@ -332,7 +332,7 @@ async fn idle_until(ui: &mut Ui, at: Option<Instant>) -> CliResult {
 fn timed_out(ui: &mut Ui) -> End {
     let exception = ui.worded(
         "org.apache.kafka.common.errors.TimeoutException: null",
-        "no more records within the time of --timeout-ms",
+        "no more records within --timeout-ms",
     );
     match log_exception(ui, TERMINATING, exception) {
         Ok(()) => End::TimedOut,

@@ -3,7 +3,7 @@
 use super::options::opt;
 use super::{Service, print};
 use crate::shared::group_tools::future_failed;
-use crate::shared::group_tools::partitions::{check_partitions, partitions_of_topics};
+use crate::shared::group_tools::partitions::{check_partitions, partitions_to_reset};
 use crate::shared::group_tools::reset::{NewOffsets, finish, old_offsets, print_all};
 use crate::shared::group_tools::scenario::{self, Scope};
 use crate::shared::group_tools::undo::UndoFile;
@@ -37,6 +37,7 @@ pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
                 "Assignments can only be reset if the group '{group}' is inactive, but the current state is {state}."
             );
             all.push(NewOffsets::refused(ui, p, group, text)?);
+            ui.advise(&ErrorCode::NON_EMPTY_GROUP.into())?;
             continue;
         }
         let mut new = plan(ui, service, group).await?;
@@ -62,7 +63,7 @@ async fn plan(ui: &mut Ui, service: &Service<'_>, group: String) -> CliResult<Ne
         let keys = old_offsets(service, &group).await?.into_keys().collect();
         hash_map_order(keys, |tp| tp)
     } else if p.has(opt::TOPIC) {
-        partitions_of_topics(&service.admin, p.values(opt::TOPIC)).await?
+        partitions_to_reset(ui, &service.admin, p.values(opt::TOPIC)).await?
     } else if p.has(opt::FROM_FILE) {
         Vec::new()
     } else {

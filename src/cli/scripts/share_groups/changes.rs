@@ -9,7 +9,7 @@ use super::print;
 use crate::scripts::consumer_groups::print::new_offsets;
 use crate::shared::group_tools::delete_groups::{self, Deleted};
 use crate::shared::group_tools::groups::Kind;
-use crate::shared::group_tools::partitions::{check_partitions, partitions_of_topics};
+use crate::shared::group_tools::partitions::{check_partitions, partitions_to_reset};
 use crate::shared::group_tools::reset::{NewOffsets, commit, print_all};
 use crate::shared::group_tools::scenario::{self, Scope};
 use crate::shared::group_tools::{Service, first_error, print_error};
@@ -70,7 +70,7 @@ pub(super) async fn reset(ui: &mut Ui, service: &Service<'_>) -> CliResult {
         false => Vec::new(),
     };
     let partitions = match p.has(opt::TOPIC) {
-        true => partitions_of_topics(&service.admin, p.values(opt::TOPIC)).await?,
+        true => partitions_to_reset(ui, &service.admin, p.values(opt::TOPIC)).await?,
         false => hash_map_order(old.iter().map(|(tp, _)| tp.clone()).collect(), |tp| tp),
     };
     check_partitions(&service.admin, &partitions).await?;

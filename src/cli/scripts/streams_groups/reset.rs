@@ -2,7 +2,7 @@
 
 use super::options::opt;
 use super::{consumed_topics, internal_topics, print, source_topics};
-use crate::shared::group_tools::partitions::{check_partitions, partitions_of_topics};
+use crate::shared::group_tools::partitions::{check_partitions, partitions_to_reset};
 use crate::shared::group_tools::reset::{NewOffsets, finish, old_offsets, print_all};
 use crate::shared::group_tools::scenario::{self, Scope};
 use crate::shared::group_tools::undo::UndoFile;
@@ -39,6 +39,7 @@ pub(super) async fn run(ui: &mut Ui, service: &Service<'_>) -> CliResult {
                     d.group_id, d.state
                 );
                 print_error(ui, &text)?;
+                ui.advise(&ErrorCode::NON_EMPTY_GROUP.into())?;
             }
             _ => {
                 match plan(ui, service, &new.group, &described).await? {
@@ -77,7 +78,7 @@ async fn plan(
         let described = described.as_ref().map_err(future_failed)?;
         committed_inputs(service, described).await?
     } else if p.has(opt::INPUT_TOPIC) {
-        let partitions = partitions_of_topics(&service.admin, p.values(opt::INPUT_TOPIC)).await?;
+        let partitions = partitions_to_reset(ui, &service.admin, p.values(opt::INPUT_TOPIC)).await?;
         check_partitions(&service.admin, &partitions).await?;
         let committed = old_offsets(service, group).await?;
         if !partitions.iter().all(|tp| committed.contains_key(tp)) {

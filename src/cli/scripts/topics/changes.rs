@@ -7,7 +7,7 @@ use kt_ops::plan::losses;
 use serde_json::{Value, json};
 
 use super::options::{TopicArgs, opt};
-use super::{existing_topics, missing};
+use super::{existing_topics, missing_topic};
 use crate::args::opts;
 use crate::shared::moving;
 use crate::ui::Format;
@@ -133,7 +133,7 @@ pub async fn topics_to_change(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResu
         ))?;
     }
     match names.is_empty() && !p.has(opt::IF_EXISTS) {
-        true => Err(missing(ui, &format!("Topic '{given}'"))),
+        true => Err(missing_topic(ui, admin, given).await),
         false => Ok(names),
     }
 }

@@ -108,7 +108,7 @@ pub async fn add_to_partitions(sheet: &mut Sheet, admin: &Admin, names: BTreeSet
     sheet.add_column(table::list("groups", "").above(), |row| {
         let mut names: Vec<&str> = groups.get(name(row)).into_iter().flatten().copied().collect();
         if !report.knows_all_groups() {
-            names.push("(some may be hidden)");
+            names.push("(the list may be incomplete)");
         }
         json!((!names.is_empty()).then_some(names))
     });

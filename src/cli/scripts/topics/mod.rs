@@ -16,9 +16,9 @@ use crate::shared::topic_filter::TopicFilter;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Parsed, Tool, Ui, runs};
-use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::net::metadata::Prefetch;
+use kt_client::{ApiError, topic_name};
 use kt_formats::topic_name::is_internal;
 use options::{Action, opt};
 
@@ -116,6 +116,22 @@ fn missing(ui: &Ui, what: &str) -> CliError {
     CliError::illegal_argument(format!("{what} does not exist{}", ui.worded(" as expected", "")))
 }
 
+/// The list of topics omits those that the user is not allowed to describe. Only a request by name reports that.
+async fn missing_topic(ui: &Ui, admin: &Admin, name: &str) -> CliError {
+    if !ui.rules().keeps_faults && topic_name::is_legal(name) {
+        let described = admin.describe_topics(&[name.to_owned()], false).await;
+
+        if let [(_, Err(e))] = &described[..]
+            && e.is_authorization()
+        {
+            let text = format!("not authorized to describe topic '{name}', or it does not exist");
+            return ApiError::with_text(e.code, text).into();
+        }
+    }
+
+    missing(ui, &format!("Topic '{name}'"))
+}
+
 async fn list(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
     let names = chosen_topics(admin, p).await?;
     if names.is_empty()
@@ -166,7 +182,7 @@ async fn existing_topics(ui: &Ui, admin: &Admin, p: &Parsed) -> CliResult<Vec<St
     let names = chosen_topics(admin, p).await?;
     match p.value(opt::TOPIC)? {
         Some(pattern) if !pattern.is_empty() && names.is_empty() && !p.has(opt::IF_EXISTS) => {
-            Err(missing(ui, &format!("Topic '{pattern}'")))
+            Err(missing_topic(ui, admin, pattern).await)
         }
         _ => Ok(names),
     }

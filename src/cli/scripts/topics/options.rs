@@ -164,7 +164,9 @@ fn check_required(ui: &mut Ui, p: &Parsed, action: Action) -> CliResult {
                  (To alter topic configurations, the kafka-configs tool can be used.)",
             ));
         }
-        p.require(&[opt::PARTITIONS])?;
+        p.require(&[opt::PARTITIONS]).map_err(|e| {
+            e.with_plain_message("specify --partitions, --config, --delete-config or --replication-factor")
+        })?;
     }
     Ok(())
 }

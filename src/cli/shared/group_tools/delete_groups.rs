@@ -70,6 +70,15 @@ pub fn check(kind: Kind, groups: Vec<String>, listed: &[GroupListing]) -> (Vec<S
 /// # Errors
 /// A group was not deleted.
 pub fn print(ui: &mut Ui, kind: Kind, items: &Deleted) -> CliResult {
+    let printed = print_outcomes(ui, kind, items);
+
+    if let Some(error) = items.iter().find_map(|(_, result)| result.as_ref().err()) {
+        ui.advise(error)?;
+    }
+    printed
+}
+
+fn print_outcomes(ui: &mut Ui, kind: Kind, items: &Deleted) -> CliResult {
     if ui.format() != Format::Kafka {
         let mut sheet = Sheet::new(&DELETED);
         for (group, result) in items {

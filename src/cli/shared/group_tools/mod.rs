@@ -180,7 +180,8 @@ pub fn print_failure(ui: &mut Ui, kind: Kind, options: &Parsed, e: &ApiError) ->
         )?;
         ui.print_err(&e.to_string())
     };
-    ui.report(without_exceptions(e.text()), in_kafkas_way)
+    ui.report(without_exceptions(e.text()), in_kafkas_way)?;
+    ui.advise(e)
 }
 
 /// All values of an option as numbers (jopt-simple converts them when they are read).

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use super::{first_error, future_failed};
-use crate::{CliError, CliResult};
+use crate::{CliError, CliResult, Ui};
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
@@ -39,6 +39,25 @@ pub fn topic_with_partitions(arg: &str) -> CliResult<Vec<TopicPartition>> {
 /// # Errors
 /// An argument is invalid, or a topic cannot be described.
 pub async fn partitions_of_topics(admin: &Admin, args: impl Iterator<Item = &str>) -> CliResult<Vec<TopicPartition>> {
+    expand_topics(admin, args, |_, e| e.clone()).await
+}
+
+/// Like [`partitions_of_topics`]. As `kt TOOL`, an error also names its topic.
+pub(crate) async fn partitions_to_reset(
+    ui: &Ui,
+    admin: &Admin,
+    args: impl Iterator<Item = &str>,
+) -> CliResult<Vec<TopicPartition>> {
+    let word_error =
+        |topic: &str, e: &ApiError| ui.worded(e.clone(), e.about(format!("cannot describe topic '{topic}'")));
+    expand_topics(admin, args, word_error).await
+}
+
+async fn expand_topics(
+    admin: &Admin,
+    args: impl Iterator<Item = &str>,
+    word_error: impl Fn(&str, &ApiError) -> ApiError,
+) -> CliResult<Vec<TopicPartition>> {
     let mut partitions = Vec::new();
     let mut topics: Vec<String> = Vec::new();
     for topic in args {
@@ -49,8 +68,10 @@ pub async fn partitions_of_topics(admin: &Admin, args: impl Iterator<Item = &str
         }
     }
     let described = admin.describe_topics(&topics, false).await;
-    if let Some(e) = first_error(&described) {
-        return Err(e.clone().into());
+    if let Some(e) = first_error(&described)
+        && let Some((topic, _)) = described.iter().find(|(_, result)| result.as_ref().err() == Some(e))
+    {
+        return Err(word_error(topic, e).into());
     }
     for (topic, described) in hash_map_order(described, |(t, _)| t) {
         if let Ok(d) = described {

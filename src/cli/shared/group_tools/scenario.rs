@@ -80,7 +80,8 @@ pub async fn new_offsets(ui: &mut Ui, service: &Service<'_>, scope: Scope<'_>) -
         let all: Vec<String> = SCENARIOS.iter().map(|s| format!("[{s}]")).collect();
         let all = all.join(", ");
         let text = format!("Option '[reset-offsets]' requires one of the following scenarios: [{all}]");
-        return Err(CliError::usage_with_help(text));
+        let plain = "choose the new offsets, for example with --to-earliest, --to-latest or --to-datetime";
+        return Err(CliError::usage_with_help(text).with_plain_message(plain));
     };
     match reset::new_offsets(admin, partitions, to).await {
         Ok(new) => with_warnings(ui, new).map(Some),
@@ -132,7 +133,9 @@ fn with_warnings(ui: &mut Ui, new: Vec<NewOffset>) -> CliResult<Offsets> {
         // Kafka prints this one on stdout.
         match ui.format() {
             Format::Kafka => writeln!(ui.out(), "\nWarn: {text}")?,
-            _ => ui.print_err(&format!("Warn: {text}"))?,
+            _ => ui.print_err(&format!(
+                "warning: {tp} has no record at or after that time, so it gets its end offset"
+            ))?,
         }
     }
     let new = hash_map_order(new, |new| &new.partition);

@@ -218,7 +218,7 @@ impl SchemaDecoder {
         let framed = Framed::read(part.data, part.header).ok_or(match self.settings.is_confluent {
             true => "Unknown magic byte!",
             false => {
-                "it was not written with a schema of a registry; name its schema's file with --avsc, --proto, \
+                "it has no Schema Registry schema id; name its schema's file with --avsc, --proto, \
                  --json-schema or --key-schema, or show it as it is with the format 'auto'"
             }
         })?;

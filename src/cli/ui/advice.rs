@@ -1,0 +1,34 @@
+//! What to do about those of Kafka's errors whose own text does not say it.
+
+use kt_client::ApiError;
+use kt_formats::wire::ErrorCode;
+
+use super::Ui;
+use crate::CliResult;
+
+fn advice(code: ErrorCode) -> Option<String> {
+    let lacks_acl = |resource| format!("this user lacks an ACL on the {resource}; see 'kt help permissions'");
+
+    match code {
+        ErrorCode::CLUSTER_AUTHORIZATION_FAILED => Some(lacks_acl("cluster")),
+        ErrorCode::GROUP_AUTHORIZATION_FAILED => Some(lacks_acl("group")),
+        ErrorCode::TOPIC_AUTHORIZATION_FAILED => Some(lacks_acl("topic")),
+        ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => Some(lacks_acl("transactional id")),
+        ErrorCode::NON_EMPTY_GROUP => {
+            Some("stop the group's consumers first; --wait-inactive waits until they have left".to_owned())
+        }
+        _ => None,
+    }
+}
+
+impl Ui {
+    /// Adds a line to stderr after an error, if there is advice for it. Kafka's scripts have no such line.
+    pub(crate) fn advise(&mut self, error: &ApiError) -> CliResult {
+        let line = error.reasons().find_map(|reason| advice(reason.code));
+
+        match self.worded(None, line) {
+            Some(line) => self.print_err(&line),
+            None => Ok(()),
+        }
+    }
+}
