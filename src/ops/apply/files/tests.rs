@@ -183,7 +183,7 @@ fn faults_name_their_line() {
         (
             "partitions: 3",
             "partitions: 0",
-            "line 7: partitions must be a number from 1 on",
+            "line 7: partitions must be a number of at least 1",
         ),
         (
             "partitions: 3",
