@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::compat::{self, Meaning};
+use super::compat::Meaning;
 use super::registry::Target;
 use super::{line, trial};
 use crate::args::tool::Purpose;
@@ -101,7 +101,7 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
 }
 
 fn target(words: &[String]) -> Option<Target> {
-    match compat::canonical(words) {
+    match super::line::meaning(words) {
         Ok(Meaning::Command(line)) => Some(line.target),
         _ => None,
     }
@@ -186,7 +186,7 @@ fn words(line: &str) -> Result<Vec<String>, String> {
         return Ok(words);
     }
 
-    match compat::canonical(&words).map_err(|refusal| refusal.to_string())? {
+    match super::line::meaning(&words).map_err(|refusal| refusal.to_string())? {
         Meaning::Command(line) if line.target.effect() == Effect::Exclusive && !line.asks_for_help => {
             Err(format!("'kt {}' cannot be a part of a batch", line.target.name()))
         }

@@ -53,13 +53,23 @@ pub(crate) fn run_silently(ui: &mut Ui, words: &[String]) -> End {
     }
 
     ui.typed_line = words.to_vec();
-    match compat::canonical(words) {
+    match meaning(words) {
         Ok(Meaning::Command(line)) => run_canonical(ui, line),
         Ok(Meaning::Overview) => overview::print(ui).into(),
         Ok(Meaning::OverviewAsJson) => overview::print_json(ui).into(),
         Ok(Meaning::Version) => print_version(ui).into(),
         Err(refusal) => Err(CliError::usage(refusal.to_string())).into(),
     }
+}
+
+/// Gives [`compat::canonical`] the one fact about the file system that it needs.
+pub(super) fn meaning(words: &[String]) -> Result<Meaning, compat::Refusal> {
+    let after_json = words.windows(2).filter(|pair| pair[0] == "--json");
+    let files = after_json
+        .map(|pair| pair[1].clone())
+        .filter(|path| std::fs::metadata(path).is_ok_and(|found| !found.is_dir()));
+
+    compat::canonical(words, &Vec::from_iter(files))
 }
 
 /// The forms of `kt help` that name no command.

@@ -23,7 +23,7 @@ fn fate(name: &str, arguments: &[&str]) -> Fate {
         .chain(arguments.iter().copied())
         .map(str::to_owned)
         .collect();
-    let Ok(Meaning::Command(line)) = compat::canonical(&words) else {
+    let Ok(Meaning::Command(line)) = compat::canonical(&words, &[]) else {
         return Fate::Refused;
     };
 
@@ -101,11 +101,6 @@ fn no_repeated_option_is_dropped_in_silence() {
     for_each_argument(|name, arg| {
         let Some(option) = dashed(arg) else { return };
 
-        // These override themselves by design, so that a wrapper can put its defaults before its user's options.
-        if ["broker", "chaos", "dev"].contains(&name) && ["--host", "--port"].contains(&option.as_str()) {
-            return;
-        }
-
         let words = match arg.get_action() {
             ArgAction::Set => [format!("{option}=1"), format!("{option}=2")],
             ArgAction::SetTrue if arg.get_long() != Some("yes") => [option.clone(), option],
@@ -123,7 +118,7 @@ fn no_repeated_option_is_dropped_in_silence() {
 fn are_joined(name: &str, arguments: &[String]) -> bool {
     let words = [&[name.to_owned()], arguments].concat();
 
-    matches!(compat::canonical(&words), Ok(Meaning::Command(line)) if line.arguments.iter().any(|word| word == "1|2"))
+    matches!(compat::canonical(&words, &[]), Ok(Meaning::Command(line)) if line.arguments.iter().any(|word| word == "1|2"))
 }
 
 #[test]

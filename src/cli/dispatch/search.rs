@@ -35,7 +35,7 @@ pub(super) fn is_query(words: &[String]) -> bool {
     }
 
     let asking = [words, &["--help".to_owned()]].concat();
-    let line = match compat::canonical(&asking) {
+    let line = match compat::canonical(&asking, &[]) {
         Ok(Meaning::Command(line)) => line,
         Ok(_) => return false,
         Err(_) => return true,

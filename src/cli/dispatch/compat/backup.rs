@@ -7,7 +7,7 @@ use crate::commands::copy;
 
 /// `None` without a place, so that clap prints the help or the error.
 pub(super) fn as_copy(verb: &str, words: &[String]) -> Option<Vec<String>> {
-    let mut tokens = tokens::split(&Syntax::of("copy"), words);
+    let mut tokens = tokens::split(&Syntax::of("copy"), words, &[]);
     let (index, mut place) = tokens::first_word(&tokens)?;
     tokens.remove(index);
 

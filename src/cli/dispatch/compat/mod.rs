@@ -1,8 +1,8 @@
 //! Maps every spelling that a release has accepted to the canonical one.
 //!
 //! `kt --context prod topic --cre --top t` and `kt kafka-topics.sh --create --topic t --context prod` both become
-//! `topics create --context=prod --topic=t`, which clap then parses once. [`canonical`] prints nothing and changes
-//! nothing. A new command or option needs no entry here.
+//! `topics create --context=prod --topic=t`, which clap then parses once. [`canonical`] is a pure function.
+//! A new command or option needs no entry here.
 
 mod backup;
 pub(super) mod guesses;
@@ -113,19 +113,22 @@ pub(crate) enum Mistake {
 }
 
 /// Finds the command that the words after `kt` mean.
-pub(crate) fn canonical(words: &[String]) -> Result<Meaning, Refusal> {
+///
+/// `files` are the words after a `--json` that name a file. Before one of them, `--json` is the released abbreviation
+/// of `--json-schema`, and otherwise it is the output format.
+pub(crate) fn canonical(words: &[String], files: &[String]) -> Result<Meaning, Refusal> {
     let mut line = match names::find(words)? {
         Named::Overview => return Ok(Meaning::Overview),
         Named::OverviewAsJson => return Ok(Meaning::OverviewAsJson),
         Named::Version => return Ok(Meaning::Version),
-        Named::Command { name, arguments } => Line::new(name, &arguments),
+        Named::Command { name, arguments } => Line::new(name, &arguments, files),
     };
 
     if let Some(other_command) = line.redirect() {
-        return canonical(&other_command);
+        return canonical(&other_command, files);
     }
     if line.means_consumer_groups() {
-        line = Line::new("consumer-groups", &tokens::join(line.tokens));
+        line = Line::new("consumer-groups", &tokens::join(line.tokens), files);
         line.warn("running 'kt consumer-groups', since 'kt consume' has no such action".to_owned());
     }
 
@@ -147,24 +150,26 @@ struct Line {
     name: &'static str,
     syntax: Syntax,
     tokens: Vec<Token>,
+    files: Vec<String>,
     /// Once it has been taken out of the tokens.
     verb: Option<verbs::Verb>,
     notes: Notes,
 }
 
 impl Line {
-    fn new(name: &'static str, arguments: &[String]) -> Self {
+    fn new(name: &'static str, arguments: &[String], files: &[String]) -> Self {
         let syntax = Syntax::of(name);
         let tokens = if registry::passes_arguments_on(name) {
             vec![Token::Rest(arguments.to_vec())]
         } else {
-            tokens::split(&syntax, arguments)
+            tokens::split(&syntax, arguments, files)
         };
 
         Self {
             name,
             syntax,
             tokens,
+            files: files.to_vec(),
             verb: None,
             notes: Notes::default(),
         }

@@ -94,7 +94,7 @@ pub(crate) struct Updated {
 }
 
 pub(crate) fn update(tool: &Tool, arguments: &[String]) -> Result<Updated, Mistake> {
-    let mut line = Line::new(tool.names[0], arguments);
+    let mut line = Line::new(tool.names[0], arguments, &[]);
     line.replace_options(replace)?;
 
     // Otherwise, Kafka's parser gets the words exactly as they were typed.

@@ -104,6 +104,15 @@ fn refuse_word_after_topic(line: &Line) -> Result<(), Mistake> {
 }
 
 pub(super) fn check(line: &mut Line, target: Target) -> Result<(), Mistake> {
+    // Releases let these override themselves, so that a wrapper could put its defaults before its user's options.
+    if ["broker", "chaos", "dev"].contains(&line.name) {
+        for long in ["host", "port"] {
+            if line.tokens.iter().filter(|token| token.long() == Some(long)).count() > 1 {
+                warn_of_override(line, long);
+            }
+        }
+    }
+
     // clap has always been strict.
     if !line.syntax.is_released_table && !matches!(target, Target::Noun(_)) {
         return Ok(());
@@ -192,12 +201,14 @@ fn drop_overridden(line: &mut Line, declared: &clap::Command) {
 
         // Two contexts are refused, so that no load goes to a cluster by mistake.
         match token.long() {
-            Some(long) if is_repeated && has_one_value && long != CONTEXT.name => {
-                line.warn(format!("warning: --{long} was given twice; the last value applies"));
-            }
+            Some(long) if is_repeated && has_one_value && long != CONTEXT.name => warn_of_override(line, long),
             _ => line.tokens.push(token.clone()),
         }
     }
+}
+
+fn warn_of_override(line: &mut Line, long: &str) {
+    line.warn(format!("warning: --{long} was given twice; the last value applies"));
 }
 
 /// For an option that the noun has, and this verb lacks.

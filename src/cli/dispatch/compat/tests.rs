@@ -1,11 +1,13 @@
 use super::*;
 
+const FILES: &str = "order.json";
+
 fn split(line: &str) -> Vec<String> {
     line.split_whitespace().map(str::to_owned).collect()
 }
 
 fn read(line: &str) -> Canonical {
-    match canonical(&split(line)) {
+    match canonical(&split(line), &split(FILES)) {
         Ok(Meaning::Command(canonical)) => canonical,
         Ok(_) => panic!("{line} is no command"),
         Err(refusal) => panic!("{line}: {refusal}"),
@@ -19,7 +21,7 @@ fn translated(line: &str) -> String {
 }
 
 fn refusal(line: &str) -> String {
-    match canonical(&split(line)) {
+    match canonical(&split(line), &split(FILES)) {
         Ok(_) => panic!("{line} was accepted"),
         Err(refusal) => refusal.to_string(),
     }
@@ -45,7 +47,7 @@ fn line_of(text: &str) -> Line {
         panic!("{text} is no command");
     };
 
-    let mut line = Line::new(name, &arguments);
+    let mut line = Line::new(name, &arguments, &[]);
     if let Some(other_command) = line.redirect() {
         return line_of(&other_command.join(" "));
     }
@@ -184,8 +186,8 @@ fn released_meanings_and_values_stay() {
         "produce t --key=-v --header=--json"
     );
     assert_eq!(
-        translated("consume t --json Cargo.toml --from 1h --last 5"),
-        "consume t --json-schema=Cargo.toml --from-time=1h --last=5"
+        translated("consume t --json order.json --from 1h --last 5"),
+        "consume t --json-schema=order.json --from-time=1h --last=5"
     );
 }
 

@@ -78,9 +78,10 @@ pub(super) fn join(tokens: Vec<Token>) -> Vec<String> {
     tokens.into_iter().flat_map(Token::into_words).collect()
 }
 
-pub(super) fn split(syntax: &Syntax, words: &[String]) -> Vec<Token> {
+pub(super) fn split(syntax: &Syntax, words: &[String], files: &[String]) -> Vec<Token> {
     let mut reader = Reader {
         syntax,
+        files,
         rest: words,
         tokens: Vec::new(),
     };
@@ -113,12 +114,10 @@ fn is_amount(word: &str) -> bool {
     word.parse::<i64>().is_ok() || has_unit
 }
 
-fn is_file(path: &str) -> bool {
-    std::fs::metadata(path).is_ok_and(|found| !found.is_dir())
-}
-
 struct Reader<'a> {
     syntax: &'a Syntax,
+    /// The words that name files.
+    files: &'a [String],
     rest: &'a [String],
     tokens: Vec<Token>,
 }
@@ -133,7 +132,7 @@ impl<'a> Reader<'a> {
         };
 
         // Only before a file does this remain the released abbreviation of `--json-schema`.
-        let means_output = word == "--json" && !self.rest.first().is_some_and(|next| is_file(next));
+        let means_output = word == "--json" && !self.rest.first().is_some_and(|next| self.files.contains(next));
 
         match self.syntax.meanings(spelling)[..] {
             [known] if !means_output => self.push(word, spelling, attached, Some(known)),

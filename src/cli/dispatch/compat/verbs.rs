@@ -20,7 +20,7 @@ pub(in crate::dispatch) fn put_verb_first(words: &mut [String]) {
         return;
     };
 
-    let line = Line::new(noun.name, &words[1..]);
+    let line = Line::new(noun.name, &words[1..], &[]);
     let with_dashes = || {
         let index = line.first_action()?;
         Some((index, line.tokens[index].long()?.to_owned()))
@@ -97,7 +97,7 @@ impl Line {
             return false;
         }
 
-        let as_groups = Self::new("consumer-groups", &tokens::join(self.tokens.clone()));
+        let as_groups = Self::new("consumer-groups", &tokens::join(self.tokens.clone()), &self.files);
         let is_understood = as_groups
             .options()
             .all(|option| option.long.is_some() || vocabulary::arity(&option.spelling).is_some());
@@ -110,7 +110,7 @@ impl Line {
         if let Some((index, name)) = self.verb_word() {
             // Some options are only known after their verb.
             self.syntax.enter(&name);
-            self.tokens = tokens::split(&self.syntax, &self.without(index));
+            self.tokens = tokens::split(&self.syntax, &self.without(index), &self.files);
             self.verb = Some(Verb {
                 name,
                 has_dashes: false,

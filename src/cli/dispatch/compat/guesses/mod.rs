@@ -66,7 +66,7 @@ fn warn_of_unknown_option(words: &[String]) -> Option<String> {
 
 fn read(words: &[String]) -> Option<Line> {
     match names::find(words).ok()? {
-        Named::Command { name, arguments } => Some(Line::new(name, &arguments)),
+        Named::Command { name, arguments } => Some(Line::new(name, &arguments, &[])),
         Named::Overview | Named::OverviewAsJson | Named::Version => None,
     }
 }
