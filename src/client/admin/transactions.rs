@@ -291,7 +291,10 @@ impl Admin {
         };
         let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
-                let timeout_ms = i32::try_from(admin.request_timeout().as_millis()).unwrap_or(i32::MAX);
+                // A producer also gets its id this way. An Admin client has no such property.
+                let given_ms = admin.property("transaction.timeout.ms").and_then(|ms| ms.parse().ok());
+                let timeout_ms =
+                    given_ms.unwrap_or(i32::try_from(admin.request_timeout().as_millis()).unwrap_or(i32::MAX));
                 let asks = keys.iter().map(|id| {
                     let admin = &admin;
                     async move {

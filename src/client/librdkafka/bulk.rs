@@ -1,27 +1,36 @@
-//! The fastest producer, with a callback for each record. Made for performance tests. Feature `librdkafka`.
+//! librdkafka's producer for load tests. It takes many records in one call, and reports each. Feature `librdkafka`.
 
-use std::ffi::CStr;
-use std::ptr::NonNull;
+mod buffer;
+mod events;
+
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::JoinHandle;
 use std::time::Duration;
 
-use parking_lot::{Condvar, Mutex};
-use rdkafka::ClientContext as _;
 use rdkafka::error::KafkaError;
-use rdkafka::producer::{BaseProducer, DeliveryResult, Producer as _, ProducerContext};
+use rdkafka::message::{Header, OwnedHeaders};
+use rdkafka::producer::{BaseProducer, BaseRecord, DeliveryResult, Producer as _, ProducerContext, PurgeConfig};
 use rdkafka::types::RDKafkaRespErr;
+use rdkafka_sys::rd_kafka_message_t;
 
+use self::buffer::Buffer;
+use self::events::{Events, Listeners};
 use crate::error::ApiError;
 use crate::librdkafka::backlog::Backlog;
-use crate::librdkafka::produce::OutgoingRecord;
+use crate::librdkafka::partitioner::{METADATA_TIMEOUT, Partitioner, Strategy};
 use crate::librdkafka::produce::{Destination, ProducerCallbacks, Sending, to_api_error};
-use crate::librdkafka::record_size;
 use crate::librdkafka::statistics::{self, Statistics};
 use crate::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
-use crate::librdkafka::{self, partitioner::Partitioner};
+use crate::librdkafka::{self, DataConfig, own_defaults, record_size};
+#[doc(inline)]
+pub use crate::producer::burst::Payloads;
+use crate::producer::burst::{Burst, BurstProducer, Label, Record, Reports, Run};
+use crate::producer::statistics::Obstacles;
 use crate::props::Properties;
+
+/// The defaults of `queue.buffering.max.messages` and `queue.buffering.max.kbytes`.
+const DEFAULT_QUEUE_RECORDS: usize = 100_000;
+const DEFAULT_QUEUE_KBYTES: usize = 1 << 20;
+const MAX_STATISTICS_INTERVAL_MS: usize = 5000;
 
 /// Receives delivery reports, on the producer's event thread.
 pub trait Completions: Send + Sync + 'static {
@@ -29,18 +38,53 @@ pub trait Completions: Send + Sync + 'static {
     fn completed(&self, reports: &mut dyn Iterator<Item = (usize, Result<usize, ApiError>)>);
 }
 
-type Context = ProducerCallbacks<()>;
-type NativeProducer = BaseProducer<Context, Partitioner>;
+/// Gives [`Completions`] one report for each record.
+struct EachRecord<C>(Arc<C>);
+
+impl<C: Completions> EachRecord<C> {
+    fn report(&self, runs: &[Run], error: Option<&ApiError>) {
+        let labels = runs.iter().flat_map(|run| std::iter::repeat_n(run.label, run.records));
+        let mut reports = labels.map(|label| (label.tag as usize, error.cloned().map_or(Ok(label.value_bytes), Err)));
+
+        self.0.completed(&mut reports);
+    }
+}
+
+impl<C: Completions> Reports for EachRecord<C> {
+    fn acknowledged(&self, runs: &[Run]) {
+        self.report(runs, None);
+    }
+
+    fn failed(&self, runs: &[Run], error: &ApiError) {
+        self.report(runs, Some(error));
+    }
+
+    fn withdrawn(&self, runs: &[Run]) {
+        self.failed(runs, &ApiError::kafka("The record was withdrawn."));
+    }
+}
+
+/// Whose partitioner a producer has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Partitioning {
+    Java,
+    Librdkafka,
+}
+
+type Context = ProducerCallbacks<Partitioning>;
+type Client = BaseProducer<Context, Partitioner>;
 
 impl ProducerContext<Partitioner> for Context {
-    type DeliveryOpaque = ();
+    /// The record's tag.
+    type DeliveryOpaque = usize;
 
     fn get_custom_partitioner(&self) -> Option<&Partitioner> {
-        Some(&self.own.0.partitioner)
+        let (sending, partitioning) = &self.own;
+        (*partitioning == Partitioning::Java).then_some(&sending.partitioner)
     }
 
     /// Only called for records that are purged on close. [`Events`] polls all other reports.
-    fn delivery(&self, _: &DeliveryResult<'_>, (): ()) {}
+    fn delivery(&self, _: &DeliveryResult<'_>, _: usize) {}
 }
 
 /// A producer for a single topic.
@@ -48,10 +92,10 @@ pub struct BulkProducer {
     // These two must be dropped before `inner`, the producer they belong to.
     _events: Events,
     topic: NativeTopic,
-    inner: Arc<NativeProducer>,
+    inner: Arc<Client>,
     topic_name: String,
-    budget: Arc<Budget>,
-    latest: Option<Arc<Latest>>,
+    listeners: Arc<Listeners>,
+    has_statistics: bool,
 }
 
 /// Options of a [`BulkProducer`].
@@ -61,203 +105,6 @@ pub struct BulkOptions {
     pub max_unacked_bytes: usize,
     /// Whether to collect statistics for [`BulkProducer::statistics`].
     pub statistics: bool,
-}
-
-/// The latest statistics from librdkafka.
-#[derive(Default)]
-struct Latest {
-    statistics: Mutex<Statistics>,
-    changed: Condvar,
-}
-
-/// Limits the unacknowledged bytes. A blocked sender resumes only when a quarter of the limit is free: threads that
-/// wake each other for every record would do little else.
-struct Budget {
-    used: Mutex<Used>,
-    max_bytes: usize,
-    freed: Condvar,
-}
-
-/// Records sent but not yet completed.
-#[derive(Default)]
-struct Used {
-    bytes: usize,
-    records: usize,
-}
-
-impl Budget {
-    fn new(max_bytes: usize) -> Self {
-        Budget {
-            used: Mutex::new(Used::default()),
-            max_bytes: max_bytes.max(1),
-            freed: Condvar::new(),
-        }
-    }
-
-    fn acquire(&self, records: usize, bytes: usize) {
-        let mut used = self.used.lock();
-        if used.bytes >= self.max_bytes {
-            self.freed
-                .wait_while(&mut used, |used| used.bytes > self.max_bytes / 4 * 3);
-        }
-        used.bytes += bytes;
-        used.records += records;
-    }
-
-    fn release(&self, records: usize, bytes: usize) {
-        let mut used = self.used.lock();
-        used.bytes = used.bytes.saturating_sub(bytes);
-        used.records = used.records.saturating_sub(records);
-        if used.bytes <= self.max_bytes / 4 * 3 {
-            self.freed.notify_one();
-        }
-    }
-
-    /// Waits until every record has completed. librdkafka's own count is too early: it drops a record as soon as its
-    /// event is polled, before the event has been handled.
-    fn wait_until_empty(&self) {
-        let mut used = self.used.lock();
-        self.freed.wait_while(&mut used, |used| used.records > 0);
-    }
-}
-
-/// The thread that polls librdkafka's events.
-struct Events {
-    stop: Arc<AtomicBool>,
-    thread: Option<JoinHandle<()>>,
-}
-
-/// How often the event thread checks whether to stop.
-const POLL_TIMEOUT_MS: i32 = 100;
-
-impl Events {
-    fn start<C: Completions>(
-        producer: Arc<NativeProducer>,
-        completions: Arc<C>,
-        (budget, latest): (Arc<Budget>, Arc<Latest>),
-    ) -> std::io::Result<Self> {
-        let stop = Arc::new(AtomicBool::new(false));
-        let stopped = stop.clone();
-        let thread = std::thread::Builder::new().name("deliveries".into()).spawn(move || {
-            let queue = NativeQueue::main(&producer);
-            while !stopped.load(Ordering::Relaxed) {
-                if let Some(event) = queue.poll(POLL_TIMEOUT_MS) {
-                    event.handle(&producer, &*completions, (&budget, &latest));
-                }
-            }
-        })?;
-        Ok(Events {
-            stop,
-            thread: Some(thread),
-        })
-    }
-}
-
-impl Drop for Events {
-    fn drop(&mut self) {
-        self.stop.store(true, Ordering::Relaxed);
-        if let Some(thread) = self.thread.take() {
-            // Panics only if `completed` did. That panic has already been printed.
-            let _ = thread.join();
-        }
-    }
-}
-
-struct NativeQueue(NonNull<rdkafka_sys::rd_kafka_queue_t>);
-
-impl NativeQueue {
-    fn main(producer: &NativeProducer) -> Self {
-        // SAFETY: the client is alive and has had a main queue since its creation. `drop` releases the reference.
-        let queue = unsafe { rdkafka_sys::rd_kafka_queue_get_main(producer.client().native_ptr()) };
-        NativeQueue(NonNull::new(queue).expect("a client has a main queue"))
-    }
-
-    fn poll(&self, timeout_ms: i32) -> Option<NativeEvent> {
-        // SAFETY: `self` holds the queue. The event belongs to the caller, and `NativeEvent` destroys it.
-        NonNull::new(unsafe { rdkafka_sys::rd_kafka_queue_poll(self.0.as_ptr(), timeout_ms) }).map(NativeEvent)
-    }
-}
-
-impl Drop for NativeQueue {
-    fn drop(&mut self) {
-        // SAFETY: this releases the reference that `main` took.
-        unsafe { rdkafka_sys::rd_kafka_queue_destroy(self.0.as_ptr()) }
-    }
-}
-
-struct NativeEvent(NonNull<rdkafka_sys::rd_kafka_event_t>);
-
-impl Drop for NativeEvent {
-    fn drop(&mut self) {
-        // SAFETY: the event came from the queue and is destroyed once.
-        unsafe { rdkafka_sys::rd_kafka_event_destroy(self.0.as_ptr()) }
-    }
-}
-
-impl NativeEvent {
-    fn handle<C: Completions>(&self, producer: &NativeProducer, completions: &C, (budget, latest): (&Budget, &Latest)) {
-        // SAFETY: the event lives as long as `self`.
-        match unsafe { rdkafka_sys::rd_kafka_event_type(self.0.as_ptr()) } {
-            rdkafka_sys::RD_KAFKA_EVENT_DR => self.deliveries(completions, budget),
-            rdkafka_sys::RD_KAFKA_EVENT_ERROR => self.error(producer),
-            rdkafka_sys::RD_KAFKA_EVENT_STATS => self.statistics(latest),
-            _ => (),
-        }
-    }
-
-    fn deliveries<C: Completions>(&self, completions: &C, budget: &Budget) {
-        let (mut freed, mut records) = (0, 0);
-        let mut reports = std::iter::from_fn(|| {
-            // SAFETY: the event lives as long as `self`, and its messages as long as the event. The payload is unused.
-            let message = unsafe { rdkafka_sys::rd_kafka_event_message_next(self.0.as_ptr()).as_ref()? };
-            freed += message.len;
-            records += 1;
-            let result = match message.err {
-                RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR => Ok(message.len),
-                e => Err(to_api_error(&KafkaError::MessageProduction(e.into()))),
-            };
-            Some((message._private.addr(), result))
-        });
-        completions.completed(&mut reports);
-        reports.for_each(drop);
-        budget.release(records, freed);
-    }
-
-    fn statistics(&self, latest: &Latest) {
-        // SAFETY: the event lives as long as `self`, and its text as long as the event.
-        let json = unsafe { text(rdkafka_sys::rd_kafka_event_stats(self.0.as_ptr())) };
-        // Skip what does not parse: a later librdkafka may change the format.
-        if let Some(Ok(now)) = json.map(|json| serde_json::from_str(&json)) {
-            latest.statistics.lock().update(&now);
-            latest.changed.notify_all();
-        }
-    }
-
-    fn error(&self, producer: &NativeProducer) {
-        // SAFETY: the event lives as long as `self`, and its text as long as the event.
-        let (code, reason) = unsafe {
-            let code = rdkafka_sys::rd_kafka_event_error(self.0.as_ptr());
-            (code, text(rdkafka_sys::rd_kafka_event_error_string(self.0.as_ptr())))
-        };
-        let reason = reason.unwrap_or_default();
-        producer.context().error(KafkaError::Global(code.into()), reason.trim());
-    }
-}
-
-/// # Safety
-/// `text` is null or null-terminated.
-unsafe fn text(text: *const std::ffi::c_char) -> Option<String> {
-    // SAFETY: guaranteed by the caller.
-    (!text.is_null()).then(|| unsafe { CStr::from_ptr(text) }.to_string_lossy().into_owned())
-}
-
-/// Payloads to send, and how long their memory stays valid.
-#[derive(Clone, Copy, Debug)]
-pub enum Payloads<'a> {
-    /// Valid during the call, which copies them.
-    Copied(&'a [&'a [u8]]),
-    /// Valid forever, and read in place until acknowledged.
-    Static(&'a [&'static [u8]]),
 }
 
 impl std::fmt::Debug for BulkProducer {
@@ -277,33 +124,94 @@ impl BulkProducer {
         options: BulkOptions,
         completions: Arc<C>,
     ) -> Result<Self, ApiError> {
-        crate::allocator::keep_freed_memory();
         let mut config = librdkafka::producer(props)?;
         if options.statistics {
             let interval = statistics::INTERVAL_MS.to_string();
             config.rdkafka.set("statistics.interval.ms", interval);
         }
+
+        let own = (Sending::new(&mut config), Partitioning::Java);
+        let buffer = Buffer::new(usize::MAX, options.max_unacked_bytes);
+        Self::create(
+            &config,
+            own,
+            topic,
+            Listeners::new(buffer, Arc::new(EachRecord(completions))),
+        )
+    }
+
+    /// Creates a producer with librdkafka's own defaults, and blocks until it is connected.
+    ///
+    /// # Errors
+    /// Kafka's `ConfigException`, librdkafka's error for a setting, or the coordinator refuses the transactional id.
+    #[doc(hidden)]
+    pub fn with_own_defaults(
+        props: &Properties,
+        topic: &str,
+        destination: Destination,
+        reports: Arc<dyn Reports>,
+    ) -> Result<Self, ApiError> {
+        let mut config = own_defaults::producer(props)?;
+
+        // Only kt's partitioner can obey Java's properties for one.
+        let partitioning = match Strategy::of(&config.props) {
+            Strategy::ByKey => Partitioning::Librdkafka,
+            Strategy::Sticky | Strategy::RoundRobin => Partitioning::Java,
+        };
+        let own = (Sending::new(&mut config), partitioning);
+        own_defaults::restore(&mut config);
+        let buffer = take_over_buffer(&mut config)?;
+
+        // A report of statistics has a section for each partition, and must not become a load of its own.
+        let interval_ms =
+            (destination.partitions() * 2).clamp(statistics::INTERVAL_MS as usize, MAX_STATISTICS_INTERVAL_MS);
+        config.rdkafka.set("statistics.interval.ms", interval_ms.to_string());
+
+        // Otherwise librdkafka connects to a leader only for the first record, whose latency would include that.
+        config.rdkafka.set("enable.sparse.connections", "false");
+        // The topic exists. If it is deleted, it must not come back.
+        config.rdkafka.set("allow.auto.create.topics", "false");
+
+        let producer = Self::create(&config, own, topic, Listeners::new(buffer, reports))?;
+        producer.fit_batches(destination);
+
+        // The first response names the brokers, and the second takes about as long as connecting to them. If there is
+        // none, the records report why.
+        let client = producer.inner.client();
+        let _ = (0..2).try_for_each(|_| client.fetch_metadata(Some(topic), METADATA_TIMEOUT).map(drop));
+
+        if props.contains_key("transactional.id") {
+            producer.init_transactions()?;
+        }
+        Ok(producer)
+    }
+
+    fn create(
+        config: &DataConfig,
+        own: (Sending, Partitioning),
+        topic: &str,
+        listeners: Listeners,
+    ) -> Result<Self, ApiError> {
+        crate::allocator::keep_freed_memory();
+
         let context = Context {
             data: config.context()?,
-            own: (Sending::new(&mut config), ()),
+            own,
         };
-        let inner = config.create(context, |p: &NativeProducer| p.client())?;
-        let inner = Arc::new(inner);
-        let topic_name = topic.to_owned();
-        let topic = NativeTopic::new(inner.client(), topic)?;
-        let (budget, latest) = (
-            Arc::new(Budget::new(options.max_unacked_bytes)),
-            Arc::new(Latest::default()),
-        );
-        let events = Events::start(inner.clone(), completions, (budget.clone(), latest.clone()))
+        let inner = Arc::new(config.create(context, |producer: &Client| producer.client())?);
+        let handle = NativeTopic::new(inner.client(), topic)?;
+
+        let listeners = Arc::new(listeners);
+        let events = Events::start(inner.clone(), listeners.clone())
             .map_err(|e| ApiError::kafka(format!("Cannot start the thread for delivery reports: {e}")))?;
+
         Ok(Self {
             _events: events,
-            topic,
+            topic: handle,
             inner,
-            topic_name,
-            budget,
-            latest: options.statistics.then_some(latest),
+            topic_name: topic.to_owned(),
+            listeners,
+            has_statistics: config.rdkafka.get("statistics.interval.ms").is_some(),
         })
     }
 
@@ -315,21 +223,12 @@ impl BulkProducer {
     /// Queues records, blocking while the buffer is full. Without a `partition`, the partitioner chooses. Calls
     /// `rejected` for each record that is too large or that librdkafka refuses. Those never complete.
     pub fn send(&self, partition: Option<i32>, payloads: Payloads<'_>, tag: usize, mut rejected: impl FnMut(ApiError)) {
-        let message = |payload: &[u8]| topic::message(None, Some(payload), tag);
-        let (mut messages, copy_flag): (Vec<_>, _) = match payloads {
-            Payloads::Copied(payloads) => (
-                payloads.iter().map(|p| message(p)).collect(),
-                rdkafka_sys::RD_KAFKA_MSG_F_COPY,
-            ),
-            Payloads::Static(payloads) => (payloads.iter().map(|p| message(p)).collect(), 0),
-        };
+        let mut rejected = |_: &[Run], error: ApiError| rejected(error);
+        let burst = Burst::new(tag as u64, payloads);
+        let mut messages = self.admit(&burst, &mut rejected);
+
+        let copy_flag = copy_flag(payloads);
         let sending = self.sending();
-        messages.retain(|m| {
-            let error = sending.limits.error(record_size::of_value(m.len));
-            error.map(&mut rejected).is_none()
-        });
-        let bytes = |messages: &[rdkafka_sys::rd_kafka_message_t]| messages.iter().map(|m| m.len).sum();
-        self.budget.acquire(messages.len(), bytes(&messages));
         if let Some(partition) = partition {
             return self.produce(partition, &mut messages, copy_flag, &mut rejected);
         }
@@ -339,58 +238,66 @@ impl BulkProducer {
         let Some((first, rest)) = messages.split_at_mut_checked(1) else {
             return;
         };
-        partitioner.announce(client, topic, 1, bytes(first));
+        partitioner.announce(client, topic, 1, value_bytes(first));
         self.produce(ANY_PARTITION, first, copy_flag, &mut rejected);
         if !rest.is_empty() {
-            let partition = partitioner.place(client, topic, rest.len(), bytes(rest));
+            let partition = partitioner.place(client, topic, rest.len(), value_bytes(rest));
             self.produce(partition, rest, copy_flag, &mut rejected);
         }
     }
 
-    /// Like [`BulkProducer::send`], for pairs of key and value, which are copied. Keys choose the partitions.
-    #[doc(hidden)]
-    pub fn send_keyed(&self, records: &[(&[u8], &[u8])], tag: usize, mut rejected: impl FnMut(ApiError)) {
-        let sending = self.sending();
-        let mut messages = Vec::with_capacity(records.len());
-        for &(key, value) in records {
-            let record = OutgoingRecord {
-                key: Some(key),
-                value: Some(value),
-                ..OutgoingRecord::default()
-            };
-            match sending.limits.error(record_size::upper_bound(&record)) {
-                Some(error) => rejected(error),
-                None => messages.push(topic::message(record.key, record.value, tag)),
+    /// Returns the messages of the records that are not too large, once the buffer has room for them.
+    fn admit(&self, burst: &Burst<'_>, rejected: &mut dyn FnMut(&[Run], ApiError)) -> Vec<rd_kafka_message_t> {
+        let mut messages = Vec::with_capacity(burst.values.as_slice().len());
+
+        for record in burst.records() {
+            match self.size_error(&record) {
+                Some(error) => rejected(&[single(Label::of(burst.tag, &record))], error),
+                None => messages.push(topic::message(record.key, Some(record.value), burst.tag as usize)),
             }
         }
-        let bytes = messages.iter().map(|message| message.len).sum();
-        self.budget.acquire(messages.len(), bytes);
-        let (count, bytes) = match sending.partitioner.chooses(Some(&[])) {
-            true => (messages.len(), bytes),
-            false => (0, 0),
-        };
-        sending
-            .partitioner
-            .announce(self.inner.client(), &self.topic_name, count, bytes);
-        self.produce(
-            ANY_PARTITION,
-            &mut messages,
-            rdkafka_sys::RD_KAFKA_MSG_F_COPY,
-            &mut rejected,
-        );
+
+        self.listeners.buffer.acquire(messages.len(), value_bytes(&messages));
+        messages
+    }
+
+    fn size_error(&self, record: &Record<'_>) -> Option<ApiError> {
+        let size = record_size::of_parts(record.key, record.value, record.headers);
+        self.sending().limits.error(size)
+    }
+
+    /// librdkafka's call for many records takes no headers.
+    fn send_with_headers(&self, record: &Record<'_>, tag: u64) -> Result<(), ApiError> {
+        self.size_error(record).map_or(Ok(()), Err)?;
+
+        let mut headers = OwnedHeaders::new_with_capacity(record.headers.len());
+        for &(key, value) in record.headers {
+            headers = headers.insert(Header { key, value });
+        }
+        let mut message = BaseRecord::<[u8], [u8], usize>::with_opaque_to(&self.topic_name, tag as usize)
+            .payload(record.value)
+            .headers(headers);
+        message.key = record.key;
+
+        let buffer = &self.listeners.buffer;
+        buffer.acquire(1, record.value.len());
+        self.inner.send(message).map_err(|(e, _)| {
+            buffer.release(1, record.value.len());
+            to_api_error(&e)
+        })
     }
 
     fn sending(&self) -> &Sending {
         &self.inner.context().own.0
     }
 
-    /// Queues the messages of [`BulkProducer::send`] in one call.
+    /// Queues admitted messages in one call.
     fn produce(
         &self,
         partition: i32,
-        messages: &mut [rdkafka_sys::rd_kafka_message_t],
+        messages: &mut [rd_kafka_message_t],
         copy_flag: i32,
-        rejected: &mut dyn FnMut(ApiError),
+        rejected: &mut dyn FnMut(&[Run], ApiError),
     ) {
         let mut flags = rdkafka_sys::RD_KAFKA_MSG_F_BLOCK | copy_flag;
         if partition != ANY_PARTITION {
@@ -403,8 +310,11 @@ impl BulkProducer {
         if !unsafe { self.topic.produce(partition, flags, messages) } {
             for message in messages {
                 if message.err != RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR {
-                    self.budget.release(1, message.len);
-                    rejected(to_api_error(&KafkaError::MessageProduction(message.err.into())));
+                    self.listeners.buffer.release(1, message.len);
+                    rejected(
+                        &[single(label_of(message))],
+                        to_api_error(&KafkaError::MessageProduction(message.err.into())),
+                    );
                 }
             }
         }
@@ -422,22 +332,18 @@ impl BulkProducer {
             // SAFETY: the client is alive. An error only means that this step timed out. The event thread polls.
             unsafe { rdkafka_sys::rd_kafka_flush(self.inner.client().native_ptr(), STEP_MS) };
         }
-        self.budget.wait_until_empty();
+        self.listeners.buffer.wait_until_empty();
     }
 
     /// Waits for librdkafka's next statistics and returns the totals, which then cover everything completed before the
     /// call. Empty unless [`BulkOptions::statistics`] is set.
     pub fn statistics(&self) -> Statistics {
-        /// Longer than librdkafka ever delays its statistics.
-        const TIMEOUT: Duration = Duration::from_secs(2);
-        let Some(latest) = &self.latest else {
+        if !self.has_statistics {
             return Statistics::default();
-        };
-        let mut statistics = latest.statistics.lock();
-        let before = statistics.reports;
-        let unchanged = |statistics: &mut Statistics| statistics.reports == before;
-        latest.changed.wait_while_for(&mut statistics, unchanged, TIMEOUT);
-        statistics.clone()
+        }
+
+        self.listeners
+            .next_statistics(2 * Duration::from_millis(MAX_STATISTICS_INTERVAL_MS as u64))
     }
 
     /// # Errors
@@ -463,4 +369,100 @@ impl BulkProducer {
             .commit_transaction(self.sending().transaction_timeout())
             .map_err(|e| to_api_error(&e))
     }
+}
+
+impl BurstProducer for BulkProducer {
+    fn send_burst(&self, burst: &Burst<'_>) {
+        let mut rejected = |runs: &[Run], error: ApiError| self.listeners.reports.failed(runs, &error);
+
+        if let Some(partitioner) = self.inner.context().get_custom_partitioner() {
+            let values = burst.values.as_slice();
+            let bytes = values.iter().map(|value| value.len()).sum();
+            partitioner.announce(self.inner.client(), &self.topic_name, values.len(), bytes);
+        }
+
+        if burst.headers.is_empty() {
+            let mut messages = self.admit(burst, &mut rejected);
+            return self.produce(ANY_PARTITION, &mut messages, copy_flag(burst.values), &mut rejected);
+        }
+
+        for record in burst.records() {
+            if let Err(e) = self.send_with_headers(&record, burst.tag) {
+                rejected(&[single(Label::of(burst.tag, &record))], e);
+            }
+        }
+    }
+
+    fn flush(&self) {
+        Self::flush(self);
+    }
+
+    fn begin_transaction(&self) -> Result<(), ApiError> {
+        Self::begin_transaction(self)
+    }
+
+    fn commit_transaction(&self) -> Result<(), ApiError> {
+        Self::commit_transaction(self)
+    }
+
+    fn withdraw_unsent(&self) {
+        self.listeners.expect_withdrawal();
+        self.inner.purge(PurgeConfig::default().queue().non_blocking());
+    }
+
+    fn obstacles(&self) -> Obstacles {
+        self.listeners.obstacles()
+    }
+
+    fn statistics(&self) -> Statistics {
+        let mut statistics = Self::statistics(self);
+        statistics.buffer_bytes = self.listeners.buffer.max_bytes as u64;
+        statistics
+    }
+
+    fn backlog(&self) -> Backlog {
+        Self::backlog(self)
+    }
+}
+
+/// Moves the limits of librdkafka's queue to a [`Buffer`], which costs less and knows how long it was full.
+fn take_over_buffer(config: &mut DataConfig) -> Result<Buffer, ApiError> {
+    let mut take = |key: &str, default: usize, unlimited: i32| {
+        let limit = match config.rdkafka.get(key) {
+            Some(text) => text
+                .parse()
+                .map_err(|_| ApiError::config(format!("{key} must be a number, not {text}")))?,
+            None => default,
+        };
+
+        config.rdkafka.set(key, unlimited.to_string());
+        Ok::<usize, ApiError>(if limit == 0 { usize::MAX } else { limit })
+    };
+
+    let records = take("queue.buffering.max.messages", DEFAULT_QUEUE_RECORDS, 0)?;
+    let kbytes = take("queue.buffering.max.kbytes", DEFAULT_QUEUE_KBYTES, i32::MAX)?;
+    Ok(Buffer::new(records, kbytes.saturating_mul(1024)))
+}
+
+fn copy_flag(payloads: Payloads<'_>) -> i32 {
+    match payloads {
+        Payloads::Copied(_) => rdkafka_sys::RD_KAFKA_MSG_F_COPY,
+        Payloads::Static(_) => 0,
+    }
+}
+
+fn value_bytes(messages: &[rd_kafka_message_t]) -> usize {
+    messages.iter().map(|message| message.len).sum()
+}
+
+fn label_of(message: &rd_kafka_message_t) -> Label {
+    Label {
+        tag: message._private.addr() as u64,
+        key_bytes: message.key_len,
+        value_bytes: message.len,
+    }
+}
+
+fn single(label: Label) -> Run {
+    Run { label, records: 1 }
 }

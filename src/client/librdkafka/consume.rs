@@ -126,6 +126,40 @@ impl Consumer {
         Self::create(config, report_ends)
     }
 
+    /// Like [`Consumer::new`], with librdkafka's own defaults in place of Java's. It reports the ends of partitions.
+    ///
+    /// # Errors
+    /// See [`Consumer::new`].
+    #[doc(hidden)]
+    pub fn with_own_defaults(props: &Properties) -> Result<Self, ApiError> {
+        let mut config = librdkafka::consumer(props)?;
+        librdkafka::own_defaults::restore(&mut config);
+
+        let mut consumer = Self::create(config, true)?;
+        // Only Java commits a position in a partition from which it has read nothing.
+        consumer.unread = None;
+        Ok(consumer)
+    }
+
+    /// When the group first gave this member its partitions.
+    #[doc(hidden)]
+    pub fn first_assigned_at(&self) -> Option<std::time::Instant> {
+        self.context.first_assigned_at.get().copied()
+    }
+
+    /// The assigned partitions, each with the next offset to read. That is `None` until a record has been read.
+    #[doc(hidden)]
+    pub fn positions(&self) -> Vec<(TopicPartition, Option<i64>)> {
+        let list = self.inner.position().unwrap_or_default();
+        let mut positions = Vec::new();
+
+        for element in list.elements() {
+            let next = element.offset().to_raw().filter(|offset| *offset >= 0);
+            positions.push((TopicPartition::new(element.topic(), element.partition()), next));
+        }
+        positions
+    }
+
     fn create(mut config: DataConfig, report_ends: bool) -> Result<Self, ApiError> {
         config.rdkafka.set("enable.partition.eof", report_ends.to_string());
         let context = config.context()?;

@@ -20,6 +20,8 @@ pub(crate) mod destination;
 mod local;
 #[doc(hidden)]
 pub mod membership;
+#[doc(hidden)]
+pub mod own_defaults;
 pub(super) mod partitioner;
 #[doc(hidden)]
 pub mod produce;
@@ -30,8 +32,8 @@ pub(super) mod topic;
 mod tunnel;
 pub(super) mod unread;
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use rdkafka::client::{Client as NativeClient, ClientContext};
@@ -107,6 +109,7 @@ impl DataConfig {
                 _ => None,
             },
             unassigned: Arc::default(),
+            first_assigned_at: Arc::default(),
         })
     }
 
@@ -152,6 +155,7 @@ pub struct DataContext {
     reset_ms: Option<i64>,
     /// Tells that a member did not take its partitions, because of a fatal error.
     unassigned: Arc<Notify>,
+    first_assigned_at: Arc<OnceLock<Instant>>,
 }
 
 #[derive(Debug, Default)]
@@ -253,6 +257,7 @@ impl ConsumerContext for DataContext {
             let _ = partitions.set_all_offsets(start);
         }
         if is_assigned {
+            self.first_assigned_at.get_or_init(Instant::now);
             let assigned = partitions.elements().into_iter();
             self.observer()
                 .need(assigned.map(|p| Need::Partition(TopicPartition::new(p.topic(), p.partition()))));

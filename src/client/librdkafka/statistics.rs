@@ -3,53 +3,14 @@
 //! librdkafka reports them every `statistics.interval.ms`. Its counters are totals, but its windows (latencies and sizes)
 //! cover only one interval and are added up here.
 
-use std::collections::BTreeMap;
-
 use serde_json::{Map, Value};
 
+#[doc(inline)]
+pub use crate::producer::statistics::{NodeStatistics, Statistics, TopicStatistics};
 use crate::samples::Samples;
 
 /// The reporting interval if statistics are enabled.
 pub const INTERVAL_MS: u32 = 100;
-
-/// The connection to one broker.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct NodeStatistics {
-    pub connected: bool,
-    pub connects: u64,
-    pub disconnects: u64,
-    pub requests: u64,
-    pub request_bytes: u64,
-    pub responses: u64,
-    pub response_bytes: u64,
-    pub in_flight: u64,
-    /// Round-trip times in microseconds.
-    pub latency_us: Samples,
-    /// Time that records spent in the producer's queue, in microseconds.
-    pub queue_us: Samples,
-    pub throttle_ms: Samples,
-}
-
-/// A producer's statistics for one topic.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct TopicStatistics {
-    pub metadata_age_ms: u64,
-    pub sent_bytes: u64,
-    pub batch_bytes: Samples,
-    pub batch_records: Samples,
-}
-
-/// The statistics that librdkafka has reported so far.
-#[derive(Clone, Debug, Default)]
-pub struct Statistics {
-    /// The number of reports so far.
-    pub reports: u64,
-    /// By node id. Bootstrap servers have the id -1.
-    pub nodes: BTreeMap<i32, NodeStatistics>,
-    pub topics: BTreeMap<String, TopicStatistics>,
-    pub buffered_bytes: u64,
-    pub buffer_bytes: u64,
-}
 
 impl Statistics {
     /// Adds a report, whose format is in librdkafka's `STATISTICS.md`.
@@ -77,29 +38,16 @@ impl Statistics {
             self.topics.entry(name.clone()).or_default().update(topic);
         }
     }
+}
 
-    /// Returns the sum of all connections.
-    pub fn all_nodes(&self) -> NodeStatistics {
-        let mut all = NodeStatistics::default();
-        for node in self.nodes.values() {
-            all.connects += node.connects;
-            all.disconnects += node.disconnects;
-            all.requests += node.requests;
-            all.request_bytes += node.request_bytes;
-            all.responses += node.responses;
-            all.response_bytes += node.response_bytes;
-            all.in_flight += node.in_flight;
-            all.latency_us.merge(&node.latency_us);
-            all.queue_us.merge(&node.queue_us);
-            all.throttle_ms.merge(&node.throttle_ms);
-        }
-        all
-    }
+/// How many records were sent more than once. librdkafka counts a record again each time that it sends it, so this is
+/// too low while records wait in the queue.
+pub(super) fn retried_records(report: &Value) -> u64 {
+    let partitions = entries(report, "topics").flat_map(|(_, topic)| entries(topic, "partitions"));
 
-    /// Returns the number of open connections.
-    pub fn connected(&self) -> usize {
-        self.nodes.values().filter(|node| node.connected).count()
-    }
+    partitions
+        .map(|(_, partition)| count(partition, "txmsgs").saturating_sub(count(partition, "msgs")))
+        .sum()
 }
 
 fn entries<'a>(report: &'a Value, name: &str) -> impl Iterator<Item = (&'a String, &'a Value)> {

@@ -439,6 +439,17 @@ impl Conn {
         response
     }
 
+    /// Sends a request to which the node does not respond, which is a Produce request with `acks=0`.
+    pub(crate) async fn send<R: Request>(&self, request: &R, version: i16, timeout: Duration) -> Result<(), ApiError> {
+        let correlation_id = self.in_flight.next_correlation_id();
+        let request = frame::encode_request(request, version, correlation_id, Some(&self.client_id))?;
+
+        let head = RequestHead::of(&request);
+        request_log::write(format_args!("{} > {head}, {} bytes", self.address, request.len()));
+
+        self.in_flight.send(correlation_id, request, timeout.into()).await
+    }
+
     /// Returns once the node reads requests again, after this client has exceeded a quota (KIP-219).
     pub(crate) async fn wait_while_throttled(&self) {
         if let Some(until) = self.in_flight.throttled_until() {

@@ -111,9 +111,13 @@ impl Destinations {
 
     /// Asks the cluster again once what is known now has become too old.
     pub(super) fn renew(&self, name: &Arc<str>) -> BoxFuture<'static, ()> {
+        self.renew_after(name, self.0.max_age)
+    }
+
+    pub(super) fn renew_after(&self, name: &Arc<str>, wait: Duration) -> BoxFuture<'static, ()> {
         let (known, name) = (self.clone(), name.clone());
         async move {
-            tokio::time::sleep(known.0.max_age).await;
+            tokio::time::sleep(wait).await;
             // After an error, the next write asks again and reports it.
             let _ = known.look_up(&[name], false).await;
         }

@@ -16,6 +16,7 @@ use super::inquiry::Absence;
 use super::link::{Lane, Link};
 use super::request::{self, Delivery};
 use super::responses::{Produced, Response, SentBatch};
+use super::settings::Pacing;
 use super::{Error, Numbered, Producer, Sequence, transaction};
 use crate::error::ApiError;
 use crate::net::metadata::is_other_topic;
@@ -25,7 +26,7 @@ const MAX_REQUEST_BATCHES: usize = 500;
 /// More than a request takes for its header and own fields, apart from the ids of the client and the transaction.
 const REQUEST_OVERHEAD: usize = 64;
 /// More than it takes for each batch, apart from the topic's name.
-const BATCH_OVERHEAD: usize = 40;
+pub(super) const BATCH_OVERHEAD: usize = 40;
 
 /// What a queue needs before it can send.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -254,7 +255,7 @@ impl Producer {
         }
     }
 
-    fn request_overhead(&self) -> usize {
+    pub(super) fn request_overhead(&self) -> usize {
         let client_id = self.admin.property("client.id").unwrap_or("adminclient-1");
         REQUEST_OVERHEAD + client_id.len() + self.settings.transactional_id().map_or(0, str::len)
     }
@@ -336,12 +337,15 @@ impl Producer {
 
         let bytes = BATCH_OVERHEAD + partition.topic.len() + part.bytes.len();
         let overhead = self.request_overhead();
+        let max_batches = match self.settings.pacing {
+            Pacing::ByLink => MAX_REQUEST_BATCHES,
+            Pacing::ByRequests => usize::MAX,
+        };
         let link = self.link(lane.leader);
         link.bytes_in_flight += bytes;
 
-        let has_room = |load: &mut Load| {
-            overhead + load.bytes + bytes <= link.request_bytes && load.batches.len() < MAX_REQUEST_BATCHES
-        };
+        let has_room =
+            |load: &mut Load| overhead + load.bytes + bytes <= link.request_bytes && load.batches.len() < max_batches;
         let mut load = loads.pop_if(has_room).unwrap_or_default();
         load.bytes += bytes;
         load.backlog_bytes = link.bytes_in_flight;
@@ -355,11 +359,18 @@ impl Producer {
 
         if is_renumbered {
             self.numbered.push(Numbered { part, sequence });
+        } else {
+            self.traffic.retried_records += part.records.len() as u64;
         }
     }
 
     fn send(&mut self, lane: Lane, load: Load) {
-        let turn = self.link(lane.leader).next_turn(lane.connection);
+        self.traffic.count_request(lane.leader, load.bytes);
+
+        let link = self.link(lane.leader);
+        link.requests_in_flight += 1;
+        let turn = link.next_turn(lane.connection);
+
         let admin = match &self.second_admin {
             Some(second_admin) if lane.connection > 0 => second_admin,
             _ => &self.admin,

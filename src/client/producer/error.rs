@@ -5,6 +5,7 @@ use std::sync::Arc;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
+use super::record;
 use crate::error::ApiError;
 use crate::waits;
 
@@ -78,6 +79,19 @@ impl Error {
             | Self::NoProducerId(cause)
             | Self::Commit(cause) => Some(cause),
             Self::ExceedsRequestSize { .. } | Self::NoTopic(_) | Self::NoPartition(_) | Self::TopicRecreated(_) => None,
+        }
+    }
+
+    /// The error that Java's producer has for the same cause.
+    pub(super) fn as_in_java(&self) -> ApiError {
+        match self {
+            Self::TimedOut { cause, .. } => {
+                record::expired().caused_by(ApiError::with_text(cause.code, waits::obstacle(cause)))
+            }
+            Self::NoPartition(_) => record::unknown_partition(),
+            Self::NoTopic(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into(),
+            Self::Record { cause, .. } if self.is_too_large() => cause.code.into(),
+            other => other.cause().cloned().unwrap_or_else(|| other.clone().into()),
         }
     }
 

@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 use kt_formats::TopicPartition;
 use tokio::sync::oneshot;
 
-use super::settings::Settings;
+use super::settings::{Pacing, Settings};
 use crate::error::ApiError;
 
 /// The slowest uplink over which the first request arrives within `request.timeout.ms`.
@@ -40,6 +40,9 @@ pub(super) struct Link {
     /// How much one request should carry.
     pub request_bytes: usize,
     pub bytes_in_flight: usize,
+    pub requests_in_flight: usize,
+    /// `None` if the link limits the bytes in flight instead.
+    max_requests: Option<usize>,
     /// The partitions that wait for room, the oldest first.
     pub blocked: IndexSet<TopicPartition>,
     max_request_bytes: usize,
@@ -56,6 +59,8 @@ impl Link {
         let mut link = Self {
             request_bytes: 0,
             bytes_in_flight: 0,
+            requests_in_flight: 0,
+            max_requests: (settings.pacing == Pacing::ByRequests).then_some(settings.max_in_flight),
             blocked: IndexSet::new(),
             max_request_bytes: settings.request_bytes(),
             target_time: settings.request_timeout.mul_f64(SHARE_OF_TIMEOUT),
@@ -68,15 +73,19 @@ impl Link {
     }
 
     fn resize(&mut self, bytes: usize) {
-        self.request_bytes = bytes.max(MIN_REQUEST_BYTES).min(self.max_request_bytes);
+        self.request_bytes = match self.max_requests {
+            Some(_) => self.max_request_bytes,
+            None => bytes.max(MIN_REQUEST_BYTES).min(self.max_request_bytes),
+        };
     }
 
     pub fn has_room(&self) -> bool {
-        self.bytes_in_flight
-            < self
-                .request_bytes
-                .max(MIN_REQUEST_BYTES)
-                .saturating_mul(WINDOW_REQUESTS)
+        let full_request = self.request_bytes.max(MIN_REQUEST_BYTES);
+
+        match self.max_requests {
+            Some(max_requests) => self.requests_in_flight < max_requests,
+            None => self.bytes_in_flight < full_request.saturating_mul(WINDOW_REQUESTS),
+        }
     }
 
     pub fn is_measured(&self) -> bool {

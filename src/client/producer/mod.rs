@@ -20,16 +20,19 @@
 //! - `doubt` settles the batches whose responses were lost, with the evidence that an `inquiry` finds.
 //! - `destination` knows the topics and their leaders.
 //! - `stream` takes records one by one, as a console producer does.
-//! - `backlog`, `record`, `record_size` and `topic_wait` also serve the producers on librdkafka.
+//! - `native` batches and pipelines them exactly as Java's producer does, for load tests.
+//! - `backlog`, `burst`, `record`, `record_size`, `statistics` and `topic_wait` also serve the producers on librdkafka.
 
 pub(crate) mod backlog;
 mod batch;
+pub mod burst;
 mod destination;
 mod dispatch;
 mod doubt;
 mod error;
 mod inquiry;
 mod link;
+pub mod native;
 mod outbox;
 mod queue;
 pub mod record;
@@ -38,6 +41,7 @@ pub(crate) mod request;
 mod responses;
 mod retries;
 mod settings;
+pub mod statistics;
 pub mod stream;
 pub(crate) mod topic_wait;
 mod transaction;
@@ -65,6 +69,7 @@ use self::queue::Queue;
 use self::responses::Response;
 use self::settings::Settings;
 pub use self::settings::{Identity, Options};
+use self::statistics::Traffic;
 use crate::admin::Admin;
 
 /// An idle producer that has written to more partitions starts afresh.
@@ -110,6 +115,10 @@ pub struct Written {
 
 impl Written {
     const UNKNOWN_OFFSET: i64 = -1;
+    const AT_UNKNOWN_OFFSET: Self = Self {
+        offset: Self::UNKNOWN_OFFSET,
+        log_append_time_ms: None,
+    };
 
     /// `None` if the broker has only confirmed that a retry was a duplicate. `offset` is then -1, as in Java.
     pub fn known_offset(&self) -> Option<i64> {
@@ -186,6 +195,7 @@ pub struct Producer {
     numbered: Vec<Numbered>,
     outcomes: Vec<Outcome>,
     batches: u64,
+    traffic: Traffic,
 }
 
 impl std::fmt::Debug for Producer {
@@ -220,6 +230,7 @@ impl Producer {
                 numbered: Vec::new(),
                 outcomes: Vec::new(),
                 batches: 0,
+                traffic: Traffic::default(),
             })
         }
         .boxed()
@@ -239,7 +250,7 @@ impl Producer {
     fn queue(&mut self, partition: &TopicPartition) -> &mut Queue {
         let backoff = self.admin.backoff();
         let queue = self.queues.entry(partition.clone());
-        queue.or_insert_with(|| Queue::new(backoff, self.cluster_changes))
+        queue.or_insert_with(|| Queue::new(backoff, self.cluster_changes, self.settings.max_in_flight))
     }
 
     /// Makes writes to a partition fail if its topic has another id. Otherwise the one at the first write counts.

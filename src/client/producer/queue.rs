@@ -69,11 +69,14 @@ pub(super) struct Queue {
     /// The offset after the last record that was written.
     pub end_offset: i64,
     pub backoff: Backoff,
+    /// How many batches may have been sent. Only a producer without idempotence can have more than five.
+    window_size: usize,
 }
 
 impl Queue {
-    pub fn new(backoff: Backoff, cluster_changes: u32) -> Self {
+    pub fn new(backoff: Backoff, cluster_changes: u32, max_in_flight: usize) -> Self {
         Self {
+            window_size: max_in_flight.max(MAX_IN_FLIGHT),
             batches: VecDeque::new(),
             attempt: None,
             is_waiting: false,
@@ -105,7 +108,7 @@ impl Queue {
 
     /// The batches that may have been sent.
     pub fn window(&self) -> impl Iterator<Item = &Batch> {
-        self.batches.iter().take(MAX_IN_FLIGHT)
+        self.batches.iter().take(self.window_size)
     }
 
     pub fn has_in_flight(&self) -> bool {
@@ -125,18 +128,28 @@ impl Queue {
             return None;
         }
 
+        self.window()
+            .take(self.pipeline_depth(max_in_flight))
+            .position(|batch| matches!(batch.state, State::Queued))
+    }
+
+    /// Whether one more batch would be sent at once.
+    pub fn is_open(&self, max_in_flight: usize) -> bool {
+        !self.is_waiting
+            && self.batches.len() < self.pipeline_depth(max_in_flight)
+            && self.batches.iter().all(|batch| matches!(batch.state, State::InFlight))
+    }
+
+    fn pipeline_depth(&self, max_in_flight: usize) -> usize {
         // A broker without state for a producer accepts any sequence number, so the second batch could overtake a first
         // one that fails (KAFKA-14312).
         let is_confirmed = self.confirmed_at.is_some_and(|at| at.elapsed() < CONFIRMATION_TIME);
-        let limit = if is_confirmed {
+
+        if is_confirmed {
             max_in_flight
         } else {
             self.passed_over() + 1
-        };
-
-        self.window()
-            .take(limit)
-            .position(|batch| matches!(batch.state, State::Queued))
+        }
     }
 
     pub fn sequence_of(&self, index: usize) -> Option<Sequence> {
@@ -152,7 +165,7 @@ impl Queue {
     /// Returns the first batch's rejection, and queues all rejected batches again. The later errors follow from it.
     pub fn take_rejection(&mut self) -> Option<Rejection> {
         let mut first = None;
-        for batch in self.batches.iter_mut().take(MAX_IN_FLIGHT) {
+        for batch in self.batches.iter_mut().take(self.window_size) {
             match std::mem::replace(&mut batch.state, State::Queued) {
                 State::Rejected(rejection) => first = first.or(Some(rejection)),
                 other => batch.state = other,

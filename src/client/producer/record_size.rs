@@ -7,7 +7,7 @@ use crate::props::Properties;
 use kt_formats::record::varint;
 
 /// Overhead of a batch plus that of a record, in bytes.
-const OVERHEAD: usize = 61 + 21;
+pub(super) const OVERHEAD: usize = 61 + 21;
 
 const TOO_LARGE: &str = "org.apache.kafka.common.errors.RecordTooLargeException";
 
@@ -36,6 +36,17 @@ pub(crate) fn of_headers(headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usi
         .iter()
         .map(|(key, value)| field(Some(key.as_ref().len())) + field(value.as_ref().map(Vec::len)));
     sizes.sum()
+}
+
+/// Like [`upper_bound`], for the parts of a record.
+#[inline]
+pub(crate) fn of_parts(key: Option<&[u8]>, value: &[u8], headers: &[(&str, Option<&[u8]>)]) -> usize {
+    let header_sizes = headers
+        .iter()
+        .map(|(name, value)| field(Some(name.len())) + field(value.map(<[u8]>::len)));
+    let all_headers = length(headers.len()) + header_sizes.sum::<usize>();
+
+    OVERHEAD + field(key.map(<[u8]>::len)) + field(Some(value.len())) + all_headers
 }
 
 /// Like [`upper_bound`], for a record with only a value of this size.

@@ -31,6 +31,8 @@ pub type Delivery = (TopicPartition, Uuid, Bytes);
 pub(super) enum Acks {
     InSyncReplicas = -1,
     Leader = 1,
+    /// The leader does not respond. A batch counts as written once the socket has taken it.
+    None = 0,
 }
 
 /// The fields of a request that apply to all its batches.
@@ -59,8 +61,12 @@ impl From<ApiError> for Rejection {
     }
 }
 
-/// One for each batch of a request.
-pub(super) type Results = Vec<Result<Written, Rejection>>;
+/// What a response says.
+pub(super) struct Results {
+    /// One for each batch of the request.
+    pub batches: Vec<Result<Written, Rejection>>,
+    pub throttle_time_ms: i32,
+}
 
 impl Admin {
     /// Gets the id and the epoch of a new idempotent producer.
@@ -102,7 +108,7 @@ impl Admin {
         };
 
         match produce(self, header, leader, batches, &|| {}).await {
-            Ok(results) => results.into_iter().map(offset).collect(),
+            Ok(results) => results.batches.into_iter().map(offset).collect(),
             Err(e) => vec![Err(e); batches.len()],
         }
     }
@@ -201,6 +207,18 @@ async fn produce(
     if header.transactional_id.is_some() {
         spec.versions.max = LAST_VERSION_BEFORE_KIP_890;
     }
+
+    if header.acks == Acks::None {
+        let conn = admin.router.connection_to(&spec).await?;
+        let version = conn.version_of::<ProduceRequest>()?;
+        conn.send(&make(version), version, admin.request_timeout()).await?;
+
+        return Ok(Results {
+            batches: vec![Ok(Written::AT_UNKNOWN_OFFSET); batches.len()],
+            throttle_time_ms: 0,
+        });
+    }
+
     let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
 
     // A response names its topics as the request did.
@@ -218,5 +236,8 @@ async fn produce(
         let found = named.or_else(|| by_id.get(&(*id, partition.partition)));
         written(found.ok_or_else(|| ApiError::kafka("The broker's response has no result for the batch"))?)
     };
-    Ok(batches.iter().map(result).collect())
+    Ok(Results {
+        batches: batches.iter().map(result).collect(),
+        throttle_time_ms: response.throttle_time_ms,
+    })
 }

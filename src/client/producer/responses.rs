@@ -110,13 +110,16 @@ impl Producer {
     fn produced(&mut self, produced: Produced) -> Vec<(TopicPartition, Next)> {
         let link = self.link(produced.leader);
         link.bytes_in_flight -= produced.bytes;
+        link.requests_in_flight -= 1;
         let blocked = std::mem::take(&mut link.blocked);
 
         let mut decisions = Vec::new();
         let results = match produced.results {
             Ok(results) => {
                 link.note_response(produced.backlog_bytes, produced.latency);
-                results
+                self.traffic
+                    .count_response(produced.leader, produced.latency, results.throttle_time_ms);
+                results.batches
             }
             Err(rejection) => {
                 // The partitions that wait for the same leader must not time out one after the other.
@@ -149,10 +152,7 @@ impl Producer {
             Ok(written) => State::Written(written),
             // An earlier attempt has succeeded. As in Java, the batch counts as written without an offset.
             Err(rejection) if meaning(&rejection.cause) == Meaning::DuplicateSequence && batch.is_in_doubt() => {
-                State::Written(Written {
-                    offset: Written::UNKNOWN_OFFSET,
-                    log_append_time_ms: None,
-                })
+                State::Written(Written::AT_UNKNOWN_OFFSET)
             }
             Err(rejection) => {
                 if rejection.was_sent && meaning(&rejection.cause).may_be_written() {

@@ -8,7 +8,6 @@ use kt_formats::wire::ErrorCode;
 
 use super::batch::{Batch, State};
 use super::doubt::Occasion;
-use super::queue::Queue;
 use super::responses::Response;
 use super::{Error, InvalidRecord, Outcome, Producer};
 use crate::error::ApiError;
@@ -143,7 +142,7 @@ impl Producer {
             self.forget_sequence(partition);
         }
         if is_recreated {
-            *self.queue(partition) = Queue::new(self.admin.backoff(), self.cluster_changes);
+            self.queues.remove(partition);
             self.partitions_in_transaction.remove(partition);
         }
         self.release(partition);

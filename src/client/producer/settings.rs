@@ -8,6 +8,7 @@ use super::destination::Destinations;
 use super::queue::MAX_IN_FLIGHT;
 use super::request::Acks;
 use crate::admin::Admin;
+use crate::props::Properties;
 
 /// The size up to which batches share a request, without `max.request.size`.
 const REQUEST_BYTES: usize = 2 << 20;
@@ -45,11 +46,20 @@ pub(super) struct MissingTopics {
     pub patience: Duration,
 }
 
+/// What limits the requests to one leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Pacing {
+    /// Their size and their bytes in flight follow the speed of the link.
+    ByLink,
+    /// As in Java: `max.in.flight.requests.per.connection` of them, each of up to `max.request.size`.
+    ByRequests,
+}
+
 #[derive(Debug)]
 pub(super) struct Settings {
     pub identity: Identity,
     pub is_idempotent: bool,
-    /// Only a stream changes this and `max_retries`, because the services rely on their writes.
+    /// Only a stream and a load test change this and `max_retries`, because the services rely on their writes.
     pub acks: Acks,
     pub max_retries: u32,
     pub timeout: Duration,
@@ -60,6 +70,7 @@ pub(super) struct Settings {
     pub returns_invalid_batches: bool,
     /// Batches per partition.
     pub max_in_flight: usize,
+    pub pacing: Pacing,
     pub request_timeout: Duration,
     /// `max.request.size`. Without it, only the broker limits a batch.
     pub max_request_bytes: Option<usize>,
@@ -67,7 +78,15 @@ pub(super) struct Settings {
 }
 
 pub(super) fn flag(admin: &Admin, key: &str) -> Option<bool> {
-    admin.property(key).map(|value| value.eq_ignore_ascii_case("true"))
+    admin.property(key).map(is_true)
+}
+
+pub(super) fn flag_of(props: &Properties, key: &str) -> Option<bool> {
+    props.get(key).map(is_true)
+}
+
+fn is_true(value: &str) -> bool {
+    value.eq_ignore_ascii_case("true")
 }
 
 pub(super) fn millis(admin: &Admin, key: &str) -> Option<Duration> {
@@ -93,6 +112,7 @@ impl Settings {
             acks: Acks::InSyncReplicas,
             max_retries: u32::MAX,
             max_in_flight: given_in_flight.unwrap_or(MAX_IN_FLIGHT).clamp(1, safe_in_flight),
+            pacing: Pacing::ByLink,
             request_timeout: admin.request_timeout(),
             returns_invalid_batches: false,
             timeout: timeout.unwrap_or(admin.timeout()),

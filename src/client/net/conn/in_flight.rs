@@ -31,6 +31,8 @@ const MAX_UNCOLLECTED_BYTES: usize = 4 << 20;
 struct Request {
     correlation_id: i32,
     frame: BytesMut,
+    /// For a request that gets no response: tells its caller that the socket has taken it.
+    written: Option<oneshot::Sender<()>>,
 }
 
 struct Response {
@@ -159,12 +161,35 @@ impl InFlight {
 
     /// Sends a request and waits for its response. If the caller gives up, the request is still written in full.
     pub async fn exchange(&self, correlation_id: i32, frame: BytesMut, timeouts: Timeouts) -> Result<Bytes, ApiError> {
+        let response = self.enqueue(Request {
+            correlation_id,
+            frame,
+            written: None,
+        })?;
+
+        Ok(self.receive(response, timeouts).await?.frame)
+    }
+
+    /// Sends a request that gets no response, and waits until the socket has taken it.
+    pub async fn send(&self, correlation_id: i32, frame: BytesMut, timeouts: Timeouts) -> Result<(), ApiError> {
+        let (written, is_written) = oneshot::channel();
+        let request = Request {
+            correlation_id,
+            frame,
+            written: Some(written),
+        };
+
+        // If the connection is closed, this drops the request, which ends the wait.
+        let _ = self.requests.send(request);
+        self.receive(is_written, timeouts).await
+    }
+
+    async fn receive<T>(&self, mut event: oneshot::Receiver<T>, timeouts: Timeouts) -> Result<T, ApiError> {
         let queued_at = Instant::now();
-        let mut response = self.enqueue(Request { correlation_id, frame })?;
 
         loop {
-            match tokio::time::timeout(self.time_left(queued_at, timeouts), &mut response).await {
-                Ok(Ok(response)) => return Ok(response.frame),
+            match tokio::time::timeout(self.time_left(queued_at, timeouts), &mut event).await {
+                Ok(Ok(value)) => return Ok(value),
                 Ok(Err(_)) => return Err(self.state.lock().closed_error()),
                 Err(_) if self.time_left(queued_at, timeouts).is_zero() => break,
                 Err(_) => {}
@@ -239,12 +264,16 @@ async fn write_requests(
             // The socket's buffer takes later requests even if the broker is gone, so they show no progress.
             let mut state = state.lock();
             let oldest = state.pending.front().map(|oldest| oldest.correlation_id);
-            if oldest == Some(request.correlation_id) {
+            if oldest.is_none_or(|oldest| oldest == request.correlation_id) {
                 state.progress_at = Instant::now();
             }
         }
 
         writer.flush().await?;
+        if let Some(written) = request.written {
+            // This fails if the caller has given up.
+            let _ = written.send(());
+        }
     }
 
     Ok(())

@@ -6,26 +6,11 @@ use std::sync::atomic::Ordering::Relaxed;
 use bytes::Bytes;
 use kt_formats::TopicPartition;
 use kt_formats::record::{BatchOptions, RecordBatchBuilder};
-use kt_formats::wire::ErrorCode;
 
 use super::Stream;
 use crate::error::ApiError;
-use crate::producer::record::{self, Failure};
+use crate::producer::record::Failure;
 use crate::producer::{Error, Outcome, batch};
-use crate::waits;
-
-/// The error that Java's producer has for the same cause.
-fn to_api_error(error: &Error) -> ApiError {
-    match error {
-        Error::TimedOut { cause, .. } => {
-            record::expired().caused_by(ApiError::with_text(cause.code, waits::obstacle(cause)))
-        }
-        Error::NoPartition(_) => record::unknown_partition(),
-        Error::NoTopic(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into(),
-        Error::Record { cause, .. } if error.is_too_large() => cause.code.into(),
-        other => other.cause().cloned().unwrap_or_else(|| other.clone().into()),
-    }
-}
 
 /// What is left of a batch after some of its records have failed.
 struct Sifted {
@@ -79,7 +64,7 @@ impl Stream {
     fn fail_part(&mut self, outcome: &Outcome, cause: &Error) -> usize {
         let part = &outcome.part;
         let partition = part.partition.partition;
-        let error = to_api_error(cause);
+        let error = cause.as_in_java();
         let named: HashMap<_, _> = outcome.record_errors.iter().map(|e| (e.index, &e.message)).collect();
 
         let mut holds = self.holds.take();

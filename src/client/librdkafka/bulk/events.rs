@@ -1,0 +1,215 @@
+//! The thread that handles a producer's events: delivery reports, statistics and errors.
+
+use std::ffi::CStr;
+use std::ptr::NonNull;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+use parking_lot::{Condvar, Mutex};
+use rdkafka::ClientContext as _;
+use rdkafka::error::KafkaError;
+use rdkafka::producer::Producer as _;
+use rdkafka::types::RDKafkaRespErr;
+
+use super::buffer::Buffer;
+use super::{Client, label_of};
+use crate::librdkafka::produce::to_api_error;
+use crate::librdkafka::statistics::{self, Statistics};
+use crate::producer::burst::{Reports, Run, extend_runs};
+use crate::producer::statistics::Obstacles;
+
+/// Where the events go.
+pub(super) struct Listeners {
+    pub buffer: Buffer,
+    pub reports: Arc<dyn Reports>,
+    /// Whether purged records were withdrawn. Otherwise they were given up after a signal, which fails them.
+    is_withdrawing: AtomicBool,
+    latest: Mutex<Latest>,
+    has_statistics: Condvar,
+}
+
+#[derive(Default)]
+struct Latest {
+    statistics: Statistics,
+    retried_records: u64,
+}
+
+impl Listeners {
+    pub fn new(buffer: Buffer, reports: Arc<dyn Reports>) -> Self {
+        Self {
+            buffer,
+            reports,
+            is_withdrawing: AtomicBool::new(false),
+            latest: Mutex::default(),
+            has_statistics: Condvar::new(),
+        }
+    }
+
+    pub fn expect_withdrawal(&self) {
+        self.is_withdrawing.store(true, Ordering::Release);
+    }
+
+    pub fn next_statistics(&self, timeout: Duration) -> Statistics {
+        let mut latest = self.latest.lock();
+        let before = latest.statistics.reports;
+
+        let is_old = |latest: &mut Latest| latest.statistics.reports == before;
+        self.has_statistics.wait_while_for(&mut latest, is_old, timeout);
+        latest.statistics.clone()
+    }
+
+    pub fn obstacles(&self) -> Obstacles {
+        let latest = self.latest.lock();
+
+        Obstacles {
+            buffer_wait: self.buffer.total_wait(),
+            retried_records: latest.retried_records,
+            throttle_ms: latest.statistics.all_nodes().throttle_ms.sum,
+        }
+    }
+
+    fn report(&self, runs: &[Run], code: RDKafkaRespErr) {
+        match code {
+            RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR => self.reports.acknowledged(runs),
+            RDKafkaRespErr::RD_KAFKA_RESP_ERR__PURGE_QUEUE if self.is_withdrawing.load(Ordering::Acquire) => {
+                self.reports.withdrawn(runs);
+            }
+            _ => self
+                .reports
+                .failed(runs, &to_api_error(&KafkaError::MessageProduction(code.into()))),
+        }
+
+        let records = runs.iter().map(|run| run.records).sum();
+        let bytes = runs.iter().map(|run| run.records * run.label.value_bytes).sum();
+        self.buffer.release(records, bytes);
+    }
+}
+
+/// The thread that polls librdkafka's events.
+pub(super) struct Events {
+    stop: Arc<AtomicBool>,
+    thread: Option<JoinHandle<()>>,
+}
+
+/// How often the event thread checks whether to stop.
+const POLL_TIMEOUT_MS: i32 = 100;
+
+impl Events {
+    pub fn start(producer: Arc<Client>, listeners: Arc<Listeners>) -> std::io::Result<Self> {
+        let stop = Arc::new(AtomicBool::new(false));
+        let stopped = stop.clone();
+        let thread = std::thread::Builder::new().name("deliveries".into()).spawn(move || {
+            let queue = NativeQueue::main(&producer);
+            while !stopped.load(Ordering::Relaxed) {
+                if let Some(event) = queue.poll(POLL_TIMEOUT_MS) {
+                    event.handle(&producer, &listeners);
+                }
+            }
+        })?;
+        Ok(Events {
+            stop,
+            thread: Some(thread),
+        })
+    }
+}
+
+impl Drop for Events {
+    fn drop(&mut self) {
+        self.stop.store(true, Ordering::Relaxed);
+        if let Some(thread) = self.thread.take() {
+            // Panics only if a listener did. That panic has already been printed.
+            let _ = thread.join();
+        }
+    }
+}
+
+struct NativeQueue(NonNull<rdkafka_sys::rd_kafka_queue_t>);
+
+impl NativeQueue {
+    fn main(producer: &Client) -> Self {
+        // SAFETY: the client is alive and has had a main queue since its creation. `drop` releases the reference.
+        let queue = unsafe { rdkafka_sys::rd_kafka_queue_get_main(producer.client().native_ptr()) };
+        NativeQueue(NonNull::new(queue).expect("a client has a main queue"))
+    }
+
+    fn poll(&self, timeout_ms: i32) -> Option<NativeEvent> {
+        // SAFETY: `self` holds the queue. The event belongs to the caller, and `NativeEvent` destroys it.
+        NonNull::new(unsafe { rdkafka_sys::rd_kafka_queue_poll(self.0.as_ptr(), timeout_ms) }).map(NativeEvent)
+    }
+}
+
+impl Drop for NativeQueue {
+    fn drop(&mut self) {
+        // SAFETY: this releases the reference that `main` took.
+        unsafe { rdkafka_sys::rd_kafka_queue_destroy(self.0.as_ptr()) }
+    }
+}
+
+struct NativeEvent(NonNull<rdkafka_sys::rd_kafka_event_t>);
+
+impl Drop for NativeEvent {
+    fn drop(&mut self) {
+        // SAFETY: the event came from the queue and is destroyed once.
+        unsafe { rdkafka_sys::rd_kafka_event_destroy(self.0.as_ptr()) }
+    }
+}
+
+impl NativeEvent {
+    fn handle(&self, producer: &Client, listeners: &Listeners) {
+        // SAFETY: the event lives as long as `self`.
+        match unsafe { rdkafka_sys::rd_kafka_event_type(self.0.as_ptr()) } {
+            rdkafka_sys::RD_KAFKA_EVENT_DR => self.deliveries(listeners),
+            rdkafka_sys::RD_KAFKA_EVENT_ERROR => self.error(producer),
+            rdkafka_sys::RD_KAFKA_EVENT_STATS => self.statistics(listeners),
+            _ => (),
+        }
+    }
+
+    fn deliveries(&self, listeners: &Listeners) {
+        let mut runs = Vec::new();
+        let mut code = RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR;
+
+        // SAFETY: the event lives as long as `self`, and its messages as long as the event. The payload is unused.
+        while let Some(message) = unsafe { rdkafka_sys::rd_kafka_event_message_next(self.0.as_ptr()).as_ref() } {
+            if message.err != code && !runs.is_empty() {
+                listeners.report(&std::mem::take(&mut runs), code);
+            }
+
+            code = message.err;
+            extend_runs(&mut runs, label_of(message));
+        }
+
+        listeners.report(&runs, code);
+    }
+
+    fn statistics(&self, listeners: &Listeners) {
+        // SAFETY: the event lives as long as `self`, and its text as long as the event.
+        let json = unsafe { text(rdkafka_sys::rd_kafka_event_stats(self.0.as_ptr())) };
+        // Skip what does not parse: a later librdkafka may change the format.
+        if let Some(Ok(now)) = json.map(|json| serde_json::from_str(&json)) {
+            let mut latest = listeners.latest.lock();
+            latest.statistics.update(&now);
+            latest.retried_records = latest.retried_records.max(statistics::retried_records(&now));
+            listeners.has_statistics.notify_all();
+        }
+    }
+
+    fn error(&self, producer: &Client) {
+        // SAFETY: the event lives as long as `self`, and its text as long as the event.
+        let (code, reason) = unsafe {
+            let code = rdkafka_sys::rd_kafka_event_error(self.0.as_ptr());
+            (code, text(rdkafka_sys::rd_kafka_event_error_string(self.0.as_ptr())))
+        };
+        let reason = reason.unwrap_or_default();
+        producer.context().error(KafkaError::Global(code.into()), reason.trim());
+    }
+}
+
+/// # Safety
+/// `text` is null or null-terminated.
+unsafe fn text(text: *const std::ffi::c_char) -> Option<String> {
+    // SAFETY: guaranteed by the caller.
+    (!text.is_null()).then(|| unsafe { CStr::from_ptr(text) }.to_string_lossy().into_owned())
+}

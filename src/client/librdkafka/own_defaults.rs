@@ -1,0 +1,141 @@
+//! librdkafka as an application would have it: with its own defaults in place of Java's, plus what the user has set.
+
+use super::DataConfig;
+use crate::error::ApiError;
+use crate::props::Properties;
+
+/// The default of librdkafka's `batch.size`.
+const BATCH_BYTES: usize = 1_000_000;
+
+/// librdkafka's tuning settings that Java's clients lack. They are passed on as they are.
+pub const OWN_KEYS: [&str; 12] = [
+    "batch.num.messages",
+    "compression.level",
+    "fetch.error.backoff.ms",
+    "fetch.queue.backoff.ms",
+    "partitioner",
+    "queue.buffering.backpressure.threshold",
+    "queue.buffering.max.kbytes",
+    "queue.buffering.max.messages",
+    "queued.max.messages.kbytes",
+    "queued.min.messages",
+    "socket.nagle.disable",
+    "sticky.partitioning.linger.ms",
+];
+
+/// A setting of librdkafka that kt gives Java's default, and the Java properties that it follows.
+#[rustfmt::skip] // one per line
+const MAPPED: &[(&str, &[&str])] = &[
+    ("batch.size", &["batch.size"]),
+    ("check.crcs", &["check.crcs"]),
+    ("connections.max.idle.ms", &["connections.max.idle.ms"]),
+    ("delivery.timeout.ms", &["delivery.timeout.ms"]),
+    ("fetch.queue.backoff.ms", &[]),
+    ("isolation.level", &["isolation.level"]),
+    ("max.in.flight.requests.per.connection", &["max.in.flight.requests.per.connection"]),
+    ("message.max.bytes", &["max.request.size", "fetch.max.bytes"]),
+    ("partition.assignment.strategy", &["partition.assignment.strategy"]),
+    ("partitioner", &["partitioner.class", "partitioner.ignore.keys"]),
+    ("queue.buffering.max.kbytes", &["buffer.memory"]),
+    ("queue.buffering.max.messages", &[]),
+    ("reconnect.backoff.max.ms", &["reconnect.backoff.ms", "reconnect.backoff.max.ms"]),
+    ("reconnect.backoff.ms", &["reconnect.backoff.ms", "reconnect.backoff.max.ms"]),
+    ("socket.connection.setup.timeout.ms", &["socket.connection.setup.timeout.ms"]),
+    ("socket.timeout.ms", &["request.timeout.ms"]),
+    ("sticky.partitioning.linger.ms", &["partitioner.class", "partitioner.ignore.keys"]),
+];
+
+/// The version of librdkafka that is built in.
+pub fn version() -> String {
+    rdkafka::util::get_rdkafka_version().1
+}
+
+/// Like [`super::producer`], but to be completed with [`restore`].
+///
+/// # Errors
+/// Kafka's `ConfigException`.
+pub(super) fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
+    let mut props = props.clone();
+    props.set_default("enable.idempotence", props.contains_key("transactional.id").to_string());
+
+    // kt lowers the batch size to the limit of the topic, and has to know from where.
+    props.set_default("batch.size", BATCH_BYTES.to_string());
+
+    super::producer(&props)
+}
+
+/// Checks a producer's properties without connecting.
+///
+/// # Errors
+/// Kafka's `ConfigException`, or librdkafka's error for a setting.
+pub fn check_producer(props: &Properties) -> Result<(), ApiError> {
+    let mut config = producer(props)?;
+    restore(&mut config);
+
+    let native = config.rdkafka.create_native_config();
+    native.map(drop).map_err(|e| ApiError::config(e.to_string()))
+}
+
+/// Removes Java's defaults from a configuration, and adds librdkafka's own settings from its properties.
+pub(super) fn restore(config: &mut DataConfig) {
+    for (key, sources) in MAPPED {
+        if !sources.iter().any(|source| config.props.contains_key(source)) {
+            config.rdkafka.remove(key);
+        }
+    }
+
+    for key in OWN_KEYS {
+        if let Some(value) = config.props.get(key) {
+            config.rdkafka.set(key, value);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The settings as librdkafka sees them.
+    fn effective(config: &rdkafka::ClientConfig, key: &str) -> Option<String> {
+        config.create_native_config().unwrap().get(key).ok()
+    }
+
+    fn differences(pairs: &[(&str, &str)], read: fn(&Properties) -> Result<DataConfig, ApiError>) -> Vec<String> {
+        let mut props: Properties = pairs.iter().copied().collect();
+        props.set("bootstrap.servers", "a:1");
+        let mut config = read(&props).unwrap();
+        restore(&mut config);
+
+        // The settings of topics have values only once one of them is set.
+        let mut untouched = rdkafka::ClientConfig::new();
+        untouched.set("acks", "-1");
+
+        let keys = config.rdkafka.config_map().into_keys();
+        let different = keys.filter(|key| effective(&config.rdkafka, key) != effective(&untouched, key));
+        let mut keys: Vec<_> = different.map(str::to_owned).collect();
+        keys.retain(|key| !["bootstrap.servers", "client.id", "log.connection.close"].contains(&key.as_str()));
+        keys.sort();
+        keys
+    }
+
+    #[test]
+    fn only_what_the_user_sets_differs_from_librdkafkas_defaults() {
+        assert_eq!(differences(&[], producer), ["allow.auto.create.topics"]);
+        assert_eq!(differences(&[], super::super::consumer), ["allow.auto.create.topics"]);
+
+        let given = [
+            ("buffer.memory", "4096"),
+            ("batch.num.messages", "7"),
+            ("linger.ms", "9"),
+        ];
+        assert_eq!(
+            differences(&given, producer),
+            [
+                "allow.auto.create.topics",
+                "batch.num.messages",
+                "linger.ms",
+                "queue.buffering.max.kbytes"
+            ]
+        );
+    }
+}

@@ -1,0 +1,339 @@
+//! Moves batches from the accumulator to kt's producer, at the moments at which Java would send them (Kafka: `Sender`).
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures_util::future::BoxFuture;
+use kt_formats::TopicPartition;
+use tokio::sync::{mpsc, oneshot};
+
+use super::Shared;
+use super::accumulator::{Batch, Content, Pipeline, RequestSize};
+use crate::error::ApiError;
+use crate::producer::burst::Run;
+use crate::producer::dispatch::BATCH_OVERHEAD;
+use crate::producer::record::expired;
+use crate::producer::request::Acks;
+use crate::producer::statistics::{Statistics, TopicStatistics};
+use crate::producer::{BatchId, Outcome, Producer, Progress};
+use crate::samples::Samples;
+
+/// How often batches are checked against `delivery.timeout.ms`.
+const EXPIRY_INTERVAL: Duration = Duration::from_millis(250);
+/// With `acks=0`, no response tells that a leader has moved, so the metadata is read this often.
+const UNACKNOWLEDGED_METADATA_AGE: Duration = Duration::from_secs(1);
+const MIN_METADATA_AGE: Duration = Duration::from_millis(100);
+
+pub(super) enum Command {
+    /// All records must have their outcomes.
+    Commit(oneshot::Sender<Result<(), ApiError>>),
+    Statistics(oneshot::Sender<Statistics>),
+    /// Fails all records.
+    Discard,
+}
+
+/// A batch that the producer has.
+struct Pushed {
+    partition: usize,
+    reserved_bytes: usize,
+    /// The records without an outcome. A batch that had to be split gets several outcomes, in the order of its records.
+    runs: Vec<Run>,
+}
+
+pub(super) struct Sender {
+    producer: Producer,
+    shared: Arc<Shared>,
+    topic: Arc<str>,
+    pushed: HashMap<BatchId, Pushed>,
+    /// By partition: how many batches the producer has.
+    pushed_counts: Vec<usize>,
+    /// The first failure of a record in the open transaction.
+    transaction_error: Option<ApiError>,
+    batches: TopicStatistics,
+    queue_us: Samples,
+}
+
+impl Pipeline for Sender {
+    fn has_room(&self, leader: i32) -> bool {
+        self.producer.links.get(&leader).is_none_or(|link| link.has_room())
+    }
+
+    fn is_open(&self, partition: usize) -> bool {
+        if self.pushed_counts.get(partition).is_none_or(|count| *count == 0) {
+            return true;
+        }
+
+        let queue = self.producer.queues.get(&self.name(partition));
+        queue.is_none_or(|queue| queue.is_open(self.producer.settings.max_in_flight))
+    }
+}
+
+impl Sender {
+    pub fn new(producer: Producer, shared: Arc<Shared>, topic: Arc<str>) -> Self {
+        Self {
+            producer,
+            shared,
+            topic,
+            pushed: HashMap::new(),
+            pushed_counts: Vec::new(),
+            transaction_error: None,
+            batches: TopicStatistics::default(),
+            queue_us: Samples::default(),
+        }
+    }
+
+    fn name(&self, partition: usize) -> TopicPartition {
+        TopicPartition::new(self.topic.clone(), partition as i32)
+    }
+
+    pub async fn run(mut self, mut commands: mpsc::UnboundedReceiver<Command>) {
+        let shared = self.shared.clone();
+        let mut renewal = self.renew_metadata();
+        let mut expiry = tokio::time::interval(EXPIRY_INTERVAL);
+
+        loop {
+            let due = self.send_ready();
+
+            tokio::select! {
+                biased;
+                command = commands.recv() => match command {
+                    Some(command) => self.obey(command).await,
+                    None => return,
+                },
+                _ = expiry.tick() => self.expire(),
+                () = &mut renewal => renewal = self.renew_metadata(),
+                progress = self.producer.next(), if !self.producer.is_idle() => {
+                    if let Progress::Done(outcomes) = progress {
+                        self.conclude(outcomes);
+                    }
+                }
+                () = shared.has_work.notified() => {}
+                () = sleep_until(due) => {}
+            }
+        }
+    }
+
+    /// Renews the metadata before it is too old, so that no batch has to wait for it.
+    fn renew_metadata(&self) -> BoxFuture<'static, ()> {
+        let settings = &self.shared.settings;
+        let age = match settings.acks {
+            Acks::None => UNACKNOWLEDGED_METADATA_AGE,
+            Acks::Leader | Acks::InSyncReplicas => (settings.metadata_max_age / 2).max(MIN_METADATA_AGE),
+        };
+
+        self.producer.destinations.renew_after(&self.topic, age)
+    }
+
+    /// Sends requests while leaders are ready. Returns when the next one will be.
+    fn send_ready(&mut self) -> Option<Instant> {
+        let request_bytes = self.shared.settings.limits.max_request_size();
+        let limit = RequestSize {
+            bytes: request_bytes.saturating_sub(self.producer.request_overhead()),
+            overhead_per_batch: BATCH_OVERHEAD + self.topic.len(),
+        };
+        let mut topic = self.producer.destinations.cached(&self.topic);
+
+        loop {
+            let drained = {
+                let mut accumulator = self.shared.accumulator.lock();
+                if let Some(topic) = topic.take() {
+                    accumulator.set_topic(topic);
+                }
+                accumulator.drain(self, limit)
+            };
+            if drained.batches.is_empty() {
+                return drained.next_due;
+            }
+
+            for (partition, batch) in drained.batches {
+                self.push(partition, batch);
+            }
+
+            // The producer makes one request of all that it has for a leader, so it must do so before the next drain.
+            self.producer.dispatch();
+            self.producer.numbered.clear();
+        }
+    }
+
+    fn push(&mut self, partition: usize, batch: Batch) {
+        let bytes = match batch.content {
+            Content::Closed(bytes) => bytes,
+            Content::Open(builder) => self.shared.build(builder),
+            Content::Closing => unreachable!("such a batch is not drained"),
+        };
+
+        self.queue_us.add(batch.created.elapsed().as_secs_f64() * 1e6);
+        self.batches.sent_bytes += bytes.len() as u64;
+        self.batches.batch_bytes.add(bytes.len() as f64);
+        self.batches.batch_records.add(count_records(&batch.runs) as f64);
+
+        if partition >= self.pushed_counts.len() {
+            self.pushed_counts.resize(partition + 1, 0);
+        }
+        self.pushed_counts[partition] += 1;
+
+        let id = self.producer.push(&self.name(partition), bytes);
+        let pushed = Pushed {
+            partition,
+            reserved_bytes: batch.reserved_bytes,
+            runs: batch.runs,
+        };
+        self.pushed.insert(id, pushed);
+    }
+
+    fn conclude(&mut self, outcomes: Vec<Outcome>) {
+        let mut records = 0;
+        let mut bytes = 0;
+
+        for outcome in outcomes {
+            let Some(pushed) = self.pushed.get_mut(&outcome.part.batch) else {
+                continue;
+            };
+            let runs = take_records(&mut pushed.runs, outcome.part.records.len());
+            records += outcome.part.records.len();
+
+            if pushed.runs.is_empty() {
+                bytes += pushed.reserved_bytes;
+                self.pushed_counts[pushed.partition] -= 1;
+                self.pushed.remove(&outcome.part.batch);
+            }
+
+            match outcome.result {
+                Ok(_) => self.shared.reports.acknowledged(&runs),
+                Err(e) => self.fail(&runs, e.as_in_java()),
+            }
+        }
+
+        let traffic = &self.producer.traffic;
+        let mut obstacles = self.shared.obstacles.lock();
+        obstacles.retried_records = traffic.retried_records;
+        obstacles.throttle_ms = traffic.nodes.values().map(|node| node.throttle_ms.sum).sum();
+        drop(obstacles);
+
+        self.shared.release(records, bytes);
+    }
+
+    fn fail(&mut self, runs: &[Run], error: ApiError) {
+        self.shared.reports.failed(runs, &error);
+        self.transaction_error.get_or_insert(error);
+    }
+
+    fn expire(&mut self) {
+        let timeout = self.shared.settings.delivery_timeout;
+        self.give_up(|batch| batch.created.elapsed() >= timeout);
+    }
+
+    fn give_up(&mut self, is_due: impl Fn(&Batch) -> bool) {
+        let batches = self.shared.accumulator.lock().take_if(is_due);
+
+        for batch in batches {
+            self.fail(&batch.runs, expired());
+            self.shared.release(count_records(&batch.runs), batch.reserved_bytes);
+        }
+    }
+
+    /// A caller that has stopped waiting needs no reply.
+    async fn obey(&mut self, command: Command) {
+        match command {
+            Command::Commit(reply) => {
+                let committed = match self.transaction_error.clone() {
+                    Some(error) => Err(error),
+                    None => self.producer.commit().await.map_err(|e| e.as_in_java()),
+                };
+                let _ = reply.send(committed);
+            }
+            Command::Statistics(reply) => {
+                self.await_unacknowledged().await;
+                let _ = reply.send(self.statistics());
+            }
+            Command::Discard => {
+                self.producer.time_out();
+                self.give_up(|_| true);
+            }
+        }
+    }
+
+    /// A broker handles the requests of a connection in order. So after one more response, it has read all records that
+    /// were sent with `acks=0`, and closing the connection loses none.
+    async fn await_unacknowledged(&mut self) {
+        if self.shared.settings.acks == Acks::None {
+            let admin = self.producer.admin.once();
+            futures_util::future::join_all(self.producer.links.keys().map(|leader| admin.ping(*leader))).await;
+        }
+    }
+
+    fn statistics(&self) -> Statistics {
+        let mut nodes = self.producer.traffic.nodes.clone();
+
+        // Java reports the time in the queue only for all nodes together, so it does not matter which one has it.
+        if let Some(node) = nodes.values_mut().next() {
+            node.queue_us = self.queue_us;
+        }
+
+        Statistics {
+            reports: 1,
+            nodes,
+            topics: [(self.topic.to_string(), self.batches)].into(),
+            buffered_bytes: self.shared.accumulator.lock().reserved_bytes as u64,
+            buffer_bytes: self.shared.settings.limits.buffer_memory() as u64,
+        }
+    }
+}
+
+async fn sleep_until(due: Option<Instant>) {
+    match due {
+        Some(due) => tokio::time::sleep_until(due.into()).await,
+        None => std::future::pending().await,
+    }
+}
+
+pub(super) fn count_records(runs: &[Run]) -> usize {
+    runs.iter().map(|run| run.records).sum()
+}
+
+/// Removes so many records from the front.
+fn take_records(runs: &mut Vec<Run>, mut count: usize) -> Vec<Run> {
+    if count >= count_records(runs) {
+        return std::mem::take(runs);
+    }
+
+    let mut taken = Vec::new();
+    for run in runs.iter_mut() {
+        let records = run.records.min(count);
+        if records == 0 {
+            break;
+        }
+
+        taken.push(Run { records, ..*run });
+        run.records -= records;
+        count -= records;
+    }
+
+    runs.retain(|run| run.records > 0);
+    taken
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::producer::burst::Label;
+
+    fn run(tag: u64, records: usize) -> Run {
+        let label = Label {
+            tag,
+            key_bytes: 0,
+            value_bytes: 1,
+        };
+        Run { label, records }
+    }
+
+    #[test]
+    fn the_parts_of_a_split_batch_get_their_own_records() {
+        let mut runs = vec![run(1, 2), run(2, 3)];
+
+        assert_eq!(take_records(&mut runs, 3), [run(1, 2), run(2, 1)]);
+        assert_eq!(take_records(&mut runs, 2), [run(2, 2)]);
+        assert_eq!(runs, []);
+    }
+}
