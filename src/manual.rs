@@ -32,6 +32,7 @@ pub const PAGES: &[(&str, &str)] = pages![
     "operate/migrate",
     "operate/mirror",
     "operate/perf-tests",
+    "operate/workloads",
     "operate/reassign",
     "operate/team",
     "operate/topics",

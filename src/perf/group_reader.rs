@@ -6,23 +6,24 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use chrono::Local;
-use kt_client::ApiError;
-use kt_client::consumer::{Chunk, Event, Follower, GroupSettings, Policy, Settings, Start, Topics};
+use kt_client::consumer::Settings;
 use kt_client::fetch::FetchSettings;
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use parking_lot::Mutex;
 
-use super::metrics::{Consumed, Fetches};
-use super::reading::{Client, Interval, Progress, Read};
-use super::recorder::{float, megabytes};
-use super::stats::java_fixed;
-
-use crate::{Error, Result};
+use crate::Result;
+use crate::library::Library;
+use crate::member::{Listener, Member, Slice};
+use crate::metrics::{Consumed, Fetches};
+use crate::reading::{Client, Interval, Progress, Read};
+use crate::recorder::{float, megabytes};
+use crate::stats::java_fixed;
 
 /// What the members of the group share.
 #[derive(Debug)]
 pub struct Group {
+    pub library: Library,
     pub topics: Vec<String>,
     /// Only if there are several members.
     pub counted: Option<Mutex<Counted>>,
@@ -62,7 +63,13 @@ impl Counted {
 /// A member of the group.
 #[derive(Debug)]
 pub struct Reader {
-    follower: Follower,
+    member: Member,
+    history: History,
+}
+
+/// What a member has done so far.
+#[derive(Debug)]
+struct History {
     fetches: Fetches,
     joining: Instant,
     /// From the start of the test to the first assignment of partitions.
@@ -72,73 +79,122 @@ pub struct Reader {
 
 impl Reader {
     /// Joins the group in `props` and subscribes to topics.
-    pub fn join(props: &Properties, group: Arc<Group>) -> Result<Self, ApiError> {
-        let topics = Vec::from_iter(group.topics.iter().cloned().map(Topics::Named));
+    ///
+    /// # Errors
+    /// The properties are not valid for a consumer.
+    pub fn join(props: &Properties, group: Arc<Group>) -> Result<Self> {
         // It measures Kafka's consumer, with its sizes.
         let settings = Settings {
             fetch: FetchSettings::from_props(props),
-            ..Settings::new(props).with_policy(Policy::AsKafka)
+            ..Settings::new(props)
         };
+
         Ok(Self {
-            follower: Follower::in_group(settings, &topics, GroupSettings::default())?,
-            fetches: Fetches::default(),
-            joining: Instant::now(),
-            join: None,
-            group,
+            member: Member::join(group.library, settings, &group.topics)?,
+            history: History {
+                fetches: Fetches::default(),
+                joining: Instant::now(),
+                join: None,
+                group,
+            },
         })
     }
+}
 
-    /// Updates the statistics with records read from a partition.
-    fn note(&mut self, chunk: &Chunk, next: i64, read: Consumed) {
-        let topic = &*chunk.partition().topic;
-        let fetches = &mut self.fetches;
-        match fetches.by_topic.get_mut(topic) {
-            Some(before) => {
-                before.records += read.records;
-                before.bytes += read.bytes;
-            }
-            None => drop(fetches.by_topic.insert(topic.to_owned(), read)),
-        }
-        let lag = u64::try_from(chunk.high_watermark().saturating_sub(next)).unwrap_or(0);
-        let (now, most) = fetches
-            .lag
-            .entry((topic.to_owned(), chunk.partition().partition))
-            .or_default();
-        (*now, *most) = (lag, lag.max(*most));
+/// Counts what a member reads.
+struct Counter<'a> {
+    history: &'a mut History,
+    progress: &'a mut Progress,
+}
+
+impl Listener for Counter<'_> {
+    fn wanted(&self) -> u64 {
+        self.progress.remaining()
+    }
+
+    fn awaits_ends(&self) -> bool {
+        self.history.group.ends.is_some()
     }
 
     /// Counts as many of the records as are wanted. The next consumer of the group continues after them.
-    fn count(&mut self, mut chunk: Chunk, progress: &mut Progress) -> Result {
-        let (before, wanted) = (progress.read(), progress.remaining());
-        if wanted == 0 {
-            return Ok(());
+    fn records(&mut self, slice: &Slice<'_>) -> Result<i64> {
+        let before = self.progress.read();
+        let limit = before.records.saturating_add(self.wanted());
+        if limit == before.records {
+            return Ok(slice.offsets.start);
         }
-        if let Some(counted) = &self.group.counted {
-            let offsets = chunk.offsets();
-            let first = counted.lock().claim(chunk.partition(), offsets.start, offsets.end);
-            chunk.skip_to(first);
-        }
-        let (mut read, limit) = (before, before.records.saturating_add(wanted));
-        let next = chunk.visit_raw(&mut |record| {
-            read.count(record);
+
+        let first = match &self.history.group.counted {
+            Some(counted) => counted
+                .lock()
+                .claim(slice.partition, slice.offsets.start, slice.offsets.end),
+            None => slice.offsets.start,
+        };
+
+        let mut read = before;
+        let next = slice.visit(None, |record| {
+            if record.offset >= first {
+                read.records += 1;
+                read.bytes += record.bytes();
+            }
             if read.records < limit {
                 ControlFlow::Continue(())
             } else {
                 ControlFlow::Break(())
             }
-        });
-        let next = next.map_err(|e| Error::failed(e.to_string()))?;
-        if let Some(turn) = self.follower.turn() {
-            turn.advance(&chunk, next);
+        })?;
+
+        self.history.note(slice, next, read.since(before));
+        self.progress.set_read(read);
+        if let Some(interval) = self.progress.finished_interval() {
+            let line = self.history.line(self.progress, &interval);
+            self.progress.print_interval(line, read);
         }
-        let Read { records, bytes } = read.since(before);
-        self.note(&chunk, next, Consumed { records, bytes });
-        progress.set_read(read);
-        if let Some(interval) = progress.finished_interval() {
-            progress.print_interval(self.line(progress, &interval), read);
+        Ok(next)
+    }
+
+    fn assigned(&mut self, at: Instant, partitions: usize) {
+        let history = &mut *self.history;
+        history.fetches.assigned = partitions;
+        history
+            .fetches
+            .rebalances
+            .add((at - history.joining).as_secs_f64() * 1000.0);
+
+        history
+            .join
+            .get_or_insert(self.progress.elapsed().saturating_sub(at.elapsed()));
+        self.progress.start_clock(at);
+    }
+
+    fn reached(&mut self, partition: &TopicPartition, offset: i64) {
+        self.history.group.reach(partition, offset, self.progress);
+    }
+
+    fn tell(&self, line: &str) {
+        self.progress.tell(line);
+    }
+}
+
+impl History {
+    /// Updates the statistics with records read from a partition.
+    fn note(&mut self, slice: &Slice<'_>, next: i64, read: Read) {
+        let topic = slice.partition.topic.to_string();
+
+        if let Some(high_watermark) = slice.high_watermark {
+            let lag = u64::try_from(high_watermark.saturating_sub(next)).unwrap_or(0);
+            let (current, highest) = self
+                .fetches
+                .lag
+                .entry((topic.clone(), slice.partition.partition))
+                .or_default();
+            *current = lag;
+            *highest = lag.max(*highest);
         }
-        self.group.reach(chunk.partition(), next, progress);
-        Ok(())
+
+        let consumed: &mut Consumed = self.fetches.by_topic.entry(topic).or_default();
+        consumed.records += read.records;
+        consumed.bytes += read.bytes;
     }
 
     /// The line of `--show-detailed-stats`.
@@ -179,45 +235,20 @@ impl Client for Reader {
     type Closed = Closed;
 
     async fn poll(&mut self, progress: &mut Progress) -> Result {
-        match self.follower.next().await.map_err(|e| Error::failed(e.text()))? {
-            Event::Records(chunk) if chunk.is_empty() => {}
-            Event::Records(chunk) => self.count(chunk, progress)?,
-            Event::Assigned(assignments) => {
-                self.fetches.assigned = assignments.len();
-                self.fetches
-                    .rebalances
-                    .add(self.joining.elapsed().as_secs_f64() * 1000.0);
-                self.join.get_or_insert(progress.elapsed());
-                for own in assignments {
-                    if let Start::Offset(committed) = own.start {
-                        self.group.reach(&own.partition, committed, progress);
-                    }
-                }
-            }
-            Event::NewPartition(change)
-            | Event::NewTopic(change)
-            | Event::Recreated(change)
-            | Event::Deleted(change) => {
-                progress.tell(&change.to_string());
-            }
-            Event::Gap(gap) => progress.tell(&gap.to_string()),
-            Event::End => {}
-        }
-        Ok(())
+        let history = &mut self.history;
+        self.member.poll(&mut Counter { history, progress }).await
     }
 
-    async fn close(mut self) -> Result<Closed> {
-        // Closing blocks the calling thread.
-        let closed = tokio::task::spawn_blocking(move || {
-            self.fetches.statistics = self.follower.statistics();
-            // As in Java, a commit that fails on close is at most logged.
-            let _ = self.follower.close();
-            Closed {
-                join: self.join.unwrap_or_default(),
-                fetches: self.fetches,
-            }
-        });
-        closed.await.map_err(|e| Error::failed(e.to_string()))
+    async fn close(self) -> Result<Closed> {
+        let fetches = Fetches {
+            statistics: self.member.close().await,
+            ..self.history.fetches
+        };
+
+        Ok(Closed {
+            join: self.history.join.unwrap_or_default(),
+            fetches,
+        })
     }
 }
 

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::time::Duration;
 
+use super::recorder::float;
 use super::stats::java_fixed;
 use kt_client::librdkafka::statistics::{NodeStatistics, Statistics};
 use kt_client::samples::Samples;
@@ -18,11 +19,6 @@ pub struct Metrics {
     client_id: String,
     seconds: f64,
     rows: BTreeMap<String, String>,
-}
-
-#[allow(clippy::cast_precision_loss)] // far below 2^52
-fn float(n: u64) -> f64 {
-    n as f64
 }
 
 impl Metrics {
@@ -68,7 +64,10 @@ impl Metrics {
 
     /// Sets the metrics that Kafka has for each node, as in `producer-node-metrics`.
     fn node(&mut self, group: MetricGroup<'_>, node: &NodeStatistics) {
-        self.total(group, "incoming-byte", node.response_bytes);
+        // The native client does not count these.
+        if node.response_bytes > 0 {
+            self.total(group, "incoming-byte", node.response_bytes);
+        }
         self.total(group, "outgoing-byte", node.request_bytes);
         self.total(group, "request", node.requests);
         self.total(group, "response", node.responses);
@@ -110,13 +109,15 @@ pub struct Sent<'a> {
 }
 
 /// `producer-metrics`, `producer-node-metrics` and `producer-topic-metrics`.
-pub fn producer(metrics: &mut Metrics, statistics: &Statistics, sent: &Sent<'_>) {
+pub fn producer(metrics: &mut Metrics, statistics: &Statistics, topic_name: &str) {
     let group: MetricGroup<'_> = ("producer-metrics", &[]);
     let all = statistics.all_nodes();
     metrics.node(group, &all);
     metrics.set(group, "connection-count", float(statistics.connected() as u64));
-    metrics.total(group, "connection-creation", all.connects);
-    metrics.total(group, "connection-close", all.disconnects);
+    if all.connects > 0 {
+        metrics.total(group, "connection-creation", all.connects);
+        metrics.total(group, "connection-close", all.disconnects);
+    }
     metrics.total(group, "network-io", all.requests + all.responses);
     metrics.set(group, "requests-in-flight", float(all.in_flight));
     metrics.samples(group, "record-queue-time", &all.queue_us, MICROS_IN_MILLI);
@@ -124,22 +125,30 @@ pub fn producer(metrics: &mut Metrics, statistics: &Statistics, sent: &Sent<'_>)
     metrics.set(group, "buffer-total-bytes", float(statistics.buffer_bytes));
     let free = statistics.buffer_bytes.saturating_sub(statistics.buffered_bytes);
     metrics.set(group, "buffer-available-bytes", float(free));
-    metrics.total(group, "record-send", sent.records);
-    metrics.total(group, "record-error", sent.failed);
-    metrics.samples(group, "record-size", &sent.record_bytes, 1.0);
-    if let Some(topic) = statistics.topics.get(sent.topic) {
+    if let Some(topic) = statistics.topics.get(topic_name) {
         metrics.samples(group, "batch-size", &topic.batch_bytes, 1.0);
         metrics.set(group, "records-per-request-avg", topic.batch_records.mean());
         metrics.set(group, "metadata-age", float(topic.metadata_age_ms) / MILLIS_IN_SECOND);
-        let tags = [("topic", sent.topic)];
-        let topic_group: MetricGroup<'_> = ("producer-topic-metrics", &tags);
-        metrics.total(topic_group, "byte", topic.sent_bytes);
-        metrics.total(topic_group, "record-send", sent.records);
-        metrics.total(topic_group, "record-error", sent.failed);
+        metrics.total(
+            ("producer-topic-metrics", &[("topic", topic_name)]),
+            "byte",
+            topic.sent_bytes,
+        );
     }
     for (id, node) in &statistics.nodes {
         metrics.node(("producer-node-metrics", &[("node-id", &format!("node-{id}"))]), node);
     }
+}
+
+/// The metrics about records, in `producer-metrics` and `producer-topic-metrics`.
+pub fn records(metrics: &mut Metrics, sent: &Sent<'_>) {
+    let of_topic = [("topic", sent.topic)];
+
+    for group in [("producer-metrics", &[][..]), ("producer-topic-metrics", &of_topic)] {
+        metrics.total(group, "record-send", sent.records);
+        metrics.total(group, "record-error", sent.failed);
+    }
+    metrics.samples(("producer-metrics", &[]), "record-size", &sent.record_bytes, 1.0);
 }
 
 /// The records and bytes read from one topic.
@@ -155,7 +164,7 @@ pub struct Fetches {
     pub by_topic: BTreeMap<String, Consumed>,
     /// The lag of each partition after its last fetch, and its largest lag so far.
     pub lag: BTreeMap<(String, i32), (u64, u64)>,
-    pub statistics: kt_client::fetch::FetchStatistics,
+    pub statistics: Option<kt_client::fetch::FetchStatistics>,
     pub assigned: usize,
     pub rebalances: Samples,
 }
@@ -174,7 +183,9 @@ pub fn consumer(metrics: &mut Metrics, fetches: &Fetches) {
     }
     metrics.total(group, "records-consumed", all.records);
     metrics.total(group, "bytes-consumed", all.bytes);
-    let statistics = &fetches.statistics;
+
+    // librdkafka's consumer is not asked for the rest.
+    let Some(statistics) = &fetches.statistics else { return };
     metrics.total(group, "fetch", statistics.latency_ms.count);
     metrics.samples(group, "fetch-latency", &statistics.latency_ms, 1.0);
     metrics.samples(group, "fetch-size", &statistics.response_bytes, 1.0);
@@ -233,6 +244,7 @@ mod tests {
         let mut metrics = Metrics::new("c", Duration::from_secs(1));
         let fetches = Fetches {
             lag: [(("t".to_owned(), 0), (1, 9)), (("t".to_owned(), 1), (3, 4))].into(),
+            statistics: Some(Default::default()),
             ..Fetches::default()
         };
         consumer(&mut metrics, &fetches);

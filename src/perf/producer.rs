@@ -1,29 +1,38 @@
-//! Kafka's test of one producer, with its lines and its latencies in milliseconds.
+//! The test of producers (Kafka: `ProducerPerformance`).
 
 use std::io::Write;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
-use kt_client::bulk::{BulkOptions, BulkProducer, Completions};
-use kt_client::librdkafka::statistics::Statistics;
-use kt_client::produce::Destination;
+use futures_util::future::try_join_all;
+use kt_client::producer::statistics::Statistics;
 use kt_client::props::Properties;
 use kt_client::samples::Samples;
 use kt_client::{ApiError, record_size};
 use kt_formats::boxed;
-use kt_java::lang::now_ms;
-use parking_lot::Mutex;
 
-use super::metrics::{self, Metrics, Sent};
-use super::payloads::Payload;
-use super::recorder::float;
-use super::records::{Records, Seeded};
-use super::stats::Stats;
-use crate::{Error, Host, Result, Stop};
+use crate::library::{self, Library};
+use crate::limits::Limit;
+use crate::load::{self, Finished, Generator, Load, Running, TICK};
+pub use crate::meter::MAX_ERRORS_KEPT;
+use crate::meter::{Gauge, Meter, Sample};
+use crate::metrics::{self, Metrics, Sent};
+use crate::payloads::{Payload, Pool};
+use crate::recorder::{Recorder, float};
+use crate::records::{KeyChoice, Records, Shape};
+use crate::result::{EarlyEnd, TestResult};
+use crate::schedule::Schedule;
+use crate::stats::{STEADY_STATE, progress_line, total_line};
+use crate::tally::Tally;
+use crate::{Host, Result, Stop, display};
 
-/// A test to run.
+const TOOL: &str = "producer";
+
+/// The number of records if only a duration is given.
+pub const UNLIMITED: u64 = i64::MAX.unsigned_abs();
+
+/// What Kafka's tool can be asked for.
 #[derive(Debug)]
 pub struct Plan {
     pub topic: String,
@@ -39,310 +48,393 @@ pub struct Plan {
     pub print_metrics: bool,
 }
 
-/// Runs the test, and prints its lines. Returns how many records have failed.
-///
-/// # Errors
-/// The producer cannot be created, or the coordinator rejects its transactions.
-#[boxed(?Send)]
-pub async fn run(plan: &Plan, seeded: Option<Seeded>, out: &mut dyn Write, stop: Stop, host: &dyn Host) -> Result<u64> {
-    let outcome = Arc::new(Outcome::new(plan));
-    let options = BulkOptions {
-        statistics: plan.print_metrics,
-        ..bulk_options(&plan.props)
-    };
-    let created = Instant::now();
-    let producer = BulkProducer::new(&plan.props, &plan.topic, options, outcome.clone()).map_err(not_constructed)?;
-    let counted = outcome.clone();
-    host.report_progress(Box::new(move || acknowledged(counted.stats.lock().0.records())));
-    host.watch_backlog(producer.backlog());
-    if plan.transaction_ms.is_some() {
-        producer.init_transactions()?;
-    }
-    *outcome.stats.lock() = Outcome::stats(plan);
-    if plan.warmup > 0 {
-        let text = "records. Steady state results will print after the complete test summary.";
-        writeln!(out, "Warmup first {} {text}", plan.warmup)?;
-    }
-    match Destination::find(&plan.props, &plan.topic).await {
-        Err(e) => {
-            outcome.failed.fetch_add(plan.records, Ordering::Relaxed);
-            out.flush()?;
-            host.tell(&e.to_string());
-        }
-        Ok(destination) => {
-            producer.fit_batches(destination);
-            send_all(out, plan, seeded, &producer, &outcome, stop).await?;
-        }
-    }
-    producer.flush();
-    let statistics = plan.print_metrics.then(|| (producer.statistics(), created.elapsed()));
-    report(out, host, plan, &outcome, statistics)
+/// The rest of a test.
+#[derive(Clone, Debug)]
+pub struct Options {
+    pub library: Library,
+    /// They share the records and the rate.
+    pub clients: usize,
+    pub duration: Option<Duration>,
+    pub keys: KeyChoice,
+    /// With this, the records are exactly those that Kafka's tool writes.
+    pub seed: Option<i64>,
+    /// Whether latencies count from when a record was due, instead of from when it was sent.
+    pub counts_from_due: bool,
 }
 
-pub(super) fn not_constructed(cause: ApiError) -> Error {
-    Error::Construction {
-        client: "producer",
-        cause,
-    }
-}
-
-/// The progress of a producer, for [`Host::report_progress`].
-pub(super) fn acknowledged(records: u64) -> String {
-    format!("the cluster has acknowledged {records} records")
-}
-
-/// Returns options that limit the bytes in flight: more would only wait in the queue and drop out of the CPU caches.
-/// There is room for several batches for many partitions, so that full batches are ready whatever `linger.ms` is.
-pub(super) fn bulk_options(props: &Properties) -> BulkOptions {
-    const MIN_BYTES: usize = 8 << 20;
-    const BATCHES: usize = 32;
-    BulkOptions {
-        max_unacked_bytes: BATCHES.saturating_mul(batch_size(props)).max(MIN_BYTES),
-        statistics: false,
-    }
-}
-
-fn batch_size(props: &Properties) -> usize {
-    const DEFAULT: usize = 16_384;
-    props
-        .get("batch.size")
-        .and_then(|v| v.trim().parse().ok())
-        .unwrap_or(DEFAULT)
-}
-
-/// The results of sending, recorded by the producer's thread.
-struct Outcome {
-    stats: Mutex<(Stats, Option<Stats>)>,
+/// A test that can be run any number of times.
+#[derive(Debug)]
+pub struct ProducerTest {
+    topic: String,
+    props: Properties,
+    options: Options,
+    load: Load,
+    shape: Shape,
     warmup: u64,
-    failed: AtomicU64,
-    /// The first errors, to be printed. The rest are only counted.
-    errors: Mutex<Vec<ApiError>>,
-    /// Record sizes as Java's producer calculates them, if metrics are to be printed.
-    record_bytes: Option<Mutex<Samples>>,
+    reporting_interval: Duration,
+    wants_metrics: bool,
 }
 
-const MAX_ERRORS_PRINTED: usize = 10;
-
-impl Outcome {
-    /// Creates statistics that start now.
-    fn stats(plan: &Plan) -> (Stats, Option<Stats>) {
-        let now = now_ms();
-        let steady = (plan.warmup > 0).then(|| Stats::new(plan.records - plan.warmup, now, true));
-        (Stats::new(plan.records, now, false), steady)
-    }
-
-    fn new(plan: &Plan) -> Self {
-        Self {
-            stats: Mutex::new(Self::stats(plan)),
-            warmup: plan.warmup,
-            failed: AtomicU64::new(0),
-            errors: Mutex::new(Vec::new()),
-            record_bytes: plan.print_metrics.then(Mutex::default),
-        }
-    }
-
-    fn count_failure(&self, e: ApiError) {
-        self.failed.fetch_add(1, Ordering::Relaxed);
-        let mut errors = self.errors.lock();
-        if errors.len() < MAX_ERRORS_PRINTED {
-            errors.push(e);
-        }
-    }
+#[derive(Debug)]
+pub struct Outcome {
+    /// After a warm-up, this covers the steady state.
+    pub result: TestResult,
+    /// Kafka's last line, and one more after a warm-up.
+    pub lines: Vec<String>,
+    /// Those of the first records that have failed.
+    pub errors: Vec<ApiError>,
+    /// Of each client, if they were asked for.
+    pub metrics: Vec<Metrics>,
 }
 
-impl Completions for Outcome {
-    fn completed(&self, reports: &mut dyn Iterator<Item = (usize, Result<usize, ApiError>)>) {
-        let now = now_ms();
-        let mut stats = self.stats.lock();
-        let (all, steady) = &mut *stats;
-        let mut record_bytes = self.record_bytes.as_ref().map(Mutex::lock);
-        for (sent_at, result) in reports {
-            let bytes = match result {
-                Ok(bytes) => bytes,
-                Err(e) => {
-                    self.count_failure(e);
-                    continue;
-                }
-            };
-            if let Some(samples) = &mut record_bytes {
-                samples.add(float(record_size::of_value(bytes) as u64));
-            }
-            let bytes = bytes as u64;
-            let sent_ms = i64::try_from(sent_at).unwrap_or(now);
-            let latency = u32::try_from(now - sent_ms).unwrap_or(0);
-            if all.records() == self.warmup && self.warmup > 0 {
-                // The steady state begins with the first record after the warm-up.
-                *steady = steady.take().map(|_| Stats::new(1_000_000, now, true));
-            }
-            if let Some(s) = steady.as_mut().filter(|_| all.records() >= self.warmup) {
-                s.record(latency, bytes);
-            }
-            all.record(latency, bytes);
-        }
-    }
+/// The measurements of one run.
+#[derive(Debug)]
+struct Measurements {
+    counts_from_due: bool,
+    /// Kafka's tool leaves its own kinds of keys out of the megabytes.
+    counts_keys: bool,
+    warmup_left: u64,
+    all: Recorder,
+    /// Begins when the last record of the warm-up is acknowledged.
+    steady: Option<Recorder>,
+    /// Since the last progress line.
+    recent: Tally,
+    recent_start: Instant,
+    is_steady_state_announced: bool,
+    /// As Java's producer calculates them.
+    record_sizes: Samples,
 }
 
-async fn send_all(
-    out: &mut dyn Write,
-    plan: &Plan,
-    seeded: Option<Seeded>,
-    producer: &BulkProducer,
-    outcome: &Outcome,
-    mut stop: Stop,
-) -> Result {
-    let mut records = Records::new(&plan.payload, seeded);
-    let start = now_ms();
-    let mut transaction: Option<i64> = None;
-    let mut sent = 0;
-    let mut call_size = CallSize::new(plan);
-
-    while sent < plan.records && (&mut stop).now_or_never().is_none() {
-        let count = call_size.count.min(plan.records - sent);
-        let begun = Instant::now();
-        let now = now_ms();
-        if plan.transaction_ms.is_some() && transaction.is_none() {
-            producer.begin_transaction()?;
-            transaction = Some(now);
-        }
-        let tag = usize::try_from(now).unwrap_or(0);
-        let failed = |e| outcome.count_failure(e);
-        records.send(producer, sent, count, tag, failed);
-        sent += count;
-        if let (Some(limit), Some(since)) = (plan.transaction_ms, transaction)
-            && limit <= now - since
-        {
-            producer.commit_transaction()?;
-            transaction = None;
-        }
-        print_progress(out, plan, outcome, now)?;
-        tokio::select! {
-            biased;
-            () = throttle(plan.throughput, sent - 1, start) => {}
-            () = &mut stop => break,
-        }
-        call_size.adjust(begun.elapsed());
-    }
-    if transaction.is_some() {
-        producer.commit_transaction()?;
-    }
-    Ok(())
-}
-
-/// How many records to pass to the producer in one call. They share one timestamp, so the call must be short.
-pub(super) struct CallSize {
-    count: u64,
-    most: u64,
-}
-
-/// Latencies are reported in milliseconds, so half a millisecond per call is precise enough.
-const MAX_CALL_TIME: Duration = Duration::from_micros(500);
-const MAX_RECORDS_PER_CALL: u64 = 512;
-
-impl CallSize {
-    fn new(plan: &Plan) -> Self {
-        // With a rate limit, each record has its own time.
-        let most = if plan.throughput < 0.0 { MAX_RECORDS_PER_CALL } else { 1 };
-        CallSize { count: 1, most }
-    }
-
-    /// Without a rate limit: as many records per call as the time allows.
-    pub(super) fn unlimited() -> Self {
-        CallSize {
-            count: 1,
-            most: MAX_RECORDS_PER_CALL,
-        }
-    }
-
-    pub(super) fn count(&self) -> u64 {
-        self.count
-    }
-
-    pub(super) fn adjust(&mut self, took: Duration) {
-        self.count = if took <= MAX_CALL_TIME {
-            (self.count * 2).min(self.most)
+impl Measurements {
+    fn latency_us(&self, sample: &Sample) -> u64 {
+        if self.counts_from_due {
+            sample.since_due_us
         } else {
-            (self.count / 2).max(1)
+            sample.since_sent_us
+        }
+    }
+
+    fn progress_lines(&mut self, interval: Duration) -> Vec<String> {
+        let elapsed = self.recent_start.elapsed();
+        if elapsed < interval || self.recent.records == 0 {
+            return Vec::new();
+        }
+
+        let mut lines = Vec::new();
+        if self.steady.is_some() && !std::mem::replace(&mut self.is_steady_state_announced, true) {
+            lines.push(STEADY_STATE.to_owned());
+        }
+
+        lines.push(progress_line(&std::mem::take(&mut self.recent), elapsed));
+        self.recent_start += elapsed;
+        lines
+    }
+}
+
+impl Gauge for Measurements {
+    fn acknowledged(&mut self, sample: Sample) {
+        let latency_us = self.latency_us(&sample);
+        let size = sample.value_bytes + if self.counts_keys { sample.key_bytes } else { 0 };
+        self.all
+            .add_at(sample.now, sample.records, sample.records * size, Some(latency_us));
+
+        let java_size = float(record_size::of_value((sample.key_bytes + sample.value_bytes) as usize) as u64);
+        self.record_sizes.merge(&Samples {
+            count: sample.records,
+            sum: java_size * float(sample.records),
+            max: java_size,
+        });
+
+        let mut records = sample.records;
+        if self.warmup_left > 0 && self.warmup_left <= records {
+            records -= self.warmup_left;
+            self.steady = Some(Recorder::starting_at(TOOL, sample.now));
+            self.recent = Tally::default();
+            self.recent_start = sample.now;
+        }
+        self.warmup_left = self.warmup_left.saturating_sub(sample.records);
+
+        if records > 0 {
+            self.recent.add(records, records * size, latency_us);
+            if let Some(steady) = &mut self.steady {
+                steady.add_at(sample.now, records, records * size, Some(latency_us));
+            }
+        }
+    }
+
+    fn withdrawn(&mut self, sample: Sample) {
+        let waited_us = self.latency_us(&sample);
+
+        for recorder in std::iter::once(&mut self.all).chain(&mut self.steady) {
+            recorder.add_abandoned(sample.records, waited_us);
+        }
+    }
+}
+
+impl ProducerTest {
+    /// # Errors
+    /// The properties are not valid for a producer.
+    pub fn new(plan: Plan, options: Options) -> Result<Self> {
+        options.library.check_producer(&plan.props)?;
+
+        let load = Load {
+            schedule: if plan.throughput >= 0.0 {
+                Schedule::steady(plan.throughput)
+            } else {
+                Schedule::Unlimited
+            },
+            records: plan.records,
+            duration: options.duration,
+            transaction: plan.transaction_ms.map(millis),
         };
-    }
-}
+        let shape = Shape {
+            pool: Pool::new(plan.payload, if options.seed.is_some() { 0 } else { plan.records }),
+            keys: options.keys.clone(),
+            seed: options.seed,
+            headers: Vec::new(),
+            stamp: None,
+        };
 
-fn print_progress(out: &mut dyn Write, plan: &Plan, outcome: &Outcome, now: i64) -> Result {
-    // librdkafka's thread holds the lock only briefly, so the line can wait for the next record.
-    let Some(mut stats) = outcome.stats.try_lock() else {
-        return Ok(());
-    };
-    let (all, steady) = &mut *stats;
-    // After the warm-up, print only the steady state.
-    let warm = plan.warmup > 0 && all.records() > plan.warmup;
-    let lines = [
-        all.window_line(now, plan.reporting_interval_ms).filter(|_| !warm),
-        steady
-            .as_mut()
-            .and_then(|s| s.window_line(now, plan.reporting_interval_ms)),
-    ];
-    drop(stats);
-    for line in lines.into_iter().flatten() {
-        writeln!(out, "{line}")?;
-        out.flush()?;
+        Ok(Self {
+            topic: plan.topic,
+            props: plan.props,
+            options,
+            load,
+            shape,
+            warmup: plan.warmup,
+            reporting_interval: millis(plan.reporting_interval_ms),
+            wants_metrics: plan.print_metrics,
+        })
     }
-    Ok(())
-}
 
-/// Waits if more records were sent than the rate allows. As in Kafka, `sent` does not include the last record.
-async fn throttle(per_second: f64, sent: u64, start_ms: i64) {
-    if per_second < 0.0 || sent == 0 {
-        return;
-    }
-    if per_second == 0.0 {
-        // Kafka's throttler waits forever at a rate of 0.
-        std::future::pending::<()>().await;
-    }
-    #[allow(clippy::cast_precision_loss)] // counts far below 2^52
-    let due_ms = sent as f64 / per_second * 1000.0;
-    #[allow(clippy::cast_precision_loss)]
-    let ahead_ms = due_ms - (now_ms() - start_ms) as f64;
-    if ahead_ms >= 1.0 {
-        tokio::time::sleep(Duration::from_secs_f64(ahead_ms / 1000.0)).await;
-    }
-}
+    /// Runs the test, and prints Kafka's progress lines to `progress`.
+    ///
+    /// # Errors
+    /// The coordinator rejects a transaction, or the lines cannot be printed.
+    #[boxed(?Send)]
+    pub async fn run<'a>(
+        &'a self,
+        progress: &'a mut dyn Write,
+        stop: Stop,
+        host: &'a Arc<dyn Host>,
+    ) -> Result<Outcome> {
+        let meter = Arc::new(Meter::new(self.measurements(Instant::now())));
+        let counted = meter.clone();
+        host.report_progress(Box::new(move || {
+            format!(
+                "the cluster has acknowledged {} records",
+                counted.lock().outcomes.acknowledged
+            )
+        }));
 
-/// Prints the result. `statistics` holds librdkafka's statistics and the producer's age, if metrics are to be printed.
-fn report(
-    out: &mut dyn Write,
-    host: &dyn Host,
-    plan: &Plan,
-    outcome: &Outcome,
-    statistics: Option<(Statistics, Duration)>,
-) -> Result<u64> {
-    out.flush()?;
-    for e in outcome.errors.lock().iter() {
-        host.tell(&e.to_string());
+        if self.warmup > 0 {
+            let text = "records. Steady state results will print after the complete test summary.";
+            writeln!(progress, "Warmup first {} {text}", self.warmup)?;
+        }
+
+        let generators = match self.connect(&meter).await {
+            Ok(generators) => generators,
+            Err(e) if self.load.transaction.is_some() => return Err(e.into()),
+            Err(e) => return Ok(self.refused(&meter, e)),
+        };
+        generators
+            .iter()
+            .for_each(|generator| host.watch_backlog(generator.producer.backlog()));
+
+        // This is the first poll of `stop`. Until now, a signal has simply ended the command.
+        let mut is_interrupted = stop.clone().now_or_never().is_some();
+
+        let started = Instant::now();
+        meter.lock().gauge = self.measurements(started);
+        let mut running = self.load.clone().start(generators, meter.clock, started, host)?;
+        is_interrupted |= self.follow(&mut running, &meter, progress, stop, &**host).await?;
+
+        let finished = running.finish(self.wants_metrics).await?;
+        let mut outcome = self.conclude(&meter, &finished);
+        load::close(finished.generators).await;
+
+        if is_interrupted {
+            outcome.result.details.early_end = Some(EarlyEnd::Interrupted);
+        }
+        Ok(outcome)
     }
-    let failed = outcome.failed.load(Ordering::Relaxed);
-    if failed > MAX_ERRORS_PRINTED as u64 {
-        host.tell(&format!("{failed} records failed"));
+
+    fn measurements(&self, started: Instant) -> Measurements {
+        Measurements {
+            counts_from_due: self.options.counts_from_due,
+            counts_keys: self.options.keys.kafkas_range().is_none(),
+            warmup_left: self.warmup,
+            all: Recorder::starting_at(TOOL, started),
+            steady: None,
+            recent: Tally::default(),
+            recent_start: started,
+            is_steady_state_announced: false,
+            record_sizes: Samples::default(),
+        }
     }
-    let now = now_ms();
-    let mut stats = outcome.stats.lock();
-    let (all, steady) = &mut *stats;
-    writeln!(out, "{}", all.total_line(now))?;
-    if let Some(s) = steady {
-        writeln!(out, "{}", s.total_line(now))?;
+
+    async fn connect(&self, meter: &Arc<Meter<Measurements>>) -> Result<Vec<Generator>, ApiError> {
+        let topic = self.options.library.find_topic(&self.props, &self.topic).await?;
+
+        let connecting = (0..self.options.clients).map(|index| {
+            let props = library::of_client(&self.props, self.options.clients, index);
+            topic.clone().connect(props, meter.clone())
+        });
+        let producers = try_join_all(connecting).await?;
+
+        let generators = (0..).zip(producers).map(|(index, producer)| Generator {
+            producer,
+            records: Records::new(self.shape.clone(), index),
+        });
+        Ok(generators.collect())
     }
-    if let Some((statistics, age)) = statistics {
-        let mut table = Metrics::new(plan.props.get("client.id").unwrap_or_default(), age);
+
+    /// Shows the progress until all records have their outcomes. Returns whether the test was interrupted.
+    async fn follow(
+        &self,
+        running: &mut Running,
+        meter: &Meter<Measurements>,
+        progress: &mut dyn Write,
+        mut stop: Stop,
+        host: &dyn Host,
+    ) -> Result<bool> {
+        let mut is_interrupted = false;
+
+        loop {
+            let acknowledged = meter.lock().outcomes.acknowledged;
+            tokio::select! {
+                biased;
+                () = &mut stop, if !is_interrupted => {
+                    is_interrupted = true;
+                    running.cut_short();
+                }
+                is_running = running.tick(TICK.min(self.reporting_interval), acknowledged) => {
+                    if !is_running {
+                        return Ok(is_interrupted);
+                    }
+                }
+            }
+
+            // The lock is not held while printing, because a slow reader would delay the acknowledgements.
+            let lines = meter.lock().gauge.progress_lines(self.reporting_interval);
+            for line in lines {
+                writeln!(progress, "{line}")?;
+                progress.flush()?;
+            }
+
+            let window = meter.lock().gauge.all.last_window(Instant::now()).cloned();
+            if let Some(window) = window {
+                host.show(format!(
+                    "{} sent, {}",
+                    display::records(acknowledged),
+                    display::live(&window)
+                ));
+            }
+        }
+    }
+
+    /// As in Kafka, every record fails if the producer cannot get at the topic.
+    fn refused(&self, meter: &Meter<Measurements>, error: ApiError) -> Outcome {
+        let mut readings = meter.lock();
+        readings.outcomes.failed = if self.load.records == UNLIMITED {
+            0
+        } else {
+            self.load.records
+        };
+        readings.outcomes.first_errors = vec![error];
+        drop(readings);
+
+        let nothing = Finished {
+            generators: Vec::new(),
+            ended: Instant::now(),
+            strain: Default::default(),
+            has_given_up: true,
+            statistics: Vec::new(),
+        };
+        self.conclude(meter, &nothing)
+    }
+
+    fn conclude(&self, meter: &Meter<Measurements>, finished: &Finished) -> Outcome {
+        let mut readings = meter.lock();
+        let outcomes = std::mem::take(&mut readings.outcomes);
+        let measurements = std::mem::replace(&mut readings.gauge, self.measurements(finished.ended));
+        drop(readings);
+
+        let mut measured = measurements.all;
+        measured.stop_at(finished.ended);
+        let mut lines = vec![total_line(measured.total(), measured.elapsed(), false)];
+
         let sent = Sent {
-            topic: &plan.topic,
-            records: all.records(),
-            failed,
-            record_bytes: outcome
-                .record_bytes
-                .as_ref()
-                .map(|bytes| *bytes.lock())
-                .unwrap_or_default(),
+            topic: &self.topic,
+            records: outcomes.acknowledged,
+            failed: outcomes.failed,
+            record_bytes: measurements.record_sizes,
         };
-        metrics::producer(&mut table, &statistics, &sent);
-        table.print(out)?;
+        let metrics = self.metrics(&finished.statistics, &sent, measured.elapsed());
+
+        if self.warmup > 0 {
+            measured = measurements
+                .steady
+                .unwrap_or_else(|| Recorder::starting_at(TOOL, finished.ended));
+            measured.stop_at(finished.ended);
+            lines.push(total_line(measured.total(), measured.elapsed(), true));
+        }
+
+        let mut summary = measured.finish(self.options.clients as u64, outcomes.failed);
+        summary.latency_from = Some(
+            if self.options.counts_from_due {
+                "intended"
+            } else {
+                "send"
+            }
+            .to_owned(),
+        );
+
+        let mut result = TestResult::new(summary);
+        let details = &mut result.details;
+        details.target_rate = self.load.schedule.records_within(1.0);
+        details.cpu_ms = finished.strain.cpu_time.map(|time| time.as_millis() as u64);
+        details
+            .limits
+            .extend(Limit::missed_rate(details.target_rate, &result.summary));
+        details.limits.extend(finished.strain.limits());
+        if outcomes.withdrawn > 0 {
+            let records = outcomes.withdrawn;
+            details.limits.push(Limit::Unsent { records });
+        }
+
+        Outcome {
+            result,
+            lines,
+            errors: outcomes.first_errors,
+            metrics,
+        }
     }
-    Ok(failed)
+
+    fn metrics(&self, statistics: &[Statistics], sent: &Sent<'_>, elapsed: Duration) -> Vec<Metrics> {
+        let mut tables = Vec::new();
+        if !self.wants_metrics {
+            return tables;
+        }
+
+        for (index, statistics) in statistics.iter().enumerate() {
+            let props = library::of_client(&self.props, self.options.clients, index);
+            let mut table = Metrics::new(props.get("client.id").unwrap_or_default(), elapsed);
+            metrics::producer(&mut table, statistics, &self.topic);
+            tables.push(table);
+        }
+
+        // Records are counted for all clients together, under the id that theirs derive from.
+        if tables.len() != 1 {
+            tables.push(Metrics::new(self.props.get("client.id").unwrap_or_default(), elapsed));
+        }
+        if let Some(last) = tables.last_mut() {
+            metrics::records(last, sent);
+        }
+        tables
+    }
+}
+
+fn millis(ms: i64) -> Duration {
+    Duration::from_millis(ms.unsigned_abs())
 }

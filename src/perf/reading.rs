@@ -12,20 +12,21 @@ use kt_client::props::Properties;
 use kt_formats::record::Record;
 use kt_java::date_format::JavaDateFormat;
 use parking_lot::Mutex;
-use tokio::runtime::{Handle, Runtime};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinError;
 
+use super::limits::Strain;
+use super::load::TICK;
 use super::recorder::Recorder;
-use super::summary::Summary;
-
-use crate::{Error, Host, Result, Stop};
+use super::result::{EarlyEnd, TestResult};
+use super::threads::Threads;
+use crate::{Error, Host, Result, Stop, display, library};
 
 /// What Java says about `--reporting-interval`.
 pub const INVALID_INTERVAL: &str = "Reporting interval must be greater than 0.";
 
 /// How long to read, and what to print meanwhile.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Test {
     /// How many records to read.
     pub records: Option<u64>,
@@ -87,13 +88,16 @@ enum End {
 #[derive(Debug)]
 struct Totals {
     recorder: Recorder,
+    /// When the first client had its partitions. Joining the group is off the clock.
+    clock_start: Option<Instant>,
     last_record: tokio::time::Instant,
 }
 
 /// State shared by all clients.
 #[derive(Debug)]
 struct Shared {
-    host: &'static dyn Host,
+    host: Arc<dyn Host>,
+    tool: &'static str,
     test: Arc<Test>,
     started: Instant,
     totals: Mutex<Totals>,
@@ -119,7 +123,9 @@ impl Shared {
 
     fn time_left(&self) -> Duration {
         let duration = self.test.duration.unwrap_or(Duration::MAX);
-        duration.saturating_sub(self.started.elapsed())
+        let clock_start = self.totals.lock().clock_start;
+
+        duration.saturating_sub(clock_start.map_or(Duration::ZERO, |start| start.elapsed()))
     }
 }
 
@@ -176,6 +182,16 @@ impl Progress {
         self.shared.remaining()
     }
 
+    /// Starts the measurement and its duration, unless another client has done so.
+    pub fn start_clock(&self, at: Instant) {
+        let mut totals = self.shared.totals.lock();
+
+        if totals.clock_start.is_none() {
+            totals.clock_start = Some(at);
+            totals.recorder = Recorder::starting_at(self.shared.tool, at);
+        }
+    }
+
     /// Takes note that the client has read this much in all.
     pub fn set_read(&mut self, read: Read) {
         let more = read.since(std::mem::replace(&mut self.read, read));
@@ -229,11 +245,8 @@ impl Progress {
 
 /// The id of one of several clients.
 pub fn client_id(props: &Properties, clients: usize, index: usize) -> String {
-    let id = props.get("client.id").unwrap_or_default();
-    match clients {
-        1 => id.to_owned(),
-        _ => format!("{id}-{}", index + 1),
-    }
+    let own = library::of_client(props, clients, index);
+    own.get("client.id").unwrap_or_default().to_owned()
 }
 
 /// A test to run.
@@ -244,30 +257,7 @@ pub struct Job<'a> {
     pub test: Test,
     pub props: &'a Properties,
     pub clients: usize,
-    pub host: &'static dyn Host,
-}
-
-/// The threads of the clients. A runtime must not wait for its tasks if it is dropped inside another.
-struct Threads(Option<Runtime>);
-
-impl Threads {
-    fn start(clients: usize) -> Result<(Self, Handle)> {
-        let threads = clients.min(std::thread::available_parallelism().map_or(1, usize::from));
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(threads)
-            .enable_all()
-            .build()?;
-        let handle = runtime.handle().clone();
-        Ok((Self(Some(runtime)), handle))
-    }
-}
-
-impl Drop for Threads {
-    fn drop(&mut self) {
-        if let Some(runtime) = self.0.take() {
-            runtime.shutdown_background();
-        }
-    }
+    pub host: Arc<dyn Host>,
 }
 
 fn of_task<T>(ended: Result<Result<T>, JoinError>) -> Result<T> {
@@ -285,14 +275,17 @@ impl Job<'_> {
     where
         F: Future<Output = Result<C>> + Send + 'static,
     {
-        let (_threads, threads) = Threads::start(self.clients)?;
+        let runtime = Threads::start(self.clients)?;
+        let threads = &runtime.handle;
         let whole = Interval::after(Read::default());
         let shared = Arc::new(Shared {
-            host: self.host,
+            host: self.host.clone(),
+            tool: self.tool,
             test: Arc::new(self.test),
             started: whole.started,
             totals: Mutex::new(Totals {
                 recorder: Recorder::new(self.tool),
+                clock_start: None,
                 last_record: whole.started.into(),
             }),
             end: watch::Sender::new(None),
@@ -303,8 +296,7 @@ impl Job<'_> {
         }));
         let (lines, to_print) = mpsc::unbounded_channel();
         let start = |index| {
-            let mut props = self.props.clone();
-            props.set("client.id", client_id(self.props, self.clients, index));
+            let props = library::of_client(self.props, self.clients, index);
             let progress = Progress {
                 index,
                 read: Read::default(),
@@ -314,6 +306,7 @@ impl Job<'_> {
             };
             threads.spawn(read(join(props), progress))
         };
+        let cpu_before = self.host.cpu_time();
         let tasks: Vec<_> = (0..self.clients).map(start).collect();
         drop(lines);
         let printed = print_until_over(out, &shared, to_print, stop).await;
@@ -321,8 +314,16 @@ impl Job<'_> {
         let times = format!("{}, {}", format.format(&whole.start), format.format(&Local::now()));
         let recorder = std::mem::replace(&mut shared.totals.lock().recorder, Recorder::new(self.tool));
         let summary = recorder.finish(self.clients as u64, 0);
+        let cpu_time = self
+            .host
+            .cpu_time()
+            .zip(cpu_before)
+            .map(|(now, before)| now.saturating_sub(before));
+
+        let records = summary.records;
         self.host
-            .report_progress(Box::new(move || format!("{} records were read", summary.records)));
+            .report_progress(Box::new(move || format!("{records} records were read")));
+
         // All that have not failed leave the group, before an error ends the tool.
         let close = |task| {
             threads.spawn(async move {
@@ -332,14 +333,21 @@ impl Job<'_> {
         };
         let closed = join_all(join_all(tasks).await.into_iter().map(close)).await;
         let clients = closed.into_iter().map(of_task).collect::<Result<_>>()?;
-        let end = shared.end.borrow().unwrap_or(End::Stopped);
+
+        let mut result = TestResult::new(summary);
+        result.details.cpu_ms = cpu_time.map(|time| time.as_millis() as u64);
+        result.details.limits = Strain::new(elapsed, cpu_time).limits();
+        result.details.early_end = match shared.end.borrow().unwrap_or(End::Stopped) {
+            End::Complete => None,
+            End::TimedOut => Some(EarlyEnd::NoMoreRecords),
+            End::Stopped => Some(EarlyEnd::Interrupted),
+        };
+
         printed.map(|()| Outcome {
             clients,
             times,
             elapsed,
-            summary,
-            end,
-            test: shared.test.clone(),
+            result,
         })
     }
 }
@@ -366,12 +374,26 @@ async fn print_until_over(
     let mut stop = stop.fuse();
     loop {
         tokio::select! {
-        line = lines.recv() => {
-            let Some(line) = line else { return Ok(()) };
-            let printed = writeln!(out, "{line}").and_then(|()| out.flush());
-            printed.inspect_err(|_| shared.end(End::Stopped))?;
+            line = lines.recv() => {
+                let Some(line) = line else { return Ok(()) };
+                let printed = writeln!(out, "{line}").and_then(|()| out.flush());
+                printed.inspect_err(|_| shared.end(End::Stopped))?;
+            }
+            () = &mut stop => shared.end(End::Stopped),
+            () = tokio::time::sleep(TICK) => shared.host.show(status(&mut shared.totals.lock())),
         }
-        () = &mut stop => shared.end(End::Stopped),}
+    }
+}
+
+fn status(totals: &mut Totals) -> String {
+    if totals.clock_start.is_none() {
+        return "joining the group".to_owned();
+    }
+
+    let read = display::records(totals.recorder.records());
+    match totals.recorder.last_window(Instant::now()) {
+        Some(window) => format!("{read} read, {}", display::live(window)),
+        None => format!("{read} read"),
     }
 }
 
@@ -382,27 +404,16 @@ pub struct Outcome<Closed> {
     pub clients: Vec<(Read, Closed)>,
     /// Kafka's first two columns: the start and the end.
     pub times: String,
+    /// As Kafka counts it, with the time that joining took.
     pub elapsed: Duration,
-    pub summary: Summary,
-    end: End,
-    test: Arc<Test>,
+    pub result: TestResult,
 }
 
 impl<Closed> Outcome<Closed> {
     pub fn total(&self) -> Read {
         Read {
-            records: self.summary.records,
-            bytes: self.summary.bytes,
+            records: self.result.summary.records,
+            bytes: self.result.summary.bytes,
         }
-    }
-
-    /// A test with a duration may read any number of records.
-    pub fn is_short(&self) -> bool {
-        self.end != End::Complete && self.test.duration.is_none()
-    }
-
-    /// The timeout, if that has ended the test too early.
-    pub fn exceeded_timeout_ms(&self) -> Option<i64> {
-        (self.is_short() && self.end == End::TimedOut).then_some(self.test.timeout_ms)
     }
 }

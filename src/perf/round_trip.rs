@@ -1,6 +1,7 @@
 //! Sends one record at a time, and reads it back.
 
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use kt_client::acked::{AckedProducer, Reports};
@@ -78,7 +79,7 @@ struct Received {
 /// The producer, and the follower that reads its records back.
 #[derive(Debug)]
 pub struct Clients {
-    host: &'static dyn Host,
+    host: Arc<dyn Host>,
     producer: AckedProducer,
     reports: Reports,
     follower: Follower,
@@ -96,7 +97,7 @@ impl Clients {
         props: Properties,
         connect: &ConnectConfig,
         starts: Vec<Assignment>,
-        host: &'static dyn Host,
+        host: Arc<dyn Host>,
     ) -> Result<Self> {
         let mut settings = Settings::of(connect).with_policy(Policy::AsKafka);
         settings.fetch.min_bytes = 1;

@@ -3,12 +3,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
+use std::time::Duration;
 
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_client::{ConnectConfig, config_def};
 use kt_formats::boxed;
 use serde::{Deserialize, Serialize};
+
+use crate::library::Library;
+
+/// A result must not wait long for a cluster that has gone away during its test.
+const ASK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The fields are null if the cluster did not tell, and missing in the results of earlier releases.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -23,6 +29,9 @@ pub struct Setup {
     pub partitions: Option<usize>,
     /// The most replicas that a partition has.
     pub replication_factor: Option<usize>,
+    /// `native` or `librdkafka`.
+    pub library: Option<String>,
+    pub library_version: Option<String>,
     /// Options, without dashes in front, and the client's properties.
     pub settings: BTreeMap<String, String>,
 }
@@ -33,14 +42,19 @@ fn is_reported(key: &str) -> bool {
     const WHO: [&str; 5] = ["sasl.", "ssl.", "security.", "config.providers", "bootstrap."];
     const HOW: [&str; 3] = ["security.protocol", "sasl.mechanism", "ssl.protocol"];
     let says_who = WHO.iter().any(|start| key.starts_with(start)) || key.ends_with(".id");
-    HOW.contains(&key) || (config_def::is_defined(key) && !says_who && !config_def::is_password(key))
+    let is_librdkafkas = Library::Librdkafka.has_own_property(key);
+
+    HOW.contains(&key) || is_librdkafkas || (config_def::is_defined(key) && !says_who && !config_def::is_password(key))
 }
 
 impl Setup {
     /// Describes a test with these properties. Asks the cluster only if the result `is_saved`.
     #[boxed]
-    pub async fn find(is_saved: bool, props: &Properties, topics: &[String]) -> Self {
+    pub async fn find(is_saved: bool, library: Library, props: &Properties, topics: &[String]) -> Self {
         let mut setup = Self::of(props, topics);
+        setup.library = Some(library.to_string());
+        setup.library_version = Some(library.version());
+
         if is_saved {
             // The test itself reports what is wrong with the cluster.
             let _ = setup.ask(props, topics).await;
@@ -49,20 +63,28 @@ impl Setup {
     }
 
     fn of(props: &Properties, topics: &[String]) -> Self {
-        let settings = props.iter().filter(|(key, _)| is_reported(key));
         let topics: BTreeSet<&str> = topics.iter().map(String::as_str).collect();
-        Self {
+        let mut setup = Self {
             bootstrap_servers: props.get("bootstrap.servers").map(str::to_owned),
             topic: Some(Vec::from_iter(topics).join(",")),
-            settings: settings
-                .map(|(key, value)| (key.to_owned(), value.trim().to_owned()))
-                .collect(),
             ..Self::default()
+        };
+
+        setup.add_properties("", props);
+        setup
+    }
+
+    /// Adds the properties that may be reported, each under its key behind `prefix`.
+    pub(crate) fn add_properties(&mut self, prefix: &str, props: &Properties) {
+        for (key, value) in props.iter().filter(|(key, _)| is_reported(key)) {
+            self.settings.insert(format!("{prefix}{key}"), value.trim().to_owned());
         }
     }
 
     async fn ask(&mut self, props: &Properties, topics: &[String]) -> Option<()> {
         let admin = Admin::connect(&ConnectConfig::of_client(props)).await.ok()?;
+        let admin = admin.with_timeout(ASK_TIMEOUT);
+
         let cluster = admin.cluster().await.ok()?;
         (self.cluster_id, self.brokers) = (cluster.cluster_id.clone(), Some(cluster.nodes.len()));
         let mut partitions = Vec::new();
@@ -90,6 +112,8 @@ impl Setup {
             ("topic", self.topic.clone()),
             ("partitions", number(self.partitions)),
             ("replication factor", number(self.replication_factor)),
+            ("library", self.library.clone()),
+            ("library version", self.library_version.clone()),
         ];
         all.into_iter().filter_map(|(name, value)| Some((name, value?)))
     }

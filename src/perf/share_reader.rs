@@ -43,6 +43,8 @@ impl Client for Reader {
 
     async fn poll(&mut self, progress: &mut Progress) -> Result {
         let Some(consumer) = &mut self.0 else { return Ok(()) };
+        progress.start_clock(std::time::Instant::now());
+
         let batch = consumer.next().await?;
         if progress.test().interval.is_none() {
             // Java notices it only at the first record.

@@ -1,70 +1,75 @@
-//! Latencies and rates, calculated and printed like Kafka's producer performance test.
+//! The lines of Kafka's producer performance test.
 
-/// Kafka samples at most this many latencies.
-const MAX_SAMPLES: u64 = 500_000;
+use std::time::Duration;
 
-/// Counts since the start and since the last printed line.
+use crate::recorder::{float, megabytes};
+use crate::tally::Tally;
+
+/// What Kafka prints before the first progress line after the warm-up.
+pub(crate) const STEADY_STATE: &str = "In steady state.";
+
+/// Returns the records and the megabytes per second.
+fn rates(tally: &Tally, elapsed: Duration) -> (f64, f64) {
+    let seconds = elapsed.max(Duration::from_micros(1)).as_secs_f64();
+
+    (float(tally.records) / seconds, megabytes(tally.bytes) / seconds)
+}
+
+pub(crate) fn progress_line(tally: &Tally, elapsed: Duration) -> String {
+    let (records_per_sec, mb_per_sec) = rates(tally, elapsed);
+
+    format!(
+        "{} records sent, {records_per_sec:.1} records/sec ({mb_per_sec:.2} MB/sec), {:.1} ms avg latency, {:.1} ms max latency.",
+        tally.records,
+        tally.mean_ms(),
+        tally.max_ms().round()
+    )
+}
+
+/// `is_steady` means that the records follow a warm-up.
+pub(crate) fn total_line(tally: &Tally, elapsed: Duration, is_steady: bool) -> String {
+    let (records_per_sec, mb_per_sec) = rates(tally, elapsed);
+    let kind = if is_steady { "steady state records" } else { "records" };
+    let [p50, p95, p99, p999] =
+        [50.0, 95.0, 99.0, 99.9].map(|percent| tally.percentile_ms(percent).unwrap_or(0.0).round());
+
+    format!(
+        "{} {kind} sent, {} records/sec ({} MB/sec), {} ms avg latency, {} ms max latency, {p50} ms 50th, {p95} ms 95th, {p99} ms 99th, {p999} ms 99.9th.",
+        tally.records,
+        java_fixed(records_per_sec, 6),
+        java_fixed(mb_per_sec, 2),
+        java_fixed(tally.mean_ms(), 2),
+        java_fixed(tally.max_ms().round(), 2),
+    )
+}
+
+/// Makes those lines for a caller that has its own clock, in milliseconds.
 #[derive(Debug)]
 pub struct Stats {
     start_ms: i64,
     window_start_ms: i64,
-    sampling: u64,
-    latencies_ms: Vec<u32>,
-    total: Count,
-    window: Count,
+    total: Tally,
+    window: Tally,
     steady: bool,
 }
 
-#[derive(Clone, Copy, Debug, Default)]
-struct Count {
-    records: u64,
-    bytes: u64,
-    latency_sum_ms: u64,
-    latency_max_ms: u32,
-}
-
-impl Count {
-    fn add(&mut self, latency_ms: u32, bytes: u64) {
-        self.records += 1;
-        self.bytes += bytes;
-        self.latency_sum_ms += u64::from(latency_ms);
-        self.latency_max_ms = self.latency_max_ms.max(latency_ms);
-    }
-
-    #[allow(clippy::cast_precision_loss)] // counts far below 2^52
-    fn rates(&self, elapsed_ms: i64) -> (f64, f64, f64) {
-        let elapsed = elapsed_ms as f64;
-        let mb = 1000.0 * self.bytes as f64 / elapsed / (1024.0 * 1024.0);
-        (
-            1000.0 * self.records as f64 / elapsed,
-            mb,
-            self.latency_sum_ms as f64 / self.records as f64,
-        )
-    }
-}
-
 impl Stats {
-    /// `records` is the expected number of records. `steady` means that they follow a warm-up.
-    pub fn new(records: u64, now_ms: i64, steady: bool) -> Self {
-        let sampling = (records / records.clamp(1, MAX_SAMPLES)).max(1);
+    /// `steady` means that the records follow a warm-up. Their expected number does not matter.
+    pub fn new(_records: u64, now_ms: i64, steady: bool) -> Self {
         Self {
             start_ms: now_ms,
             window_start_ms: now_ms,
-            sampling,
-            latencies_ms: Vec::with_capacity(usize::try_from(records / sampling + 1).unwrap_or(0)),
-            total: Count::default(),
-            window: Count::default(),
+            total: Tally::default(),
+            window: Tally::default(),
             steady,
         }
     }
 
     /// Counts a record of `bytes` that was acknowledged `latency_ms` after it was sent.
     pub fn record(&mut self, latency_ms: u32, bytes: u64) {
-        if self.total.records.is_multiple_of(self.sampling) {
-            self.latencies_ms.push(latency_ms);
+        for tally in [&mut self.total, &mut self.window] {
+            tally.add(1, bytes, u64::from(latency_ms) * 1000);
         }
-        self.total.add(latency_ms, bytes);
-        self.window.add(latency_ms, bytes);
     }
 
     pub fn records(&self) -> u64 {
@@ -73,46 +78,31 @@ impl Stats {
 
     /// Returns the progress line and starts a new window, if `interval_ms` has passed since the last line.
     pub fn window_line(&mut self, now_ms: i64, interval_ms: i64) -> Option<String> {
-        let elapsed = now_ms - self.window_start_ms;
-        if elapsed < interval_ms || self.window.records == 0 {
+        let elapsed_ms = now_ms - self.window_start_ms;
+        if elapsed_ms < interval_ms || self.window.records == 0 {
             return None;
         }
-        let (records, mb, average) = self.window.rates(elapsed);
-        let first = self.total.records == self.window.records;
-        let w = std::mem::take(&mut self.window);
+
+        let window = std::mem::take(&mut self.window);
         self.window_start_ms = now_ms;
-        let max = f64::from(w.latency_max_ms);
-        let begins = if self.steady && first { "In steady state.\n" } else { "" };
-        Some(format!(
-            "{begins}{} records sent, {records:.1} records/sec ({mb:.2} MB/sec), {average:.1} ms avg latency, {max:.1} ms max latency.",
-            w.records
-        ))
+
+        let line = progress_line(&window, millis(elapsed_ms));
+        let begins_steady_state = self.steady && window.records == self.total.records;
+        Some(if begins_steady_state {
+            format!("{STEADY_STATE}\n{line}")
+        } else {
+            line
+        })
     }
 
     /// Returns the final line.
     pub fn total_line(&mut self, now_ms: i64) -> String {
-        let (records, mb, average) = self.total.rates((now_ms - self.start_ms).max(1));
-        self.latencies_ms.sort_unstable();
-        let size = self.latencies_ms.len();
-        let percentile = |thousandths: usize| self.latencies_ms.get(size * thousandths / 1000).copied().unwrap_or(0);
-        let kind = if self.steady {
-            "steady state records sent"
-        } else {
-            "records sent"
-        };
-        format!(
-            "{} {kind}, {} records/sec ({} MB/sec), {} ms avg latency, {} ms max latency, {} ms 50th, {} ms 95th, {} ms 99th, {} ms 99.9th.",
-            self.total.records,
-            java_fixed(records, 6),
-            java_fixed(mb, 2),
-            java_fixed(average, 2),
-            java_fixed(f64::from(self.total.latency_max_ms), 2),
-            percentile(500),
-            percentile(950),
-            percentile(990),
-            percentile(999)
-        )
+        total_line(&self.total, millis(now_ms - self.start_ms), self.steady)
     }
+}
+
+fn millis(ms: i64) -> Duration {
+    Duration::from_millis(ms.max(1).unsigned_abs())
 }
 
 /// Formats like Java's `%.Nf`, which prints `NaN` and `Infinity`.

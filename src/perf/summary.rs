@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// The result of one run. Times are in ms; `mb` is 2^20 bytes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Summary {
-    /// `producer`, `consumer`, `share-consumer` or `e2e-latency`.
+    /// `producer`, `consumer`, `share-consumer`, `e2e-latency` or `run`.
     pub tool: String,
     /// Since 1970.
     pub started_ms: i64,
@@ -44,6 +44,14 @@ pub struct Latency {
     pub max_ms: f64,
     /// The percentile curve.
     pub percentiles: Vec<Percentile>,
+}
+
+impl Latency {
+    /// A point of the percentile curve, in milliseconds.
+    pub(crate) fn at(&self, percent: f64) -> Option<f64> {
+        let point = self.percentiles.iter().find(|point| point.percent == percent);
+        point.map(|point| point.ms)
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 use support::kafka::{self, Kafka};
-use support::usage::{cpu_seconds, peak_kb};
+use support::usage::{Cost, cpu_seconds, peak_kb};
 
 // Shared with the integration tests, which use more of it.
 #[allow(dead_code)]
@@ -56,8 +56,7 @@ enum Side {
     Kafka,
 }
 
-/// Runs a script and returns its duration and output.
-fn run(side: Side, script: &str, words: &[&str]) -> (Duration, String) {
+fn command(side: Side, script: &str, words: &[&str]) -> Command {
     let mut command = match side {
         Side::Kt => {
             let mut kt = Command::new(support::kt());
@@ -75,6 +74,12 @@ fn run(side: Side, script: &str, words: &[&str]) -> (Duration, String) {
         }
     };
     command.args(words).stdin(Stdio::null()).stderr(Stdio::null());
+    command
+}
+
+/// Runs a script and returns its duration and output.
+fn run(side: Side, script: &str, words: &[&str]) -> (Duration, String) {
+    let mut command = command(side, script, words);
     let start = Instant::now();
     let output = command.output().unwrap_or_else(|e| panic!("{command:?}: {e}"));
     let took = start.elapsed();
@@ -149,6 +154,19 @@ fn produce(side: Side, servers: &str, records: &str) -> f64 {
         "batch.size=131072",
     ];
     producer_rate(&run(side, "kafka-producer-perf-test.sh", &words).1)
+}
+
+/// Returns the records that the native client, or Kafka's, sends for each second of its CPU time. Both have Java's defaults.
+fn records_per_cpu_second(side: Side, servers: &str, records: &str) -> f64 {
+    let load = format!("--topic bench --num-records {records} --record-size {RECORD_BYTES} --throughput -1");
+    let mut words = Vec::from_iter(load.split(' ').chain(["--bootstrap-server", servers]));
+    if matches!(side, Side::Kt) {
+        words.extend(["--library", "native"]);
+    }
+
+    let mut command = command(side, "kafka-producer-perf-test.sh", &words);
+    let cost = Cost::of(command.stdout(Stdio::null()), drop);
+    records.parse::<f64>().expect("a number of records") / cost.cpu_seconds
 }
 
 /// Returns the 99th percentile of the acknowledgement latency in ms, at `rate` records per second. Latency counts from
@@ -353,6 +371,9 @@ fn figures(records: &str) -> Vec<Figure> {
     let both = servers.is_some();
     all.push(rate("perf-test producer", both, |kafka| {
         produce(side(kafka), shared, records)
+    }));
+    all.push(rate("native producer, per CPU second", both, |kafka| {
+        records_per_cpu_second(side(kafka), shared, records)
     }));
     all.push(rate("perf-test consumer", both, |kafka| {
         consume(side(kafka), shared, records)

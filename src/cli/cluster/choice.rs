@@ -69,6 +69,8 @@ pub struct Choice {
     overrides: Properties,
     /// About its properties.
     warnings: Vec<String>,
+    /// The properties of the command line that get a warning, because nothing reads them.
+    unused_keys: Vec<String>,
 }
 
 impl Choice {
@@ -177,9 +179,10 @@ impl Choice {
             }
         }
         props.override_with(&own);
+        let mut unused_keys = Vec::new();
         if rules.has_extensions {
             kcat::combine(&mut props, &typed)?;
-            warnings.extend(kcat::unused(&props, &typed));
+            unused_keys = kcat::unused(&props, &typed);
         }
         let default = || (Bootstrap::Servers(DEFAULT_BOOTSTRAP_SERVER.to_owned()), Source::Default);
         let (bootstrap, source) = found.unwrap_or_else(default);
@@ -197,6 +200,7 @@ impl Choice {
             file_props,
             overrides: typed,
             warnings,
+            unused_keys,
         })
     }
 
@@ -218,6 +222,12 @@ impl Choice {
             waits_by_itself: true,
             ..self
         }
+    }
+
+    /// For a command that obeys properties which Java's clients do not define.
+    pub(crate) fn also_reading(mut self, is_read: impl Fn(&str) -> bool) -> Self {
+        self.unused_keys.retain(|key| !is_read(key));
+        self
     }
 
     /// Notifies the command if the cluster does not answer in time, instead of ending the process.
@@ -242,7 +252,13 @@ impl Choice {
             });
         }
         let access = if ui.is_rehearsing() { Access::Read } else { access };
-        for line in self.warnings.iter().chain(&java_class::left_out(self.props())) {
+        let unused = Vec::from_iter(self.unused_keys.iter().map(|key| kcat::warning_of_unused(key)));
+        for line in self
+            .warnings
+            .iter()
+            .chain(&unused)
+            .chain(&java_class::left_out(self.props()))
+        {
             ui.warn(line)?;
         }
 

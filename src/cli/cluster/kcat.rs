@@ -235,22 +235,21 @@ fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
-/// A warning for each setting of the command line that nothing reads.
+/// The settings of the command line that none of Java's clients reads.
 pub(super) fn unused(props: &Properties, typed: &Properties) -> Vec<String> {
     let is_unused = |key: &String| {
         props.contains_key(key) && !key.is_empty() && !REGISTRY_PREFIXES.iter().any(|prefix| key.starts_with(prefix))
     };
-    let warning = |key: String| {
-        // Many keys begin alike, so only a slip of the finger counts.
-        let near = config_def::names().find(|name| strsim::osa_distance(&key, name) <= 2);
-        let hint = near.map(|near| format!("; did you mean {near}?"));
-        format!("warning: the property {key} has no effect{}", hint.unwrap_or_default())
-    };
-    config_def::unknown_keys(typed)
-        .into_iter()
-        .filter(is_unused)
-        .map(warning)
-        .collect()
+
+    config_def::unknown_keys(typed).into_iter().filter(is_unused).collect()
+}
+
+pub(super) fn warning_of_unused(key: &str) -> String {
+    // Many keys begin alike, so only a slip of the finger counts.
+    let near = config_def::names().find(|name| strsim::osa_distance(key, name) <= 2);
+    let hint = near.map(|near| format!("; did you mean {near}?"));
+
+    format!("warning: the property {key} has no effect{}", hint.unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -264,7 +263,10 @@ mod tests {
         rename_typed(&mut typed);
         props.override_with(&typed);
         combine(&mut props, &typed)?;
-        let warnings = unused(&props, &typed);
+        let warnings = unused(&props, &typed)
+            .iter()
+            .map(|key| warning_of_unused(key))
+            .collect();
         Ok((props, warnings))
     }
 

@@ -275,6 +275,12 @@ impl Follower {
         }
     }
 
+    /// Stops fetching, and drops what was fetched ahead. The next wait reads on from the same positions.
+    #[doc(hidden)]
+    pub fn pause(&mut self) {
+        self.reading = None;
+    }
+
     /// Goes on at an offset of a partition, which need not have been read so far.
     pub fn seek(&mut self, partition: &TopicPartition, offset: i64) {
         self.reading = None;

@@ -141,6 +141,20 @@ impl Consumer {
         Ok(consumer)
     }
 
+    /// Stops or resumes fetching from the assigned partitions. Stopping drops what was fetched ahead.
+    ///
+    /// # Errors
+    /// The consumer has been closed.
+    #[doc(hidden)]
+    pub fn set_paused(&self, is_paused: bool) -> Result<(), ApiError> {
+        let changed = self.inner.assignment().and_then(|partitions| match is_paused {
+            true => self.inner.pause(&partitions),
+            false => self.inner.resume(&partitions),
+        });
+
+        changed.map_err(|e| to_api_error(&e))
+    }
+
     /// When the group first gave this member its partitions.
     #[doc(hidden)]
     pub fn first_assigned_at(&self) -> Option<std::time::Instant> {

@@ -30,6 +30,9 @@ mod output;
 mod perf;
 mod perf_extensions;
 mod perf_kafka;
+mod perf_producers;
+mod perf_verdicts;
+mod perf_workloads;
 mod plain_words;
 mod reassign;
 #[cfg(feature = "schemas")]

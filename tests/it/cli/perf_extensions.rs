@@ -200,7 +200,16 @@ fn a_topic_is_enough_and_the_result_says_what_was_measured() {
             (&json!(350), &sent["cluster_id"])
         );
     }
-    assert_eq!(measure("consumer", &["--group", &group])["records"], 0);
+    let again = run_kt(
+        home.path(),
+        &[&["perf-test", "consumer", "--group", &group], &place[..]].concat(),
+    );
+    assert!(
+        again.exit == 1 && again.err().contains("measured nothing"),
+        "{}",
+        again.err()
+    );
+
     let echoed = measure("e2e-latency", &["--num-records", "3"]);
     assert_eq!(
         (&echoed["bytes"], &echoed["settings"]["producer-acks"]),
@@ -339,10 +348,6 @@ fn every_option_is_used_or_named() {
     user.warn(
         &format!("{producer} --payload-delimiter ,"),
         "--payload-delimiter has no effect",
-    );
-    user.warn(
-        &format!("{producer} --clients 2 --print-metrics"),
-        "--print-metrics has no effect",
     );
     user.warn(
         "kt perf-test consumer t --reporting-interval 100",

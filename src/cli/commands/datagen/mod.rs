@@ -15,6 +15,7 @@ use kt_schemas::value::Value;
 use serde_json::json;
 
 use self::args::Args;
+pub(crate) use self::inputs::read_sample;
 use self::inputs::{Inputs, Models};
 use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;

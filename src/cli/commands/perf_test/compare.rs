@@ -2,22 +2,25 @@
 
 use std::path::{Path, PathBuf};
 
-use kt_formats::text::json::parse_as;
-use kt_perf::setup::Setup;
-use kt_perf::summary::{FIGURES, Summary};
-use serde_json::json;
+use kt_perf::comparison::{self, Row, Verdict};
+use kt_perf::report;
+use kt_perf::result::TestResult;
+use serde_json::{Value, json};
 
+use crate::args::names;
 use crate::args::tool::Purpose;
 use crate::commands::definition::{Command, Standalone};
-use crate::ui::OutputArgs;
+use crate::tools::perf_test::verdict::{check_writable, write_report};
 use crate::ui::table::{self, Shape, Sheet};
+use crate::ui::{Format, OutputArgs};
 use crate::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "perf-test compare",
     about: "Compare two results of `kt perf-test ... -o json`.\n\n\
         Prints each figure of both results and the ratio B/A. For latencies and failures, lower is better; for \
-        rates, higher. Warns if the runs differ in cluster, topic or settings.",
+        rates, higher. Of results with --repeat, it compares the medians, and a difference within their spread does \
+        not fail. Warns if the runs differ in cluster, topic or settings.",
     purpose: Purpose::Performance,
     examples: &[(
         "kt perf-test compare BEFORE AFTER --fail-above 1.2",
@@ -28,27 +31,35 @@ pub(crate) static COMMAND: Command = Command {
         "The results were compared.",
         "One is worse than --fail-above allows, or cannot be read.",
     ],
-    ..Command::standalone::<Args>()
+    ..Command::standalone::<AllArgs>()
 };
 
-impl Standalone for Args {
+/// [`Args`] is a released struct, which cannot get further fields.
+#[derive(Debug, clap::Args)]
+struct AllArgs {
+    #[command(flatten)]
+    pair: Args,
+    /// Further results, each of which is compared with the baseline.
+    more: Vec<PathBuf>,
+    /// Write an HTML page that overlays all results.
+    #[arg(long, value_name = "FILE", value_parser = names::parse)]
+    report: Option<String>,
+}
+
+impl Standalone for AllArgs {
     fn run(self, ui: &mut Ui) -> CliResult {
-        run(ui, &self)
+        compare(ui, &self.pair, &self.more, self.report.as_deref())
     }
 }
 
-/// Compare two results of `kt perf-test ... -o json`.
-///
-/// Prints each figure of both results and the ratio B/A. For latencies and failures, lower is better; for rates,
-/// higher. Warns if the runs differ in cluster, topic or settings.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// The baseline result.
     pub a: PathBuf,
     /// The result to compare with the baseline.
     pub b: PathBuf,
-    /// Fail if any figure of B is worse than that of A by more than this factor (1.1 is ten percent).
-    #[arg(long, value_name = "FACTOR")]
+    /// Fail if any figure of B is worse than that of A by more than this factor (1.1 or 10%).
+    #[arg(long, value_name = "FACTOR", value_parser = super::values::factor)]
     pub fail_above: Option<f64>,
     #[command(flatten)]
     pub output: OutputArgs,
@@ -62,139 +73,201 @@ pub static COMPARISON: Shape = Shape {
         table::number("b", "the second result"),
         table::number("ratio", "b divided by a"),
         table::text("better", "a or b, null if they are equal"),
+        table::number(
+            "spread",
+            "the standard deviation between repeated runs, as a share; null without --repeat",
+        ),
+        table::text("b_file", "the file of the second result"),
     ],
 };
 
 /// # Errors
 /// A file is not a result, the results are from different tools, or a figure is worse than `--fail-above` allows.
 pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
+    compare(ui, args, &[], None)
+}
+
+/// A result, and the name of its file.
+struct Saved {
+    name: String,
+    result: TestResult,
+}
+
+fn compare(ui: &mut Ui, args: &Args, more: &[PathBuf], page: Option<&str>) -> CliResult {
     args.output.apply(ui)?;
-    let ((a, a_setup), (b, b_setup)) = (read(&args.a)?, read(&args.b)?);
-    if a.tool != b.tool {
-        return Err(CliError::failed(format!(
-            "cannot compare results of different tools: {} is from perf-test {}, {} from perf-test {}",
-            args.a.display(),
-            a.tool,
-            args.b.display(),
-            b.tool
-        )));
+    page.map(check_writable).transpose()?;
+
+    if let Some(factor) = args.fail_above.filter(|factor| *factor < 1.0) {
+        ui.print_err(&format!(
+            "warning: --fail-above {factor} fails equal results; ten percent worse is 1.1 or 10%"
+        ))?;
     }
-    let mut differences = Vec::new();
-    match (a_setup.topic.is_some(), b_setup.topic.is_some()) {
-        (true, true) => differences = a_setup.differences(&b_setup),
-        (false, false) => {}
-        (a_tells, _) => {
-            let file = if a_tells { &args.b } else { &args.a }.display();
-            ui.print_err(&format!(
-                "warning: {file} does not name its cluster, topic and settings, so they may differ"
-            ))?;
-        }
-    }
-    let latency_from = |run: &Summary| run.latency_from.as_deref().unwrap_or("send").to_owned();
-    differences.push(("clients".to_owned(), a.clients.to_string(), b.clients.to_string()));
-    differences.push(("latency-from".to_owned(), latency_from(&a), latency_from(&b)));
-    for (name, a, b) in differences.into_iter().filter(|(_, a, b)| a != b) {
-        ui.print_err(&format!("warning: the runs differ in {name}: a has {a}, b has {b}"))?;
-    }
+
+    let baseline = read(&args.a)?;
+    let others = std::iter::once(&args.b).chain(more).map(|path| read(path));
+    let others = others.collect::<CliResult<Vec<_>>>()?;
+
     let mut sheet = Sheet::new(&COMPARISON);
-    let mut worse = Vec::new();
-    for row in rows(&a, &b) {
-        let better = match row.worse {
-            Some(factor) if factor > 1.0 => json!("a"),
-            Some(factor) if factor < 1.0 => json!("b"),
-            _ => json!(null),
+    let mut failures = Vec::new();
+    for other in &others {
+        // With several, a message has to say which it is about.
+        let prefix = if more.is_empty() {
+            String::new()
+        } else {
+            format!("{}: ", other.name)
         };
-        if let (Some(factor), Some(limit)) = (row.worse, args.fail_above)
-            && factor > limit
-        {
-            worse.push(row.figure);
+        check_alike(ui, &baseline, other, &prefix)?;
+
+        let rows = comparison::compare(&baseline.result, &other.result);
+        rows.iter().for_each(|row| sheet.push(cells(row, &other.name)));
+
+        if let Some(factor) = args.fail_above {
+            failures.extend(judge(ui, &rows, factor, other, &prefix)?);
         }
-        sheet.push(vec![
-            json!(row.figure),
-            json!(round(row.a)),
-            json!(round(row.b)),
-            json!(row.ratio.map(round)),
-            better,
-        ]);
+    }
+
+    if matches!(ui.format(), Format::Kafka | Format::Table) {
+        if others
+            .iter()
+            .chain([&baseline])
+            .all(|saved| saved.result.details.runs.is_empty())
+        {
+            sheet.remove_column("spread");
+        }
+        if more.is_empty() {
+            sheet.remove_column("b_file");
+        }
     }
     sheet.print(ui)?;
-    match worse.as_slice() {
-        [] => Ok(()),
-        _ => Err(CliError::failed(format!(
-            "worse than --fail-above allows: {}",
-            worse.join(", ")
+
+    if let Some(file) = page {
+        let all = std::iter::once(&baseline).chain(&others);
+        let named = Vec::from_iter(all.map(|saved| (saved.name.as_str(), &saved.result)));
+        write_report(ui, file, &report::overlay(&named))?;
+    }
+
+    if failures.is_empty() {
+        Ok(())
+    } else {
+        Err(CliError::failed(failures.join("\n")))
+    }
+}
+
+fn read(path: &Path) -> CliResult<Saved> {
+    let name = path.display().to_string();
+    let text = kt_formats::text::read_file(path)?;
+
+    match TestResult::parse(&text) {
+        Ok(result) => Ok(Saved { name, result }),
+        Err(e) => Err(CliError::failed(format!(
+            "{name}: not a result of perf-test -o json: {e}"
         ))),
     }
 }
 
-fn read(path: &Path) -> CliResult<(Summary, Setup)> {
-    let failed = |why: String| CliError::failed(format!("{}: {why}", path.display()));
-    let text = kt_formats::text::read_file(path)?;
-    let both = parse_as(&text).and_then(|summary| Ok((summary, parse_as(&text)?)));
-    both.map_err(|e| failed(format!("not a result of perf-test -o json: {e}")))
+/// Refuses the results of different tools, and warns of every other difference.
+fn check_alike(ui: &mut Ui, a: &Saved, b: &Saved, prefix: &str) -> CliResult {
+    let [tool_a, tool_b] = [a, b].map(|saved| &saved.result.summary.tool);
+    if tool_a != tool_b {
+        return Err(CliError::failed(format!(
+            "cannot compare results of different tools: {} is from perf-test {tool_a}, {} from perf-test {tool_b}",
+            a.name, b.name
+        )));
+    }
+
+    for (one, other) in [(a, b), (b, a)] {
+        let name = &one.name;
+        let [own, others] = [one, other].map(|saved| &saved.result.setup);
+
+        if own.topic.is_none() && others.topic.is_some() {
+            ui.print_err(&format!(
+                "warning: {name} does not name its cluster, topic and settings, so they may differ"
+            ))?;
+        }
+        if own.library.is_none() && others.library.is_some() {
+            ui.print_err(&format!(
+                "warning: {name} is from an earlier release of kt, whose client settings differ: it ran librdkafka with \
+                 Java's defaults, and its clock included the set-up"
+            ))?;
+        }
+        if let Some(end) = one.result.details.early_end {
+            ui.print_err(&format!("warning: {name}: {end}"))?;
+        }
+    }
+
+    for (name, a, b) in differences(&a.result, &b.result) {
+        ui.print_err(&format!(
+            "warning: {prefix}the runs differ in {name}: a has {a}, b has {b}"
+        ))?;
+    }
+    Ok(())
 }
 
-#[derive(Debug)]
-struct Row {
-    figure: &'static str,
-    a: f64,
-    b: f64,
-    /// B/A, or `None` if A is 0.
-    ratio: Option<f64>,
-    /// The factor by which B is worse. Below 1, B is better.
-    worse: Option<f64>,
+fn differences(a: &TestResult, b: &TestResult) -> Vec<(String, String, String)> {
+    let mut all = Vec::new();
+    if a.setup.topic.is_some() && b.setup.topic.is_some() {
+        all = a.setup.differences(&b.setup);
+    }
+
+    let [from_a, from_b] = [a, b].map(|result| result.summary.latency_from.as_deref().unwrap_or("send").to_owned());
+    all.push((
+        "clients".to_owned(),
+        a.summary.clients.to_string(),
+        b.summary.clients.to_string(),
+    ));
+    all.push(("latency-from".to_owned(), from_a, from_b));
+
+    all.retain(|(_, a, b)| a != b);
+    all
 }
 
-/// Compares the figures that both results have.
-fn rows(a: &Summary, b: &Summary) -> Vec<Row> {
-    let row = |(figure, more_is_better): (&'static str, bool)| {
-        let (a, b) = (a.figure(figure)?, b.figure(figure)?);
-        let over = |x: f64, y: f64| (y > 0.0).then(|| x / y);
-        let worse = match (a > 0.0, b > 0.0) {
-            (false, false) => None,
-            _ if more_is_better => Some(over(a, b).unwrap_or(f64::INFINITY)),
-            _ => Some(over(b, a).unwrap_or(f64::INFINITY)),
-        };
-        let ratio = over(b, a);
-        Some(Row {
-            figure,
-            a,
-            b,
-            ratio,
-            worse,
-        })
+fn cells(row: &Row, file: &str) -> Vec<Value> {
+    let better = match row.worse {
+        Some(factor) if factor > 1.0 => json!("a"),
+        Some(factor) if factor < 1.0 => json!("b"),
+        _ => json!(null),
     };
-    FIGURES.into_iter().filter_map(row).collect()
+
+    vec![
+        json!(row.figure),
+        json!(round(row.a)),
+        json!(round(row.b)),
+        json!(row.ratio.map(round)),
+        better,
+        json!(row.spread.map(round)),
+        json!(file),
+    ]
+}
+
+/// Returns why `b` fails, if it does.
+fn judge(ui: &mut Ui, rows: &[Row], factor: f64, b: &Saved, prefix: &str) -> CliResult<Option<String>> {
+    let [doubtful, worse] = [Verdict::WithinSpread, Verdict::Regression].map(|verdict| {
+        let rows = rows.iter().filter(|row| row.verdict(factor) == verdict);
+        Vec::from_iter(rows.map(|row| row.figure.as_str())).join(", ")
+    });
+
+    if !doubtful.is_empty() {
+        ui.print_err(&format!(
+            "note: {prefix}worse, but within the spread of the runs: {doubtful}"
+        ))?;
+    }
+    if worse.is_empty() {
+        // A result that has measured nothing has no latencies that could be worse.
+        return Ok(b
+            .result
+            .details
+            .early_end
+            .map(|_| format!("{} is not a complete result", b.name)));
+    }
+
+    let mut failure = format!("{prefix}worse than --fail-above allows: {worse}");
+    if rows.iter().all(|row| row.spread.is_none()) {
+        failure += "\nSingle runs often differ by chance. With results of --repeat 5, the comparison allows for that.";
+    }
+    Ok(Some(failure))
 }
 
 /// Rounds to four decimal places.
 fn round(x: f64) -> f64 {
     (x * 10_000.0).round() / 10_000.0
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use kt_perf::recorder::Recorder;
-
-    #[test]
-    fn lower_latency_and_higher_throughput_are_better() {
-        let mut a = Recorder::with_latencies("producer");
-        a.add_latency(1000, 1);
-        let mut a = a.finish(1, 0);
-        let mut b = a.clone();
-        (a.records_per_sec, b.records_per_sec) = (100.0, 200.0);
-        if let Some(latency) = &mut b.latency {
-            latency.p99_ms *= 3.0;
-        }
-        let rows = rows(&a, &b);
-        let of = |name: &str| rows.iter().find(|r| r.figure == name).expect(name);
-        assert_eq!(
-            (of("records_per_sec").ratio, of("records_per_sec").worse),
-            (Some(2.0), Some(0.5))
-        );
-        let p99 = of("p99_ms");
-        assert!((p99.worse.expect("a latency") - 3.0).abs() < 1e-9);
-        assert_eq!((of("failed").ratio, of("failed").worse), (None, None));
-    }
 }

@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use clap::ArgGroup;
+use kt_perf::library::Library;
 
+use super::client::LibraryName;
 use super::reading::{ReadingArgs, Request};
-use super::values;
+use super::{Defaults, values};
 use crate::args::names;
 use crate::args::time::parse_duration;
 use crate::args::tool::Purpose;
@@ -25,6 +27,7 @@ pub(super) static COMMAND: Command = Command {
         "Measure how fast the whole topic can be read",
     )],
     shapes: summary::SHAPES,
+    exit_codes: super::EXIT_CODES,
     effect: Effect::Other,
     ..Command::of::<Args>()
 };
@@ -53,6 +56,9 @@ struct Args {
     /// Read for this long, such as 30s, or until --num-records.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     duration: Option<Duration>,
+    /// native (the default), which has the settings of Java's consumer, or librdkafka.
+    #[arg(long, value_name = "NAME", hide_possible_values = true, help_heading = "Client")]
+    library: Option<LibraryName>,
     #[command(flatten)]
     reading: ReadingArgs,
 }
@@ -71,6 +77,14 @@ impl Verb for Args {
             return Err(CliError::usage("--from-latest needs --num-records or --duration"));
         }
 
+        if self.group.is_some() && reading.judging.repeat > 1 {
+            return Err(CliError::usage("--repeat needs a new group for each run; omit --group"));
+        }
+
+        let mut defaults = Defaults::default();
+        let library = defaults.fill("library", self.library.map(Library::from), Library::Native);
+        defaults.print(ui)?;
+
         let topics = match self.name.or(self.topic) {
             Some(topic) => Topics::One(topic),
             None => Topics::Matching(self.include.unwrap_or_default()),
@@ -79,12 +93,15 @@ impl Verb for Args {
             topics,
             group: self.group,
             is_from_latest: self.from_latest,
+            library,
             reading,
         }))
     }
 
     async fn run(ui: &mut Ui, servers: &ServerArgs, request: Self::Request) -> CliResult {
-        if request.prints_header {
+        request.test.reading.judging.prepare()?;
+
+        if request.prints_header && request.test.reading.has_columns(ui) {
             consumer::print_header(ui, request.test.reading.test.is_detailed)?;
         }
 

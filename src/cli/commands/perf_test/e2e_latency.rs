@@ -2,7 +2,10 @@
 
 use clap::ArgGroup;
 use kt_perf::round_trip::Test;
+use kt_perf::threshold::Scope;
 
+use super::client::CODECS;
+use super::verdict::VerdictArgs;
 use super::{DEFAULT_RECORD_BYTES, Defaults, values, warn_of_no_effect};
 use crate::args::byte_size;
 use crate::args::names;
@@ -23,6 +26,7 @@ pub(super) static COMMAND: Command = Command {
         "Measure the latency of 10 records of 100 bytes",
     )],
     shapes: summary::SHAPES,
+    exit_codes: super::EXIT_CODES,
     effect: Effect::Other,
     ..Command::of::<Args>()
 };
@@ -47,11 +51,11 @@ struct Args {
     #[arg(long, value_name = "SIZE", value_parser = values::size)]
     record_size: Option<usize>,
     /// Wait for the leader (1), or for all replicas (the default).
-    #[arg(long, value_name = "ACKS", value_parser = ACKS, hide_possible_values = true)]
+    #[arg(long, value_name = "ACKS", visible_alias = "acks", value_parser = ACKS, hide_possible_values = true)]
     producer_acks: Option<String>,
-    /// Write an HTML page with charts of throughput and latency.
-    #[arg(long, value_name = "FILE")]
-    report: Option<String>,
+    /// none, gzip, snappy, lz4 or zstd.
+    #[arg(long, value_name = "CODEC", value_parser = CODECS, hide_possible_values = true)]
+    compression: Option<String>,
 
     /// Size of each key. By default, records have none.
     #[arg(long, value_name = "SIZE", value_parser = values::size, num_args = 0..=1, help_heading = "Records")]
@@ -66,6 +70,8 @@ struct Args {
     #[arg(long, value_name = "SIZE", value_parser = byte_size::parse::<i32>, num_args = 0..=1, help_heading = "Records")]
     #[arg(allow_negative_numbers = true)]
     record_header_size: Option<i32>,
+    #[command(flatten)]
+    verdict: VerdictArgs,
 
     /// The rest of Kafka's deprecated form, whose first word is the servers: TOPIC RECORDS ACKS SIZE, and perhaps FILE.
     #[arg(hide = true, conflicts_with_all = ["bootstrap_server", "num_records", "record_size", "producer_acks"])]
@@ -100,6 +106,8 @@ impl Verb for Args {
     }
 
     async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+        request.test.judging.prepare()?;
+
         let given = servers.given();
         let given = ConnectionOptions {
             servers: given.servers.or(request.servers.as_deref()),
@@ -158,7 +166,8 @@ impl Args {
         Ok(LatencyTest {
             test,
             acks,
-            report: self.report,
+            compression: self.compression,
+            judging: self.verdict.judging(Scope::RoundTrips)?,
         })
     }
 }

@@ -1,16 +1,16 @@
-//! The options of `kt perf-test producer` that choose between Kafka's test and parallel producers.
+//! The options of `kt perf-test producer` that Kafka's script lacks, and the keys of a test.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use kt_perf::keys::Keys;
-use kt_perf::parallel::Load;
-use kt_perf::records::Seeded;
+use kt_perf::library::Library;
+use kt_perf::producer::Options;
+use kt_perf::records::KeyChoice;
 
 use super::values;
-use crate::Ui;
 use crate::args::time::parse_duration;
-use crate::tools::perf_test::kafka_text;
-use crate::tools::perf_test::parallel_producers::ParallelTest;
+use crate::{CliError, CliResult};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct LoadArgs {
@@ -20,12 +20,8 @@ pub(crate) struct LoadArgs {
     /// Number of parallel producers, which share the records and the rate.
     #[arg(long, value_name = "N", value_parser = values::clients)]
     clients: Option<u16>,
-    /// Write an HTML page with charts of throughput and latency.
-    #[arg(long, value_name = "FILE")]
-    report: Option<String>,
-    /// Keys: none, uniform:N, zipf:N, range (in turn) or random.
-    #[arg(long, value_name = "KEYS", value_parser = KeyDistribution::parse, help_heading = "Records")]
-    pub key_distribution: Option<KeyDistribution>,
+    #[command(flatten)]
+    keys: KeyArgs,
     /// Count latency from 'send', or from when it was due: 'intended'.
     #[arg(
         long,
@@ -37,14 +33,53 @@ pub(crate) struct LoadArgs {
     latency_from: Option<LatencyFrom>,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+enum LatencyFrom {
+    Send,
+    Intended,
+}
+
+impl LoadArgs {
+    /// Whether any option is given that Kafka's tool does not have.
+    pub fn goes_beyond_kafka(&self) -> bool {
+        self.clients.is_some()
+            || self.duration.is_some()
+            || self.latency_from.is_some()
+            || matches!(self.keys.key_distribution, Some(KeyDistribution::Drawn(_)))
+    }
+
+    pub fn options(&self, library: Library, seed: Option<i64>) -> CliResult<Options> {
+        let keys = self.keys.choice()?.unwrap_or(KeyChoice::None);
+
+        Ok(Options {
+            library,
+            clients: self.clients.unwrap_or(1).into(),
+            duration: self.duration,
+            // Kafka's kinds of keys come with Kafka's values.
+            seed: seed.or(keys.kafkas_range().map(|_| 0)),
+            keys,
+            counts_from_due: self.latency_from == Some(LatencyFrom::Intended),
+        })
+    }
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct KeyArgs {
+    /// Keys: none, uniform:N, zipf:N, range (in turn) or random.
+    #[arg(long, value_name = "KEYS", value_parser = KeyDistribution::parse, help_heading = "Records")]
+    key_distribution: Option<KeyDistribution>,
+    /// Number of keys of --key-distribution range or random.
+    #[arg(long, value_name = "N", value_parser = values::count::<i32>, help_heading = "Records")]
+    record_key_range: Option<i32>,
+}
+
 #[derive(Clone, Debug)]
-pub(crate) enum KeyDistribution {
+enum KeyDistribution {
     /// Kafka's keys below `--record-key-range`, one after the other.
     Range,
     /// Kafka's keys below `--record-key-range`, at random.
     Random,
-    /// A distribution of the parallel producers, and how it was written.
-    Parallel { keys: Keys, text: String },
+    Drawn(Arc<Keys>),
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -56,49 +91,32 @@ impl KeyDistribution {
         Ok(match text {
             "range" => Self::Range,
             "random" => Self::Random,
-            _ => Self::Parallel {
-                keys: Keys::parse(text).map_err(InvalidDistribution)?,
-                text: text.to_owned(),
-            },
+            _ => Self::Drawn(Arc::new(Keys::parse(text).map_err(InvalidDistribution)?)),
         })
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-enum LatencyFrom {
-    Send,
-    Intended,
-}
+impl KeyArgs {
+    /// `None` if neither option is given.
+    pub fn choice(&self) -> CliResult<Option<KeyChoice>> {
+        let range = self.record_key_range.map(i32::unsigned_abs);
 
-impl LoadArgs {
-    /// Returns `None` if Kafka's own test does all that the command line asks for.
-    pub fn into_parallel_test(self, ui: &Ui, seeded: Option<Seeded>) -> Option<ParallelTest> {
-        let is_needed = self.clients.is_some()
-            || self.duration.is_some()
-            || self.latency_from.is_some()
-            || self.report.is_some()
-            || matches!(self.key_distribution, Some(KeyDistribution::Parallel { .. }))
-            || !kafka_text(ui);
-        if !is_needed {
-            return None;
-        }
-
-        let (keys, distribution) = match self.key_distribution {
-            Some(KeyDistribution::Parallel { keys, text }) if !matches!(keys, Keys::None) => (keys, Some(text)),
-            _ => (Keys::None, None),
-        };
-        let load = Load {
-            clients: self.clients.unwrap_or(1).into(),
-            duration: self.duration,
-            keys,
-            seeded,
-            intended: self.latency_from == Some(LatencyFrom::Intended),
-        };
-
-        Some(ParallelTest {
-            load,
-            distribution,
-            report: self.report,
-        })
+        Ok(Some(match (&self.key_distribution, range) {
+            (None, None) => return Ok(None),
+            (Some(KeyDistribution::Range), Some(range)) => KeyChoice::Range(range),
+            (Some(KeyDistribution::Random), Some(range)) => KeyChoice::Random(range),
+            (Some(KeyDistribution::Drawn(keys)), None) if matches!(**keys, Keys::None) => KeyChoice::None,
+            (Some(KeyDistribution::Drawn(keys)), None) => KeyChoice::Drawn(keys.clone()),
+            (Some(KeyDistribution::Range | KeyDistribution::Random), None) => {
+                return Err(CliError::usage(
+                    "--key-distribution range and random need --record-key-range",
+                ));
+            }
+            (_, Some(_)) => {
+                return Err(CliError::usage(
+                    "--record-key-range needs --key-distribution range or random",
+                ));
+            }
+        }))
     }
 }

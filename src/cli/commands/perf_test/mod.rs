@@ -1,13 +1,16 @@
 //! `kt perf-test`
 
+mod client;
 pub mod compare;
 mod consumer;
 mod e2e_latency;
 pub(crate) mod load;
 mod producer;
 mod reading;
+mod run;
 mod share_consumer;
 pub(crate) mod values;
+pub(crate) mod verdict;
 
 use super::definition::Noun;
 use crate::args::tool::Purpose;
@@ -21,11 +24,17 @@ pub(crate) static NOUN: Noun = Noun {
     verbs: &[
         &producer::COMMAND,
         &consumer::COMMAND,
+        &run::COMMAND,
         &share_consumer::COMMAND,
         &e2e_latency::COMMAND,
         &compare::COMMAND,
     ],
 };
+
+const EXIT_CODES: [&str; 2] = [
+    "The test ran to its end, and met its thresholds.",
+    "It missed a threshold, measured nothing or ended early, or records failed or were lost.",
+];
 
 /// How many records a producer sends, and a share group reads, by default.
 const DEFAULT_RECORDS: u64 = 1_000_000;

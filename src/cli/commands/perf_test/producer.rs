@@ -2,19 +2,24 @@
 
 use clap::ArgGroup;
 use kt_client::props::Properties;
+use kt_perf::library::Library;
 use kt_perf::payloads::Payload;
-use kt_perf::records::{KafkaKeys, Seeded};
+use kt_perf::producer::UNLIMITED;
+use kt_perf::rate::Rate;
+use kt_perf::threshold::Scope;
 
-use super::load::{KeyDistribution, LoadArgs};
+use super::client::{LibraryName, TuningArgs};
+use super::load::LoadArgs;
+use super::values::Speed;
+use super::verdict::VerdictArgs;
 use super::{DEFAULT_RECORD_BYTES, DEFAULT_RECORDS, Defaults, values, warn_of_deprecated, warn_of_no_effect};
 use crate::args::names;
 use crate::args::tool::Purpose;
 use crate::cluster::{Choice, ConnectionOptions, ServerArgs};
 use crate::commands::definition::{Command, Effect, Verb};
-use crate::tools::perf_test::parallel_producers::{self, ParallelTest, UNLIMITED};
 use crate::tools::perf_test::payload_file::{DEFAULT_DELIMITER, PayloadFile};
-use crate::tools::perf_test::producer::{self, DEFAULT_REPORTING_INTERVAL_MS, Workload};
-use crate::tools::perf_test::{OnSignal, summary, warn_of_debug_build};
+use crate::tools::perf_test::producer::{self, Conduct, DEFAULT_REPORTING_INTERVAL_MS, Workload};
+use crate::tools::perf_test::{OnSignal, Tuning, summary, warn_of_debug_build};
 use crate::{CliError, CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
@@ -27,11 +32,12 @@ pub(super) static COMMAND: Command = Command {
             "Write 1,000 records of 100 bytes as fast as possible",
         ),
         (
-            "kt perf-test producer TOPIC --duration 1m --throughput 5000 --record-size 1KiB",
-            "Measure the latency at a fixed rate",
+            "kt perf-test producer TOPIC --duration 1m --rate 5MB/s --record-size 1KB --require 'p99<50ms'",
+            "Fail if the latency at a fixed rate is too high",
         ),
     ],
     shapes: summary::SHAPES,
+    exit_codes: super::EXIT_CODES,
     effect: Effect::Other,
     ..Command::of::<Args>()
 };
@@ -52,15 +58,21 @@ struct Args {
     /// Size of each random record, such as 1KiB (100 bytes by default).
     #[arg(long, value_name = "SIZE", value_parser = values::positive_size)]
     record_size: Option<usize>,
-    /// Records per second. The default, -1, means no limit.
-    #[arg(long, value_name = "RATE", allow_negative_numbers = true)]
+    /// Records or bytes per second, such as 20k or 50MB/s. By default no limit.
+    #[arg(long, value_name = "RATE", value_parser = values::speed, allow_negative_numbers = true)]
+    rate: Option<Speed>,
+    /// Kafka's form of --rate: records per second, or -1 for no limit.
+    #[arg(long, value_name = "RATE", allow_negative_numbers = true, conflicts_with = "rate")]
     throughput: Option<f64>,
     #[command(flatten)]
     load: LoadArgs,
 
-    /// Number of keys of --key-distribution range or random.
-    #[arg(long, value_name = "N", value_parser = values::count::<i32>, help_heading = "Records")]
-    record_key_range: Option<i32>,
+    /// librdkafka (the default), or native, which behaves like Java's producer.
+    #[arg(long, value_name = "NAME", hide_possible_values = true, help_heading = "Client")]
+    library: Option<LibraryName>,
+    #[command(flatten)]
+    tuning: TuningArgs,
+
     /// Send records chosen at random from this file.
     #[arg(long, value_name = "FILE", help_heading = "Records")]
     payload_file: Option<String>,
@@ -89,6 +101,8 @@ struct Args {
     /// Print the producer's metrics at the end.
     #[arg(long, help_heading = "Measurement")]
     print_metrics: bool,
+    #[command(flatten)]
+    verdict: VerdictArgs,
 
     /// The deprecated name of --command-property.
     #[arg(long, value_name = "KEY=VALUE", hide = true)]
@@ -105,9 +119,8 @@ struct Args {
 
 struct Request {
     workload: Workload,
-    seeded: Option<Seeded>,
-    /// `None` for Kafka's own test.
-    parallel: Option<ParallelTest>,
+    conduct: Conduct,
+    tuning: Tuning,
     /// The values of the deprecated options.
     properties: Properties,
     config_file: Option<String>,
@@ -120,32 +133,32 @@ impl Verb for Args {
         warn_of_debug_build(ui)?;
         self.warn(ui)?;
 
-        let seeded = self.seeded()?;
-        let properties = self.properties()?;
-        let workload = self.workload(ui)?;
-        let parallel = self.load.into_parallel_test(ui, seeded);
+        let mut defaults = Defaults::default();
+        let workload = self.workload(ui, &mut defaults)?;
+        let library = defaults.fill("library", self.library.map(Library::from), Library::Librdkafka);
 
-        if parallel.is_some() {
-            const WHEN: &str =
-                "with --duration, --clients, --report, --latency-from, uniform or zipf keys, JSON or CSV";
-            if self.reporting_interval.is_some() {
-                warn_of_no_effect(ui, "reporting-interval", WHEN)?;
-            }
-            if self.print_metrics {
-                warn_of_no_effect(ui, "print-metrics", WHEN)?;
-            }
-        }
+        let conduct = Conduct {
+            options: self.load.options(library, self.random_seed)?,
+            judging: self.verdict.judging(Scope::Producers)?,
+            on_signal: OnSignal::PrintResult,
+            wants_progress: self.reporting_interval.is_some(),
+            prints_exact_latencies: self.load.goes_beyond_kafka() || self.verdict.report.is_some(),
+        };
+        let properties = self.properties()?;
+        defaults.print(ui)?;
 
         Ok(Request {
             workload,
-            seeded,
-            parallel,
+            conduct,
+            tuning: self.tuning.into(),
             properties,
             config_file: self.producer_config,
         })
     }
 
     async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+        request.conduct.judging.prepare()?;
+
         let given = servers.given();
         let given = ConnectionOptions {
             servers: given.servers.or(request.properties.get("bootstrap.servers")),
@@ -153,12 +166,14 @@ impl Verb for Args {
             overrides: request.properties.clone(),
             ..given
         };
-        let plan = request.workload.into_plan(ui, Choice::new(ui, given)?)?;
+        let library = request.conduct.options.library;
+        let cluster = Choice::new(ui, given)?.also_reading(|key| library.has_own_property(key));
+        let typed = cluster.overrides().clone();
 
-        match request.parallel {
-            Some(test) => parallel_producers::run(ui, plan, test).await,
-            None => producer::run(ui, &plan, request.seeded, OnSignal::PrintResult).await,
-        }
+        let mut plan = request.workload.into_plan(ui, cluster)?;
+        request.tuning.apply(ui, &typed, &mut plan.props)?;
+
+        producer::run(ui, plan, request.conduct).await
     }
 }
 
@@ -176,8 +191,7 @@ impl Args {
         Ok(())
     }
 
-    fn workload(&self, ui: &mut Ui) -> CliResult<Workload> {
-        let mut defaults = Defaults::default();
+    fn workload(&self, ui: &mut Ui, defaults: &mut Defaults) -> CliResult<Workload> {
         let records = match self.load.duration {
             Some(_) => self.num_records.unwrap_or(UNLIMITED),
             None => defaults.fill("num-records", self.num_records, DEFAULT_RECORDS),
@@ -196,8 +210,14 @@ impl Args {
             None if self.payload_monotonic => Payload::Monotonic,
             None => Payload::Random(defaults.fill("record-size", self.record_size, DEFAULT_RECORD_BYTES)),
         };
-        let throughput = defaults.fill("throughput", self.throughput, -1.0);
-        defaults.print(ui)?;
+        let throughput = match (self.rate, payload.mean_bytes()) {
+            (None, _) => defaults.fill("throughput", self.throughput, -1.0),
+            (Some(Speed::Unlimited), _) => -1.0,
+            (Some(Speed::Limited(Rate::Bytes(_))), None) => {
+                return Err(CliError::usage("with --payload-monotonic, --rate must count records"));
+            }
+            (Some(Speed::Limited(rate)), bytes) => rate.records_per_second(bytes.unwrap_or_default()),
+        };
 
         Ok(Workload {
             topic: self.name.clone().or(self.topic.clone()).unwrap_or_default(),
@@ -218,32 +238,6 @@ impl Args {
             delimiter: self.payload_delimiter.as_deref().unwrap_or(DEFAULT_DELIMITER),
             reads_like_java: false,
         }
-    }
-
-    /// `None` if neither Kafka's keys nor a seed are asked for.
-    fn seeded(&self) -> CliResult<Option<Seeded>> {
-        let range = self.record_key_range.map(i32::unsigned_abs);
-        let keys = match (&self.load.key_distribution, range) {
-            (Some(KeyDistribution::Range), Some(range)) => KafkaKeys::Range(range),
-            (Some(KeyDistribution::Random), Some(range)) => KafkaKeys::Random(range),
-            (Some(KeyDistribution::Range | KeyDistribution::Random), None) => {
-                return Err(CliError::usage(
-                    "--key-distribution range and random need --record-key-range",
-                ));
-            }
-            (_, Some(_)) => {
-                return Err(CliError::usage(
-                    "--record-key-range needs --key-distribution range or random",
-                ));
-            }
-            (_, None) if self.random_seed.is_none() => return Ok(None),
-            (_, None) => KafkaKeys::None,
-        };
-
-        Ok(Some(Seeded {
-            seed: self.random_seed.unwrap_or(0),
-            keys,
-        }))
     }
 
     fn properties(&self) -> CliResult<Properties> {

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use kt_java::date_format::JavaDateFormat;
 use kt_perf::reading::Test;
+use kt_perf::threshold::Scope;
 
+use super::verdict::VerdictArgs;
 use super::{values, warn_of_deprecated, warn_of_no_effect};
 use crate::args::byte_size;
 use crate::cluster::{Choice, ConnectionOptions, ServerArgs};
@@ -24,17 +26,14 @@ pub(super) struct ReadingArgs {
     #[arg(long, value_name = "DURATION", value_parser = values::millis, default_value = DEFAULT_TIMEOUT)]
     #[arg(num_args = 0..=1, default_missing_value = DEFAULT_TIMEOUT)]
     timeout: i64,
-    /// Write an HTML page with a chart of the throughput.
-    #[arg(long, value_name = "FILE")]
-    report: Option<String>,
 
-    /// Most bytes to fetch at once.
-    #[arg(long, value_name = "SIZE", value_parser = byte_size::parse::<i32>, default_value = "1MiB", help_heading = "Client")]
-    fetch_size: i32,
-    /// The client's receive.buffer.bytes.
-    #[arg(long, value_name = "SIZE", value_parser = byte_size::parse::<i32>, default_value = "2MiB", help_heading = "Client")]
+    /// Most bytes to fetch at once (1MiB by default).
+    #[arg(long, value_name = "SIZE", value_parser = byte_size::parse::<i32>, help_heading = "Client")]
+    fetch_size: Option<i32>,
+    /// The client's receive.buffer.bytes (2MiB by default for the native one).
+    #[arg(long, value_name = "SIZE", value_parser = byte_size::parse::<i32>, help_heading = "Client")]
     #[arg(allow_negative_numbers = true)]
-    socket_buffer_size: i32,
+    socket_buffer_size: Option<i32>,
 
     /// Print a line for each interval.
     #[arg(long, help_heading = "Measurement")]
@@ -52,6 +51,8 @@ pub(super) struct ReadingArgs {
     #[arg(long, value_name = "PATTERN", help_heading = "Measurement")]
     #[arg(default_value = "yyyy-MM-dd HH:mm:ss:SSS", hide_default_value = true)]
     date_format: String,
+    #[command(flatten)]
+    verdict: VerdictArgs,
 
     /// The deprecated name of --num-records.
     #[arg(long, value_name = "N", hide = true, conflicts_with = "num_records")]
@@ -108,7 +109,7 @@ impl ReadingArgs {
             socket_buffer_bytes: self.socket_buffer_size,
             fetch_bytes: self.fetch_size,
             prints_metrics: self.print_metrics,
-            report: self.report.clone(),
+            judging: self.verdict.judging(Scope::Consumers)?,
         })
     }
 
@@ -130,14 +131,8 @@ impl ReadingArgs {
         if self.reporting_interval.is_some() && !self.show_detailed_stats {
             warn_of_no_effect(ui, "reporting-interval", "without --show-detailed-stats")?;
         }
-
-        for (option, is_given) in [
-            ("show-detailed-stats", self.show_detailed_stats),
-            ("print-metrics", self.print_metrics),
-        ] {
-            if is_given && !kafka_text(ui) {
-                warn_of_no_effect(ui, option, "with JSON or CSV")?;
-            }
+        if self.show_detailed_stats && !kafka_text(ui) {
+            warn_of_no_effect(ui, "show-detailed-stats", "with JSON or CSV")?;
         }
         Ok(())
     }

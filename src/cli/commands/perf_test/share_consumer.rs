@@ -22,6 +22,7 @@ pub(super) static COMMAND: Command = Command {
         "Read 100,000 records with four members of a share group",
     )],
     shapes: summary::SHAPES,
+    exit_codes: super::EXIT_CODES,
     effect: Effect::Other,
     ..Command::of::<Args>()
 };
@@ -72,7 +73,9 @@ impl Verb for Args {
     }
 
     async fn run(ui: &mut Ui, servers: &ServerArgs, request: Self::Request) -> CliResult {
-        if request.prints_header {
+        request.test.reading.judging.prepare()?;
+
+        if request.prints_header && (request.test.reading.has_columns(ui) || request.test.prints_each_consumer) {
             share_consumer::print_header(ui)?;
         }
 

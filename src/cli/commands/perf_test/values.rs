@@ -1,9 +1,15 @@
 //! The value parsers of the performance tests.
 
+use std::time::Duration;
+
+use kt_perf::rate::{InvalidRate, Rate};
+
 use crate::args::byte_size::{self, InvalidSize};
 use crate::args::time::parse_duration;
 
 const MAX_CLIENTS: u16 = 1000;
+const MAX_RUNS: u16 = 100;
+const MAX_DURATION: Duration = Duration::from_secs(366 * 24 * 3600);
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum InvalidValue {
@@ -19,6 +25,73 @@ pub(crate) enum InvalidValue {
     Duration(String),
     #[error(transparent)]
     Size(#[from] InvalidSize),
+    #[error(transparent)]
+    Rate(#[from] InvalidRate),
+    #[error("it must be a number from 1 to {MAX_RUNS}")]
+    Runs,
+    #[error("it must be at most a year")]
+    TooLong,
+    #[error("it needs a unit, as in 30s or 5m")]
+    NoUnit,
+    #[error("it must be a factor such as 1.1, or a percentage such as 10%")]
+    Factor,
+}
+
+/// The value of `--rate`.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Speed {
+    Unlimited,
+    Limited(Rate),
+}
+
+pub(super) fn speed(text: &str) -> Result<Speed, InvalidValue> {
+    if ["max", "-1"].contains(&text) {
+        return Ok(Speed::Unlimited);
+    }
+
+    match text.parse::<Rate>()? {
+        rate if rate.is_zero() => Err(InvalidValue::Zero),
+        rate => Ok(Speed::Limited(rate)),
+    }
+}
+
+pub(super) fn runs(text: &str) -> Result<u16, InvalidValue> {
+    match text.parse() {
+        Ok(runs @ 1..=MAX_RUNS) => Ok(runs),
+        _ => Err(InvalidValue::Runs),
+    }
+}
+
+/// `1.1`, or the same as `10%`.
+pub(super) fn factor(text: &str) -> Result<f64, InvalidValue> {
+    let parsed = match text.strip_suffix('%') {
+        Some(percent) => percent.parse().map(|percent: f64| 1.0 + percent / 100.0),
+        None => text.parse(),
+    };
+
+    parsed
+        .ok()
+        .filter(|factor| !factor.is_nan())
+        .ok_or(InvalidValue::Factor)
+}
+
+/// The length of a phase of a workload. Elsewhere a plain number means milliseconds, which nobody means here.
+pub(super) fn duration(text: &str) -> Result<Duration, InvalidValue> {
+    if text.parse::<u64>().is_ok_and(|number| number > 0) {
+        return Err(InvalidValue::NoUnit);
+    }
+
+    match parse_duration(text).map_err(InvalidValue::Duration)? {
+        duration if duration > MAX_DURATION => Err(InvalidValue::TooLong),
+        duration => Ok(duration),
+    }
+}
+
+pub(super) fn positive_duration(text: &str) -> Result<Duration, InvalidValue> {
+    match duration(text)? {
+        Duration::ZERO => Err(InvalidValue::Zero),
+        duration => Ok(duration),
+    }
 }
 
 pub(crate) fn clients(text: &str) -> Result<u16, InvalidValue> {

@@ -195,6 +195,23 @@ pub fn raise_open_files_limit() {
     }
 }
 
+/// The CPU time that all threads of the process have used.
+pub fn cpu_time() -> Option<std::time::Duration> {
+    let mut time = std::mem::MaybeUninit::<libc::timespec>::zeroed();
+
+    // SAFETY: `time` has room for one struct, which the call fills if it returns 0.
+    let time = unsafe {
+        if libc::clock_gettime(libc::CLOCK_PROCESS_CPUTIME_ID, time.as_mut_ptr()) != 0 {
+            return None;
+        }
+        time.assume_init()
+    };
+    Some(std::time::Duration::new(
+        time.tv_sec.try_into().ok()?,
+        time.tv_nsec.try_into().ok()?,
+    ))
+}
+
 /// Returns the columns and rows of the terminal that stdout writes to. Either may be 0, which means unknown.
 pub fn terminal_size() -> Option<(u16, u16)> {
     let size = rustix::termios::tcgetwinsize(io::stdout()).ok()?;

@@ -109,6 +109,11 @@ pub fn exit_code(status: ExitStatus) -> u8 {
 /// There is no such limit.
 pub fn raise_open_files_limit() {}
 
+/// Load tests do without it here.
+pub fn cpu_time() -> Option<std::time::Duration> {
+    None
+}
+
 pub fn terminal_size() -> Option<(u16, u16)> {
     let (rows, columns) = console::Term::stdout().size_checked()?;
     Some((columns, rows))

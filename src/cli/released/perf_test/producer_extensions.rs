@@ -1,12 +1,16 @@
 //! The options of `kt perf-test producer` that Kafka's script does not have.
 
 use clap::{Args, FromArgMatches};
-use kt_perf::producer::Plan;
+use kt_perf::library::Library;
+use kt_perf::producer::{Plan, UNLIMITED};
+use kt_perf::threshold::Scope;
 
 use super::recorder::REPORT_OPT;
 use crate::args::extensions::take_value;
 use crate::commands::perf_test::load::LoadArgs;
-use crate::tools::perf_test::parallel_producers::{self, ParallelTest, UNLIMITED};
+use crate::tools::perf_test::producer::{self, Conduct};
+use crate::tools::perf_test::verdict::Judging;
+use crate::tools::perf_test::{OnSignal, kafka_text};
 use crate::{CliError, CliResult, Opt, Ui};
 
 pub const CLIENTS_OPT: Opt = Opt::value("clients", "COUNT").extension();
@@ -22,7 +26,7 @@ crate::options! {
 }
 
 #[derive(Debug)]
-pub struct ExtensionOptions(ParallelTest);
+pub struct ExtensionOptions(Conduct);
 
 /// Removes these options from `words`, so that argparse4j's grammar can parse the rest. Returns `None` if there are none.
 ///
@@ -36,6 +40,7 @@ pub fn take(ui: &mut Ui, words: &mut Vec<String>) -> CliResult<Option<ExtensionO
         ui.set_format(&format)?;
     }
 
+    let report = take_value(words, &["--report"])?;
     let mut taken = Vec::new();
     for option in opt::TABLE.iter().chain([&KEYS_OPT]) {
         let name = format!("--{option}");
@@ -52,7 +57,20 @@ pub fn take(ui: &mut Ui, words: &mut Vec<String>) -> CliResult<Option<ExtensionO
     if load.duration.is_some() && !words.iter().any(|word| word.starts_with("--num-r")) {
         words.insert(0, format!("--num-records={UNLIMITED}"));
     }
-    Ok(load.into_parallel_test(ui, None).map(ExtensionOptions))
+    if !load.goes_beyond_kafka() && report.is_none() && kafka_text(ui) {
+        return Ok(None);
+    }
+
+    Ok(Some(ExtensionOptions(Conduct {
+        options: load.options(Library::Librdkafka, None)?,
+        judging: Judging {
+            report,
+            ..Judging::plain(Scope::Producers)
+        },
+        on_signal: OnSignal::PrintResult,
+        wants_progress: false,
+        prints_exact_latencies: true,
+    })))
 }
 
 fn parse(words: Vec<String>) -> Result<LoadArgs, clap::Error> {
@@ -66,5 +84,5 @@ fn parse(words: Vec<String>) -> Result<LoadArgs, clap::Error> {
 /// # Errors
 /// A producer cannot be created, the coordinator rejects its transactions, or records failed.
 pub async fn run(ui: &mut Ui, plan: Plan, extensions: ExtensionOptions) -> CliResult {
-    parallel_producers::run(ui, plan, extensions.0).await
+    producer::run(ui, plan, extensions.0).await
 }

@@ -1,9 +1,10 @@
 //! A result that prints itself, and what returns one. The engine's own result knows no terminal.
 
-use kt_perf::setup::Setup;
+use kt_perf::result::TestResult;
 use kt_perf::summary::{Latency, Summary as Measured, Window};
 use serde::{Deserialize, Serialize};
 
+use crate::tools::perf_test::{summary, verdict};
 use crate::{CliResult, Ui};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -74,12 +75,16 @@ impl Summary {
     /// # Errors
     /// The page cannot be written.
     pub fn write_output(&self, ui: &mut Ui, page: Option<&str>) -> CliResult {
-        crate::tools::perf_test::summary::write(ui, &self.clone().into(), &Setup::default(), page)
+        if !crate::tools::perf_test::kafka_text(ui) {
+            summary::print(ui, &TestResult::new(self.clone().into()))?;
+        }
+
+        page.map_or(Ok(()), |file| verdict::write_report(ui, file, &self::page(self)))
     }
 }
 
 pub fn page(summary: &Summary) -> String {
-    kt_perf::report::page_of(&summary.clone().into(), &Setup::default())
+    kt_perf::report::page(&TestResult::new(summary.clone().into()))
 }
 
 #[derive(Debug)]
@@ -91,7 +96,7 @@ impl Recorder {
     }
 
     pub fn with_latencies(tool: &'static str) -> Self {
-        Self(kt_perf::recorder::Recorder::with_latencies(tool))
+        Self::new(tool)
     }
 
     pub fn add(&mut self, records: u64, bytes: u64) {

@@ -1,6 +1,7 @@
 //! `kafka-consumer-perf-test.sh` (Kafka: `ConsumerPerformance`).
 
 use kt_java::output::Older;
+use kt_perf::library::Library;
 use kt_perf::reading::INVALID_INTERVAL;
 
 use super::consumer_options::{self, opt as common, require_one};
@@ -79,6 +80,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         topics,
         group,
         is_from_latest: opts.has(opt::FROM_LATEST),
+        library: Library::Native,
         reading,
     };
 

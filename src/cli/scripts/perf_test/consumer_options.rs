@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use kt_java::date_format::JavaDateFormat;
 use kt_perf::reading::Test;
+use kt_perf::threshold::Scope;
 
 use crate::args::key_values;
 use crate::cluster::{Choice, ConnectionOptions};
 use crate::tools::perf_test::reading::Reading;
+use crate::tools::perf_test::verdict::Judging;
 use crate::{CliError, CliResult, Opt, Parsed, Ui};
 
 crate::options! {
@@ -86,12 +88,12 @@ pub fn choose_cluster(ui: &Ui, opts: &Parsed) -> CliResult<Choice> {
 /// A test with one client. The values are converted in Kafka's order, so that the first error is the same.
 pub fn reading(opts: &Parsed) -> CliResult<Reading> {
     Ok(Reading {
-        socket_buffer_bytes: opts.parsed(opt::SOCKET_BUFFER_SIZE)?.unwrap_or_default(),
-        fetch_bytes: opts.parsed(opt::FETCH_SIZE)?.unwrap_or_default(),
+        socket_buffer_bytes: opts.parsed(opt::SOCKET_BUFFER_SIZE)?,
+        fetch_bytes: opts.parsed(opt::FETCH_SIZE)?,
         test: test(opts)?,
         clients: 1,
         prints_metrics: opts.has(opt::PRINT_METRICS),
-        report: None,
+        judging: Judging::plain(Scope::Consumers),
     })
 }
 

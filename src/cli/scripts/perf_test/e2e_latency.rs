@@ -1,10 +1,12 @@
 //! `kafka-e2e-latency.sh` (Kafka: `EndToEndLatency`).
 
 use kt_perf::round_trip::Test;
+use kt_perf::threshold::Scope;
 
 use crate::args::tool::{Grammar, Line, Purpose, Tool};
 use crate::cluster::{Choice, ConnectionOptions};
 use crate::tools::perf_test::e2e_latency::{self, ACKS, LatencyTest};
+use crate::tools::perf_test::verdict::Judging;
 use crate::tools::perf_test::warn_of_debug_build;
 use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};
 
@@ -122,7 +124,8 @@ fn request(opts: &Parsed) -> CliResult<LatencyTest> {
     Ok(LatencyTest {
         test,
         acks: acks.to_owned(),
-        report: None,
+        compression: None,
+        judging: Judging::plain(Scope::RoundTrips),
     })
 }
 

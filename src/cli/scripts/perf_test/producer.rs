@@ -1,9 +1,13 @@
 //! `kafka-producer-perf-test.sh` (Kafka: `ProducerPerformance`).
 
-use super::producer_options::{SPEC, plan, seeded};
+use kt_perf::threshold::Scope;
+
+use super::producer_options::{SPEC, options, plan};
 use crate::args::help;
 use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::tools::perf_test::{OnSignal, producer, warn_of_debug_build};
+use crate::tools::perf_test::producer::{self, Conduct};
+use crate::tools::perf_test::verdict::Judging;
+use crate::tools::perf_test::{OnSignal, warn_of_debug_build};
 use crate::{CliResult, Ui, runs};
 
 pub static TOOL: Tool = Tool {
@@ -23,12 +27,18 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     if line.words.is_empty() {
         return help::print(ui, line.tool);
     }
-    let Some(options) = SPEC.parse(&line.words)? else {
+    let Some(given) = SPEC.parse(&line.words)? else {
         return Err(help::answer(ui, line.tool)?);
     };
 
-    let seeded = seeded(&options)?;
-    let plan = plan(ui, &options)?;
+    let conduct = Conduct {
+        options: options(&given)?,
+        judging: Judging::plain(Scope::Producers),
+        on_signal: OnSignal::Exit,
+        wants_progress: true,
+        prints_exact_latencies: false,
+    };
+    let plan = plan(ui, &given)?;
 
-    producer::run(ui, &plan, seeded, OnSignal::Exit).await
+    producer::run(ui, plan, conduct).await
 }

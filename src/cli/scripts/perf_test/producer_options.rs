@@ -1,9 +1,11 @@
 //! The options of `kafka-producer-perf-test.sh` (argparse4j), checked like Kafka's `ConfigPostProcessor`.
 
 use kt_client::props::Properties;
+use kt_perf::library::Library;
 pub use kt_perf::payloads::Payload;
+use kt_perf::producer::Options;
 pub use kt_perf::producer::Plan;
-use kt_perf::records::{KafkaKeys, Seeded};
+use kt_perf::records::KeyChoice;
 
 use crate::args::argparse::{Namespace, Number, Spec};
 use crate::cluster::{Choice, ConnectionOptions};
@@ -175,8 +177,8 @@ fn payload(ui: &mut Ui, ns: &Namespace) -> CliResult<Payload> {
     file.read(ui)
 }
 
-/// `None` if neither Kafka's keys nor a seed are asked for.
-pub(super) fn seeded(ns: &Namespace) -> CliResult<Option<Seeded>> {
+/// One producer that behaves like Java's, and the keys and the seed of its records.
+pub(super) fn options(ns: &Namespace) -> CliResult<Options> {
     let refuse = |text: &str| Err(SPEC.error(text));
     let distribution = ns.value(opt::KEYS).unwrap_or("none");
     if !["none", "range", "random"].contains(&distribution) {
@@ -189,14 +191,23 @@ pub(super) fn seeded(ns: &Namespace) -> CliResult<Option<Seeded>> {
         ("none", Some(_)) => {
             return refuse("--key-distribution must be 'range' or 'random' when --record-key-range is specified.");
         }
-        ("none", None) if !ns.has(opt::RANDOM_SEED) => return Ok(None),
-        ("none", None) => KafkaKeys::None,
+        ("none", None) => KeyChoice::None,
         (_, None) => return refuse("--record-key-range is required when --key-distribution is 'range' or 'random'."),
-        ("range", Some(count)) => KafkaKeys::Range(count.unsigned_abs()),
-        (_, Some(count)) => KafkaKeys::Random(count.unsigned_abs()),
+        ("range", Some(count)) => KeyChoice::Range(count.unsigned_abs()),
+        (_, Some(count)) => KeyChoice::Random(count.unsigned_abs()),
     };
-    let seed = ns.number(opt::RANDOM_SEED).unwrap_or(0);
-    Ok(Some(Seeded { seed, keys }))
+
+    // Drawing Kafka's very records is slower, and only matters to a user who names keys or a seed.
+    let is_seeded = keys.kafkas_range().is_some() || ns.has(opt::RANDOM_SEED);
+
+    Ok(Options {
+        library: Library::Native,
+        clients: 1,
+        duration: None,
+        keys,
+        seed: is_seeded.then(|| ns.number(opt::RANDOM_SEED).unwrap_or(0)),
+        counts_from_due: false,
+    })
 }
 
 fn choose_cluster(ui: &Ui, ns: &Namespace) -> CliResult<Choice> {

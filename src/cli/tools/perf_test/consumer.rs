@@ -11,15 +11,19 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::regex::JavaRegex;
 use kt_ops::records::Pattern;
-use kt_perf::group_reader::{Group, Reader, columns};
+use kt_perf::group_reader::{Closed, Group, Reader, columns};
+use kt_perf::library::Library;
+use kt_perf::limits::Limit;
 use kt_perf::metrics::{self, Metrics};
-use kt_perf::reading::{Job, client_id};
+use kt_perf::reading::{Job, Outcome, client_id};
+use kt_perf::result::TestResult;
+use kt_perf::setup::Setup;
 use parking_lot::Mutex;
 
-use super::reading::{Reading, conclude, warn_of_timeout};
-use super::{Process, find_setup, kafka_text, stop_at};
-use crate::cluster::{Access, Choice};
-use crate::process::shutdown::ShutdownSignal;
+use super::host::Live;
+use super::reading::Reading;
+use super::{OnSignal, extra_output, kafka_text, prints_kafkas_lines};
+use crate::cluster::{Access, Choice, Target};
 use crate::{CliError, CliResult, Ui};
 
 /// The names of the columns after the first two.
@@ -33,6 +37,7 @@ pub(crate) struct ConsumerTest {
     /// `None` means a new group.
     pub group: Option<String>,
     pub is_from_latest: bool,
+    pub library: Library,
     pub reading: Reading,
 }
 
@@ -58,14 +63,18 @@ pub(crate) fn print_header(ui: &mut Ui, is_detailed: bool) -> CliResult {
 }
 
 pub(crate) async fn run(ui: &mut Ui, cluster: Choice, request: ConsumerTest) -> CliResult {
-    let props = properties(ui, cluster, &request)?;
-    let Reading {
-        test,
-        clients,
-        prints_metrics,
-        report,
-        ..
-    } = request.reading;
+    let access = Access::of_consumer(cluster.props());
+    let cluster = cluster.also_reading(|key| request.library.has_own_property(key));
+    let target = cluster.open(ui, access)?;
+
+    let run_once = async |ui: &mut Ui| read(ui, &target, &request).await;
+    request.reading.judging.run(ui, run_once).await
+}
+
+async fn read(ui: &mut Ui, target: &Target, request: &ConsumerTest) -> CliResult<TestResult> {
+    let reading = &request.reading;
+    let test = &reading.test;
+    let props = properties(target, request);
 
     let topics = match &request.topics {
         Topics::One(topic) => vec![topic.clone()],
@@ -78,68 +87,104 @@ pub(crate) async fn run(ui: &mut Ui, cluster: Choice, request: ConsumerTest) -> 
         _ => None,
     };
 
-    let mut setup = find_setup(ui, report.as_deref(), &props, &topics).await;
+    let mut setup = Setup::find(reading.judging.needs_setup(ui), request.library, &props, &topics).await;
     setup.set_option("num-records", test.records);
     setup.set_option("duration", test.duration.map(humantime::format_duration));
 
-    let is_detailed = test.is_detailed;
-    let counted = (clients > 1).then(Mutex::default);
-    let group = Arc::new(Group { topics, counted, ends });
+    let group = Arc::new(Group {
+        library: request.library,
+        topics,
+        counted: (reading.clients > 1).then(Mutex::default),
+        ends,
+    });
+    let live = Live::start(ui, reading.prints_lines(ui));
     let job = Job {
         tool: "consumer",
-        test,
+        test: test.clone(),
         props: &props,
-        clients,
-        host: Process::of(ui),
+        clients: reading.clients,
+        host: live.host.clone(),
     };
 
-    let stop = stop_at(Some(ShutdownSignal::listen()?));
+    let stop = OnSignal::PrintResult.stop();
     let mut outcome = job.run(ui.out(), stop, |props| join(props, group.clone())).await?;
+    drop(live);
 
     let join_times = outcome.clients.iter().map(|(_, closed)| closed.join);
     let join_time = join_times.max().unwrap_or_default();
-    outcome.summary.rebalance_ms = u64::try_from(join_time.as_millis()).ok();
+    outcome.result.summary.rebalance_ms = u64::try_from(join_time.as_millis()).ok();
+    outcome.result.setup = setup;
 
-    warn_of_timeout(ui, &outcome)?;
-    if !is_detailed && kafka_text(ui) {
+    let statistics = outcome
+        .clients
+        .iter()
+        .filter_map(|(_, closed)| closed.fetches.statistics);
+    let throttle_ms = statistics.map(|fetches| fetches.throttle_ms.sum).sum::<f64>() as u64;
+    if throttle_ms > 0 {
+        outcome
+            .result
+            .details
+            .limits
+            .push(Limit::ConsumersThrottled { throttle_ms });
+    }
+
+    if let Some(name) = &request.group
+        && group.ends.is_some()
+        && outcome.total().records == 0
+        && outcome.result.details.early_end.is_none()
+    {
+        ui.print_err(&format!(
+            "group {name} has already read to the end; omit --group to read everything again"
+        ))?;
+    }
+
+    reading.warn_of_timeout(ui, &outcome)?;
+    if !test.is_detailed && prints_kafkas_lines(ui) {
         let total = outcome.total();
         let columns = columns(total, total, outcome.elapsed, join_time);
         writeln!(ui.out(), "{}, {columns}", outcome.times)?;
     }
-    if prints_metrics && kafka_text(ui) {
-        for (index, (_, closed)) in outcome.clients.iter().enumerate() {
-            let id = client_id(&props, clients, index);
-            let mut table = Metrics::new(&id, outcome.elapsed);
-            metrics::consumer(&mut table, &closed.fetches);
-            table.print(ui.out())?;
-        }
+    if reading.prints_metrics {
+        print_metrics(ui, &outcome, &props)?;
     }
 
-    conclude(ui, &outcome, &setup, report.as_deref())
+    Ok(outcome.result)
+}
+
+fn print_metrics(ui: &mut Ui, outcome: &Outcome<Closed>, props: &Properties) -> CliResult {
+    for (index, (_, closed)) in outcome.clients.iter().enumerate() {
+        let id = client_id(props, outcome.clients.len(), index);
+        let mut table = Metrics::new(&id, outcome.elapsed);
+
+        metrics::consumer(&mut table, &closed.fetches);
+        table.print(extra_output(ui))?;
+    }
+    Ok(())
 }
 
 async fn join(props: Properties, group: Arc<Group>) -> Result<Reader, kt_perf::Error> {
-    Reader::join(&props, group).map_err(|cause| kt_perf::Error::Construction {
-        client: "consumer",
-        cause,
-    })
+    Reader::join(&props, group)
 }
 
-fn properties(ui: &Ui, cluster: Choice, request: &ConsumerTest) -> CliResult<Properties> {
-    let access = Access::of_consumer(cluster.props());
-    let target = cluster.open(ui, access)?;
-
+fn properties(target: &Target, request: &ConsumerTest) -> Properties {
     let group = match &request.group {
         Some(group) => group.clone(),
         None => format!("perf-consumer-{}", rand::random_range(0..100_000)),
     };
     let reset = if request.is_from_latest { "latest" } else { "earliest" };
 
-    let mut props = request.reading.properties(&target, "max.partition.fetch.bytes");
+    let mut props = request
+        .reading
+        .properties(target, request.library, "max.partition.fetch.bytes");
     props.set("group.id", group);
     props.set("auto.offset.reset", reset);
     props.set_default("client.id", "perf-consumer-client");
-    Ok(props)
+
+    // The test looks up the ends of the topics for the same isolation level.
+    if request.library == Library::Librdkafka {
+        props.set_default("isolation.level", "read_committed");
+    }
+    props
 }
 
 /// Where the partitions end that have records now.

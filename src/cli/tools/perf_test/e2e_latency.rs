@@ -4,7 +4,7 @@
 //! (`fetch.max.wait.ms=0`). And the position is not committed at the end: Java commits it for a group that is never
 //! used again.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use kt_client::acked::AckedProducer;
 use kt_client::admin::{Admin, NewTopic};
@@ -13,32 +13,53 @@ use kt_client::props::Properties;
 use kt_client::{Bootstrap, ConnectConfig, librdkafka, needs};
 use kt_formats::wire::ErrorCode;
 use kt_java::number::java_double;
+use kt_perf::display;
+use kt_perf::library::Library;
 use kt_perf::recorder::Recorder;
+use kt_perf::result::TestResult;
 use kt_perf::round_trip::{self, Clients, Test};
 use kt_perf::setup::Setup;
+use kt_perf::summary::Latency;
 
-use super::{Process, client_properties, construction_error, find_setup, kafka_text, summary};
-use crate::cluster::{Access, Choice};
+use super::host::Live;
+use super::verdict::Judging;
+use super::{Tuning, client_properties, construction_error, prints_kafkas_lines};
+use crate::cluster::{Access, Choice, Target};
 use crate::process::shutdown;
 use crate::{CliError, CliResult, Ui};
 
 /// The values of `acks` with which a producer gets a response.
 pub(crate) const ACKS: [&str; 2] = ["1", "all"];
 
+const STATUS_INTERVAL: Duration = Duration::from_millis(500);
+
 #[derive(Debug)]
 pub(crate) struct LatencyTest {
     pub test: Test,
     /// One of [`ACKS`].
     pub acks: String,
-    /// The file for the HTML report.
-    pub report: Option<String>,
+    pub compression: Option<String>,
+    pub judging: Judging,
 }
 
 pub(crate) async fn run(ui: &mut Ui, cluster: Choice, request: LatencyTest) -> CliResult {
-    let LatencyTest { test, acks, report } = request;
+    let typed = cluster.overrides().clone();
     let target = cluster.open(ui, Access::Change)?;
-    let props = client_properties(&target);
-    let (consumer_props, producer_props) = client_props(&props, &acks);
+
+    let mut props = client_properties(&target);
+    let tuning = Tuning {
+        acks: None,
+        compression: request.compression.clone(),
+    };
+    tuning.apply(ui, &typed, &mut props)?;
+
+    let run_once = async |ui: &mut Ui| measure(ui, &target, &props, &request).await;
+    request.judging.run(ui, run_once).await
+}
+
+async fn measure(ui: &mut Ui, target: &Target, props: &Properties, request: &LatencyTest) -> CliResult<TestResult> {
+    let test = &request.test;
+    let (consumer_props, producer_props) = client_props(props, &request.acks);
 
     // Only for its errors: Java creates the consumer before the producer, so bad properties show up here first.
     librdkafka::consumer(&consumer_props).map_err(|e| construction_error("consumer", e))?;
@@ -52,31 +73,46 @@ pub(crate) async fn run(ui: &mut Ui, cluster: Choice, request: LatencyTest) -> C
     create_topic_if_missing(ui, &admin, &test.topic).await?;
     let starts = round_trip::starts(&admin, &test.topic, max_block(&producer_props)).await?;
 
-    let mut setup = find_setup(ui, report.as_deref(), &props, std::slice::from_ref(&test.topic)).await;
-    add_settings(&mut setup, &test, &acks);
+    let topics = std::slice::from_ref(&test.topic);
+    let mut setup = Setup::find(request.judging.needs_setup(ui), Library::Librdkafka, props, topics).await;
+    add_settings(&mut setup, test, &request.acks);
 
     needs::add_writes(&producer_props, &test.topic);
-    let mut clients = Clients::new((producer, reports), producer_props, &connect, starts, Process::of(ui))?;
-    let mut latencies = Vec::with_capacity(test.records as usize);
-    let mut recorder = Recorder::with_latencies("e2e-latency");
-    let kafka_text = kafka_text(ui);
+    let live = Live::start(ui, prints_kafkas_lines(ui) && ui.out_is_terminal());
+    let mut clients = Clients::new((producer, reports), producer_props, &connect, starts, live.host.clone())?;
 
+    let mut recorder = Recorder::new("e2e-latency");
+    let mut shown_at = Instant::now();
     for n in 0..test.records {
         shutdown::report_progress(move || format!("{n} records have made the round trip"));
-        let elapsed = clients.measure(&test).await?;
-        let micros = u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX);
-        recorder.add_latency(micros, (test.value + test.key) as u64);
-        if n % 1000 == 0 && kafka_text {
-            writeln!(ui.out(), "{n}\t{}", java_double(nanos(elapsed) / 1000.0 / 1000.0))?;
+        let elapsed = clients.measure(test).await?;
+        recorder.add_latency(elapsed.as_micros() as u64, (test.value + test.key) as u64);
+
+        let elapsed_ms = elapsed.as_nanos() as f64 / 1000.0 / 1000.0;
+        if n % 1000 == 0 && prints_kafkas_lines(ui) {
+            writeln!(ui.out(), "{n}\t{}", java_double(elapsed_ms))?;
             ui.flush()?;
         }
-        latencies.push(elapsed);
+        if shown_at.elapsed() >= STATUS_INTERVAL {
+            live.host.show(format!(
+                "{} read back, the last after {}",
+                display::records(n.into()),
+                display::millis(elapsed_ms)
+            ));
+            shown_at = Instant::now();
+        }
     }
 
-    if kafka_text {
-        print_results(ui, &mut latencies)?;
+    let mut result = TestResult::new(recorder.finish(1, 0));
+    result.setup = setup;
+    drop(live);
+
+    if let Some(latency) = &result.summary.latency
+        && prints_kafkas_lines(ui)
+    {
+        print_results(ui, latency)?;
     }
-    summary::write(ui, &recorder.finish(1, 0), &setup, report.as_deref())
+    Ok(result)
 }
 
 fn add_settings(setup: &mut Setup, test: &Test, acks: &str) {
@@ -145,29 +181,11 @@ async fn create_topic_if_missing(ui: &mut Ui, admin: &Admin, topic: &str) -> Cli
     Ok(())
 }
 
-#[allow(clippy::cast_precision_loss)] // below 2^52
-fn nanos(duration: Duration) -> f64 {
-    duration.as_nanos() as f64
-}
+/// Prints Kafka's last two lines.
+fn print_results(ui: &mut Ui, latency: &Latency) -> CliResult {
+    let [p50, p99, p999] = [latency.p50_ms, latency.p99_ms, latency.p999_ms].map(f64::floor);
 
-/// Prints the last two lines. There is at least one latency.
-fn print_results(ui: &mut Ui, latencies: &mut [Duration]) -> CliResult {
-    latencies.sort_unstable();
-    let total: f64 = latencies.iter().copied().map(nanos).sum();
-    #[allow(clippy::cast_precision_loss)] // an i32
-    let average = total / latencies.len() as f64 / 1000.0 / 1000.0;
-    let at = |thousandths: usize| {
-        latencies
-            .get(latencies.len() * thousandths / 1000)
-            .map_or(0, Duration::as_millis)
-    };
-    writeln!(ui.out(), "Avg latency: {average:.4} ms")?;
-    writeln!(
-        ui.out(),
-        "Percentiles: 50th = {}, 99th = {}, 99.9th = {}",
-        at(500),
-        at(990),
-        at(999)
-    )?;
+    writeln!(ui.out(), "Avg latency: {:.4} ms", latency.mean_ms)?;
+    writeln!(ui.out(), "Percentiles: 50th = {p50}, 99th = {p99}, 99.9th = {p999}")?;
     Ok(())
 }

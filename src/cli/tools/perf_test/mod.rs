@@ -2,23 +2,24 @@
 
 pub(crate) mod consumer;
 pub(crate) mod e2e_latency;
-pub(crate) mod parallel_producers;
+mod host;
 pub(crate) mod payload_file;
 pub(crate) mod producer;
 pub(crate) mod reading;
 pub(crate) mod share_consumer;
 pub(crate) mod summary;
+pub(crate) mod verdict;
+pub(crate) mod workload;
 
 use futures_util::FutureExt;
 use kt_client::ApiError;
-use kt_client::backlog::Backlog;
 use kt_client::props::Properties;
-use kt_perf::setup::Setup;
-use kt_perf::{Host, Stop};
+use kt_formats::wire::ErrorCode;
+use kt_perf::Stop;
 
 use crate::cluster::Target;
-use crate::process::shutdown::{self, ShutdownSignal};
-use crate::ui::{Format, error, progress};
+use crate::process::shutdown::ShutdownSignal;
+use crate::ui::Format;
 use crate::{CliError, CliResult, Ui};
 
 /// What a test says before it runs without optimization.
@@ -41,9 +42,23 @@ pub(crate) fn warn_of_debug_build(ui: &mut Ui) -> CliResult {
     Ok(())
 }
 
-/// Whether to print Kafka's own lines. `-o json`, `jsonl` and `csv` print one result instead.
+/// Whether stdout has text. With `-o json`, `jsonl` and `csv`, it has one result instead.
 pub fn kafka_text(ui: &Ui) -> bool {
     matches!(ui.format(), Format::Kafka | Format::Table)
+}
+
+/// Whether a test ends with Kafka's own lines. A terminal gets a table instead.
+pub(crate) fn prints_kafkas_lines(ui: &Ui) -> bool {
+    match ui.format() {
+        Format::Kafka => true,
+        Format::Table => !ui.out_is_for_people(),
+        Format::Json | Format::Jsonl | Format::Csv => false,
+    }
+}
+
+/// Where the lines go that an option has asked for besides the result, such as metrics.
+fn extra_output(ui: &mut Ui) -> &mut (dyn std::io::Write + Send) {
+    if kafka_text(ui) { ui.out() } else { ui.err() }
 }
 
 /// The error of Java's `KafkaProducer` or `KafkaConsumer` constructor. Java checks the bootstrap servers late, and
@@ -64,38 +79,12 @@ impl From<kt_perf::Error> for CliError {
         match e {
             kt_perf::Error::Output(e) => Self::Io(e),
             kt_perf::Error::Construction { client, cause } => construction_error(client, cause),
+            kt_perf::Error::Interrupted => Self::reported(),
+            kt_perf::Error::CreateTopics(ref cause) if cause.code == ErrorCode::INVALID_REPLICATION_FACTOR => {
+                Self::failed(format!("{e}\nChoose another with --replication-factor."))
+            }
             other => Self::failed(other.to_string()),
         }
-    }
-}
-
-/// What a test's threads know of the process, since they cannot share its [`Ui`].
-#[derive(Debug)]
-enum Process {
-    WithKafkasWords,
-    WithPlainWords,
-}
-
-impl Process {
-    fn of(ui: &Ui) -> &'static Self {
-        ui.worded(&Self::WithKafkasWords, &Self::WithPlainWords)
-    }
-}
-
-impl Host for Process {
-    fn tell(&self, line: &str) {
-        match self {
-            Self::WithKafkasWords => progress::tell(line),
-            Self::WithPlainWords => progress::tell(&error::plain(line)),
-        }
-    }
-
-    fn report_progress(&self, progress: Box<dyn Fn() -> String + Send>) {
-        shutdown::report_progress(progress);
-    }
-
-    fn watch_backlog(&self, backlog: Backlog) {
-        shutdown::watch_backlog(backlog);
     }
 }
 
@@ -106,14 +95,48 @@ fn client_properties(target: &Target) -> Properties {
     props
 }
 
-fn stop_at(signal: Option<ShutdownSignal>) -> Stop {
-    match signal {
-        Some(mut signal) => async move { drop(signal.requested().await) }.boxed(),
-        None => std::future::pending().boxed(),
+impl OnSignal {
+    /// The engine polls the result once it has something to finish. Until then, a signal simply ends the command.
+    fn stop(self) -> Stop {
+        let signalled = async move {
+            let signal = match self {
+                Self::Exit => None,
+                Self::PrintResult => ShutdownSignal::listen().ok(),
+            };
+
+            match signal {
+                Some(mut signal) => drop(signal.requested().await),
+                None => std::future::pending().await,
+            }
+        };
+
+        signalled.boxed().shared()
     }
 }
 
-/// `page` is the file of `--report`.
-async fn find_setup(ui: &Ui, page: Option<&str>, props: &Properties, topics: &[String]) -> Setup {
-    Setup::find(page.is_some() || !kafka_text(ui), props, topics).await
+/// The properties that have options of their own.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Tuning {
+    pub acks: Option<String>,
+    pub compression: Option<String>,
+}
+
+impl Tuning {
+    /// `typed` are the properties of the command line.
+    pub fn apply(&self, ui: &mut Ui, typed: &Properties, props: &mut Properties) -> CliResult {
+        for (option, key, value) in [
+            ("acks", "acks", &self.acks),
+            ("compression", "compression.type", &self.compression),
+        ] {
+            let Some(value) = value else { continue };
+
+            if let Some(other) = typed.get(key).filter(|other| other != value) {
+                ui.print_err(&format!(
+                    "warning: {key}={other} has no effect beside --{option} {value}"
+                ))?;
+            }
+            props.set(key, value);
+        }
+        Ok(())
+    }
 }

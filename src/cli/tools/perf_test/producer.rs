@@ -1,13 +1,18 @@
-//! The test of one producer, with the progress lines of Kafka's `ProducerPerformance`.
+//! The test of producers (Kafka: `ProducerPerformance`).
+
+use std::io::{self, Write};
 
 use kt_perf::payloads::Payload;
-use kt_perf::producer::Plan;
-use kt_perf::records::Seeded;
+use kt_perf::producer::{MAX_ERRORS_KEPT, Options, Outcome, Plan, ProducerTest, UNLIMITED};
+use kt_perf::records::KeyChoice;
+use kt_perf::setup::Setup;
+use kt_perf::summary::Summary;
 
-use super::{OnSignal, Process, client_properties, stop_at};
+use super::host::Live;
+use super::verdict::Judging;
+use super::{OnSignal, client_properties, extra_output, kafka_text, prints_kafkas_lines};
 use crate::cluster::{Access, Choice};
-use crate::process::shutdown::ShutdownSignal;
-use crate::{CliError, CliResult, Ui};
+use crate::{CliResult, Ui};
 
 pub(crate) const DEFAULT_REPORTING_INTERVAL_MS: i64 = 5000;
 const DEFAULT_TRANSACTION_MS: i64 = 3000;
@@ -58,19 +63,111 @@ impl Workload {
     }
 }
 
-pub(crate) async fn run(ui: &mut Ui, plan: &Plan, seeded: Option<Seeded>, on_signal: OnSignal) -> CliResult {
-    // The engine polls this future once it sends. Until then, a signal simply ends the command.
-    let stop = Box::pin(async move {
-        let signal = match on_signal {
-            OnSignal::Exit => None,
-            OnSignal::PrintResult => ShutdownSignal::listen().ok(),
-        };
-        stop_at(signal).await;
-    });
+/// How a test is run and shown, besides its [`Plan`].
+#[derive(Debug)]
+pub(crate) struct Conduct {
+    pub options: Options,
+    pub judging: Judging,
+    pub on_signal: OnSignal,
+    /// Whether progress lines were asked for. Kafka's text has them anyway.
+    pub wants_progress: bool,
+    /// Whether Kafka's text gets a line with latencies to the microsecond, which options that Kafka lacks have added.
+    pub prints_exact_latencies: bool,
+}
 
-    let host = Process::of(ui);
-    match kt_perf::producer::run(plan, seeded, ui.out(), stop, host).await? {
-        0 => Ok(()),
-        _ => Err(CliError::reported_with_exit_zero()),
+pub(crate) async fn run(ui: &mut Ui, plan: Plan, conduct: Conduct) -> CliResult {
+    let library = conduct.options.library;
+    let settings = settings(&plan, &conduct.options);
+    let props = plan.props.clone();
+    let topics = [plan.topic.clone()];
+    let test = ProducerTest::new(plan, conduct.options.clone())?;
+    let stop = conduct.on_signal.stop();
+
+    let run_once = async |ui: &mut Ui| {
+        let has_progress = conduct.wants_progress || prints_kafkas_lines(ui);
+        let live = Live::start(ui, has_progress && (ui.out_is_terminal() || !kafka_text(ui)));
+
+        let mut nowhere = io::sink();
+        let progress: &mut dyn Write = if has_progress { extra_output(ui) } else { &mut nowhere };
+        let mut outcome = test.run(progress, stop.clone(), &live.host).await?;
+        drop(live);
+
+        // A cluster that has taken no record may not answer either.
+        let asks_cluster = conduct.judging.needs_setup(ui) && outcome.result.summary.records > 0;
+        outcome.result.setup = Setup::find(asks_cluster, library, &props, &topics).await;
+        outcome.result.setup.settings.extend(settings.settings.clone());
+
+        print_outcome(ui, &mut outcome, &conduct)?;
+        Ok(outcome.result)
+    };
+    conduct.judging.run(ui, run_once).await
+}
+
+/// The options that shape the load.
+fn settings(plan: &Plan, options: &Options) -> Setup {
+    let (payload, value) = match &plan.payload {
+        Payload::Random(size) => ("record-size", size.to_string()),
+        Payload::Chosen(all) => {
+            let bytes: usize = all.iter().map(Vec::len).sum();
+            (
+                "payload-file",
+                format!("{} payloads of {bytes} bytes in all", all.len()),
+            )
+        }
+        Payload::Monotonic => ("payload-monotonic", true.to_string()),
+    };
+    let has_keys = !matches!(options.keys, KeyChoice::None);
+
+    let mut setup = Setup::default();
+    setup.set_option(payload, Some(value));
+    setup.set_option("num-records", (plan.records != UNLIMITED).then_some(plan.records));
+    setup.set_option("duration", options.duration.map(humantime::format_duration));
+    setup.set_option("throughput", Some(plan.throughput));
+    setup.set_option("warmup-records", (plan.warmup > 0).then_some(plan.warmup));
+    setup.set_option("transaction-duration-ms", plan.transaction_ms);
+    setup.set_option("key-distribution", has_keys.then_some(&options.keys));
+    setup.set_option("record-key-range", options.keys.kafkas_range());
+    setup.set_option("random-seed", options.seed);
+    setup
+}
+
+fn print_outcome(ui: &mut Ui, outcome: &mut Outcome, conduct: &Conduct) -> CliResult {
+    let summary = &outcome.result.summary;
+    let mut errors = Vec::from_iter(outcome.errors.iter().map(ToString::to_string));
+
+    // Kafka's tool prints an error for every record. Under `kt`, the verdict has their number.
+    if ui.takes_notes() {
+        errors.dedup();
+    } else if summary.failed > MAX_ERRORS_KEPT as u64 {
+        errors.push(format!("{} records failed", summary.failed));
     }
+    errors.iter().try_for_each(|error| ui.print_err(error))?;
+
+    if prints_kafkas_lines(ui) {
+        if conduct.prints_exact_latencies {
+            outcome.lines.extend(exact_latencies(summary));
+        }
+        outcome.lines.iter().try_for_each(|line| writeln!(ui.out(), "{line}"))?;
+    }
+
+    for table in outcome.metrics.drain(..) {
+        table.print(extra_output(ui))?;
+    }
+    Ok(())
+}
+
+fn exact_latencies(summary: &Summary) -> Option<String> {
+    let latency = summary.latency.as_ref()?;
+
+    Some(format!(
+        "Clients: {}. Latency from {}: {:.3} ms 50th, {:.3} ms 90th, {:.3} ms 99th, {:.3} ms 99.9th, {:.3} ms 99.99th, {:.3} ms max.",
+        summary.clients,
+        summary.latency_from.as_deref()?,
+        latency.p50_ms,
+        latency.p90_ms,
+        latency.p99_ms,
+        latency.p999_ms,
+        latency.p9999_ms,
+        latency.max_ms
+    ))
 }

@@ -1,53 +1,73 @@
 //! What the tests of consumers and of share consumers have in common.
 
 use kt_client::props::Properties;
+use kt_perf::library::Library;
 use kt_perf::reading::{Outcome, Test};
-use kt_perf::setup::Setup;
+use kt_perf::result::EarlyEnd;
 
-use super::{client_properties, kafka_text, summary};
+use super::verdict::Judging;
+use super::{client_properties, prints_kafkas_lines};
 use crate::cluster::Target;
-use crate::{CliError, CliResult, Ui};
+use crate::{CliResult, Ui};
+
+/// The defaults of Kafka's tools.
+const SOCKET_BUFFER_BYTES: i32 = 2 << 20;
+const FETCH_BYTES: i32 = 1 << 20;
 
 #[derive(Debug)]
 pub(crate) struct Reading {
     pub test: Test,
     /// The number of parallel members of the group.
     pub clients: usize,
-    pub socket_buffer_bytes: i32,
-    pub fetch_bytes: i32,
+    pub socket_buffer_bytes: Option<i32>,
+    pub fetch_bytes: Option<i32>,
     pub prints_metrics: bool,
-    /// The file for the HTML report.
-    pub report: Option<String>,
+    pub judging: Judging,
 }
 
 impl Reading {
     /// The properties of a consumer. `fetch_key` is the one that `--fetch-size` sets.
-    pub(super) fn properties(&self, target: &Target, fetch_key: &str) -> Properties {
+    pub(super) fn properties(&self, target: &Target, library: Library, fetch_key: &str) -> Properties {
         let mut props = client_properties(target);
-        props.set("receive.buffer.bytes", self.socket_buffer_bytes.to_string());
-        props.set(fetch_key, self.fetch_bytes.to_string());
-        props.set("check.crcs", "false");
+
+        for (key, given, default) in [
+            ("receive.buffer.bytes", self.socket_buffer_bytes, SOCKET_BUFFER_BYTES),
+            (fetch_key, self.fetch_bytes, FETCH_BYTES),
+        ] {
+            match given {
+                Some(bytes) => props.set(key, bytes.to_string()),
+                None if library == Library::Native => props.set_default(key, default.to_string()),
+                None => {}
+            }
+        }
+
+        if library == Library::Native {
+            props.set_default("check.crcs", "false");
+        }
         props
     }
-}
 
-pub(super) fn warn_of_timeout<Closed>(ui: &mut Ui, outcome: &Outcome<Closed>) -> CliResult {
-    if let Some(ms) = outcome.exceeded_timeout_ms() {
-        writeln!(
-            if kafka_text(ui) { ui.out() } else { ui.err() },
-            "WARNING: Exiting before consuming the expected number of records: timeout ({ms} ms) exceeded. \
-             You can use the --timeout option to increase the timeout."
-        )?;
+    /// Whether the test prints lines to the terminal while it runs.
+    pub(super) fn prints_lines(&self, ui: &Ui) -> bool {
+        self.test.is_detailed && ui.out_is_terminal()
     }
-    Ok(())
-}
 
-/// Writes the result. Fails if too few records were read.
-pub(super) fn conclude<Closed>(ui: &mut Ui, outcome: &Outcome<Closed>, setup: &Setup, page: Option<&str>) -> CliResult {
-    summary::write(ui, &outcome.summary, setup, page)?;
-
-    if outcome.is_short() {
-        return Err(CliError::reported_with_exit_zero());
+    /// Whether the test has Kafka's columns, and so their names.
+    pub fn has_columns(&self, ui: &Ui) -> bool {
+        self.test.is_detailed || prints_kafkas_lines(ui)
     }
-    Ok(())
+
+    pub(super) fn warn_of_timeout<Closed>(&self, ui: &mut Ui, outcome: &Outcome<Closed>) -> CliResult {
+        let has_timed_out = outcome.result.details.early_end == Some(EarlyEnd::NoMoreRecords);
+
+        if has_timed_out && self.test.duration.is_none() && prints_kafkas_lines(ui) {
+            writeln!(
+                ui.out(),
+                "WARNING: Exiting before consuming the expected number of records: timeout ({} ms) exceeded. \
+                 You can use the --timeout option to increase the timeout.",
+                self.test.timeout_ms
+            )?;
+        }
+        Ok(())
+    }
 }

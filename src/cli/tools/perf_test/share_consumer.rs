@@ -6,15 +6,18 @@ use kt_client::props::Properties;
 use kt_client::share::ShareSettings;
 use kt_client::{ApiError, ConnectConfig, topic_name};
 use kt_formats::wire::ErrorCode;
+use kt_perf::library::Library;
 use kt_perf::reading::{Job, Outcome, Read, client_id};
 use kt_perf::recorder::{float, megabytes};
+use kt_perf::result::TestResult;
+use kt_perf::setup::Setup;
 use kt_perf::share_reader::Reader;
 use kt_perf::stats::java_fixed;
 
-use super::reading::{Reading, conclude, warn_of_timeout};
-use super::{OnSignal, Process, find_setup, kafka_text, stop_at};
+use super::host::Live;
+use super::reading::Reading;
+use super::{OnSignal, extra_output, kafka_text, prints_kafkas_lines};
 use crate::cluster::{Access, Choice, log_invalid_topic};
-use crate::process::shutdown::ShutdownSignal;
 use crate::{CliError, CliResult, Ui};
 
 pub(crate) const DEFAULT_GROUP: &str = "perf-share-consumer";
@@ -41,44 +44,43 @@ pub(crate) fn print_header(ui: &mut Ui) -> CliResult {
 
 pub(crate) async fn run(ui: &mut Ui, cluster: Choice, request: ShareConsumerTest) -> CliResult {
     let target = cluster.open(ui, Access::Change)?;
-    let mut props = request.reading.properties(&target, "fetch.max.bytes");
-    props.set("group.id", request.group);
+    let mut props = request.reading.properties(&target, Library::Native, "fetch.max.bytes");
+    props.set("group.id", &request.group);
     props.set_default("client.id", "perf-share-consumer-client");
     check_names(ui, &props, &request.topic)?;
 
-    let Reading {
-        test,
-        clients,
-        prints_metrics,
-        report,
-        ..
-    } = request.reading;
-    let topics = [request.topic];
-    let mut setup = find_setup(ui, report.as_deref(), &props, &topics).await;
-    setup.set_option("num-records", test.records);
+    let run_once = async |ui: &mut Ui| read(ui, &props, &request).await;
+    request.reading.judging.run(ui, run_once).await
+}
 
-    let is_wanted = test.records != Some(0);
+async fn read(ui: &mut Ui, props: &Properties, request: &ShareConsumerTest) -> CliResult<TestResult> {
+    let reading = &request.reading;
+    let topics = [request.topic.clone()];
+    let mut setup = Setup::find(reading.judging.needs_setup(ui), Library::Native, props, &topics).await;
+    setup.set_option("num-records", reading.test.records);
+
+    let live = Live::start(ui, reading.prints_lines(ui));
     let job = Job {
         tool: "share-consumer",
-        test,
-        props: &props,
-        clients,
-        host: Process::of(ui),
+        test: reading.test.clone(),
+        props,
+        clients: reading.clients,
+        host: live.host.clone(),
     };
-    let stop = stop_at(match request.on_signal {
-        OnSignal::Exit => None,
-        OnSignal::PrintResult => Some(ShutdownSignal::listen()?),
-    });
-    let outcome = job
-        .run(ui.out(), stop, |props| Reader::join(props, topics.clone(), is_wanted))
-        .await?;
 
-    let client_ids = Vec::from_iter((0..clients).map(|index| client_id(&props, clients, index)));
+    let is_wanted = reading.test.records != Some(0);
+    let join = |props| Reader::join(props, topics.clone(), is_wanted);
+    let mut outcome = job.run(ui.out(), request.on_signal.stop(), join).await?;
+    outcome.result.setup = setup;
+    drop(live);
+
+    let client_ids = Vec::from_iter((0..reading.clients).map(|index| client_id(props, reading.clients, index)));
     if request.prints_each_consumer && kafka_text(ui) {
         print_each_consumer(ui, &outcome, &client_ids)?;
     }
-    warn_of_timeout(ui, &outcome)?;
-    if kafka_text(ui) {
+
+    reading.warn_of_timeout(ui, &outcome)?;
+    if prints_kafkas_lines(ui) {
         writeln!(
             ui.out(),
             "{}, {}",
@@ -86,11 +88,11 @@ pub(crate) async fn run(ui: &mut Ui, cluster: Choice, request: ShareConsumerTest
             figures(outcome.total(), outcome.elapsed)
         )?;
     }
-    if prints_metrics && kafka_text(ui) {
+    if reading.prints_metrics {
         print_metrics(ui, &outcome, &client_ids)?;
     }
 
-    conclude(ui, &outcome, &setup, report.as_deref())
+    Ok(outcome.result)
 }
 
 fn print_each_consumer(ui: &mut Ui, outcome: &Outcome<()>, client_ids: &[String]) -> CliResult {
@@ -108,8 +110,13 @@ fn print_each_consumer(ui: &mut Ui, outcome: &Outcome<()>, client_ids: &[String]
 fn print_metrics(ui: &mut Ui, outcome: &Outcome<()>, client_ids: &[String]) -> CliResult {
     for ((read, ()), client) in outcome.clients.iter().zip(client_ids) {
         let name = format!("consumer-share-fetch-manager-metrics:acknowledgements-send-total:{{client-id={client}}}");
-        writeln!(ui.out(), "\n{:width$}   Value", "Metric Name", width = name.len())?;
-        writeln!(ui.out(), "{name} : {}", java_fixed(float(read.records), 3))?;
+        writeln!(
+            extra_output(ui),
+            "\n{:width$}   Value",
+            "Metric Name",
+            width = name.len()
+        )?;
+        writeln!(extra_output(ui), "{name} : {}", java_fixed(float(read.records), 3))?;
     }
     Ok(())
 }

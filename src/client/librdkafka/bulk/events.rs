@@ -15,6 +15,7 @@ use rdkafka::types::RDKafkaRespErr;
 
 use super::buffer::Buffer;
 use super::{Client, label_of};
+use crate::error::ApiError;
 use crate::librdkafka::produce::to_api_error;
 use crate::librdkafka::statistics::{self, Statistics};
 use crate::producer::burst::{Reports, Run, extend_runs};
@@ -75,6 +76,10 @@ impl Listeners {
             RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR => self.reports.acknowledged(runs),
             RDKafkaRespErr::RD_KAFKA_RESP_ERR__PURGE_QUEUE if self.is_withdrawing.load(Ordering::Acquire) => {
                 self.reports.withdrawn(runs);
+            }
+            RDKafkaRespErr::RD_KAFKA_RESP_ERR__PURGE_QUEUE | RDKafkaRespErr::RD_KAFKA_RESP_ERR__PURGE_INFLIGHT => {
+                let error = ApiError::timeout("The record was given up before it was acknowledged.");
+                self.reports.failed(runs, &error);
             }
             _ => self
                 .reports

@@ -1,0 +1,235 @@
+//! Makes one workload of the options, the files and the defaults, in that order.
+
+use std::time::Duration;
+
+use kt_perf::library::Library;
+use kt_perf::payloads::Payload;
+use kt_perf::records::KeyChoice;
+use kt_perf::schedule::Stage;
+use kt_perf::workload::files::{Driver, WorkloadFile};
+use kt_perf::workload::{Backlog, Layout, MAX_CLIENTS, Pace, Values, Workload};
+
+use super::args::Args;
+use crate::args::units;
+use crate::commands::perf_test::DEFAULT_RECORD_BYTES;
+use crate::commands::perf_test::values::Speed;
+use crate::tools::perf_test::payload_file::{DEFAULT_DELIMITER, PayloadFile};
+use crate::{CliError, CliResult, Ui};
+
+const DEFAULT_PARTITIONS: usize = 6;
+const DEFAULT_RATE: f64 = 10_000.0;
+const DEFAULT_DURATION: Duration = Duration::from_secs(30);
+const DEFAULT_WARMUP: Duration = Duration::from_secs(5);
+/// Of a search.
+const FIRST_RATE: f64 = 1000.0;
+const STEP_DURATION: Duration = Duration::from_secs(10);
+const STEP_WARMUP: Duration = Duration::from_secs(2);
+const MAX_PARTITIONS: usize = 1_000_000;
+/// Brokers take no larger request by default.
+const MAX_RECORD_BYTES: usize = 100 << 20;
+
+pub(super) fn values(ui: &mut Ui, args: &Args, file: Option<&WorkloadFile>) -> CliResult<Values> {
+    if let Some(payload) = own_values(ui, args)? {
+        return Ok(Values {
+            payload,
+            are_kept: true,
+        });
+    }
+
+    let size = args.record_size.or(file.and_then(|file| file.message_size));
+    let size = size.unwrap_or(DEFAULT_RECORD_BYTES);
+    if size > MAX_RECORD_BYTES {
+        return Err(CliError::usage(format!(
+            "records of {size} bytes are larger than the limit of 100MiB"
+        )));
+    }
+
+    let payload = match file {
+        Some(file) => file
+            .payload(size, args.record_size.is_some())
+            .map_err(|e| CliError::failed(e.to_string()))?,
+        None => Payload::Random(size),
+    };
+    Ok(Values {
+        payload,
+        are_kept: false,
+    })
+}
+
+fn own_values(ui: &mut Ui, args: &Args) -> CliResult<Option<Payload>> {
+    #[cfg(feature = "schemas")]
+    if let Some(sample) = &args.sample {
+        return generate(sample).map(Some);
+    }
+
+    let Some(path) = &args.payload_file else {
+        return Ok(None);
+    };
+    let file = PayloadFile {
+        path,
+        delimiter: DEFAULT_DELIMITER,
+        reads_like_java: false,
+    };
+    file.read(ui).map(Some)
+}
+
+/// Generates the values before the test, so that the generator's speed does not limit it.
+#[cfg(feature = "schemas")]
+fn generate(sample: &str) -> CliResult<Payload> {
+    use kt_datagen::{Generator, Model, Options};
+
+    /// Enough that a batch has few values twice, which would make it compress too well.
+    const VALUES: usize = 20_000;
+    const MAX_BYTES: usize = 16 << 20;
+
+    let sample = Model::Sample(crate::commands::datagen::read_sample(sample)?);
+    let mut generator = Generator::new(Model::Text, sample, Options::default())?;
+
+    let mut values = Vec::new();
+    let mut bytes = 0;
+    while values.len() < VALUES && bytes < MAX_BYTES {
+        let value = generator.make()?.value.unwrap_or_default();
+        bytes += value.len();
+        values.push(value.to_vec());
+    }
+    Ok(Payload::Chosen(values))
+}
+
+pub(super) fn build(args: &Args, file: Option<&WorkloadFile>, driver: &Driver, values: &Values) -> CliResult<Workload> {
+    let layout = layout(args, file.unwrap_or(&WorkloadFile::default()), driver)?;
+    let pace = pace(args, file, values.payload.mean_bytes().unwrap_or_default())?;
+    let is_search = matches!(pace, Pace::Search { .. });
+
+    let default_warmup = match file {
+        _ if is_search => STEP_WARMUP,
+        Some(file) => file.warmup(),
+        None => DEFAULT_WARMUP,
+    };
+
+    let mut backlog = file.map_or(
+        Backlog {
+            bytes: 0,
+            drain_ratio: 1.0,
+        },
+        WorkloadFile::backlog,
+    );
+    backlog.bytes = args.backlog.unwrap_or(backlog.bytes);
+    if backlog.bytes > 0 && (is_search || !args.stage.is_empty() || layout.groups == 0) {
+        return Err(CliError::usage(
+            "a backlog needs consumer groups and one fixed rate; --backlog 0 turns it off",
+        ));
+    }
+
+    let headers = args
+        .header
+        .iter()
+        .map(|(name, value)| (name.clone(), value.clone().into_bytes()));
+    Ok(Workload {
+        name: file.and_then(|file| file.name.clone()),
+        driver: driver.name.clone(),
+        layout,
+        keys: args
+            .keys
+            .choice()?
+            .or(file.map(WorkloadFile::keys))
+            .unwrap_or(KeyChoice::None),
+        headers: headers.collect(),
+        pace,
+        warmup: args.warmup.unwrap_or(default_warmup),
+        backlog: (backlog.bytes > 0).then_some(backlog),
+        library: args.library.map_or(Library::Native, Library::from),
+    })
+}
+
+fn layout(args: &Args, file: &WorkloadFile, driver: &Driver) -> CliResult<Layout> {
+    let mut topic_configs = driver.topic.clone();
+    for (key, value) in &args.topic_config {
+        topic_configs.set(key, units::expand(key, value));
+    }
+
+    let mut layout = Layout {
+        prefix: args.prefix.clone(),
+        topics: args.topics.or(file.topics).unwrap_or(1),
+        partitions: args
+            .partitions
+            .or(file.partitions_per_topic)
+            .unwrap_or(DEFAULT_PARTITIONS),
+        replication_factor: args.replication_factor.or(driver.replication_factor),
+        topic_configs,
+        producers: args.producers.or(file.producers_per_topic).unwrap_or(1),
+        groups: args.groups.or(file.subscriptions_per_topic).unwrap_or(1),
+        consumers: args.consumers.or(file.consumer_per_subscription).unwrap_or(1),
+    };
+
+    if layout.consumers == 0 {
+        layout.groups = 0;
+    }
+    if layout.groups == 0 && args.consumers.is_some() {
+        return Err(CliError::usage("--consumers needs at least one group"));
+    }
+
+    for (count, noun, limit) in [
+        (layout.all_producers(), "producers", MAX_CLIENTS),
+        (layout.all_consumers(), "consumers", MAX_CLIENTS),
+        (
+            layout.topics.saturating_mul(layout.partitions),
+            "partitions",
+            MAX_PARTITIONS,
+        ),
+    ] {
+        if count > limit {
+            return Err(CliError::usage(format!(
+                "the workload has {count} {noun} in all, and kt runs at most {limit}; lower --topics or --{noun}, or \
+                 spread it over the workers of OpenMessaging Benchmark"
+            )));
+        }
+    }
+    Ok(layout)
+}
+
+fn pace(args: &Args, file: Option<&WorkloadFile>, record_bytes: f64) -> CliResult<Pace> {
+    if !args.stage.is_empty() {
+        let stages = args.stage.iter().map(|stage| Stage {
+            from: stage.from.records_per_second(record_bytes),
+            to: stage.to.records_per_second(record_bytes),
+            duration: stage.duration,
+        });
+        return Ok(Pace::Stages(stages.collect()));
+    }
+
+    let rate_of_file = file.and_then(|file| file.producer_rate);
+    let given_rate = match args.rate {
+        Some(Speed::Limited(rate)) => Some(rate.records_per_second(record_bytes)),
+        Some(Speed::Unlimited) if args.find_max => {
+            return Err(CliError::usage(
+                "with --find-max, --rate is the first rate to try, and cannot be max",
+            ));
+        }
+        Some(Speed::Unlimited) | None => None,
+    };
+
+    if args.find_max || (args.rate.is_none() && rate_of_file == Some(0.0)) {
+        return Ok(Pace::Search {
+            first_rate: given_rate.unwrap_or(FIRST_RATE),
+            duration: args.duration.unwrap_or(STEP_DURATION),
+        });
+    }
+
+    let duration = args
+        .duration
+        .or(file.and_then(WorkloadFile::duration))
+        .unwrap_or(DEFAULT_DURATION);
+    if duration.is_zero() {
+        return Err(CliError::usage(
+            "the workload's testDurationMinutes is 0; set --duration",
+        ));
+    }
+
+    Ok(match args.rate {
+        Some(Speed::Unlimited) => Pace::Unlimited(duration),
+        _ => Pace::Stages(vec![Stage::steady(
+            given_rate.or(rate_of_file).unwrap_or(DEFAULT_RATE),
+            duration,
+        )]),
+    })
+}

@@ -1,0 +1,71 @@
+//! What a test's threads know of the process, since they cannot share its [`Ui`].
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kt_client::backlog::Backlog;
+use kt_perf::Host;
+
+use crate::Ui;
+use crate::process::{shutdown, system};
+use crate::ui::error;
+use crate::ui::progress::{self, Progress, Work};
+
+#[derive(Debug)]
+struct Process {
+    has_plain_words: bool,
+    status_line: Arc<Progress>,
+}
+
+impl Host for Process {
+    fn tell(&self, line: &str) {
+        match self.has_plain_words {
+            true => progress::tell(&error::plain(line)),
+            false => progress::tell(line),
+        }
+    }
+
+    fn show(&self, status: String) {
+        self.status_line.describe(0, 0, status);
+    }
+
+    fn cpu_time(&self) -> Option<Duration> {
+        system::cpu_time()
+    }
+
+    fn report_progress(&self, progress: Box<dyn Fn() -> String + Send>) {
+        shutdown::report_progress(progress);
+    }
+
+    fn watch_backlog(&self, backlog: Backlog) {
+        shutdown::watch_backlog(backlog);
+    }
+}
+
+/// A host for one run. Dropping this removes its status line from the terminal, although threads may keep the host.
+pub(super) struct Live {
+    pub host: Arc<dyn Host>,
+    status_line: Arc<Progress>,
+}
+
+impl Live {
+    /// A test that `prints_lines` to the terminal while it runs has no status line, which would garble them.
+    pub fn start(ui: &Ui, prints_lines: bool) -> Self {
+        let status_line = Arc::new(ui.progress_if(!prints_lines, Work::Waiting("connecting")));
+        let process = Process {
+            has_plain_words: ui.worded(false, true),
+            status_line: status_line.clone(),
+        };
+
+        Self {
+            host: Arc::new(process),
+            status_line,
+        }
+    }
+}
+
+impl Drop for Live {
+    fn drop(&mut self) {
+        self.status_line.hide();
+    }
+}

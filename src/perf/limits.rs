@@ -1,0 +1,222 @@
+//! What has kept a test from going faster. A number means little without it.
+
+use std::fmt;
+use std::time::Duration;
+
+use kt_client::producer::statistics::Obstacles;
+use serde::{Deserialize, Serialize};
+
+use crate::display;
+use crate::summary::Summary;
+
+/// A rate counts as reached with this share of it.
+const SHARE_OF_TARGET: f64 = 0.95;
+/// The records of this much time may be missing besides those in flight, because of lingering and timers.
+const SLACK: Duration = Duration::from_millis(250);
+/// A buffer that is full for less of the time has not limited anything.
+const FULL_SHARE: f64 = 0.05;
+const BUSY_SHARE: f64 = 0.9;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Limit {
+    /// In records per second.
+    MissedRate {
+        target: f64,
+        achieved: f64,
+    },
+    /// A quota.
+    Throttled {
+        throttle_ms: u64,
+    },
+    ConsumersThrottled {
+        throttle_ms: u64,
+    },
+    Retries {
+        records: u64,
+    },
+    /// The share of the time in which producers have waited.
+    FullBuffer {
+        percent: u8,
+    },
+    /// The share of the time in which a producer's thread, or all cores, were busy.
+    Cpu {
+        percent: u8,
+    },
+    /// The records that were left in the buffers when the test was over.
+    Unsent {
+        records: u64,
+    },
+    ConsumersBehind {
+        records: u64,
+    },
+}
+
+impl fmt::Display for Limit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::MissedRate { target, achieved } => write!(
+                f,
+                "the rate was not reached: {} of {} records/s",
+                display::rate(achieved),
+                display::rate(target)
+            ),
+            Self::Throttled { .. } => f.write_str("the brokers throttled the producers, which exceeded a quota"),
+            Self::ConsumersThrottled { .. } => {
+                f.write_str("the brokers throttled the consumers, which exceeded a quota")
+            }
+            Self::Retries { records } => write!(f, "{} were retried", display::records(records)),
+            Self::FullBuffer { percent } => write!(
+                f,
+                "the producer's buffer was full {percent} % of the time: the brokers, the network or the client's \
+                 settings allowed no more"
+            ),
+            Self::Cpu { percent } => write!(
+                f,
+                "kt itself was busy {percent} % of the time, so the cluster may take more from more clients or machines"
+            ),
+            Self::Unsent { records } => write!(
+                f,
+                "{} were still in the buffer at the end, and were not sent",
+                display::records(records)
+            ),
+            Self::ConsumersBehind { records } => {
+                write!(f, "the consumers fell behind by {}", display::records(records))
+            }
+        }
+    }
+}
+
+impl Limit {
+    pub(crate) fn missed_rate(target: Option<f64>, summary: &Summary) -> Option<Self> {
+        let target = target?;
+        let in_flight_ms = summary.latency.as_ref()?.min_ms;
+
+        let seconds = (summary.duration_ms as f64 - in_flight_ms) / 1000.0 - SLACK.as_secs_f64();
+        let expected = (target * seconds * SHARE_OF_TARGET).floor();
+
+        ((summary.records as f64) < expected).then_some(Self::MissedRate {
+            target,
+            achieved: summary.records_per_sec,
+        })
+    }
+
+    /// Whether it only explains the result of a test that was to go as fast as it could.
+    pub fn is_expected_at_full_speed(&self) -> bool {
+        matches!(self, Self::FullBuffer { .. } | Self::Cpu { .. } | Self::Unsent { .. })
+    }
+}
+
+/// How hard the producers of a load had it.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Strain {
+    elapsed: Duration,
+    /// Of the whole process.
+    pub cpu_time: Option<Duration>,
+    /// Shares of the time, for the producer with the highest.
+    full_share: f64,
+    busy_share: f64,
+    retried_records: u64,
+    throttle_ms: f64,
+}
+
+impl Strain {
+    /// The shares of a shorter test say nothing.
+    pub const MIN_TIME: Duration = Duration::from_secs(1);
+
+    pub fn new(elapsed: Duration, cpu_time: Option<Duration>) -> Self {
+        Self {
+            elapsed,
+            cpu_time,
+            ..Self::default()
+        }
+    }
+
+    pub fn add_producer(&mut self, sending: Duration, idle: Duration, before: &Obstacles, after: &Obstacles) {
+        let buffer_wait = after.buffer_wait - before.buffer_wait;
+        let busy = sending.saturating_sub(idle + buffer_wait);
+
+        self.full_share = self.full_share.max(buffer_wait.div_duration_f64(self.elapsed));
+        self.busy_share = self.busy_share.max(busy.div_duration_f64(self.elapsed));
+        self.retried_records += after.retried_records - before.retried_records;
+        self.throttle_ms += after.throttle_ms - before.throttle_ms;
+    }
+
+    pub fn limits(&self) -> Vec<Limit> {
+        let mut limits = Vec::new();
+
+        if self.throttle_ms > 0.0 {
+            let throttle_ms = self.throttle_ms as u64;
+            limits.push(Limit::Throttled { throttle_ms });
+        }
+        if self.retried_records > 0 {
+            let records = self.retried_records;
+            limits.push(Limit::Retries { records });
+        }
+        if self.elapsed < Self::MIN_TIME {
+            return limits;
+        }
+
+        if self.full_share >= FULL_SHARE {
+            let percent = percent(self.full_share);
+            limits.push(Limit::FullBuffer { percent });
+        }
+
+        let cores = std::thread::available_parallelism().map_or(1, usize::from) as f64;
+        let share_of_cores = self.cpu_time.unwrap_or_default().div_duration_f64(self.elapsed) / cores;
+        let busy_share = self.busy_share.max(share_of_cores);
+        if busy_share >= BUSY_SHARE {
+            let percent = percent(busy_share);
+            limits.push(Limit::Cpu { percent });
+        }
+
+        limits
+    }
+}
+
+fn percent(share: f64) -> u8 {
+    (share.min(1.0) * 100.0).round() as u8
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::recorder::Recorder;
+
+    fn is_missed(target: f64, records: u64, duration_ms: u64, round_trip_ms: u64) -> bool {
+        let mut recorder = Recorder::new("producer");
+        recorder.add_latency(round_trip_ms * 1000, 1);
+        let summary = Summary {
+            records,
+            duration_ms,
+            ..recorder.finish(1, 0)
+        };
+
+        Limit::missed_rate(Some(target), &summary).is_some()
+    }
+
+    #[test]
+    fn records_in_flight_are_no_missed_rate() {
+        assert!(!is_missed(1000.0, 1000, 1600, 500));
+        assert!(!is_missed(0.5, 2, 5000, 1));
+        assert!(is_missed(1000.0, 2000, 10_000, 2));
+        assert!(is_missed(1000.0, 54_000, 60_000, 2));
+    }
+
+    fn limits(idle_ms: u64, buffer_wait_ms: u64) -> Vec<Limit> {
+        let second = Duration::from_secs(1);
+        let mut after = Obstacles::default();
+        after.buffer_wait = Duration::from_millis(buffer_wait_ms);
+
+        let mut strain = Strain::new(second, None);
+        strain.add_producer(second, Duration::from_millis(idle_ms), &Obstacles::default(), &after);
+        strain.limits()
+    }
+
+    #[test]
+    fn time_is_spent_waiting_for_the_schedule_the_buffer_or_the_cpu() {
+        assert_eq!(limits(800, 10), []);
+        assert_eq!(limits(0, 700), [Limit::FullBuffer { percent: 70 }]);
+        assert_eq!(limits(20, 10), [Limit::Cpu { percent: 97 }]);
+    }
+}
