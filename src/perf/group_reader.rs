@@ -90,7 +90,7 @@ impl Reader {
         };
 
         Ok(Self {
-            member: Member::join(group.library, settings, &group.topics)?,
+            member: Member::subscribe(group.library, settings, &group.topics)?,
             history: History {
                 fetches: Fetches::default(),
                 joining: Instant::now(),

@@ -141,7 +141,7 @@ fn not_constructed(cause: ApiError) -> Error {
 
 impl Member {
     /// Begins to join the group in the settings' properties.
-    pub fn join(library: Library, settings: Settings, topics: &[String]) -> Result<Self> {
+    pub fn subscribe(library: Library, settings: Settings, topics: &[String]) -> Result<Self> {
         let joined = match library {
             Library::Native => Self::join_natively(settings, topics),
             Library::Librdkafka => Self::join_with_librdkafka(&settings.connect.props, topics),

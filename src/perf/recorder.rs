@@ -253,10 +253,12 @@ mod tests {
         assert_eq!((summary.records, summary.bytes, summary.failed), (1000, 10_000, 2));
         assert_eq!(summary.windows.iter().map(|w| w.records).sum::<u64>(), 1000);
         let latency = summary.latency.expect("latencies");
+
+        // As in Kafka, the median of 1,000 is the one after the first 500.
         for (reported, real) in [
-            (latency.p50_ms, 500.0),
-            (latency.p99_ms, 990.0),
-            (latency.p999_ms, 999.0),
+            (latency.p50_ms, 501.0),
+            (latency.p99_ms, 991.0),
+            (latency.p999_ms, 1000.0),
             (latency.max_ms, 1000.0),
         ] {
             assert!((reported - real).abs() / real < 0.002, "{reported} for {real}");

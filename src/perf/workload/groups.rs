@@ -98,7 +98,7 @@ impl Groups {
 
             for _ in 0..layout.consumers {
                 let props = library::of_client(&props, layout.all_consumers(), self.members.len());
-                let member = Member::join(test.workload.library, Settings::new(&props), topics)?;
+                let member = Member::subscribe(test.workload.library, Settings::new(&props), topics)?;
                 let auditor = Auditor {
                     shared: self.shared.clone(),
                     group: group_index,

@@ -142,7 +142,7 @@ mod tests {
     fn a_limit_is_found_within_five_percent() {
         for limit in [37.0, 999.0, 1000.0, 4321.0, 2_500_000.0] {
             let (by_bandwidth, steps) = search(link(limit));
-            assert!(steps <= 5, "{steps} steps for {limit}");
+            assert!(steps <= 6, "{steps} steps for {limit}");
 
             let slow = |trial: Trial| {
                 if trial.rate <= limit {

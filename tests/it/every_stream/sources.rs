@@ -26,7 +26,7 @@ const DETOURS: [&str; 6] = [
 ];
 
 /// Those that no numbered records can pass through, and why.
-const WITHOUT_A_ROW: [(&str, &str); 13] = [
+const WITHOUT_A_ROW: [(&str, &str); 14] = [
     (
         "chaos/client.rs",
         "it writes only to clusters of its own; see cli::chaos",
@@ -50,7 +50,11 @@ const WITHOUT_A_ROW: [(&str, &str); 13] = [
         "it ends with the letters of its plan; see pipeline::dead_letters",
     ),
     ("perf/round_trip.rs", "it reads only what it has just written"),
-    ("perf/group_reader.rs", "it prints no records"),
+    ("perf/member.rs", "it prints no records"),
+    (
+        "perf/workload/resources.rs",
+        "it writes only markers, to topics of its own; see cli::perf_workloads",
+    ),
     (
         "ops/lag/commits.rs",
         "it reads __consumer_offsets, which only brokers write",

@@ -13,16 +13,14 @@ use crate::ui::progress::{self, Progress, Work};
 
 #[derive(Debug)]
 struct Process {
-    has_plain_words: bool,
+    /// Words a line as Kafka's script would, or as `kt` does.
+    reword: fn(&str) -> String,
     status_line: Arc<Progress>,
 }
 
 impl Host for Process {
     fn tell(&self, line: &str) {
-        match self.has_plain_words {
-            true => progress::tell(&error::plain(line)),
-            false => progress::tell(line),
-        }
+        progress::tell(&(self.reword)(line));
     }
 
     fn show(&self, status: String) {
@@ -53,7 +51,7 @@ impl Live {
     pub fn start(ui: &Ui, prints_lines: bool) -> Self {
         let status_line = Arc::new(ui.progress_if(!prints_lines, Work::Waiting("connecting")));
         let process = Process {
-            has_plain_words: ui.worded(false, true),
+            reword: ui.worded::<fn(&str) -> String>(str::to_owned, error::plain),
             status_line: status_line.clone(),
         };
 

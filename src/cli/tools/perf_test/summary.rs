@@ -122,7 +122,7 @@ pub static RESULT: Shape = Shape {
 };
 
 static WORKLOAD_RESULT: Shape = Shape {
-    action: "-o csv",
+    action: "run -o csv",
     columns: &[
         table::text("figure", "what was measured, as in perf-test compare"),
         table::number("value", "its value"),
