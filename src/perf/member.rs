@@ -195,7 +195,11 @@ impl Member {
 
         let closing = tokio::task::spawn_blocking(move || match self {
             Self::Native(follower) => drop(follower.close()),
-            Self::Librdkafka { consumer, .. } => drop(consumer),
+            Self::Librdkafka { consumer, .. } => {
+                // rust-rdkafka polls while it closes a consumer. A message that it got then would be committed unread.
+                let _ = consumer.set_paused(true);
+                drop(consumer);
+            }
         });
 
         // As in Java, a commit that fails or takes too long on close is no error.

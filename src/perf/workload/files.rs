@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::str::FromStr;
 use std::time::Duration;
 
 use kt_client::props::Properties;
 use kt_formats::text;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
-use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::{Deserialize, Deserializer};
 
 use super::Backlog;
 use crate::payloads::Payload;
@@ -131,6 +132,23 @@ fn parse_yaml<T: DeserializeOwned>(yaml: &str) -> Result<T, Problem> {
     parsed.map_err(|e| Problem::Yaml(e.render_with_formatter(&serde_saphyr::UserMessageFormatter)))
 }
 
+/// Reads a number or a boolean. As in the benchmark, it may be in quotes, which templates often add.
+fn scalar<'de, D: Deserializer<'de>, T: FromStr>(deserializer: D) -> Result<Option<T>, D::Error> {
+    let Some(text) = Option::<String>::deserialize(deserializer)? else {
+        return Ok(None);
+    };
+
+    // YAML 1.1, which the benchmark reads, has underscores in numbers and more words for booleans.
+    let plain = match text.to_lowercase().as_str() {
+        "yes" | "on" => "true".to_owned(),
+        "no" | "off" => "false".to_owned(),
+        other => other.replace('_', ""),
+    };
+
+    let invalid = || serde::de::Error::custom(format!("'{text}' is not a valid value"));
+    plain.parse().map(Some).map_err(|_| invalid())
+}
+
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 enum KeyDistributor {
@@ -146,23 +164,37 @@ pub struct WorkloadFile {
     #[serde(skip)]
     path: PathBuf,
     pub name: Option<String>,
+    #[serde(deserialize_with = "scalar")]
     pub topics: Option<usize>,
+    #[serde(deserialize_with = "scalar")]
     pub partitions_per_topic: Option<usize>,
+    #[serde(deserialize_with = "scalar")]
     pub producers_per_topic: Option<usize>,
+    #[serde(deserialize_with = "scalar")]
     pub subscriptions_per_topic: Option<usize>,
+    #[serde(deserialize_with = "scalar")]
     pub consumer_per_subscription: Option<usize>,
+    #[serde(deserialize_with = "scalar")]
     pub message_size: Option<usize>,
     /// Records per second in all. 0 asks for a search.
+    #[serde(deserialize_with = "scalar")]
     pub producer_rate: Option<f64>,
+    #[serde(deserialize_with = "scalar")]
     test_duration_minutes: Option<f64>,
+    #[serde(deserialize_with = "scalar")]
     warmup_duration_minutes: Option<f64>,
     payload_file: Option<String>,
-    use_randomized_payloads: bool,
+    #[serde(deserialize_with = "scalar")]
+    use_randomized_payloads: Option<bool>,
+    #[serde(deserialize_with = "scalar")]
     randomized_payload_pool_size: Option<usize>,
-    random_bytes_ratio: f64,
+    #[serde(deserialize_with = "scalar")]
+    random_bytes_ratio: Option<f64>,
     key_distributor: Option<KeyDistributor>,
     #[serde(rename = "consumerBacklogSizeGB")]
-    consumer_backlog_size_gb: f64,
+    #[serde(deserialize_with = "scalar")]
+    consumer_backlog_size_gb: Option<f64>,
+    #[serde(deserialize_with = "scalar")]
     backlog_drain_ratio: Option<f64>,
 }
 
@@ -192,8 +224,8 @@ impl WorkloadFile {
             ("producerRate", self.producer_rate, AMOUNT),
             ("testDurationMinutes", self.test_duration_minutes, MINUTES),
             ("warmupDurationMinutes", self.warmup_duration_minutes, MINUTES),
-            ("randomBytesRatio", Some(self.random_bytes_ratio), SHARE),
-            ("consumerBacklogSizeGB", Some(self.consumer_backlog_size_gb), AMOUNT),
+            ("randomBytesRatio", self.random_bytes_ratio, SHARE),
+            ("consumerBacklogSizeGB", self.consumer_backlog_size_gb, AMOUNT),
             ("backlogDrainRatio", self.backlog_drain_ratio, SHARE),
         ];
         for (key, value, (range, lowest, highest)) in values {
@@ -223,7 +255,7 @@ impl WorkloadFile {
     /// Its size is 0 if the file asks for none.
     pub fn backlog(&self) -> Backlog {
         Backlog {
-            bytes: (self.consumer_backlog_size_gb * f64::from(1 << 30)) as u64,
+            bytes: (self.consumer_backlog_size_gb.unwrap_or(0.0) * f64::from(1 << 30)) as u64,
             drain_ratio: self.backlog_drain_ratio.unwrap_or(1.0),
         }
     }
@@ -234,7 +266,7 @@ impl WorkloadFile {
     /// That file cannot be read, or has another size than `messageSize`.
     pub fn payload(&self, size: usize, is_size_overridden: bool) -> Result<Payload, FileError> {
         match &self.payload_file {
-            _ if self.use_randomized_payloads => Ok(Payload::Chosen(self.randomized_pool(size))),
+            _ if self.use_randomized_payloads == Some(true) => Ok(Payload::Chosen(self.randomized_pool(size))),
             Some(name) if !is_size_overridden => {
                 let value = self.read_payload(name).map_err(|e| e.in_file(&self.path))?;
                 Ok(Payload::Chosen(vec![value]))
@@ -247,7 +279,7 @@ impl WorkloadFile {
     fn randomized_pool(&self, size: usize) -> Vec<Vec<u8>> {
         let wanted = self.randomized_payload_pool_size.unwrap_or(DEFAULT_POOL_SIZE);
         let count = wanted.min(MAX_POOL_BYTES / size.max(64)).max(1);
-        let random_bytes = (size as f64 * self.random_bytes_ratio) as usize;
+        let random_bytes = (size as f64 * self.random_bytes_ratio.unwrap_or(0.0)) as usize;
 
         let mut random = SmallRng::seed_from_u64(0);
         let mut pool = vec![vec![0; size]; count];
@@ -286,6 +318,7 @@ fn minutes(count: f64) -> Duration {
 struct RawDriver {
     name: Option<String>,
     driver_class: Option<String>,
+    #[serde(deserialize_with = "scalar")]
     replication_factor: Option<i16>,
     topic_config: Option<String>,
     common_config: Option<String>,
@@ -354,4 +387,25 @@ fn properties(key: &'static str, text: Option<String>) -> Result<Properties, Pro
         props.set("client.id", id.replace("{zone.id}", ""));
     }
     Ok(props)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_may_be_in_quotes() {
+        let file: WorkloadFile =
+            parse_yaml("topics: '2'\nproducerRate: 50_000\nuseRandomizedPayloads: \"True\"\nmessageSize:").unwrap();
+
+        assert_eq!(file.topics, Some(2));
+        assert_eq!(file.producer_rate, Some(50_000.0));
+        assert_eq!(file.use_randomized_payloads, Some(true));
+        assert_eq!(file.message_size, None);
+
+        let error = parse_yaml::<WorkloadFile>("name: x\ntopics: many")
+            .unwrap_err()
+            .to_string();
+        assert!(error.contains("'many'") && error.contains("line 2"), "{error}");
+    }
 }
