@@ -99,15 +99,15 @@ impl Topic {
 
 /// The properties of one of several clients, whose ids must differ.
 pub(crate) fn of_client(props: &Properties, clients: usize, index: usize) -> Properties {
-    let mut own = props.clone();
+    let mut numbered = props.clone();
     if clients == 1 {
-        return own;
+        return numbered;
     }
 
     for key in ["client.id", "transactional.id", "group.instance.id"] {
         if let Some(id) = props.get(key) {
-            own.set(key, format!("{id}-{}", index + 1));
+            numbered.set(key, format!("{id}-{}", index + 1));
         }
     }
-    own
+    numbered
 }

@@ -151,7 +151,7 @@ impl Member {
     }
 
     fn join_natively(settings: Settings, topics: &[String]) -> Result<Self, ApiError> {
-        let topics = Vec::from_iter(topics.iter().cloned().map(Topics::Named));
+        let topics: Vec<_> = topics.iter().cloned().map(Topics::Named).collect();
         let follower = Follower::in_group(settings.with_policy(Policy::AsKafka), &topics, GroupSettings::default())?;
 
         Ok(Self::Native(Box::new(follower)))
@@ -228,9 +228,9 @@ async fn poll_follower(follower: &mut Follower, listener: &mut impl Listener) ->
         Event::Assigned(assignments) => {
             listener.assigned(Instant::now(), assignments.len());
 
-            for own in assignments {
-                if let Start::Offset(committed) = own.start {
-                    listener.reached(&own.partition, committed);
+            for assignment in assignments {
+                if let Start::Offset(committed) = assignment.start {
+                    listener.reached(&assignment.partition, committed);
                 }
             }
         }

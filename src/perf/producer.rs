@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
-use futures_util::future::try_join_all;
 use kt_client::producer::statistics::Statistics;
 use kt_client::props::Properties;
 use kt_client::samples::Samples;
@@ -20,7 +19,7 @@ use crate::meter::{Gauge, Meter, Sample};
 use crate::metrics::{self, Metrics, Sent};
 use crate::payloads::{Payload, Pool};
 use crate::recorder::{Recorder, float};
-use crate::records::{KeyChoice, Records, Shape};
+use crate::records::{KeyChoice, Shape};
 use crate::result::{EarlyEnd, TestResult};
 use crate::schedule::Schedule;
 use crate::stats::{STEADY_STATE, progress_line, total_line};
@@ -276,17 +275,10 @@ impl ProducerTest {
     async fn connect(&self, meter: &Arc<Meter<Measurements>>) -> Result<Vec<Generator>, ApiError> {
         let topic = self.options.library.find_topic(&self.props, &self.topic).await?;
 
-        let connecting = (0..self.options.clients).map(|index| {
-            let props = library::of_client(&self.props, self.options.clients, index);
-            topic.clone().connect(props, meter.clone())
-        });
-        let producers = try_join_all(connecting).await?;
+        let count = self.options.clients;
+        let clients = (0..count).map(|index| library::of_client(&self.props, count, index));
 
-        let generators = (0..).zip(producers).map(|(index, producer)| Generator {
-            producer,
-            records: Records::new(self.shape.clone(), index),
-        });
-        Ok(generators.collect())
+        Generator::connect_all(&topic, clients, &self.shape, meter.clone()).await
     }
 
     /// Shows the progress until all records have their outcomes. Returns whether the test was interrupted.

@@ -245,8 +245,8 @@ impl Progress {
 
 /// The id of one of several clients.
 pub fn client_id(props: &Properties, clients: usize, index: usize) -> String {
-    let own = library::of_client(props, clients, index);
-    own.get("client.id").unwrap_or_default().to_owned()
+    let numbered = library::of_client(props, clients, index);
+    numbered.get("client.id").unwrap_or_default().to_owned()
 }
 
 /// A test to run.

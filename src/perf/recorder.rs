@@ -29,24 +29,24 @@ pub(crate) struct Interval {
 impl Interval {
     /// Percentiles cannot be added. The median is averaged, and the others are those of the worse part.
     fn absorb(&mut self, next: Self) {
-        let own = &mut self.window;
+        let window = &mut self.window;
         let other = next.window;
 
-        if other.max_ms > own.max_ms {
+        if other.max_ms > window.max_ms {
             self.latency = next.latency;
         }
-        own.p50_ms = match own.p50_ms.zip(other.p50_ms) {
+        window.p50_ms = match window.p50_ms.zip(other.p50_ms) {
             Some((a, b)) => {
-                Some((a * float(own.records) + b * float(other.records)) / float(own.records + other.records))
+                Some((a * float(window.records) + b * float(other.records)) / float(window.records + other.records))
             }
-            None => own.p50_ms.or(other.p50_ms),
+            None => window.p50_ms.or(other.p50_ms),
         };
-        own.p99_ms = own.p99_ms.into_iter().chain(other.p99_ms).reduce(f64::max);
-        own.max_ms = own.max_ms.into_iter().chain(other.max_ms).reduce(f64::max);
+        window.p99_ms = window.p99_ms.into_iter().chain(other.p99_ms).reduce(f64::max);
+        window.max_ms = window.max_ms.into_iter().chain(other.max_ms).reduce(f64::max);
 
-        own.length_ms += other.length_ms;
-        own.records += other.records;
-        own.bytes += other.bytes;
+        window.length_ms += other.length_ms;
+        window.records += other.records;
+        window.bytes += other.bytes;
     }
 }
 

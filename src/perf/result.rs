@@ -250,12 +250,12 @@ impl TestResult {
 
     /// The values of a figure in all runs.
     pub fn samples(&self, figure: &Figure) -> Vec<f64> {
-        let of_runs = Vec::from_iter(
-            self.details
-                .runs
-                .iter()
-                .filter_map(|run| run.get(&figure.name).copied()),
-        );
+        let of_runs: Vec<_> = self
+            .details
+            .runs
+            .iter()
+            .filter_map(|run| run.get(&figure.name).copied())
+            .collect();
 
         if of_runs.is_empty() {
             vec![figure.value]

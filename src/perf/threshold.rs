@@ -294,7 +294,7 @@ fn unknown(reason: &str) -> (Truth, String) {
 
 /// Checks the user's thresholds. Unless they say otherwise, no record may fail or be lost.
 pub fn check_all(thresholds: &[Threshold], scope: Scope, runs: &[TestResult]) -> Vec<Check> {
-    let mut checks = Vec::from_iter(thresholds.iter().map(|threshold| threshold.check(runs)));
+    let mut checks: Vec<_> = thresholds.iter().map(|threshold| threshold.check(runs)).collect();
 
     for (text, metric, applies) in [
         (

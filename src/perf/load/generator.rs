@@ -5,11 +5,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use futures_util::future::try_join_all;
 use kt_client::ApiError;
-use kt_client::producer::burst::BurstProducer;
+use kt_client::producer::burst::{BurstProducer, Reports};
+use kt_client::props::Properties;
 
 use super::Load;
-use crate::records::Records;
+use crate::library::Topic;
+use crate::records::{Records, Shape};
 use crate::stamp::{Clock, Timing};
 
 /// The records of a burst share one due time and one send time, so a burst covers only this much of the schedule.
@@ -25,6 +28,25 @@ const MAX_SLEEP: Duration = Duration::from_millis(50);
 pub(crate) struct Generator {
     pub producer: Arc<dyn BurstProducer>,
     pub records: Records,
+}
+
+impl Generator {
+    /// Connects one producer for each set of properties, all at once.
+    pub async fn connect_all(
+        topic: &Topic,
+        clients: impl Iterator<Item = Properties>,
+        shape: &Shape,
+        reports: Arc<dyn Reports>,
+    ) -> Result<Vec<Self>, ApiError> {
+        let connecting = clients.map(|props| topic.clone().connect(props, reports.clone()));
+        let producers = try_join_all(connecting).await?;
+
+        let generators = (0..).zip(producers).map(|(index, producer)| Self {
+            producer,
+            records: Records::new(shape.clone(), index),
+        });
+        Ok(generators.collect())
+    }
 }
 
 /// What all generators of a load share.
@@ -128,8 +150,8 @@ impl<'a> Worker<'a> {
             (records as u64).saturating_add(1).min(load.records)
         });
 
-        let own = end.saturating_sub(self.next_number).div_ceil(self.task.generators);
-        own.clamp(1, self.burst_records)
+        let share = end.saturating_sub(self.next_number).div_ceil(self.task.generators);
+        share.clamp(1, self.burst_records)
     }
 
     fn send(&mut self, count: u64, timing: Timing) {

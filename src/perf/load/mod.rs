@@ -85,7 +85,7 @@ impl Load {
         started: Instant,
         host: &Arc<dyn Host>,
     ) -> Result<Running> {
-        let producers = Vec::from_iter(generators.iter().map(|generator| generator.producer.clone()));
+        let producers: Vec<_> = generators.iter().map(|generator| generator.producer.clone()).collect();
         let mut running = Running {
             gives_up_at: self
                 .duration

@@ -72,7 +72,7 @@ pub(super) fn draw(title: &str, axis: Axis, series: &[Series]) -> String {
     }
 
     let x_ticks = axis.ticks(points().map(|point| point.x).fold(0.0, f64::max));
-    let values = Vec::from_iter(points().map(|point| point.y));
+    let values: Vec<_> = points().map(|point| point.y).collect();
     let y_ticks = match axis {
         Axis::RecordsPerSecond => powers_of_ten(&values),
         Axis::Seconds | Axis::Percentile => round_values(values.into_iter().fold(0.0, f64::max)),

@@ -197,16 +197,19 @@ fn grid(class: &str, headings: &[String], rows: &[Vec<String>]) -> String {
 
 /// A column for each result.
 fn setups(results: &[(&str, &TestResult)]) -> String {
-    let columns = Vec::from_iter(results.iter().map(|(_, result)| {
-        let facts = result.setup.facts().map(|(name, value)| (name.to_owned(), value));
-        let latency_from = result
-            .summary
-            .latency_from
-            .clone()
-            .map(|from| ("latency from".to_owned(), from));
+    let columns: Vec<_> = results
+        .iter()
+        .map(|(_, result)| {
+            let facts = result.setup.facts().map(|(name, value)| (name.to_owned(), value));
+            let latency_from = result
+                .summary
+                .latency_from
+                .clone()
+                .map(|from| ("latency from".to_owned(), from));
 
-        Vec::from_iter(facts.chain(latency_from).chain(result.setup.settings.clone()))
-    }));
+            Vec::from_iter(facts.chain(latency_from).chain(result.setup.settings.clone()))
+        })
+        .collect();
 
     let mut seen = BTreeSet::new();
     let mut rows = Vec::new();

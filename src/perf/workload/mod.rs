@@ -224,7 +224,7 @@ impl WorkloadTest {
 
 impl Workload {
     /// What shapes the load, under the names of the options.
-    pub fn options(&self, record_bytes: f64) -> Vec<(&'static str, String)> {
+    fn options(&self, record_bytes: f64) -> Vec<(&'static str, String)> {
         let layout = &self.layout;
         let mut options = vec![
             ("topics", layout.topics.to_string()),

@@ -46,7 +46,7 @@ pub(super) struct Resources {
 impl Resources {
     pub fn new(admin: Admin, layout: &Layout) -> Self {
         let stem = format!("{}-{:012x}", layout.prefix, rand::random::<u64>() >> 16);
-        let topics = Vec::from_iter((0..layout.topics).map(|index| format!("{stem}-{index}")));
+        let topics: Vec<_> = (0..layout.topics).map(|index| format!("{stem}-{index}")).collect();
 
         let mut groups = Vec::new();
         for (topic, name) in topics.iter().enumerate() {
@@ -79,10 +79,13 @@ impl Resources {
             .topics
             .chunks((PARTITIONS_PER_REQUEST / self.layout.partitions).max(1))
         {
-            let topics = Vec::from_iter(names.iter().map(|name| NewTopic {
-                name: name.clone(),
-                ..template.clone()
-            }));
+            let topics: Vec<_> = names
+                .iter()
+                .map(|name| NewTopic {
+                    name: name.clone(),
+                    ..template.clone()
+                })
+                .collect();
 
             let mut first_error = None;
             for (name, result) in self.admin.create_topics(&topics, false).await {

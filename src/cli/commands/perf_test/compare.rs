@@ -142,7 +142,7 @@ fn compare(ui: &mut Ui, args: &Args, more: &[PathBuf], page: Option<&str>) -> Cl
 
     if let Some(file) = page {
         let all = std::iter::once(&baseline).chain(&others);
-        let named = Vec::from_iter(all.map(|saved| (saved.name.as_str(), &saved.result)));
+        let named: Vec<_> = all.map(|saved| (saved.name.as_str(), &saved.result)).collect();
         write_report(ui, file, &report::overlay(&named))?;
     }
 
@@ -177,14 +177,14 @@ fn check_alike(ui: &mut Ui, a: &Saved, b: &Saved, prefix: &str) -> CliResult {
 
     for (one, other) in [(a, b), (b, a)] {
         let name = &one.name;
-        let [own, others] = [one, other].map(|saved| &saved.result.setup);
+        let [setup, other_setup] = [one, other].map(|saved| &saved.result.setup);
 
-        if own.topic.is_none() && others.topic.is_some() {
+        if setup.topic.is_none() && other_setup.topic.is_some() {
             ui.print_err(&format!(
                 "warning: {name} does not name its cluster, topic and settings, so they may differ"
             ))?;
         }
-        if own.library.is_none() && others.library.is_some() {
+        if setup.library.is_none() && other_setup.library.is_some() {
             ui.print_err(&format!(
                 "warning: {name} is from an earlier release of kt, whose client settings differ: it ran librdkafka with \
                  Java's defaults, and its clock included the set-up"

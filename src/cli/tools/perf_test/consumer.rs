@@ -229,7 +229,7 @@ async fn list_offsets(
     partitions: &[TopicPartition],
     spec: OffsetSpec,
 ) -> CliResult<BTreeMap<TopicPartition, i64>> {
-    let requested = Vec::from_iter(partitions.iter().map(|partition| (partition.clone(), spec)));
+    let requested: Vec<_> = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
     let found = admin
         .list_offsets(&requested, FetchSettings::from_props(props).isolation)
         .await;

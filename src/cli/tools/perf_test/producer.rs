@@ -133,7 +133,7 @@ fn settings(plan: &Plan, options: &Options) -> Setup {
 
 fn print_outcome(ui: &mut Ui, outcome: &mut Outcome, conduct: &Conduct) -> CliResult {
     let summary = &outcome.result.summary;
-    let mut errors = Vec::from_iter(outcome.errors.iter().map(ToString::to_string));
+    let mut errors: Vec<_> = outcome.errors.iter().map(ToString::to_string).collect();
 
     // Kafka's tool prints an error for every record. Under `kt`, the verdict has their number.
     if ui.takes_notes() {

@@ -74,7 +74,9 @@ async fn read(ui: &mut Ui, props: &Properties, request: &ShareConsumerTest) -> C
     outcome.result.setup = setup;
     drop(live);
 
-    let client_ids = Vec::from_iter((0..reading.clients).map(|index| client_id(props, reading.clients, index)));
+    let client_ids: Vec<_> = (0..reading.clients)
+        .map(|index| client_id(props, reading.clients, index))
+        .collect();
     if request.prints_each_consumer && kafka_text(ui) {
         print_each_consumer(ui, &outcome, &client_ids)?;
     }

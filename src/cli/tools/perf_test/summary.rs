@@ -204,7 +204,11 @@ fn sheet(result: &TestResult) -> Sheet {
         row.push(summary.figure(name).map_or(Value::Null, |x| json!(x)));
     }
 
-    let settings = Vec::from_iter(setup.settings.iter().map(|(key, value)| format!("{key}={value}")));
+    let settings: Vec<_> = setup
+        .settings
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
     row.extend([
         json!(setup.cluster_id),
         json!(setup.topic),

@@ -15,7 +15,6 @@ use super::{Outcome, Pace, WorkloadTest};
 use crate::limits::Limit;
 use crate::load::{self, Generator, Running, TICK};
 use crate::meter::Meter;
-use crate::records::Records;
 use crate::result::{Delivery, EarlyEnd};
 use crate::{Error, Host, Result, Stop, display, library};
 
@@ -179,19 +178,12 @@ impl<'a> Session<'a> {
         props.set_default("client.id", "perf-producer-client");
         let topic = workload.library.find_topic(&props, name).await?;
 
-        let connecting = (0..workload.layout.producers).map(|index| {
+        let clients = (0..workload.layout.producers).map(|index| {
             let number = topic_index * workload.layout.producers + index;
-            let props = library::of_client(&props, workload.layout.all_producers(), number);
-            topic.clone().connect(props, self.meter.clone())
+            library::of_client(&props, workload.layout.all_producers(), number)
         });
 
-        let generators = (0..)
-            .zip(try_join_all(connecting).await?)
-            .map(|(index, producer)| Generator {
-                producer,
-                records: Records::new(self.test.shape.clone(), index),
-            });
-        Ok(generators.collect())
+        Ok(Generator::connect_all(&topic, clients, &self.test.shape, self.meter.clone()).await?)
     }
 
     /// The acknowledged records that groups have not read, each once for each group.
