@@ -97,7 +97,7 @@ pub struct Consumption {
 pub struct Delivery {
     /// How many records the groups should have read.
     pub expected: u64,
-    /// `None` if a group has not read to the end.
+    /// `None` if a group has not read to the end, or if compaction may have removed what it has missed.
     pub lost: Option<u64>,
     /// Written more than once.
     pub duplicated: u64,

@@ -253,7 +253,9 @@ impl Threshold {
 
         let (holds, found) = match value {
             Some(value) => (Truth::known(self.is_met_by(value)), self.show(value)),
-            None if self.metric == Metric::Lost => unknown("not known, because a group has not read to the end"),
+            None if self.metric == Metric::Lost => {
+                unknown("not known, because a group has not read to the end, or the topics are compacted")
+            }
             None => unknown("not measured"),
         };
 

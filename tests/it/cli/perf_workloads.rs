@@ -110,6 +110,24 @@ fn records_that_are_deleted_before_they_are_read_are_lost() {
 }
 
 #[test]
+fn records_that_are_missing_from_a_compacted_topic_are_not_called_lost() {
+    let (user, _broker) = User::with_broker("");
+    let compacted = "--topic-config cleanup.policy=compact,delete --key-distribution uniform:10";
+    let mut test = user.start(&format!(
+        "kt perf-test run --warmup 0 --duration 200ms --rate 100 --partitions 1 --backlog 80kB {compacted}"
+    ));
+
+    // A purge stands in for the cleaner, because it happens when the test asks for it.
+    let topic = await_load(&user);
+    user.succeed("kt broker-ctl hold request Fetch; kt broker-ctl wait held Fetch");
+    user.succeed(&format!("kt topics purge {topic} --yes; kt broker-ctl release"));
+
+    let (code, output) = test.finish();
+    assert!(code == 1 && output.contains("UNKNOWN lost=0"), "{code} {output}");
+    assert!(output.contains("compaction may have removed"), "{output}");
+}
+
+#[test]
 fn a_test_runs_through_a_rolling_restart_and_cleans_up_after_ctrl_c() {
     let (user, _broker) = User::with_broker("--nodes 3");
     let mut test =

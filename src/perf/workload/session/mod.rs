@@ -138,6 +138,11 @@ impl<'a> Session<'a> {
         self.test.workload.layout.groups > 0
     }
 
+    fn has_compacted_topics(&self) -> bool {
+        let policy = self.test.workload.layout.topic_configs.get("cleanup.policy");
+        policy.is_some_and(|policy| policy.contains("compact"))
+    }
+
     /// Gets all clients ready, so that none of this is measured.
     async fn prepare(&mut self, resources: &Resources) -> Result {
         self.begin_phase("connecting the producers");
@@ -205,9 +210,19 @@ impl<'a> Session<'a> {
         let arrivals = self.groups.arrivals();
         let missing = self.missing();
 
+        let may_be_compacted = missing > 0 && self.has_compacted_topics();
+        if may_be_compacted {
+            self.host.tell(&format!(
+                "the groups have missed {}, which compaction may have removed; to count losses, test \
+                 without cleanup.policy=compact",
+                display::records(missing)
+            ));
+        }
+        let is_certain = missing == 0 || (is_complete && !may_be_compacted);
+
         Delivery {
             expected: self.expected(),
-            lost: (is_complete || missing == 0).then_some(missing),
+            lost: is_certain.then_some(missing),
             duplicated: arrivals.duplicated,
             reordered: arrivals.reordered,
             redelivered: arrivals.redelivered,
