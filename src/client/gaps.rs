@@ -15,13 +15,23 @@ impl Observer {
     pub fn take_gaps(&self) -> BTreeSet<String> {
         std::mem::take(&mut self.0.gaps.lock())
     }
+
+    /// Notes that a list of `what` lacks those in these partitions, if there are any.
+    pub(crate) fn note_gap(&self, offline: &[TopicPartition], what: &str) {
+        if !offline.is_empty() {
+            let partitions = waits::list("partition", offline);
+            let gap = format!("skipping {partitions}: the {what} in them are offline");
+            self.0.gaps.lock().insert(gap);
+        }
+    }
 }
 
-/// Notes the offline partitions of the topic that holds `what`, if this user may describe it.
-pub(crate) async fn look_for(admin: &Admin, topic: &str, what: &str) {
+/// The offline partitions of a coordinators' topic, if this user may describe it.
+pub(crate) async fn offline_partitions(admin: &Admin, topic: &str) -> Vec<TopicPartition> {
     if !admin.observer().has_listener() {
-        return;
+        return Vec::new();
     }
+
     let admin = admin.once();
     let partitions = match admin.cached_topic(topic) {
         Some(cached) => cached.leaders.len(),
@@ -38,10 +48,6 @@ pub(crate) async fn look_for(admin: &Admin, topic: &str, what: &str) {
     let is_offline = |code| matches!(code, ErrorCode::LEADER_NOT_AVAILABLE | ErrorCode::KAFKA_STORAGE_ERROR);
     let mut answers = admin.list_offsets(&ends, IsolationLevel::ReadUncommitted).await;
     answers.retain(|(_, end)| end.as_ref().is_err_and(|e| is_offline(e.code)));
-    if !answers.is_empty() {
-        let offline: Vec<_> = answers.into_iter().map(|(partition, _)| partition).collect();
-        let partitions = waits::list("partition", &offline);
-        let gap = format!("skipping {partitions}: the {what} in them are offline");
-        admin.observer().0.gaps.lock().insert(gap);
-    }
+
+    answers.into_iter().map(|(partition, _)| partition).collect()
 }

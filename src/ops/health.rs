@@ -74,11 +74,14 @@ fn silent_voters(info: &QuorumInfo) -> Vec<i32> {
 /// Asks each broker once. Returns those that do not answer, and why.
 #[boxed]
 pub async fn silent_brokers(admin: &Admin, brokers: &[NodeInfo]) -> Vec<(NodeInfo, String)> {
-    let admin = &admin.once();
     let ask = |node: &NodeInfo| {
         let node = node.clone();
         async move {
-            let error = admin.ping(node.id).await.err().filter(|e| !e.is_refusal())?;
+            // Unlike a Metadata request, this one is pipelined with the check of a new connection.
+            let error = presence(&admin.at_broker(node.id))
+                .await
+                .err()
+                .filter(|e| !e.is_refusal())?;
             Some((node, waits::obstacle(&error)))
         }
     };

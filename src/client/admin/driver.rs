@@ -12,6 +12,7 @@ use kt_formats::wire::messages::{FindCoordinatorRequest, FindCoordinatorResponse
 
 use kt_formats::wire::protocol::VersionRange;
 
+use super::coordinators::CoordinatorType;
 use super::*;
 use crate::net::router::Attempts;
 use crate::waits::{self, Wait};
@@ -111,14 +112,6 @@ impl<K> Failed<K> {
     }
 }
 
-/// Kafka's `CoordinatorType`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[repr(i8)]
-pub(super) enum CoordinatorType {
-    Group = 0,
-    Transaction = 1,
-}
-
 impl Admin {
     /// Returns a result for each key. `lookup` maps keys to nodes, and `fulfil` sends a node the request for its keys.
     pub(super) async fn drive<'a, K, V>(
@@ -214,7 +207,7 @@ impl Admin {
                 }
             }
 
-            // Cached leaders may be out of date, so their errors do not count as an attempt.
+            // Cached nodes may be out of date, so their errors do not count as an attempt.
             let has_timed_out = started.elapsed() >= self.request_timeout() || Instant::now() >= fulfil_spec.deadline;
             if is_cached && !failed.is_empty() && !has_timed_out {
                 unmapped.extend(mapped.drain(..).flat_map(|(_, keys)| keys));
@@ -260,43 +253,6 @@ impl Admin {
         keys.iter()
             .map(|k| (k.clone(), done.remove(k).unwrap_or_else(|| missing(k))))
             .collect()
-    }
-
-    /// Asks each broker of `view` for what it coordinates. If one leaves the cluster meanwhile, others take over from it,
-    /// so all that are left are asked again. Kafka's client waits for it until the deadline.
-    pub(super) async fn ask_coordinators<V: Send, F>(
-        &self,
-        spec: &CallSpec,
-        mut view: Arc<View>,
-        ask: impl Fn(i32) -> F,
-    ) -> Items<NodeInfo, V>
-    where
-        F: Future<Output = Result<V, ApiError>> + Send,
-    {
-        loop {
-            view = tokio::select! {
-                biased;
-                answers = join_all(view.nodes.keys().map(|&id| ask(id))) => {
-                    return view.nodes.values().cloned().zip(answers).collect();
-                }
-                smaller = self.wait_for_departure(spec, &view) => smaller,
-            };
-        }
-    }
-
-    /// Returns the metadata once it lacks a broker of `before`.
-    async fn wait_for_departure(&self, spec: &CallSpec, before: &View) -> Arc<View> {
-        /// Also gives the other brokers the time to learn what they have taken over.
-        const INTERVAL: Duration = Duration::from_secs(1);
-        loop {
-            tokio::time::sleep(INTERVAL).await;
-            if let Ok(now) = self.fresh_view(spec).await
-                && before.nodes.keys().any(|id| !now.nodes.contains_key(id))
-            {
-                tokio::time::sleep(INTERVAL).await;
-                return now;
-            }
-        }
     }
 
     /// Returns `None` unless the cache has a leader for each partition.
@@ -358,6 +314,15 @@ impl Admin {
         kind: CoordinatorType,
         keys: &[String],
     ) -> Result<Lookup<String>, ApiError> {
+        if let Some(brokers) = self.coordinators_as_listed(kind, keys) {
+            let outcomes = brokers.into_iter().map(|broker| Outcome::Done(Ok(broker)));
+
+            return Ok(Lookup {
+                nodes: keys.iter().cloned().zip(outcomes).collect(),
+                is_cached: true,
+            });
+        }
+
         let batched = CallSpec {
             versions: VersionRange { min: 4, max: i16::MAX },
             ..spec

@@ -15,6 +15,7 @@ use kt_formats::wire::messages::{
 };
 use kt_formats::wire::protocol::Decodable;
 
+use super::coordinators::CoordinatorType;
 use super::driver::{CallNames, Outcome};
 use super::versions::OrTooOld;
 use super::*;
@@ -169,10 +170,11 @@ impl Admin {
         self.brokers_only()?;
         let spec = self.spec("findAllBrokers", Target::Any);
         let find = |e| ApiError::kafka("Failed to find brokers to send ListGroups").caused_by(e);
-        let view = self.fresh_view(&spec).await.map_err(find)?;
         let ask = |node| self.list_groups_at(node, spec.deadline, options);
+        let listing = self.ask_coordinators(&spec, CoordinatorType::Group, ask, |group| &group.group_id);
+
         let mut all = GroupListings::default();
-        for (node, answer) in self.ask_coordinators(&spec, view, ask).await {
+        for (node, answer) in listing.await.map_err(find)? {
             match answer {
                 Ok(groups) => all.groups.extend(groups),
                 Err(mut e) => {
@@ -182,9 +184,7 @@ impl Admin {
                 }
             }
         }
-        if all.errors.is_empty() {
-            crate::gaps::look_for(self, "__consumer_offsets", "groups").await;
-        }
+
         all.groups
             .retain(|g| options.protocol_types.is_empty() || options.protocol_types.contains(&g.protocol));
         all.groups.sort_by(|a, b| a.group_id.cmp(&b.group_id));
@@ -308,6 +308,13 @@ impl Admin {
     /// Kafka: `describeClassicGroups`, for groups of any protocol type.
     #[boxed]
     pub async fn describe_classic_groups(&self, groups: &[String]) -> Items<String, GroupDescription> {
+        without_subscriptions(self.describe_classic_subscriptions(groups).await)
+    }
+
+    /// Like [`Self::describe_classic_groups`], with the topics that each group's members subscribe to.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn describe_classic_subscriptions(&self, groups: &[String]) -> Items<String, WithSubscription> {
         let names = CallNames {
             lookup: "describeClassicGroups(api=FIND_COORDINATOR)",
             fulfil: "describeClassicGroups(api=DESCRIBE_GROUPS)",
@@ -315,7 +322,7 @@ impl Admin {
         let described = self.drive_groups(names, groups, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move { admin.classic_describe(spec, &keys, false).await }.boxed()
         });
-        without_subscriptions(described.await)
+        described.await
     }
 
     async fn consumer_group_describe(

@@ -11,6 +11,7 @@ mod acls;
 
 mod cluster;
 mod configs;
+mod coordinators;
 mod driver;
 mod epochs;
 mod group_offsets;
@@ -92,6 +93,7 @@ pub struct Admin {
     unknown_topic_limit: Option<Duration>,
     /// How old cached leaders may be for the first attempt of a request.
     leader_max_age: Duration,
+    listed_coordinators: Option<Arc<coordinators::Listed>>,
     attachment: Option<Arc<dyn Any + Send + Sync>>,
 }
 
@@ -141,6 +143,7 @@ impl Admin {
             router,
             unknown_topic_limit: None,
             leader_max_age: cache::RECENT,
+            listed_coordinators: None,
             attachment: None,
         }
     }
@@ -389,12 +392,6 @@ impl Admin {
 
     async fn view(&self, spec: &CallSpec) -> Result<Arc<View>, AdminError> {
         self.router.view(spec).await
-    }
-
-    /// Fetches the current metadata, for calls that go to every node.
-    async fn fresh_view(&self, spec: &CallSpec) -> Result<Arc<View>, AdminError> {
-        self.router.invalidate();
-        self.view(spec).await
     }
 
     /// Kafka's `LeastLoadedBrokerOrActiveKController`.

@@ -12,7 +12,8 @@ use kt_formats::wire::messages::{
     ListTransactionsResponse, ProducerId, TransactionalId, WriteTxnMarkersRequest,
 };
 
-use super::driver::{CallNames, CoordinatorType, Outcome, fixed_node, leaders};
+use super::coordinators::CoordinatorType;
+use super::driver::{CallNames, Outcome, fixed_node, leaders};
 use super::versions::OrTooOld;
 use super::*;
 use kt_formats::TopicPartition;
@@ -94,12 +95,11 @@ impl Admin {
     ) -> Result<Items<i32, Vec<TransactionListing>>, AdminError> {
         self.brokers_only()?;
         let spec = self.spec("listTransactions(api=METADATA)", Target::Any);
-        let view = self.fresh_view(&spec).await?;
         let ask = |node| self.list_transactions_at(node, options);
-        let listed = self.ask_coordinators(&spec, view, ask).await;
-        if listed.iter().all(|(_, found)| found.is_ok()) {
-            crate::gaps::look_for(self, "__transaction_state", "transactions").await;
-        }
+
+        let listed = self
+            .ask_coordinators(&spec, CoordinatorType::Transaction, ask, |one| &one.transactional_id)
+            .await?;
         Ok(listed.into_iter().map(|(node, found)| (node.id, found)).collect())
     }
 

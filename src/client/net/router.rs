@@ -171,7 +171,7 @@ impl Router {
         while self.observer().is_awaited() {
             // Directories lock an account after a few wrong passwords. The listener is about to report this one.
             if self.observer().rejected_credentials().is_none() {
-                match self.nodes.refresh(prefetch.take().as_ref()).await {
+                match self.nodes.refresh(None, prefetch.take().as_ref()).await {
                     Err(e) if !e.is_refusal() => self.observer().failed(),
                     // If a node refused, the next call returns its error.
                     _ => return self.observer().reached(),
@@ -304,13 +304,27 @@ impl Router {
     #[boxed]
     pub async fn view(&self, spec: &CallSpec) -> Result<Arc<View>, ApiError> {
         self.check_online()?;
-        if let Some(view) = self.cache().view() {
-            return Ok(view);
+
+        match self.cache().view() {
+            Some(view) => Ok(view),
+            None => self.fetch_view(spec, None).await,
         }
+    }
+
+    /// Fetches the current metadata. Other calls use the cached metadata meanwhile, and so lose no round trip.
+    #[boxed]
+    pub(crate) async fn fresh_view(&self, spec: &CallSpec) -> Result<Arc<View>, ApiError> {
+        self.check_online()?;
+
+        let outdated = self.cache().view();
+        self.fetch_view(spec, outdated.as_ref()).await
+    }
+
+    async fn fetch_view(&self, spec: &CallSpec, outdated: Option<&Arc<View>>) -> Result<Arc<View>, ApiError> {
         let mut backoff = self.backoff().for_connecting();
         let no_node = || ApiError::unassigned(spec.name);
         loop {
-            match within(spec.deadline, self.nodes.refresh(None)).await {
+            match within(spec.deadline, self.nodes.refresh(outdated, None)).await {
                 None => return Err(no_node()),
                 Some(Ok(view)) => return Ok(view),
                 Some(Err(e)) if !e.is_retriable() => return Err(e),

@@ -5,20 +5,23 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use kt_client::ApiError;
 use kt_client::admin::{
-    Admin, GroupDescription, GroupListings, GroupState, Items, StreamsGroupDescription, StreamsMember,
+    Admin, GroupDescription, GroupListings, GroupState, GroupType, Items, StreamsGroupDescription, StreamsMember,
 };
 use kt_client::waits::list;
 use kt_formats::check::caught_up::GroupFacts;
 use kt_formats::wire::ErrorCode;
-use kt_formats::{TopicPartition, boxed};
+use kt_formats::{TopicPartition, boxed, join_all};
 
 use super::report::{NOT_COMMITTED, SHARE};
 use super::sight::hidden_topics;
 use super::survey::why;
 use super::{Cause, Findings, Group, Member, PartitionLag, Policy, Report};
 
-/// The names of the groups that may have offsets, and whether that is all of them.
-pub fn names(listed: GroupListings, report: &mut Report) -> (BTreeSet<String>, bool) {
+/// The names of groups, each with its type if a broker has listed that.
+pub type GroupTypes = BTreeMap<String, Option<GroupType>>;
+
+/// The groups that may have offsets, and whether that is all of them.
+pub fn readers(listed: GroupListings, report: &mut Report) -> (GroupTypes, bool) {
     if let Some(e) = listed.errors.first() {
         let gap = format!(
             "groups may be missing, because a broker did not list its own: {}",
@@ -28,7 +31,15 @@ pub fn names(listed: GroupListings, report: &mut Report) -> (BTreeSet<String>, b
     }
     let readers = listed.groups.into_iter();
     let readers = readers.filter(|group| ["", "consumer", "streams", SHARE].contains(&group.protocol.as_str()));
-    (readers.map(|group| group.group_id).collect(), listed.errors.is_empty())
+
+    let types = readers.map(|group| (group.group_id, group.group_type));
+    (types.collect(), listed.errors.is_empty())
+}
+
+fn of_type(groups: &GroupTypes, wanted: GroupType) -> Vec<String> {
+    let matching = groups.iter().filter(|(_, group_type)| **group_type == Some(wanted));
+
+    matching.map(|(name, _)| name.clone()).collect()
 }
 
 /// Where a group is in a partition.
@@ -139,30 +150,45 @@ fn streams_group_of(described: StreamsGroupDescription) -> Option<Group> {
     })
 }
 
-/// Each kind of group has a request of its own.
-async fn describe(admin: &Admin, names: &[String]) -> HashMap<String, Described> {
-    let open = |all: &HashMap<String, Described>| {
-        let is_open = |name: &&String| matches!(all.get(*name), Some(Ok(None)));
-        Vec::from_iter(names.iter().filter(is_open).cloned())
-    };
-    let mut all = by_name(admin, admin.describe_subscriptions(names).await, group_of);
-    let others = open(&all);
-    if !others.is_empty() {
-        all.extend(by_name(
-            admin,
-            admin.describe_share_groups(&others).await,
-            share_group_of,
-        ));
-    }
-    let others = open(&all);
-    if !others.is_empty() {
-        let described = admin.describe_streams_groups(&others).await;
-        // One whose members have not yet sent a topology cannot be described, but has its offsets.
-        let has_answer = |e: &ApiError| e.is_retriable() || e.is_authorization();
-        let described = by_name(admin, described, streams_group_of).into_iter();
-        all.extend(described.filter(|(_, group)| group.as_ref().err().is_none_or(has_answer)));
+/// Each type of group has a request of its own.
+async fn describe(admin: &Admin, groups: &GroupTypes) -> HashMap<String, Described> {
+    use GroupType::{Classic, Consumer, Share, Streams};
+
+    let as_listed =
+        [Classic, Consumer, Share, Streams].map(|listed| describe_as(admin, listed, of_type(groups, listed)));
+    let mut all: HashMap<String, Described> = join_all(as_listed).await.into_iter().flatten().collect();
+
+    // The others were not listed with a type, or have changed it. The request for consumer groups also finds classic ones.
+    for candidate in [Consumer, Share, Streams] {
+        let open = groups
+            .keys()
+            .filter(|name| matches!(all.get(*name), None | Some(Ok(None))));
+        let names = open.cloned().collect();
+
+        all.extend(describe_as(admin, candidate, names).await);
     }
     all
+}
+
+/// Sends no request for an empty list.
+async fn describe_as(admin: &Admin, group_type: GroupType, names: Vec<String>) -> HashMap<String, Described> {
+    match group_type {
+        GroupType::Classic => by_name(admin, admin.describe_classic_subscriptions(&names).await, group_of),
+        GroupType::Share => by_name(admin, admin.describe_share_groups(&names).await, share_group_of),
+        GroupType::Streams => {
+            let mut all = by_name(admin, admin.describe_streams_groups(&names).await, streams_group_of);
+
+            // One whose members have not yet sent a topology cannot be described, but has its offsets.
+            all.retain(|_, group| {
+                group
+                    .as_ref()
+                    .err()
+                    .is_none_or(|e| e.is_retriable() || e.is_authorization())
+            });
+            all
+        }
+        _ => by_name(admin, admin.describe_subscriptions(&names).await, group_of),
+    }
 }
 
 async fn committed(admin: &Admin, names: &[String]) -> HashMap<String, Result<Positions, ApiError>> {
@@ -245,7 +271,7 @@ pub async fn group_facts(admin: &Admin, name: &str) -> Result<GroupFacts, ApiErr
 
     // The offsets come first: a group that joins and commits between the two requests must not lack its subscription.
     let mut offsets = committed(admin, &names).await;
-    let group = describe(admin, &names)
+    let group = describe(admin, &[(name.to_owned(), None)].into())
         .await
         .remove(name)
         .transpose()?
@@ -311,10 +337,25 @@ pub(super) fn add_unclaimed_rows(report: &mut Report, policy: &Policy) {
 }
 
 /// Adds those of these groups that exist, with a row for each partition that they have an offset in or are assigned.
-pub async fn add(admin: &Admin, names: Vec<String>, policy: &Policy, report: &mut Report) {
-    let (mut offsets, mut described) = tokio::join!(committed(admin, &names), describe(admin, &names));
-    let is_share = |name: &&String| matches!(described.get(*name), Some(Ok(Some(group))) if group.is_share());
-    offsets.extend(started(admin, &Vec::from_iter(names.iter().filter(is_share).cloned())).await);
+pub async fn add(admin: &Admin, groups: GroupTypes, policy: &Policy, report: &mut Report) {
+    let names: Vec<String> = groups.keys().cloned().collect();
+    let listed_as_share = of_type(&groups, GroupType::Share);
+    let (mut offsets, share_offsets, mut described) = tokio::join!(
+        committed(admin, &names),
+        started(admin, &listed_as_share),
+        describe(admin, &groups)
+    );
+
+    // A share group that the user has named shows its type only now.
+    let mut other_share_groups = Vec::new();
+    for group in described.values().flatten().flatten().filter(|group| group.is_share()) {
+        match share_offsets.get(&group.name) {
+            Some(positions) => drop(offsets.insert(group.name.clone(), positions.clone())),
+            None => other_share_groups.push(group.name.clone()),
+        }
+    }
+    offsets.extend(started(admin, &other_share_groups).await);
+
     let assigned = described.values().flatten().flatten().flat_map(|group| &group.members);
     let assigned = assigned.flat_map(|member| &member.assignment).map(|tp| &*tp.topic);
     let unlisted = assigned

@@ -33,8 +33,8 @@ pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report
         ..Policy::default()
     };
     let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
-    let (names, _) = groups::names(listed, &mut report);
-    groups::add(admin, names.into_iter().collect(), &policy, &mut report).await;
+    let (readers, _) = groups::readers(listed, &mut report);
+    groups::add(admin, readers, &policy, &mut report).await;
     add_offsets(admin, Some(&wanted), &mut report).await;
     Ok(report)
 }

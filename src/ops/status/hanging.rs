@@ -133,6 +133,7 @@ async fn old_transactions(admin: &Admin, partitions: &[TopicPartition]) -> Resul
 
 /// The producers and partitions of the transactions that coordinators know.
 async fn coordinated(admin: &Admin, suspects: &[OpenTransaction]) -> Result<HashSet<(i64, TopicPartition)>, ApiError> {
+    let admin = admin.remembering_coordinators();
     let filter = ListTransactionsOptions {
         producer_ids: suspects.iter().map(|open| open.producer_id).collect(),
         ..ListTransactionsOptions::default()

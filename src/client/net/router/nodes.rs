@@ -104,11 +104,17 @@ impl Nodes {
     }
 
     /// Fetches metadata from the first node that answers: connected nodes first, then the bootstrap servers, then the
-    /// other nodes that were known.
-    pub async fn refresh(&self, prefetch: Option<&Prefetch>) -> Result<Arc<View>, ApiError> {
+    /// other nodes that were known. It sends no request if the cache has a view other than `outdated`.
+    pub async fn refresh(
+        &self,
+        outdated: Option<&Arc<View>>,
+        prefetch: Option<&Prefetch>,
+    ) -> Result<Arc<View>, ApiError> {
         let cache = &self.cluster.cache;
         let _one_at_a_time = self.refreshing.lock().await;
-        if let Some(view) = cache.view() {
+        if let Some(view) = cache.view()
+            && !outdated.is_some_and(|outdated| Arc::ptr_eq(outdated, &view))
+        {
             return Ok(view);
         }
 

@@ -14,7 +14,9 @@ use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use tokio::time::Instant;
 
+use self::verdicts::EarlierEnds;
 use super::commits::{CommitLog, TOPIC};
+use super::groups::GroupTypes;
 use super::history::{Ends, Window};
 use super::{Cause, Generation, Group, Policy, Report, Rules, Sight, groups, survey};
 use crate::Names;
@@ -72,6 +74,14 @@ struct Known {
     generations: Vec<Generation>,
 }
 
+/// The groups of a round, ready to be judged.
+struct History {
+    groups: Vec<Group>,
+    /// The groups whose commits the log did not have.
+    sampled: Vec<String>,
+    earlier_ends: EarlierEnds,
+}
+
 pub struct Tracker {
     admin: Admin,
     /// `None` if commits are not read, so that only the amounts count.
@@ -114,7 +124,10 @@ impl Tracker {
     /// One that finds lags and losses, but not how they develop.
     pub(crate) fn of_amounts(admin: &Admin, options: Options) -> Self {
         Self {
-            admin: admin.with_timeout(options.limit).with_leader_max_age(LEADER_MAX_AGE),
+            admin: admin
+                .with_timeout(options.limit)
+                .with_leader_max_age(LEADER_MAX_AGE)
+                .remembering_coordinators(),
             connect: None,
             is_quick_check: false,
             options,
@@ -159,8 +172,8 @@ impl Tracker {
 
         let (mut report, identity) = metadata?;
         let (names, is_complete) = match &self.options.groups {
-            Some(named) => (named.clone(), true),
-            None => groups::names(listing?, &mut report),
+            Some(named) => (named.iter().map(|name| (name.clone(), None)).collect(), true),
+            None => groups::readers(listing?, &mut report),
         };
 
         report.sight = self.sight.insert(sight?).1;
@@ -192,20 +205,15 @@ impl Tracker {
         };
         let admin = self.admin.clone();
         let searching = unread::run(&admin, &searches, self.options.limit);
-        let (found, ()) = tokio::join!(searching, self.read_commits(&mut report));
+        let (found, history) = tokio::join!(searching, self.read_history(&mut report));
         self.note_unread(searches, &found);
 
-        report.is_sampled = self.log.is_err();
-        let mut groups = std::mem::take(&mut report.groups);
-        self.add_rows_of_log(&mut groups, &report).await;
-        let mut sampled = Vec::new();
-        for group in &mut groups {
-            if self.sample(group, &report) {
-                sampled.push(group.name.clone());
-            }
-        }
-        groups.retain_mut(|group| self.keeps(group, &report));
-        self.judge(&mut groups, &report).await;
+        let History {
+            mut groups,
+            sampled,
+            earlier_ends,
+        } = history;
+        self.judge(&mut groups, &earlier_ends, &report).await;
 
         // An unclaimed partition is worth a row only if it may have records.
         for group in groups.iter_mut().filter(|group| !group.is_share()) {
@@ -216,12 +224,44 @@ impl Tracker {
 
         report.groups = groups;
         report.needs_sample = sampled.iter().filter_map(|name| report.group(name)).any(|group| {
-            let allowed = self.policy.allowed_lag.of(&group.name);
-            let allowed = allowed.unwrap_or(self.options.rules.allowed_lag);
+            let allowed = self.allowed_lag(group);
             let may_move = !group.is_share() || !group.members.is_empty();
             may_move && group.partitions.iter().any(|p| p.lag > Some(allowed))
         });
         Ok(report)
+    }
+
+    /// Reads what has happened before this round. Takes the groups out of the report.
+    async fn read_history(&mut self, report: &mut Report) -> History {
+        self.read_commits(report).await;
+        report.is_sampled = self.log.is_err();
+
+        let mut groups = std::mem::take(&mut report.groups);
+        self.add_rows_of_log(&mut groups, report).await;
+
+        let mut sampled = Vec::new();
+        for group in &mut groups {
+            if self.sample(group, report) {
+                sampled.push(group.name.clone());
+            }
+        }
+        groups.retain_mut(|group| self.keeps(group, report));
+
+        let earlier_ends = match self.connect {
+            Some(_) => self.earlier_ends(&groups, report).await,
+            None => EarlierEnds::new(),
+        };
+        History {
+            groups,
+            sampled,
+            earlier_ends,
+        }
+    }
+
+    fn allowed_lag(&self, group: &Group) -> i64 {
+        let of_group = self.policy.allowed_lag.of(&group.name);
+
+        of_group.unwrap_or(self.options.rules.allowed_lag)
     }
 
     /// The history of a topic does not count for a new one of its name, nor that of a cluster for another.
@@ -247,15 +287,17 @@ impl Tracker {
         }
     }
 
-    fn wanted_groups(&self, mut names: BTreeSet<String>, is_complete: bool) -> Vec<String> {
+    fn wanted_groups(&self, mut groups: GroupTypes, is_complete: bool) -> GroupTypes {
         // A group must not vanish with its coordinator.
         if !is_complete {
-            names.extend(self.groups.keys().cloned());
+            for name in self.groups.keys() {
+                groups.entry(name.clone()).or_default();
+            }
         }
 
-        names.retain(|name| self.options.filter.as_ref().is_none_or(|is_wanted| is_wanted(name)));
-        names.retain(|name| self.policy.has_group(name));
-        names.into_iter().collect()
+        groups.retain(|name, _| self.options.filter.as_ref().is_none_or(|is_wanted| is_wanted(name)));
+        groups.retain(|name, _| self.policy.has_group(name));
+        groups
     }
 
     /// Keeps a window for each partition of a group, and its ends, and drops all others.

@@ -22,7 +22,7 @@ const MAX_READS: usize = 1000;
 const MAX_IN_FLIGHT: usize = 2000;
 
 /// By partition and time. `None` if no record has come since.
-type EarlierEnds = HashMap<(TopicPartition, i64), Option<i64>>;
+pub(super) type EarlierEnds = HashMap<(TopicPartition, i64), Option<i64>>;
 
 /// A partition of a group, by their places in the report.
 struct Row {
@@ -33,7 +33,7 @@ struct Row {
 }
 
 impl Tracker {
-    pub(super) async fn judge(&mut self, groups: &mut [Group], report: &Report) {
+    pub(super) async fn judge(&mut self, groups: &mut [Group], earlier_ends: &EarlierEnds, report: &Report) {
         let may_have_transactions = report.sight.lacks_topics || report.topic(TRANSACTION_STATE).is_some();
         let judge = |group| {
             Judge::new(
@@ -45,10 +45,7 @@ impl Tracker {
             )
         };
         let judges = Vec::from_iter(groups.iter().map(judge));
-        let earlier_ends = match self.connect {
-            Some(_) => self.earlier_ends(groups, &judges, report).await,
-            None => EarlierEnds::new(),
-        };
+
         let mut rows = Vec::new();
         for (g, group) in groups.iter_mut().enumerate() {
             for (n, p) in group.partitions.iter_mut().enumerate() {
@@ -58,7 +55,7 @@ impl Tracker {
                         group: g,
                         partition: n,
                         told_lag: p.lag,
-                        least_end: self.add_lags_of_commits(&group.name, p, &earlier_ends, report),
+                        least_end: self.add_lags_of_commits(&group.name, p, earlier_ends, report),
                     });
                 }
             }
@@ -119,23 +116,33 @@ impl Tracker {
             Some(cause) => group.findings.causes.insert(p.partition.clone(), cause),
             None => group.findings.causes.remove(&p.partition),
         };
+        if p.committed().is_none()
+            && let Some(time_ms) = evidence.unread.and_then(|unread| unread.time_ms)
+        {
+            group
+                .findings
+                .first_record_times_ms
+                .insert(p.partition.clone(), time_ms);
+        }
         if ruling.lost > 0 {
             group.findings.lost.insert(p.partition.clone(), ruling.lost);
         }
     }
 
     /// The ends of lagging partitions at times before the first round, by the timestamps of their records.
-    async fn earlier_ends(&self, groups: &[Group], judges: &[Judge], report: &Report) -> EarlierEnds {
-        let (now_ms, mut times) = (report.time_ms, BTreeMap::<&TopicPartition, BTreeSet<i64>>::new());
-        for (group, judge) in groups.iter().zip(judges) {
+    pub(super) async fn earlier_ends(&self, groups: &[Group], report: &Report) -> EarlierEnds {
+        let now_ms = report.time_ms;
+        let mut times = BTreeMap::<&TopicPartition, BTreeSet<i64>>::new();
+
+        for group in groups {
+            let allowed_lag = self.allowed_lag(group);
+
             for p in &group.partitions {
-                let lag = || Some(report.partition(&p.partition)?.end? - p.committed()?);
-                let Some(ends) = self
-                    .ends
-                    .get(&p.partition)
-                    .filter(|_| lag() > Some(judge.rules.allowed_lag))
-                else {
-                    continue;
+                let end = report.partition(&p.partition).and_then(|partition| partition.end);
+                let lag = end.zip(p.committed()).map(|(end, offset)| end - offset);
+                let ends = match self.ends.get(&p.partition) {
+                    Some(ends) if lag > Some(allowed_lag) => ends,
+                    _ => continue,
                 };
                 let commits = &self.groups[&group.name].windows[&p.partition].commits;
 

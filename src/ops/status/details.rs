@@ -1,0 +1,196 @@
+//! Adds configs, reassignments and transactions to a status.
+
+use std::collections::BTreeSet;
+
+use kt_client::ApiError;
+use kt_client::admin::{
+    Admin, ConfigEntry, ConfigSource, Items, ListTransactionsOptions, ResourceType, TransactionListing,
+};
+use kt_formats::TopicPartition;
+use kt_formats::topic_name::{self, GROUP_METADATA};
+use kt_formats::wire::ErrorCode;
+
+use super::disks::Disks;
+use super::{BROKER_CONFIGS, HANGING_MS, MIN_ISR, Status, hanging};
+use crate::configs::{self, min_isrs};
+use crate::lag;
+
+/// Dynamic configurations that slow replication down, and that are easily left behind after a move.
+const THROTTLES: [&str; 3] = [
+    "leader.replication.throttled.rate",
+    "follower.replication.throttled.rate",
+    "replica.alter.log.dirs.io.max.bytes.per.second",
+];
+
+pub(super) async fn add_all(admin: &Admin, reachable: &[TopicPartition], status: &mut Status) {
+    let names: Vec<String> = status.evidence.topics.keys().cloned().collect();
+    let broker_ids: Vec<String> = status.responding_brokers().iter().map(ToString::to_string).collect();
+
+    let long_running = ListTransactionsOptions {
+        running_longer_than_ms: Some(HANGING_MS),
+        ..ListTransactionsOptions::default()
+    };
+    let moving = async {
+        match status.controller {
+            Some(_) => admin.list_partition_reassignments(None).await,
+            None => Ok(Vec::new()),
+        }
+    };
+
+    let (moving, broker_configs, min_isrs, open, visibility, long_running) = tokio::join!(
+        moving,
+        configs::configs(admin, ResourceType::Broker, &broker_ids),
+        min_isrs(admin, &names),
+        hanging::find(admin, reachable, &mut status.evidence.stable_ends),
+        ensure_visible(admin, &status.disks, &names),
+        admin.list_transactions(&long_running),
+    );
+
+    let sees_internal_topics = visibility.as_ref().is_ok_and(|sees| *sees);
+    status.unknown.extend(visibility.err().map(|e| ("topics", e)));
+    status.add_broker_configs(
+        broker_ids.into_iter().zip(broker_configs).collect(),
+        sees_internal_topics,
+    );
+    status.add_min_isrs(min_isrs);
+    status.evidence.add_min_isr_rule(admin).await;
+
+    match moving {
+        Ok(moving) => {
+            status.evidence.discount_new_replicas(&moving);
+            status.moving = moving.into_iter().map(|(tp, _)| tp).collect();
+        }
+        // Brokers before Kafka 2.4 cannot say.
+        Err(e) if admin.tolerates(&e) => {}
+        Err(e) => status.unknown.push(("reassignments", e)),
+    }
+    let behind = status.evidence.degraded.iter().filter(|one| one.has_leader);
+    status.under_replicated = behind.map(|one| one.partition.clone()).collect();
+
+    match long_running {
+        Ok(listed) => status.add_transactions(admin, listed),
+        Err(e) => status.unknown.push(("transactions", e)),
+    }
+    match open {
+        Ok(orphans) => {
+            status.hanging.extend(orphans.iter().map(ToString::to_string));
+            status.evidence.orphaned_transactions = orphans;
+        }
+        Err(e) => {
+            // Brokers before Kafka 2.8 cannot describe producers. The report lists that as unchecked.
+            admin.tolerates(&e);
+            status.unknown.push(("open transactions", e));
+        }
+    }
+}
+
+/// Adds only the configs that decide whether writes and commits fail now.
+pub(super) async fn add_for_writes(admin: &Admin, status: &mut Status) -> Result<(), ApiError> {
+    let evidence = &status.evidence;
+    let degraded = evidence.degraded.iter().map(|one| one.partition.topic.to_string());
+    let internal = evidence.topics.keys().filter(|name| topic_name::is_internal(name));
+    let names: BTreeSet<String> = degraded.chain(internal.cloned()).collect();
+
+    status.add_min_isrs(min_isrs(admin, &Vec::from_iter(names)).await);
+    status.evidence.add_min_isr_rule(admin).await;
+
+    if !status.evidence.topics.contains_key(GROUP_METADATA) && !lag::Sight::of(admin).await?.lacks_topics {
+        let any_broker = Vec::from_iter(status.brokers.first().map(|broker| broker.id.to_string()));
+
+        for entries in configs::configs(admin, ResourceType::Broker, &any_broker)
+            .await
+            .iter()
+            .flatten()
+        {
+            status.evidence.add_uncreated_topics(entries);
+        }
+    }
+    Ok(())
+}
+
+/// Brokers omit the topics that the user may not describe, except in the contents of their disks. Returns whether the
+/// internal topics that are not listed are known not to exist.
+async fn ensure_visible(admin: &Admin, disks: &Disks, listed: &[String]) -> Result<bool, ApiError> {
+    let mut unlisted: BTreeSet<String> = disks.topic_sizes.iter().map(|(name, _)| name.clone()).collect();
+    for name in listed {
+        unlisted.remove(name);
+    }
+
+    let hidden: Vec<_> = lag::hidden_topics(admin, &unlisted).await?.into_iter().collect();
+    if hidden.is_empty() {
+        // Asking for an internal topic by name would create it.
+        let has_seen_disks = disks.error.is_none() && !disks.all.is_empty();
+        return Ok(has_seen_disks || !lag::Sight::of(admin).await?.lacks_topics);
+    }
+
+    let message = format!(
+        "this user is not allowed to describe {}",
+        kt_client::waits::brief(&hidden)
+    );
+    Err(ApiError::new(ErrorCode::TOPIC_AUTHORIZATION_FAILED, Some(message)))
+}
+
+impl Status {
+    /// Adds the ongoing transactions, and the error of the first broker that failed.
+    fn add_transactions(&mut self, admin: &Admin, listed: Items<i32, Vec<TransactionListing>>) {
+        let mut failed = None;
+        for (_, listed) in listed {
+            match listed {
+                Ok(found) => {
+                    let ongoing = found.into_iter().filter(|t| t.state == "Ongoing");
+                    self.hanging.extend(ongoing.map(|t| t.transactional_id));
+                }
+                // Brokers before Kafka 3.8 cannot say which transactions run for long.
+                Err(e) if admin.tolerates(&e) => {}
+                Err(e) => failed = failed.or(Some(e)),
+            }
+        }
+        self.unknown.extend(failed.map(|e| ("transactions", e)));
+    }
+
+    fn add_broker_configs(&mut self, described: Items<String, Vec<ConfigEntry>>, sees_internal_topics: bool) {
+        let mut failed = None;
+
+        for (broker, entries) in described {
+            let entries = entries.unwrap_or_else(|e| {
+                failed.get_or_insert(e);
+                Vec::new()
+            });
+
+            if sees_internal_topics {
+                self.evidence.add_uncreated_topics(&entries);
+            }
+
+            for entry in entries.into_iter().filter(is_throttle) {
+                if self.throttles.is_empty() {
+                    self.evidence.has_default_throttle = entry.source == ConfigSource::DynamicDefaultBrokerConfig;
+                }
+                self.throttles.push((broker.clone(), entry.name));
+            }
+        }
+        self.unknown.extend(failed.map(|e| (BROKER_CONFIGS, e)));
+    }
+
+    fn add_min_isrs(&mut self, described: Items<String, Option<usize>>) {
+        let mut failed = None;
+
+        for (name, min_isr) in described {
+            match (min_isr, self.evidence.topics.get_mut(&name)) {
+                (Ok(min_isr), Some(topic)) => topic.min_isr = min_isr,
+                // A topic may have been deleted since it was listed.
+                (Err(e), _) if e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => failed = failed.or(Some(e)),
+                _ => {}
+            }
+        }
+        self.unknown.extend(failed.map(|e| (MIN_ISR, e)));
+    }
+}
+
+fn is_throttle(entry: &ConfigEntry) -> bool {
+    let is_dynamic = !matches!(
+        entry.source,
+        ConfigSource::DefaultConfig | ConfigSource::StaticBrokerConfig
+    );
+
+    is_dynamic && THROTTLES.contains(&entry.name.as_str())
+}

@@ -1,0 +1,120 @@
+//! Finds the brokers, disks, controllers and partitions that work.
+
+use std::collections::BTreeSet;
+
+use kt_client::ApiError;
+use kt_client::admin::{Admin, DescribeClusterOptions, NodeInfo, TopicDescription};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+
+use super::{Status, Timeouts, disks};
+use crate::health::{self, Quorum};
+
+/// The descriptions of all topics of a large cluster would take much memory.
+const TOPICS_AT_ONCE: usize = 1000;
+
+/// Also returns the partitions whose leaders respond. `known` has the brokers of the cached metadata.
+pub(super) async fn check(
+    admin: &Admin,
+    known: &[NodeInfo],
+    timeouts: Timeouts,
+) -> Result<(Status, Vec<TopicPartition>), ApiError> {
+    // A broker handles the requests of a connection in order. These checks count a timeout as a fault, so they must not
+    // wait behind large responses. A request for the quorum blocks its connection while there is no controller.
+    let for_brokers = admin.with_separate_connections().with_timeout(timeouts.ping);
+    let for_quorum = admin.with_separate_connections().with_timeout(timeouts.ping);
+
+    let (described, mut silent_brokers, mut quorum) = tokio::join!(
+        describe(admin),
+        health::silent_brokers(&for_brokers, known),
+        health::quorum_with_voters(&for_quorum)
+    );
+    let (mut status, mut leaders) = described?;
+
+    if status.brokers != known {
+        silent_brokers = health::silent_brokers(&for_brokers, &status.brokers).await;
+    }
+    status.silent_brokers = silent_brokers;
+    let responding = status.responding_brokers();
+
+    // Managed clusters do not show their disks, which is no problem.
+    status.disks = disks::describe(&for_brokers.with_timeout(timeouts.disks), &responding).await;
+    let disk_error = status.disks.error.clone().filter(ApiError::is_retriable);
+    status.unknown.extend(disk_error.map(|e| ("disks", e)));
+
+    // The first request may have gone to a broker that does not respond.
+    if quorum.0 == Quorum::Lost && !status.silent_brokers.is_empty() {
+        quorum = health::quorum_with_voters(&for_brokers).await;
+    }
+
+    (status.quorum, status.evidence.controllers) = quorum;
+    match status.quorum {
+        Quorum::Led { leader, .. } => status.controller = Some(leader),
+        Quorum::Lost => status.controller = None,
+        Quorum::Unknown => {}
+    }
+
+    leaders.retain(|(_, leader)| responding.contains(leader));
+    Ok((status, leaders.into_iter().map(|(partition, _)| partition).collect()))
+}
+
+/// Returns what the metadata says, and the leader of each partition.
+pub(super) async fn describe(admin: &Admin) -> Result<(Status, Vec<(TopicPartition, i32)>), ApiError> {
+    let (cluster, topics) = tokio::try_join!(
+        admin.describe_cluster(DescribeClusterOptions::default()),
+        admin.list_topics(true)
+    )?;
+
+    let live = cluster.nodes.iter().map(|node| node.id).collect();
+    let mut status = Status {
+        cluster_id: cluster.cluster_id,
+        controller: cluster.controller.map(|node| node.id),
+        brokers: cluster.nodes,
+        ..Status::default()
+    };
+
+    let names: Vec<String> = topics.into_iter().map(|topic| topic.name).collect();
+    let mut leaders = Vec::new();
+    for some in names.chunks(TOPICS_AT_ONCE) {
+        let topics = describe_existing(admin, some).await?;
+        status.add_topics(&topics, &live);
+        leaders.extend(topics.iter().flat_map(partition_leaders));
+    }
+    Ok((status, leaders))
+}
+
+fn partition_leaders(topic: &TopicDescription) -> impl Iterator<Item = (TopicPartition, i32)> {
+    let name = std::sync::Arc::<str>::from(topic.name.as_str());
+    topic.partitions.iter().filter_map(move |partition| {
+        let leader = partition.leader.as_ref()?;
+        Some((TopicPartition::new(name.clone(), partition.partition), leader.id))
+    })
+}
+
+async fn describe_existing(admin: &Admin, names: &[String]) -> Result<Vec<TopicDescription>, ApiError> {
+    let described = admin.describe_topics(names, false).await.into_iter();
+    // A topic may have been deleted since it was listed.
+    let is_deleted = |e: &ApiError| e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+    described
+        .map(|(_, topic)| topic)
+        .filter(|topic| !topic.as_ref().is_err_and(is_deleted))
+        .collect()
+}
+
+impl Status {
+    fn add_topics(&mut self, topics: &[TopicDescription], live: &BTreeSet<i32>) {
+        let mut missing = BTreeSet::from_iter(self.missing_brokers.drain(..));
+        self.topics += topics.len();
+        for topic in topics {
+            self.evidence.add_topic(topic);
+            for p in &topic.partitions {
+                self.partitions += 1;
+                missing.extend(p.replicas.iter().map(|n| n.id).filter(|id| !live.contains(id)));
+                if p.leader.is_none() {
+                    self.offline.push(TopicPartition::new(topic.name.as_str(), p.partition));
+                }
+            }
+        }
+        self.missing_brokers = missing.into_iter().collect();
+    }
+}
