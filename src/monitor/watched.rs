@@ -51,10 +51,8 @@ impl Latest {
     pub fn findings(&self) -> Option<Vec<Finding>> {
         let report = self.report.as_deref()?;
         let snapshot = Snapshot {
-            status: &self.slow.as_deref()?.status,
-            groups: &report.groups,
-            now_ms: report.time_ms,
             loads: &self.loads,
+            ..Snapshot::of(&self.slow.as_deref()?.status).with_groups(report)
         };
 
         Some(findings::find(snapshot, &Ignored::default()))

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use kt_formats::TopicPartition;
 use kt_ops::explain::{self, Cause, DEFAULT_OBSERVATION, Explanation};
-use kt_ops::findings::Finding;
+use kt_ops::findings::{Finding, Ignored};
 use kt_ops::lag::Group;
 use maud::{Markup, html};
 use tokio::sync::{Mutex, Semaphore};
@@ -42,7 +42,7 @@ struct PreviewKey {
 async fn observe(cluster: &Opened, group: &str) -> Result<Observation, Failure> {
     let _permit = OBSERVATIONS.acquire().await;
     let admin = cluster.admin().await?;
-    let explanation = explain::explain(&admin, &cluster.given.connect, group, DEFAULT_OBSERVATION).await?;
+    let explanation = explain::explain(&admin, &cluster.given.connect, group, None, &Ignored::default()).await?;
 
     Ok(Observation {
         explanation: explanation.ok_or_else(|| Failure::missing("the group no longer exists."))?,
@@ -89,10 +89,11 @@ async fn findings(visit: &Visit, group: &str, observation: &Observation) -> Mark
         return parts::note(format!("The group is not stuck: {summary}."));
     }
 
+    let has_problem = causes.iter().any(Cause::is_problem);
     let age_s = observation.ended.elapsed().as_secs();
 
     html! {
-        div.health.diagnosis.sick[!causes.is_empty()].advising[causes.is_empty()] {
+        div.health.diagnosis.sick[has_problem].advising[!has_problem] {
             @for (cause, similar) in causes.chunk_by(|a, b| a.id() == b.id()).filter_map(<[Cause]>::split_first) {
                 div {
                     (cause_and_remedy(visit, group, cause.clone()))

@@ -3,6 +3,7 @@
 use kt_ops::findings::{self, Finding, Id, Ignored, Snapshot, Subjects};
 use kt_ops::lag::Report;
 use kt_ops::status::Status;
+use kt_ops::status::report::unchecked_in;
 use kt_ops::words::count;
 use maud::{Markup, html};
 
@@ -14,6 +15,7 @@ use crate::team::rights::Right;
 use crate::visit::Visit;
 
 const MAX_LINKS: usize = 8;
+const MAX_UNCHECKED: usize = 20;
 
 struct Link {
     name: String,
@@ -22,14 +24,19 @@ struct Link {
 
 pub fn section(visit: &Visit, status: &Status, report: Option<&Report>) -> Markup {
     let loads = brokers::load::known_so_far(visit);
-    let snapshot = Snapshot {
-        status,
-        groups: report.map_or(&[], |report| &report.groups),
-        now_ms: report.map_or(0, |report| report.time_ms),
-        loads: loads
-            .as_deref()
-            .and_then(|loads| loads.as_deref().ok())
-            .unwrap_or_default(),
+    let mut snapshot = Snapshot::of(status);
+    if let Some(report) = report {
+        snapshot = snapshot.with_groups(report);
+    }
+    if let Some(Ok(loads)) = loads.as_deref() {
+        snapshot.loads = loads;
+    }
+
+    // These texts can name groups and topics.
+    let unchecked = if sees_everything(visit) {
+        unchecked_in(snapshot)
+    } else {
+        Vec::new()
     };
 
     let mut found = findings::find(snapshot, &Ignored::default());
@@ -41,12 +48,21 @@ pub fn section(visit: &Visit, status: &Status, report: Option<&Report>) -> Marku
             @if !problems.is_empty() {
                 p.title { (count(problems.len(), "problem")) }
                 ul { @for finding in &problems { (item(visit, finding)) } }
+            } @else if !unchecked.is_empty() {
+                p.title { "No problems found, but some checks could not run" }
             } @else if sees_everything(visit) {
                 p.title { "All is well" }
                 p { "Every partition has a leader and takes writes, every replica is in sync, and no group is stuck." }
             } @else {
                 p.title { "No problems found" }
                 p { "This covers the brokers and the resources that your roles can see." }
+            }
+            @if !unchecked.is_empty() {
+                details.fold {
+                    summary { "Not known" }
+                    ul { @for line in unchecked.iter().take(MAX_UNCHECKED) { li { (line) } } }
+                    @if unchecked.len() > MAX_UNCHECKED { p.hint { "and " (amount(unchecked.len() - MAX_UNCHECKED)) " more" } }
+                }
             }
             @if !risks.is_empty() {
                 details.fold {

@@ -238,9 +238,9 @@ mod tests {
     fn bitnamis_default_account_does_not_replace_or_join_other_users() {
         let jaas = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
 
-        let own = "KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1
-                   KAFKA_CFG_LISTENER_NAME_SASL_PLAINTEXT_PLAIN_SASL_JAAS_CONFIG=mine";
-        assert_eq!(settings(own, "")[jaas], "mine");
+        let custom = "KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1
+                      KAFKA_CFG_LISTENER_NAME_SASL_PLAINTEXT_PLAIN_SASL_JAAS_CONFIG=mine";
+        assert_eq!(settings(custom, "")[jaas], "mine");
 
         let leftover = "KAFKA_LISTENERS=SASL_PLAINTEXT://:1\nALLOW_PLAINTEXT_LISTENER=yes";
         assert!(!settings(leftover, "").contains_key(jaas));

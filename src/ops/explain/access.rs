@@ -11,15 +11,15 @@ use kt_client::admin::{
 use kt_client::waits::brief;
 use kt_formats::wire::ErrorCode;
 
-use super::evidence::Evidence;
+use crate::findings::group::Evidence;
 use crate::lag;
 
 const EVERYONE: &str = "User:*";
 
 /// Why the ACLs cannot be ruled out as the cause, if they cannot.
-pub(super) async fn doubt(admin: &Admin, evidence: &Evidence) -> Option<String> {
-    let still = evidence.partitions.iter().filter(|progress| progress.stands_still());
-    let topics: BTreeSet<&str> = still.map(|progress| &*progress.after.partition.topic).collect();
+pub(super) async fn doubt(admin: &Admin, evidence: &Evidence<'_>) -> Option<String> {
+    let still = evidence.standing();
+    let topics: BTreeSet<&str> = still.map(|progress| &*progress.row.partition.topic).collect();
     if topics.is_empty() {
         return None;
     }
@@ -78,10 +78,10 @@ async fn read_acls(admin: &Admin, resource_type: AclResourceType, name: &str) ->
 }
 
 fn may_read(principal: &str, acls: &[AclBinding]) -> bool {
-    let own = acls
+    let applicable = acls
         .iter()
         .filter(|acl| acl.entry.principal == principal || acl.entry.principal == EVERYONE);
-    let permissions: Vec<AclPermission> = own.map(|acl| acl.entry.permission).collect();
+    let permissions: Vec<AclPermission> = applicable.map(|acl| acl.entry.permission).collect();
 
     permissions.contains(&AclPermission::Allow) && !permissions.contains(&AclPermission::Deny)
 }

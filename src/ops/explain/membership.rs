@@ -6,20 +6,10 @@ use std::time::{Duration, Instant};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupState};
 
+use crate::findings::group::Membership;
 use crate::lag::Group;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-
-#[derive(Debug, Default)]
-pub struct Membership {
-    pub rebalances: usize,
-    /// How many more members it has than at first.
-    pub growth: usize,
-    pub has_had_members: bool,
-    pub has_been_empty: bool,
-    /// Whether every poll found it in a rebalance.
-    pub never_settled: bool,
-}
 
 #[derive(PartialEq, Eq)]
 struct Sample {

@@ -1,37 +1,28 @@
 //! Why a group makes no progress: `kt groups explain` and a group's page in the console.
 //!
-//! `evidence` watches the group for a while, `diagnosis` finds the causes without any I/O, and `cause` words them.
-//! Each cause is one of the [findings](crate::findings).
+//! This module watches the group and gathers the evidence. The rules are those of all [findings](crate::findings).
 
 mod access;
-mod cause;
-mod diagnosis;
-mod evidence;
 mod membership;
-mod progress;
-mod rebalances;
+mod next_record;
+mod observation;
 mod surroundings;
-#[cfg(test)]
-mod tests;
 
 use std::time::Duration;
 
-pub(crate) use cause::create_offsets_topic;
-pub use cause::{Cause, Remedy};
-pub(crate) use diagnosis::is_backlog;
 use kt_client::admin::Admin;
+use kt_client::waits::brief;
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::boxed;
 use kt_formats::check::Truth;
-pub(crate) use progress::usual_pause_ms;
-pub(crate) use rebalances::rebalance_loop;
-pub use surroundings::Quota;
+
+use self::observation::Watcher;
+use crate::findings::Ignored;
+pub use crate::findings::group::{Cause, Quota, Remedy, Skip};
+use crate::findings::group::{Evidence, Progress, diagnose, doubts, rough_duration, time_to_be_sure};
 
 /// Twice the default `auto.commit.interval.ms`.
 pub const DEFAULT_OBSERVATION: Duration = Duration::from_secs(10);
-
-/// An observation is extended for a group that commits at least once a minute.
-const LONGEST_EXTENSION: Duration = Duration::from_secs(60);
 
 /// It names topics, clients and transactional ids, but has no record data.
 #[derive(Clone, Debug, Default)]
@@ -43,18 +34,34 @@ pub struct Explanation {
     pub causes: Vec<Cause>,
     /// What could not be checked, and why.
     pub unknown: Vec<String>,
-    /// For a group that is between two of its usual commits, the time until the next.
-    next_commit_in: Option<Duration>,
+    /// Whether a cause or a partition was left out at the user's wish.
+    pub is_partial: bool,
+    /// How much longer to watch a group that may only be between two commits.
+    time_to_be_sure: Option<Duration>,
 }
 
 impl Explanation {
+    fn of(evidence: &Evidence<'_>, ignored: &Ignored) -> Self {
+        let diagnosis = diagnose(evidence, ignored);
+
+        Self {
+            summary: summary(evidence),
+            unknown: doubts(evidence, &diagnosis),
+            is_partial: !diagnosis.ignored.is_empty() || evidence.wanted().count() < evidence.partitions.len(),
+            time_to_be_sure: time_to_be_sure(evidence, &diagnosis),
+            causes: diagnosis.causes,
+        }
+    }
+
     pub fn is_healthy(&self) -> Truth {
-        Truth::nothing_found(&self.causes, self.unknown.iter().cloned())
+        let problems: Vec<&Cause> = self.causes.iter().filter(|cause| cause.is_problem()).collect();
+
+        Truth::nothing_found(&problems, self.unknown.iter().cloned())
     }
 }
 
-/// Watches a group for `observation`, unless it has caught up. The default is extended if the group may only be
-/// between two commits. `None` if there is no such group.
+/// Watches a group for `duration`, unless it has caught up. The default is extended if the group may only be between two
+/// commits. `None` if there is no such group.
 ///
 /// # Errors
 /// No broker responds.
@@ -63,42 +70,47 @@ pub async fn explain(
     admin: &Admin,
     connect: &ConnectConfig,
     group: &str,
-    observation: Duration,
+    duration: Option<Duration>,
+    ignored: &Ignored,
 ) -> Result<Option<Explanation>, ApiError> {
-    let observe = async |observation| {
-        let evidence = evidence::gather(admin, connect, group, observation).await?;
-        Ok::<_, ApiError>(evidence.as_ref().map(diagnosis::diagnose))
-    };
+    let mut watcher = Watcher::new(admin, connect, group, ignored);
+    watcher.exceeds_commit_interval = duration.is_some();
 
-    let first = observe(observation).await?;
-    let causes = first.iter().flat_map(|explanation| &explanation.causes);
-    let next_commit_in = first.as_ref().and_then(|explanation| explanation.next_commit_in);
-    let extensions = causes.filter_map(time_to_be_sure).chain(next_commit_in);
-
-    match extensions.filter(|rest| *rest <= LONGEST_EXTENSION).max() {
-        Some(rest) if observation == DEFAULT_OBSERVATION => observe(rest).await,
+    let first = watcher.watch(duration.unwrap_or(DEFAULT_OBSERVATION)).await?;
+    match first.as_ref().and_then(|explanation| explanation.time_to_be_sure) {
+        Some(rest) if duration.is_none() => watcher.watch(rest).await,
         _ => Ok(first),
     }
 }
 
-/// How much longer to watch a group that may only be waiting for its next commit.
-fn time_to_be_sure(cause: &Cause) -> Option<Duration> {
-    /// Kafka Streams commits every 30 seconds.
-    const LONGEST_USUAL_PAUSE: Duration = Duration::from_secs(35);
+fn summary(evidence: &Evidence<'_>) -> String {
+    if evidence.group.state.is_none() {
+        return "its state is not known".to_owned();
+    }
 
-    let standing = match cause {
-        Cause::StuckRecord {
-            standing_ms,
-            knows_commit_interval: false,
-            ..
-        } => Duration::from_millis(standing_ms.unsigned_abs()),
-        Cause::NeverCommitted { .. } => DEFAULT_OBSERVATION,
-        _ => return None,
+    let lag = match evidence.group.lag() {
+        Some(0) => return "it has caught up".to_owned(),
+        Some(lag) => lag.to_string(),
+        None => "not known".to_owned(),
     };
-    LONGEST_USUAL_PAUSE.checked_sub(standing)
-}
+    let consumed: i64 = evidence.partitions.iter().map(Progress::consumed).sum();
+    let mut text = format!(
+        "its lag is {lag}, and its offsets advanced by {consumed} in {}",
+        rough_duration(evidence.observation.duration_ms)
+    );
 
-/// Without milliseconds, unless it is shorter than a second.
-fn rough_duration(ms: i64) -> String {
-    crate::time::short_duration(if ms < 1000 { ms } else { ms - ms % 1000 })
+    if let Some(schedule) = evidence.schedule {
+        let period = rough_duration(schedule.period_ms);
+        text += &format!("; it runs about every {period}, and its last run caught up");
+    }
+
+    let waiting = evidence.standing().filter(|progress| evidence.waits_its_turn(progress));
+    let waiting: Vec<_> = waiting.map(|progress| &progress.row.partition).collect();
+    if !waiting.is_empty() {
+        text += &format!(
+            "; {} did not advance, while the same consumer worked on another backlog",
+            brief(&waiting)
+        );
+    }
+    text
 }

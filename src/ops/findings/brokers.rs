@@ -1,6 +1,6 @@
 //! Whether clients can connect, and whether the nodes do their work.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::waits::{self, brief, list};
 use kt_formats::printable;
@@ -240,17 +240,24 @@ fn leftover_throttles(status: &Status) -> Option<Finding> {
     let what = format!("replication is throttled, but nothing is moving: {}", brief(&all));
     let brokers = status.throttles.iter().filter_map(|(id, _)| id.parse().ok());
 
-    let of_first = status.throttles.iter().filter(|(id, _)| id == first);
-    let names: Vec<&str> = of_first.map(|(_, name)| name.as_str()).collect();
-    let entity = if status.evidence.has_default_throttle {
-        "--broker-defaults".to_owned()
+    let mut by_broker = BTreeMap::<&String, BTreeSet<&str>>::new();
+    for (id, name) in &status.throttles {
+        by_broker.entry(id).or_default().insert(name);
+    }
+
+    // The command fails for a broker that lacks one of the configs.
+    let names = &by_broker[first];
+    let alike = by_broker.iter().filter(|(_, others)| others.is_superset(names));
+    let entities: Vec<String> = if status.evidence.has_default_throttle {
+        vec!["--broker-defaults".to_owned()]
     } else {
-        format!("--broker {first}")
+        alike.map(|(id, _)| format!("--broker {id}")).collect()
     };
 
+    let names: Vec<&str> = names.iter().copied().collect();
     let finding = Finding::new(Id::LeftoverThrottle, what, Subjects::Nodes(brokers.collect()))
-        .advising("If a reassignment has left them, kt reassign-partitions verify with its plan removes them all. Otherwise remove them from each broker, beginning with:")
-        .running(format!("configs --alter {entity} --delete-config {}", names.join(",")));
+        .advising("If a reassignment has left them, kt reassign-partitions verify with its plan removes them. Otherwise run this, and check again:")
+        .running(format!("configs alter {} --delete-config {}", entities.join(" "), names.join(",")));
     Some(finding)
 }
 

@@ -1,10 +1,11 @@
 //! What is wrong with a cluster for its clients. `kt status`, `kt groups explain`, the monitor and the console all list
 //! these findings.
 //!
-//! [`crate::status`] gathers the evidence about a cluster. The rules here only compute, so the same evidence gives the same
-//! findings everywhere. [`crate::explain`] has the rules that need a group to be watched for a while.
+//! [`crate::status`] gathers the evidence about a cluster, and [`crate::explain`] more about one group. The rules here only
+//! compute, so the same evidence gives the same findings everywhere.
 
 mod brokers;
+pub(crate) mod group;
 mod groups;
 mod id;
 mod partitions;
@@ -14,25 +15,26 @@ mod tests;
 
 use std::collections::BTreeSet;
 
+use group::Cause;
 pub use id::{Id, UnknownId};
 use kt_client::waits::brief;
 use kt_formats::{TopicPartition, printable};
+pub(crate) use partitions::{coordinator_fault, write_failures};
 use serde_json::{Value, json};
 
 use crate::Names;
 use crate::broker_load::BrokerLoad;
-use crate::explain::Cause;
-use crate::lag::Group;
+use crate::lag::{Group, Report, Sight};
 use crate::status::Status;
 
 /// The evidence.
 #[derive(Clone, Copy, Debug)]
 pub struct Snapshot<'a> {
     pub status: &'a Status,
-    /// Those of the status, or of a caller that follows the groups itself.
     pub groups: &'a [Group],
     /// When the groups were read.
     pub now_ms: i64,
+    pub sight: Sight,
     pub loads: &'a [BrokerLoad],
 }
 
@@ -42,7 +44,19 @@ impl<'a> Snapshot<'a> {
             status,
             groups: &status.lags,
             now_ms: status.evidence.groups_time_ms,
+            sight: status.sight,
             loads: &status.evidence.loads,
+        }
+    }
+
+    /// For a caller that follows the groups itself.
+    #[must_use]
+    pub fn with_groups(self, report: &'a Report) -> Self {
+        Snapshot {
+            groups: &report.groups,
+            now_ms: report.time_ms,
+            sight: report.sight,
+            ..self
         }
     }
 }
@@ -104,6 +118,16 @@ pub enum Subjects {
     Connector(String),
 }
 
+impl Subjects {
+    pub(crate) fn topics(&self) -> Vec<&str> {
+        match self {
+            Self::Partitions(partitions) => partitions.iter().map(|partition| &*partition.topic).collect(),
+            Self::Topics(names) => names.iter().map(String::as_str).collect(),
+            _ => Vec::new(),
+        }
+    }
+}
+
 /// The findings that the user accepts.
 #[derive(Default)]
 pub struct Ignored {
@@ -121,11 +145,8 @@ impl std::fmt::Debug for Ignored {
 }
 
 impl Ignored {
-    pub fn has_cause(&self, cause: &Cause) -> bool {
-        self.ids.contains(&cause.id())
-            || cause
-                .partition()
-                .is_some_and(|partition| self.has_topic(&partition.topic))
+    fn has_id(&self, id: Id) -> bool {
+        self.ids.contains(&id) || self.ids.contains(&id.general())
     }
 
     fn has_topic(&self, name: &str) -> bool {
@@ -233,7 +254,7 @@ pub fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<Finding> {
     all.extend(groups::find(snapshot, ignored));
     all.extend(risks::find(snapshot.status, ignored));
     all.extend(brokers::failed_checks(snapshot.status));
-    all.retain(|finding| !ignored.ids.contains(&finding.id));
+    all.retain(|finding| !ignored.has_id(finding.id));
 
     let mut roots = nest(all);
     roots.sort_by_key(|finding| std::cmp::Reverse(finding.severity));

@@ -5,7 +5,9 @@ use std::collections::HashSet;
 use kt_formats::TopicPartition;
 use kt_formats::topic_name::{GROUP_METADATA, TRANSACTION_STATE};
 
+use super::group::{Cause, create_offsets_topic};
 use super::{Finding, Id, Ignored, Subjects};
+use crate::lag::offsets_partition;
 use crate::status::Status;
 use crate::status::evidence::TopicFacts;
 use crate::words::{argument, count};
@@ -14,21 +16,54 @@ pub(super) fn find(status: &Status, ignored: &Ignored) -> Vec<Finding> {
     let mut all = Vec::new();
 
     all.extend(offsets_topic(status));
-    all.extend(offline(status, ignored));
-    all.extend(below_min_isr(status, ignored));
-    all.extend(min_isr_above_replicas(status, ignored));
+    all.extend(write_failures(status, ignored));
     all.extend(under_replicated(status, ignored));
     all.extend(hanging(status, ignored));
     all
 }
 
+/// The findings about partitions that producers cannot write to.
+pub(crate) fn write_failures(status: &Status, ignored: &Ignored) -> Vec<Finding> {
+    let rules = [offline, below_min_isr, min_isr_above_replicas];
+
+    rules.iter().filter_map(|rule| rule(status, ignored)).collect()
+}
+
+/// Why the partition of `__consumer_offsets` that stores a group cannot take its commits, if it cannot.
+pub(crate) fn coordinator_fault(status: &Status, group: &str) -> Option<Cause> {
+    let evidence = &status.evidence;
+    let Some(topic) = evidence.topics.get(GROUP_METADATA) else {
+        return Some(Cause::OffsetsTopicMissing {
+            needed: unmet_offsets_replicas(status)?,
+            brokers: status.brokers.len(),
+        });
+    };
+
+    let partition = TopicPartition::new(GROUP_METADATA, offsets_partition(group, topic.partitions));
+    let in_sync = match evidence.degraded.iter().find(|one| one.partition == partition) {
+        Some(one) if !one.has_leader => return Some(Cause::CoordinatorOffline { partition }),
+        Some(one) if evidence.is_below_min_isr(one) => one.in_sync,
+        _ if evidence.has_too_few_replicas(topic) => topic.replicas,
+        _ => return None,
+    };
+
+    Some(Cause::CommitsRefused {
+        partition,
+        in_sync,
+        min_isr: topic.min_isr?,
+    })
+}
+
 /// A broker creates the topic for the first group, and only with all the replicas that it is told to.
-fn offsets_topic(status: &Status) -> Option<Finding> {
+fn unmet_offsets_replicas(status: &Status) -> Option<usize> {
     let needed = status.evidence.replicas_to_create(GROUP_METADATA)?;
+
+    (needed > status.brokers.len()).then_some(needed)
+}
+
+fn offsets_topic(status: &Status) -> Option<Finding> {
+    let needed = unmet_offsets_replicas(status)?;
     let live = status.brokers.len();
-    if needed <= live {
-        return None;
-    }
 
     let what = format!(
         "{GROUP_METADATA} cannot be created: offsets.topic.replication.factor is {needed}, but the cluster has {}",
@@ -36,7 +71,7 @@ fn offsets_topic(status: &Status) -> Option<Finding> {
     );
     let finding = Finding::new(Id::OffsetsTopicMissing, what, Subjects::Cluster)
         .advising("Start more brokers, or lower the setting and restart them. This creates the topic at once instead:")
-        .running(crate::explain::create_offsets_topic(live));
+        .running(create_offsets_topic(live));
 
     let down = &status.missing_brokers;
     if needed <= live + down.len() {
@@ -77,12 +112,9 @@ fn about(status: &Status, id: Id, state: &str, partitions: Vec<TopicPartition>) 
 
 /// The internal topics affect clients that never name them.
 fn internal_effect(finding: &Finding) -> Option<&'static str> {
-    let Subjects::Partitions(partitions) = &finding.subjects else {
-        return None;
-    };
-    let has = |topic: &str| partitions.iter().any(|partition| *partition.topic == *topic);
+    let topics = finding.subjects.topics();
 
-    match (has(GROUP_METADATA), has(TRANSACTION_STATE)) {
+    match (topics.contains(&GROUP_METADATA), topics.contains(&TRANSACTION_STATE)) {
         (true, true) => Some("Writes to them fail. The groups and transactions that they store cannot commit."),
         (true, false) => Some("Writes to them fail. The groups whose offsets they store cannot join or commit."),
         (false, true) => Some("Writes to them fail. The transactions that they store cannot begin or end."),
@@ -120,15 +152,9 @@ fn below_min_isr(status: &Status, ignored: &Ignored) -> Option<Finding> {
     Some(finding.running("topics --describe --under-min-isr-partitions"))
 }
 
-/// Since Kafka 3.7, a partition needs at most all of its replicas.
 fn min_isr_above_replicas(status: &Status, ignored: &Ignored) -> Option<Finding> {
-    if !status.evidence.enforces_any_min_isr {
-        return None;
-    }
-
-    let is_above =
-        |(name, topic): &(&String, &TopicFacts)| topic.min_isr > Some(topic.replicas) && !ignored.has_topic(name);
-    let topics: Vec<(&String, &TopicFacts)> = status.evidence.topics.iter().filter(is_above).collect();
+    let mut topics: Vec<(&String, &TopicFacts)> = status.evidence.topics.iter().collect();
+    topics.retain(|(name, topic)| status.evidence.has_too_few_replicas(topic) && !ignored.has_topic(name));
     let (name, first) = *topics.first()?;
 
     let what = format!(

@@ -166,6 +166,7 @@ fn a_leftover_offset_does_not_make_restarts_a_loop() {
 fn a_stuck_group_is_below_what_holds_it_up() {
     let mut status = with_generations(2000, &[]);
     status.lags[0].partitions[0].verdict = Verdict::Stop;
+    status.lags[0].partitions[0].member = Some(0);
 
     let partition = TopicPartition::new("t", 0);
     status.evidence.stable_ends.insert(partition.clone(), 40);
@@ -230,12 +231,51 @@ fn a_partition_may_wait_while_its_consumer_works_on_another_backlog() {
     for (other_lag, expected) in [(5000, ""), (1, "stuck-group")] {
         let mut status = with_generations(1, &[]);
         let rows = &mut status.lags[0].partitions;
+        rows[0].member = Some(0);
         rows.push(PartitionLag {
             partition: TopicPartition::new("t", 1),
             lag: Some(other_lag),
             ..rows[0].clone()
         });
         rows[0].verdict = Verdict::Stop;
+
+        assert_eq!(ids(&status, &Ignored::default()), expected);
+    }
+}
+
+#[test]
+fn a_new_partition_is_reported_once_consumers_should_have_noticed_it() {
+    for (minutes_ago, expected) in [(4, ""), (7, "unassigned-partition")] {
+        let mut status = with_generations(1, &[]);
+        let group = &mut status.lags[0];
+        group.partitions[0].member = Some(0);
+        group.members[0].assignment.push(TopicPartition::new("t", 0));
+
+        let new = TopicPartition::new("t", 1);
+        group.partitions.push(PartitionLag::unknown(new.clone(), -1));
+        group
+            .findings
+            .first_record_times_ms
+            .insert(new, NOW_MS - minutes_ago * 60_000);
+
+        assert_eq!(ids(&status, &Ignored::default()), expected);
+    }
+}
+
+#[test]
+fn a_restarted_group_has_the_time_for_its_first_commit() {
+    for (started, expected) in [(20, ""), (100, "stuck-group")] {
+        let commits = [0, 1, 2].map(|offset| Commit {
+            offset,
+            time_ms: offset * 30_000,
+            lag: None,
+        });
+
+        let mut status = with_generations(0, &[(2000, 0), (started, 1)]);
+        let row = &mut status.lags[0].partitions[0];
+        row.member = Some(0);
+        row.verdict = Verdict::Stop;
+        row.commits = Arc::new(commits.into());
 
         assert_eq!(ids(&status, &Ignored::default()), expected);
     }

@@ -31,6 +31,8 @@ pub struct Node {
     pub address: Option<Address>,
     pub rack: Option<String>,
     pub is_broker: bool,
+    /// Whether it is a broker that has replicas, but is not running.
+    pub is_down: bool,
     /// Whether it is a voter of the KRaft quorum.
     pub is_controller: bool,
     pub is_active_controller: bool,
@@ -47,7 +49,7 @@ impl Node {
     }
 }
 
-/// Returns the live brokers and the controllers, in the order in which to restart them.
+/// Returns the brokers and the controllers, in the order in which to restart them.
 ///
 /// Rack by rack, so that a bad release breaks only one replica of a partition before it shows. The active controller
 /// comes last, so that it changes only once.
@@ -80,21 +82,32 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
         address: Some(broker.address()).filter(|address| is_plain_host(&address.host)),
         rack: broker.rack.clone(),
         is_broker: true,
+        is_down: false,
         is_controller: voters.contains(&broker.id),
         is_active_controller: active == Some(broker.id),
     });
     let mut nodes: Vec<Node> = brokers.collect();
 
-    for id in voters
-        .into_iter()
-        .filter(|id| cluster.nodes.iter().all(|broker| broker.id != *id))
-    {
+    // Metadata names a broker that is down only among the replicas.
+    let topics = identity::metadata(admin, None).await?.topics;
+    let partitions = topics.iter().flat_map(|topic| &topic.partitions);
+    let replicas: BTreeSet<i32> = partitions
+        .flat_map(|partition| &partition.replica_nodes)
+        .map(|id| id.0)
+        .collect();
+
+    for &id in voters.union(&replicas) {
+        if cluster.nodes.iter().any(|broker| broker.id == id) {
+            continue;
+        }
+
         nodes.push(Node {
             id,
             address: quorum.as_ref().and_then(|quorum| controller_address(quorum, id)),
             rack: None,
-            is_broker: false,
-            is_controller: true,
+            is_broker: replicas.contains(&id),
+            is_down: replicas.contains(&id),
+            is_controller: voters.contains(&id),
             is_active_controller: active == Some(id),
         });
     }

@@ -1,6 +1,6 @@
 //! What the rules in [`crate::findings`] need to know beyond the released fields of a status.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -42,6 +42,8 @@ pub struct Evidence {
     pub groups_time_ms: i64,
     /// Whether `__consumer_offsets` could not be read.
     pub lacks_commit_history: bool,
+    /// The groups whose lag need not be known.
+    pub ignored_groups: BTreeSet<String>,
     /// Empty without a JMX port.
     pub loads: Vec<BrokerLoad>,
 }
@@ -95,6 +97,11 @@ impl Evidence {
         let min_isr = topic.and_then(|topic| topic.min_isr);
 
         degraded.has_leader && min_isr.is_some_and(|min_isr| degraded.in_sync < min_isr.min(degraded.replicas))
+    }
+
+    /// Whether it refuses writes even with all replicas in sync. Since Kafka 3.7, no topic does.
+    pub(crate) fn has_too_few_replicas(&self, topic: &TopicFacts) -> bool {
+        self.enforces_any_min_isr && topic.min_isr > Some(topic.replicas)
     }
 
     pub(super) fn add_topic(&mut self, topic: &TopicDescription) {
@@ -164,7 +171,7 @@ impl Evidence {
 }
 
 /// Whether the brokers demand `min.insync.replicas` even of a partition with fewer replicas.
-pub(crate) async fn enforces_any_min_isr(admin: &Admin) -> bool {
+async fn enforces_any_min_isr(admin: &Admin) -> bool {
     let brokers = admin.api_versions().await.unwrap_or_default();
     let mut all_apis = brokers.into_iter().flat_map(|(_, apis)| apis.unwrap_or_default());
 

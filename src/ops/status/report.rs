@@ -55,19 +55,28 @@ pub fn is_healthy(status: &Status, problems: &[Problem]) -> Truth<Vec<String>> {
 /// What could not be checked, though that is no problem of the cluster, in a sentence each.
 #[doc(hidden)]
 pub fn unchecked(status: &Status) -> Vec<String> {
+    unchecked_in(Snapshot::of(status))
+}
+
+/// Like [`unchecked`], for a caller that follows the groups itself.
+#[doc(hidden)]
+pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
+    let status = snapshot.status;
     let refused = status.unknown.iter().filter(|(part, e)| is_harmless(part, e));
     let mut all: Vec<String> = refused.map(|(part, e)| format!("{part}: {}", reason(e))).collect();
-    all.extend(status.sight.caveat().map(str::to_owned));
+    all.extend(snapshot.sight.caveat().map(str::to_owned));
 
-    let has_backlog = status
-        .lags
-        .iter()
+    let ignored = &status.evidence.ignored_groups;
+    let groups = snapshot.groups.iter().filter(|group| !ignored.contains(&group.name));
+
+    let has_backlog = groups
+        .clone()
         .any(|group| !group.members.is_empty() && group.lag() > Some(0));
     if has_backlog && status.evidence.lacks_commit_history {
         all.push("whether the groups with lag are stuck: that needs Read on __consumer_offsets".to_owned());
     }
 
-    for group in status.lags.iter().filter(|group| group.lag().is_none()) {
+    for group in groups.filter(|group| group.lag().is_none()) {
         let cause = group.findings.of_group.as_ref().map(ToString::to_string);
         let mut causes = group.findings.causes.iter().filter(|(_, cause)| cause.hides_lag());
         let cause = cause.or_else(|| causes.next().map(|(tp, cause)| format!("{cause} in {tp}")));

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use kt_formats::wire::api::ApiKey::{ApiVersions, Fetch, InitProducerId, ListOffsets, Metadata, Produce};
+use kt_formats::wire::api::ApiKey::{
+    ApiVersions, Fetch, FindCoordinator, InitProducerId, ListOffsets, Metadata, Produce,
+};
 
 use crate::support::network::Network;
 use crate::support::user::User;
@@ -88,7 +90,12 @@ fn lag_and_status_take_fewer_round_trips_than_there_are_groups() {
 
         let round_trips = network.state().round_trips;
         assert!(output.contains("g0"), "{output}");
-        assert!(round_trips <= GROUPS / 2, "{command}: {round_trips}");
+        assert!(round_trips <= 20, "{command}: {round_trips}");
+        assert_eq!(
+            network.count(FindCoordinator),
+            0,
+            "the list of groups shows their coordinators"
+        );
         assert!(
             network.count(Fetch) <= GROUPS / 2,
             "groups in the same batch share a fetch"

@@ -164,6 +164,8 @@ const BY_HAND: &str = "Restart it yourself, after 'kt brokers can-restart', and 
 /// The restart is seen on a connection to the node, so kt must be able to open one.
 #[derive(Debug, thiserror::Error)]
 enum Unobservable {
+    #[error("it is not running; start it first, or give the ids of the other nodes")]
+    Down,
     #[error("the cluster reports no valid address for it, as for controllers before Kafka 3.9. {BY_HAND}")]
     NoAddress,
     #[error("kt cannot connect to {address} ({source}), so it cannot see it restart. {BY_HAND}")]
@@ -171,6 +173,9 @@ enum Unobservable {
 }
 
 async fn witness(admin: &Admin, node: &Node) -> Result<Witness, Unobservable> {
+    if node.is_down {
+        return Err(Unobservable::Down);
+    }
     let address = node.address.as_ref().ok_or(Unobservable::NoAddress)?;
 
     let opened = Witness::open(admin, address).await;
@@ -186,7 +191,10 @@ async fn rehearse(ui: &mut Ui, admin: &Admin, nodes: &[Node], ignored: &Ignored)
 
     for node in nodes {
         let assessment = can_restart::await_safety(ui, admin, &[node.id].into(), ignored, Duration::ZERO).await?;
-        let reason = objection(&assessment).or(witness(admin, node).await.err().map(|e| e.to_string()));
+        let reason = match witness(admin, node).await {
+            Ok(_) => objection(&assessment),
+            Err(e) => Some(e.to_string()),
+        };
 
         unsafe_nodes += usize::from(reason.is_some());
         rows.push(row(node, reason.as_deref().unwrap_or("safe")));

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use clap::ArgGroup;
-use kt_ops::explain::DEFAULT_OBSERVATION;
 use kt_ops::findings::{Id, Ignored};
 
 use crate::args::names;
@@ -66,7 +65,7 @@ impl Verb for Args {
     fn request(self, _: &mut Ui) -> CliResult<ExplainGroup> {
         Ok(ExplainGroup {
             group: self.name.or(self.group).unwrap_or_default(),
-            observation: self.observation.unwrap_or(DEFAULT_OBSERVATION),
+            observation: self.observation,
             ignored: Ignored {
                 ids: self.ignore,
                 topics: scope::names("ignore-topics", self.ignore_topics.as_deref())?,

@@ -114,9 +114,8 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
 
         // An ignored group must not keep the result from being known either.
         if let Some(is_ignored) = &ignored.groups {
-            status
-                .lags
-                .retain(|group| group.lag().is_some() || !is_ignored(&group.name));
+            let names = status.lags.iter().map(|group| &group.name);
+            status.evidence.ignored_groups = names.filter(|name| is_ignored(name)).cloned().collect();
         }
 
         let findings = findings::find(Snapshot::of(&status), &ignored);

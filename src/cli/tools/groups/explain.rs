@@ -23,7 +23,7 @@ use crate::{CliError, CliResult, Ui};
 pub(crate) struct ExplainGroup {
     pub group: String,
     /// How long to watch a group that has lag.
-    pub observation: Duration,
+    pub observation: Option<Duration>,
     pub ignored: Ignored,
 }
 
@@ -47,7 +47,10 @@ pub(crate) static CAUSES: Shape = Shape {
             "id",
             "the id of the finding, as in 'kt status'; null for what could not be checked",
         ),
-        table::text("severity", "error or warning"),
+        table::text(
+            "severity",
+            "error, warning or risk; a risk does not change the exit code",
+        ),
         table::text("effect", "what the consumers notice"),
     ],
 };
@@ -63,8 +66,8 @@ pub(crate) async fn run(ui: &mut Ui, choice: Choice, request: &ExplainGroup) -> 
     let selection = reading::selection(ui, &Default::default(), choice.props())?;
     let clients = Clients::open(ui, choice, Access::Read).await?;
 
-    let watching = explain::explain(&clients.admin, &connect, group, request.observation);
-    let mut explanation = match ui.waiting("watching the group", watching).await {
+    let watching = explain::explain(&clients.admin, &connect, group, request.observation, &request.ignored);
+    let explanation = match ui.waiting("watching the group", watching).await {
         Ok(Some(explanation)) => explanation,
         Ok(None) => {
             let list = ui.suggestion("groups list");
@@ -82,8 +85,6 @@ pub(crate) async fn run(ui: &mut Ui, choice: Choice, request: &ExplainGroup) -> 
     };
 
     let headline = headline(group, &explanation);
-    explanation.causes.retain(|cause| !request.ignored.has_cause(cause));
-
     let cluster_options = cluster_options(ui);
     let mut rows: Vec<_> = explanation
         .causes
@@ -122,8 +123,8 @@ pub(crate) async fn run(ui: &mut Ui, choice: Choice, request: &ExplainGroup) -> 
     }
 }
 
-/// The user's options that choose the cluster, each after a space. People pass a report on, so it has the value of no
-/// client property, whether or not that looks like a secret.
+/// The user's options that choose the cluster, each after a space. People pass a report on, so it hides the values of
+/// client properties, whether or not they look like secrets. Only the protocol and the SASL mechanism are shown.
 fn cluster_options(ui: &Ui) -> String {
     let mut options = Vec::new();
     let mut properties = String::new();
@@ -134,7 +135,10 @@ fn cluster_options(ui: &Ui) -> String {
             options.push(word.clone());
         } else if let Some(pair) = words.next() {
             let key = pair.split('=').next().unwrap_or_default();
-            properties += &format!(" -X {}=HIDDEN", shell_word(key));
+            properties += &match key {
+                "security.protocol" | "sasl.mechanism" => format!(" -X {}", shell_word(pair)),
+                _ => format!(" -X {}=HIDDEN", shell_word(key)),
+            };
         }
     }
 
@@ -218,8 +222,8 @@ async fn read_record(
 
 fn headline(group: &str, explanation: &Explanation) -> String {
     let verdict = match explanation.is_healthy() {
-        Truth::Yes => " is not stuck",
-        Truth::No | Truth::Unknown(_) => "",
+        Truth::Yes if !explanation.is_partial => " is not stuck",
+        Truth::Yes | Truth::No | Truth::Unknown(_) => "",
     };
 
     format!("group {}{verdict}: {}", printable::line(group), explanation.summary)

@@ -10,7 +10,7 @@ use kt_formats::wire::messages::{
 use kt_formats::wire::protocol::Encodable;
 use rdkafka::consumer::Consumer;
 
-use super::findings;
+use super::{STEADY, findings};
 use crate::interop::librdkafka_transactions::{consumer, open_transaction};
 use crate::support::user::{LIMIT, User};
 use crate::support::wait_until;
@@ -66,6 +66,33 @@ fn no_record_is_skipped_while_a_user_of_the_group_lacks_an_acl() {
             "{report}"
         );
     }
+}
+
+#[test]
+fn no_record_is_skipped_or_aborted_lightly_while_writes_are_refused() {
+    let (user, _broker) = User::with_broker(&format!("--nodes 3 {STEADY}"));
+    user.succeed(
+        "kt topics create t --replica-assignment 1 && kt topics create results --replica-assignment 3 && \
+         seq 3 | kt produce t && kt groups reset g --topic t --to-offset 1 --execute && kt broker-ctl move group g 1",
+    );
+    let _producer = open_transaction(&user.servers, "t");
+    user.succeed("kt groups reset blocked --topic t --to-offset 3 --execute && kt broker-ctl stop 3");
+    join_and_assign(&mut Wire::connect(user.servers.split(',').next().unwrap()), &["t"], "t");
+
+    let report = user.run(EXPLAIN).out();
+    assert!(
+        report.contains("results-0") && !report.contains("--to-offset"),
+        "{report}"
+    );
+
+    let report = user.run(&format!("{EXPLAIN} --ignore-topics results")).out();
+    assert!(report.contains("--to-offset 2"), "{report}");
+
+    user.succeed("kt configs alter __transaction_state min.insync.replicas=3");
+    user.fail(
+        "kt groups explain blocked --for 200ms >&2",
+        "__transaction_state refuses writes",
+    );
 }
 
 #[test]

@@ -63,7 +63,8 @@ const INCIDENTS: [Incident; 16] = [
     },
     Incident {
         findings: "leftover-throttle",
-        shell: "kt configs --alter --broker 1 --add-config leader.replication.throttled.rate=10",
+        broker: "--nodes 2",
+        shell: "kt configs alter --broker 1 --broker 2 --add-config leader.replication.throttled.rate=10",
         ..ERROR
     },
     Incident {

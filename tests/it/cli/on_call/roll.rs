@@ -54,6 +54,9 @@ fn it_stops_at_a_node_that_does_not_return_and_resumes() {
     );
     assert_eq!(user.succeed("cat order").lines().count(), 1);
 
+    user.fail("kt brokers roll --dry-run >&2", "it is not running");
+    user.fail("kt brokers roll -- false", "nothing was restarted");
+
     user.succeed("touch fixed && kt broker-ctl restart");
     let resume = err.lines().find_map(|line| line.split_once("resume with: ")).unwrap().1;
     user.succeed(&resume.replace("--wait=2s", "--wait=1m"));

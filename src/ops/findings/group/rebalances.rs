@@ -3,22 +3,23 @@
 //! With the default `max.poll.interval.ms`, the rebalances of such a loop are five minutes apart, so watching the group
 //! for a few seconds sees none.
 
-use super::Cause;
 use super::progress::median;
-use crate::lag::{self, Generation, Group, PartitionLag};
+use super::{Cause, Evidence, Progress};
+use crate::lag::{self, Generation, Group};
 
 /// Replacing one consumer takes two rebalances.
-const MIN_REBALANCES: usize = 3;
+pub(super) const MIN_REBALANCES: usize = 3;
 
 /// A loop goes on if its last rebalance is younger than this, or than two poll intervals.
 const RECENT_MS: i64 = 10 * 60 * 1000;
 
 /// Returns a cause if the group has rebalanced again and again, while a partition with records did not advance.
-pub fn rebalance_loop(group: &Group, now_ms: i64) -> Option<Cause> {
-    let waiting = group
-        .partitions
-        .iter()
-        .filter_map(|row| waiting_since_ms(group, row, now_ms));
+pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
+    let Evidence { group, now_ms, .. } = *evidence;
+
+    let waiting = evidence
+        .wanted()
+        .filter_map(|progress| waiting_since_ms(group, progress));
     let since_ms = waiting.min()?;
 
     let all = &group.findings.generations;
@@ -48,7 +49,7 @@ pub fn rebalance_loop(group: &Group, now_ms: i64) -> Option<Cause> {
             limit_ms,
         }),
         // A group without commits may just have nothing to read.
-        None if group.partitions.iter().any(|row| row.lag > Some(0)) => Some(Cause::RepeatedRebalances {
+        None if evidence.wanted().any(|progress| progress.row.lag > Some(0)) => Some(Cause::RepeatedRebalances {
             times: rebalances,
             observed_ms: now_ms - generations[0].time_ms,
         }),
@@ -71,41 +72,19 @@ pub(super) fn do_members_leave_early(group: &Group) -> bool {
 }
 
 /// Since when a partition has had unread records without advancing, as far as that is known.
-fn waiting_since_ms(group: &Group, row: &PartitionLag, now_ms: i64) -> Option<i64> {
+fn waiting_since_ms(group: &Group, progress: &Progress<'_>) -> Option<i64> {
+    let row = progress.row;
     if group.findings.causes.get(&row.partition) == Some(&lag::Cause::NeverCommitted) {
         return Some(i64::MIN);
     }
 
     // An offset in a topic that the group no longer reads never advances.
-    let subscribed = &group.findings.subscribed;
-    let is_leftover = if subscribed.is_empty() {
-        has_other_topic_advanced(group, row)
-    } else {
-        !subscribed.contains(&*row.partition.topic)
-    };
-    if row.lag? == 0 || is_leftover {
+    if row.lag? == 0 || progress.is_leftover {
         return None;
     }
 
-    let at_this_offset = row
-        .commits
-        .iter()
-        .rev()
-        .take_while(|commit| commit.offset == row.offset);
-    let arrival_ms = at_this_offset.last()?.time_ms;
-    Some(arrival_ms.max(row.lag_ms.map_or(i64::MIN, |age_ms| now_ms - age_ms)))
-}
-
-/// Whether the group has got on in another topic since its last commit in this partition.
-fn has_other_topic_advanced(group: &Group, row: &PartitionLag) -> bool {
-    let last_commit_ms = row.commits.last().map(|commit| commit.time_ms);
-    let others = group
-        .partitions
-        .iter()
-        .filter(|other| other.partition.topic != row.partition.topic);
-
-    let mut steps = others.flat_map(|other| other.commits.windows(2));
-    steps.any(|pair| pair[1].offset > pair[0].offset && Some(pair[0].time_ms) > last_commit_ms)
+    let written_ms = row.lag_ms.map_or(i64::MIN, |age_ms| progress.now_ms - age_ms);
+    Some(progress.arrival_ms()?.max(written_ms))
 }
 
 /// Counts the generations with members, except those that only made the group larger than before.

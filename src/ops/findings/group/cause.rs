@@ -1,4 +1,4 @@
-//! The causes of a stuck group, with their evidence and their remedies.
+//! The causes of a stuck group, with their evidence.
 
 use std::fmt;
 
@@ -7,8 +7,8 @@ use kt_formats::TopicPartition;
 use kt_formats::topic_name::GROUP_METADATA;
 
 use super::{Quota, rough_duration};
-use crate::findings::Id;
-use crate::words::{argument, count, size};
+use crate::findings::{Id, Severity};
+use crate::words::{count, size};
 
 /// In the order in which to fix them: an earlier one can cause a later one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -75,7 +75,7 @@ pub enum Cause {
         observed_ms: i64,
         partition: TopicPartition,
         offset: i64,
-        can_skip: bool,
+        skip: Skip,
     },
     Throttled {
         quota: Quota,
@@ -86,8 +86,7 @@ pub enum Cause {
         standing_ms: i64,
         consumer: Option<String>,
         knows_commit_interval: bool,
-        /// A share group cannot be reset to an offset. Nor is that advised while another cause may explain it.
-        can_skip: bool,
+        skip: Skip,
     },
     NeverCommitted {
         partition: TopicPartition,
@@ -95,6 +94,8 @@ pub enum Cause {
     },
     NoMembers {
         oldest_unread: Option<(TopicPartition, i64)>,
+        /// Whether a client that was no member has committed recently.
+        may_be_standalone: bool,
     },
     Unassigned {
         partition: TopicPartition,
@@ -112,15 +113,22 @@ pub enum Cause {
         received: i64,
         consumed: i64,
     },
+    /// Its consumer works on the backlogs of other partitions.
+    Starved {
+        partition: TopicPartition,
+        waiting_ms: i64,
+    },
 }
 
-#[derive(Clone, Debug)]
+/// Whether to suggest skipping the record at which a group stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
-pub struct Remedy {
-    /// Its last sentence says what the command does.
-    pub advice: &'static str,
-    /// Quoted for a shell, and without the options that choose the cluster.
-    pub command: String,
+pub enum Skip {
+    Offered,
+    /// The consumer's next commit may not be due yet.
+    TooEarly,
+    /// Another cause is possible, or the group cannot be reset.
+    Withheld,
 }
 
 impl Cause {
@@ -147,6 +155,41 @@ impl Cause {
             Self::CorruptBatch { .. } => Id::CorruptBatch,
             Self::HotPartition { .. } => Id::HotPartition,
             Self::TooSlow { .. } => Id::TooSlow,
+            Self::Starved { .. } => Id::StarvedPartition,
+        }
+    }
+
+    /// Whether it fails a check.
+    pub fn is_problem(&self) -> bool {
+        self.id().severity() > Severity::Risk
+    }
+
+    /// Whether it only says that the consumers are slow or stand still.
+    pub(super) fn is_symptom(&self) -> bool {
+        matches!(
+            self,
+            Self::StuckRecord { .. } | Self::NeverCommitted { .. } | Self::HotPartition { .. } | Self::TooSlow { .. }
+        )
+    }
+
+    pub(super) fn holds_back_everything(&self) -> bool {
+        matches!(
+            self,
+            Self::CommitsRefused { .. }
+                | Self::CorruptBatch { .. }
+                | Self::PendingOffsets { .. }
+                | Self::UnassignedTopics { .. }
+                | Self::UnfinishedRebalance { .. }
+                | Self::PollIntervalExceeded { .. }
+                | Self::RepeatedRebalances { .. }
+                | Self::CrashLoop { .. }
+                | Self::Throttled { .. }
+        )
+    }
+
+    pub(super) fn forbid_skip(&mut self) {
+        if let Self::StuckRecord { skip, .. } | Self::CrashLoop { skip, .. } = self {
+            *skip = Skip::Withheld;
         }
     }
 
@@ -174,8 +217,9 @@ impl Cause {
             | Self::CrashLoop { partition, .. }
             | Self::PendingOffsets { partition }
             | Self::NeverCommitted { partition, .. }
+            | Self::Starved { partition, .. }
             | Self::HotPartition { partition, .. } => Some(partition),
-            Self::NoMembers { oldest_unread } => oldest_unread.as_ref().map(|(partition, _)| partition),
+            Self::NoMembers { oldest_unread, .. } => oldest_unread.as_ref().map(|(partition, _)| partition),
             Self::UnfinishedRebalance { .. }
             | Self::RepeatedRebalances { .. }
             | Self::TooSlow { .. }
@@ -195,161 +239,11 @@ impl Cause {
             | Self::CrashLoop { partition, offset, .. }
             | Self::NoMembers {
                 oldest_unread: Some((partition, offset)),
+                ..
             } => Some((partition, *offset)),
             _ => None,
         }
     }
-
-    pub fn remedy(&self, group: &str) -> Remedy {
-        let group = argument("group", group);
-        let members = format!("groups describe {group} --members");
-        let one =
-            |partition: &TopicPartition| argument("topic", &format!("{}:{}", partition.topic, partition.partition));
-
-        let (advice, command) = match self {
-            Self::OffsetsTopicMissing { brokers, .. } => (
-                "Start more brokers, or lower the setting and restart them. This creates the topic at once instead:",
-                create_offsets_topic(*brokers),
-            ),
-            Self::CommitsRefused { .. } => (
-                "Bring the partition's other replicas back. This lists them:",
-                format!("topics describe {GROUP_METADATA} --under-min-isr-partitions"),
-            ),
-            Self::MissingTopics { names } => (
-                "Correct the consumers' subscription, or create the topic:",
-                format!("topics create {}", argument("topic", &names[0])),
-            ),
-            Self::PollIntervalExceeded { .. } => (
-                "A batch takes too long, so its offsets are never committed. Lower max.poll.records, or raise max.poll.interval.ms. This lists the members:",
-                members,
-            ),
-            Self::Throttled { quota } => (
-                "More consumers will not help if they share the quota. Raise it, and check again. This removes it:",
-                format!(
-                    "configs --alter {} --delete-config consumer_byte_rate",
-                    entity_options(quota)
-                ),
-            ),
-            Self::OfflinePartition { partition } | Self::CoordinatorOffline { partition } => (
-                "Start a broker that has a replica of the partition. This lists the replicas:",
-                format!(
-                    "topics describe {} --unavailable-partitions",
-                    argument("topic", &partition.topic)
-                ),
-            ),
-            Self::OffsetDeleted { partition, .. } | Self::OffsetBeyondEnd { partition, .. } => (
-                "Stop the consumers, and choose a new offset. With --execute, this resumes at the oldest record:",
-                format!("groups reset {group} {} --to-earliest", one(partition)),
-            ),
-            Self::OpenTransaction {
-                transactional_id: Some(id),
-                ..
-            } => (
-                "Let the producer finish, or wait for its transaction.timeout.ms. This aborts the transaction, and discards its records:",
-                format!(
-                    "transactions forceTerminateTransaction {}",
-                    argument("transactionalId", id)
-                ),
-            ),
-            Self::OpenTransaction { partition, .. } => (
-                "kt cannot find its transactional id, which takes Kafka 3.0, Read on the topic and Describe on the id. If this reports it as hanging, end it with 'kt transactions abort':",
-                format!(
-                    "transactions find-hanging {} --partition {}",
-                    argument("topic", &partition.topic),
-                    partition.partition
-                ),
-            ),
-            Self::PendingOffsets { .. } => (
-                "Let the producer finish, wait for its transaction.timeout.ms, or end it with 'kt transactions forceTerminateTransaction'. This lists the transactions:",
-                "transactions list".to_owned(),
-            ),
-            Self::UnfinishedRebalance { .. } => (
-                "A member that has stopped polling delays a rebalance for up to max.poll.interval.ms. Find it in the consumers' logs, and restart it. This lists the members:",
-                members,
-            ),
-            Self::CrashLoop {
-                partition,
-                offset,
-                can_skip: true,
-                ..
-            } => (
-                "The consumers leave soon after they join, as in a crash loop. Read their logs. Only if they fail on this record, stop them and run this with --execute:",
-                format!("groups reset {group} {} --to-offset {}", one(partition), offset + 1),
-            ),
-            Self::RepeatedRebalances { .. } | Self::CrashLoop { .. } => (
-                "Look for consumers that crash or exceed max.poll.interval.ms. A lower max.poll.records often helps. This lists the members:",
-                members,
-            ),
-            Self::NeverCommitted { .. } => (
-                "This is harmless with auto.offset.reset=latest until a new record arrives, and for an application that stores its offsets elsewhere. Otherwise, check the consumer's log for a failure in its first batch. This lists the members:",
-                members,
-            ),
-            Self::CorruptBatch { partition, .. } => (
-                "The leader's copy is damaged. Run kt dump-log --verify on its log directory, which tells how to restore the partition. This names the leader and the other replicas:",
-                format!("topics describe {}", argument("topic", &partition.topic)),
-            ),
-            Self::OverlookedPartition { .. } => (
-                "Consumers notice a new partition after metadata.max.age.ms, and some clients never do. Restart them. This lists the members:",
-                members,
-            ),
-            Self::NoMembers { .. } => (
-                "Start the application, or check its log for why it stopped. This shows when it resumes:",
-                format!("groups describe {group}"),
-            ),
-            Self::StuckRecord {
-                partition,
-                offset,
-                can_skip: true,
-                ..
-            } => (
-                "Check the consumer's log: it may fail on this record or a later one in its batch, or wait for something else. One record can hold up all its partitions, so skip only the one that fails. To do so, stop the consumers and run this with --execute:",
-                format!("groups reset {group} {} --to-offset {}", one(partition), offset + 1),
-            ),
-            Self::StuckRecord { .. } => (
-                "Check the consumers' logs, and that they poll and acknowledge their records. This lists them:",
-                members,
-            ),
-            Self::UnassignedTopics { .. } => (
-                "Some clients assign only the topics of the group's leader, so give applications with different subscriptions different group ids. A topic that is new is assigned after metadata.max.age.ms. This lists the members:",
-                members,
-            ),
-            Self::Unassigned { partition } => (
-                "Check the consumers' subscriptions. If the group no longer needs the topic, this removes the leftover offset:",
-                format!("groups delete-offsets {group} {}", one(partition)),
-            ),
-            Self::HotPartition { partition, .. } => (
-                "More consumers will not help, because only one reads a partition. Spread the keys. This finds the hot keys:",
-                format!("analyze {}", argument("topic", &partition.topic)),
-            ),
-            Self::TooSlow { .. } => (
-                "Add consumers, up to one per partition, or make them faster. This shows the partitions of each:",
-                members,
-            ),
-        };
-        Remedy {
-            advice,
-            command: format!("kt {command}"),
-        }
-    }
-}
-
-/// The command that creates `__consumer_offsets` as a broker would, with as many replicas as there can be.
-pub(crate) fn create_offsets_topic(brokers: usize) -> String {
-    format!(
-        "topics create {GROUP_METADATA} --partitions 50 --replication-factor {brokers} --config cleanup.policy=compact \
-         --config segment.bytes=104857600"
-    )
-}
-
-/// The options of `kt configs` that name the owner of a quota.
-fn entity_options(quota: &Quota) -> String {
-    let parts = [("user", &quota.user), ("client", &quota.client_id)];
-    let options = parts.into_iter().filter_map(|(option, name)| match name.as_ref()? {
-        Some(name) => Some(argument(option, name)),
-        None => Some(format!("--{option}-defaults")),
-    });
-
-    options.collect::<Vec<_>>().join(" ")
 }
 
 /// The evidence.
@@ -441,12 +335,23 @@ impl fmt::Display for Cause {
                 "The group rebalanced {times} times in {}, and has not got past offset {offset} of {partition}.",
                 rough_duration(*observed_ms)
             ),
-            Self::NoMembers { oldest_unread: None } => f.write_str("The group has no members."),
             Self::NoMembers {
-                oldest_unread: Some((partition, offset)),
-            } => write!(
+                oldest_unread,
+                may_be_standalone,
+            } => {
+                f.write_str("The group has no members.")?;
+                if let Some((partition, offset)) = oldest_unread {
+                    write!(f, " Its oldest unread record is at offset {offset} of {partition}.")?;
+                }
+                if *may_be_standalone {
+                    f.write_str(" Its last commit came from a reset, or from a consumer with manual assignment that may commit again.")?;
+                }
+                Ok(())
+            }
+            Self::Starved { partition, waiting_ms } => write!(
                 f,
-                "The group has no members. Its oldest unread record is at offset {offset} of {partition}."
+                "{partition} has not advanced for {}, while its consumer works on the backlog of other partitions.",
+                rough_duration(*waiting_ms)
             ),
             Self::NeverCommitted { partition, offset, .. } => write!(
                 f,

@@ -1,0 +1,220 @@
+//! What the rules know about one group.
+
+use std::collections::BTreeMap;
+use std::sync::OnceLock;
+
+use kt_formats::TopicPartition;
+
+use super::schedule::Schedule;
+use super::{Cause, Next, Progress};
+use crate::findings::{Ignored, Snapshot};
+use crate::lag::{Group, PartitionLag};
+
+#[derive(Debug)]
+pub struct Evidence<'a> {
+    pub group: &'a Group,
+    pub now_ms: i64,
+    pub partitions: Vec<Progress<'a>>,
+    /// Known for a job that runs at regular times, while it keeps them.
+    pub schedule: Option<Schedule>,
+    pub observation: Observation,
+    /// For each member that works on backlogs, the age of the oldest record in them.
+    backlog_ages_ms: OnceLock<BTreeMap<Option<usize>, i64>>,
+}
+
+/// What only watching a group shows. The default stands for a group that has not been watched.
+#[derive(Clone, Debug, Default)]
+pub struct Observation {
+    pub duration_ms: i64,
+    /// Whether the user has chosen the duration, and so expects a commit within it.
+    pub exceeds_commit_interval: bool,
+    pub membership: Membership,
+    /// For each partition of the group's topics.
+    pub traffic: BTreeMap<TopicPartition, Traffic>,
+    /// What could not be checked.
+    pub gaps: Vec<String>,
+    pub coordinator_fault: Option<Cause>,
+    /// The quotas that may apply to its members. Kafka does not tell which user a member is.
+    pub quotas: Vec<Quota>,
+    /// Why other causes than a record cannot be ruled out.
+    pub unchecked_causes: Vec<String>,
+    /// A partition that stands still, and whose offset an open transaction is about to change.
+    pub pending_offsets: Option<TopicPartition>,
+    /// The average size of a record. Known only if there are quotas.
+    pub record_bytes: BTreeMap<TopicPartition, f64>,
+    pub leaders: BTreeMap<TopicPartition, i32>,
+}
+
+/// The offsets that a partition has received during the observation, and those that it holds.
+#[derive(Clone, Copy, Debug)]
+pub struct Traffic {
+    pub received: i64,
+    pub retained: i64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Membership {
+    pub rebalances: usize,
+    /// How many more members it has than at first.
+    pub growth: usize,
+    pub has_had_members: bool,
+    pub has_been_empty: bool,
+    /// Whether every poll found it in a rebalance.
+    pub never_settled: bool,
+}
+
+/// A limit on the bytes per second that a consumer gets from each broker.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Quota {
+    /// `Some(None)` stands for the default of all users.
+    pub user: Option<Option<String>>,
+    pub client_id: Option<Option<String>>,
+    pub bytes_per_sec: i64,
+}
+
+impl<'a> Evidence<'a> {
+    /// The evidence that needs no observation.
+    pub fn new(snapshot: Snapshot<'_>, group: &'a Group, ignored: &Ignored) -> Self {
+        let last_commits = group.partitions.iter().filter_map(|row| row.commits.last());
+        let last_commit_of_group_ms = last_commits.map(|commit| commit.time_ms).max();
+        let advances_ms = last_advances_ms(group);
+        let started_ms = started_ms(group);
+
+        let partitions = group.partitions.iter().map(|row| Progress {
+            row,
+            now_ms: snapshot.now_ms,
+            last_commit_of_group_ms,
+            started_ms,
+            is_ignored: ignored.has_topic(&row.partition.topic),
+            is_leftover: is_leftover(group, row, &advances_ms),
+            sample: None,
+            next: Some(next_by_offsets(snapshot, row)),
+        });
+        let partitions: Vec<_> = partitions.collect();
+
+        Self {
+            group,
+            now_ms: snapshot.now_ms,
+            schedule: Schedule::kept_by(group, &partitions, snapshot.now_ms),
+            partitions,
+            observation: Observation::default(),
+            backlog_ages_ms: OnceLock::new(),
+        }
+    }
+
+    /// The partitions of the topics that the user does not ignore.
+    pub fn wanted(&self) -> impl Iterator<Item = &Progress<'a>> {
+        self.partitions.iter().filter(|progress| !progress.is_ignored)
+    }
+
+    pub fn progress_in(&self, partition: &TopicPartition) -> Option<&Progress<'a>> {
+        let found = self
+            .partitions
+            .binary_search_by(|other| other.row.partition.cmp(partition));
+
+        found.ok().map(|index| &self.partitions[index])
+    }
+
+    pub fn standing(&self) -> impl Iterator<Item = &Progress<'a>> {
+        self.wanted().filter(|progress| progress.stands_still())
+    }
+
+    /// Whether any offset has advanced during the observation.
+    pub(super) fn has_moved(&self) -> bool {
+        self.partitions.iter().any(|progress| progress.consumed() > 0)
+    }
+
+    pub(super) fn has_had_members(&self) -> bool {
+        !self.group.members.is_empty() || self.observation.membership.has_had_members
+    }
+
+    /// Consumers that assign their own partitions, as Flink's do, commit without being members.
+    pub(super) fn has_standalone_consumers(&self) -> bool {
+        let is_simple = self.group.protocol_type.is_empty();
+
+        !self.has_had_members()
+            && (self.has_moved() || is_simple && self.partitions.iter().any(Progress::commits_regularly))
+    }
+
+    /// Whether a running consumer should advance in this partition.
+    pub fn is_consumed(&self, progress: &Progress<'_>) -> bool {
+        if self.has_had_members() {
+            return !self.observation.membership.never_settled && !progress.is_leftover;
+        }
+
+        // Standalone consumers have no subscription. Across a whole cluster, a partition without commits is more
+        // often a leftover than a fault.
+        match progress.sample {
+            Some(_) => self.has_standalone_consumers(),
+            None => progress.repeats_its_commit(),
+        }
+    }
+
+    /// A consumer works through a backlog one partition at a time, so its others stand still meanwhile.
+    ///
+    /// Each fetch covers all partitions. A consumer that has got to records which arrived after this partition began to
+    /// wait has therefore passed it over.
+    pub fn waits_its_turn(&self, progress: &Progress<'_>) -> bool {
+        /// Fetches from different brokers are not in step, nor are the clocks of producers.
+        const MARGIN_MS: i64 = 15_000;
+
+        let ages_ms = self.backlog_ages_ms.get_or_init(|| {
+            let mut ages_ms = BTreeMap::new();
+            for busy in self.partitions.iter().filter(|other| other.is_catching_up()) {
+                let oldest_ms = ages_ms.entry(busy.row.member).or_insert(0);
+                *oldest_ms = busy.row.lag_ms.unwrap_or(i64::MAX).max(*oldest_ms);
+            }
+            ages_ms
+        });
+
+        let age_ms = ages_ms.get(&progress.row.member);
+        age_ms.is_some_and(|age_ms| *age_ms >= progress.waiting_ms() - MARGIN_MS)
+    }
+}
+
+fn next_by_offsets(snapshot: Snapshot<'_>, row: &PartitionLag) -> Next {
+    match snapshot.status.evidence.stable_ends.get(&row.partition) {
+        // The marker of the previous transaction can lie between the committed offset and the last stable one.
+        Some(&offset) if (offset - 1..=offset).contains(&row.offset) => Next::OpenTransaction {
+            offset,
+            transactional_id: None,
+        },
+        _ => Next::Record(row.offset),
+    }
+}
+
+/// When the present members joined a group that was empty, if the history goes back that far.
+fn started_ms(group: &Group) -> Option<i64> {
+    let generations = &group.findings.generations;
+    let last_empty = generations.iter().rposition(|generation| generation.members == 0)?;
+
+    generations.get(last_empty + 1).map(|generation| generation.time_ms)
+}
+
+/// For each topic, the time of the last commit that a higher one has followed.
+fn last_advances_ms(group: &Group) -> BTreeMap<&str, i64> {
+    let mut times_ms = BTreeMap::new();
+
+    for row in &group.partitions {
+        if let Some(step) = row.commits.windows(2).rfind(|pair| pair[1].offset > pair[0].offset) {
+            let last_ms = times_ms.entry(&*row.partition.topic).or_insert(i64::MIN);
+            *last_ms = step[0].time_ms.max(*last_ms);
+        }
+    }
+    times_ms
+}
+
+fn is_leftover(group: &Group, row: &PartitionLag, advances_ms: &BTreeMap<&str, i64>) -> bool {
+    let topic = &*row.partition.topic;
+    let subscribed = &group.findings.subscribed;
+    if !subscribed.is_empty() {
+        return !subscribed.contains(topic);
+    }
+
+    // A group shows no subscription while it is empty or rebalances. It has left a topic if it has gone on without it.
+    let last_commit_ms = row.commits.last().map(|commit| commit.time_ms);
+    advances_ms
+        .iter()
+        .any(|(other, time_ms)| *other != topic && Some(*time_ms) > last_commit_ms)
+}

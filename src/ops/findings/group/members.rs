@@ -1,0 +1,106 @@
+//! Whether a group has consumers, and whether they stay.
+
+use kt_formats::TopicPartition;
+
+use super::progress::LONGEST_INTERVAL_MS;
+use super::rebalances::{MIN_REBALANCES, do_members_leave_early, rebalance_loop};
+use super::{Cause, Evidence, Next, Progress, Skip};
+use crate::lag;
+
+pub(super) fn cause(evidence: &Evidence<'_>) -> Option<Cause> {
+    if evidence.schedule.is_some() {
+        return None;
+    }
+
+    match rebalances(evidence) {
+        Some(cause) => Some(with_blocking_record(evidence, cause)),
+        None => no_members(evidence),
+    }
+}
+
+fn rebalances(evidence: &Evidence<'_>) -> Option<Cause> {
+    let membership = &evidence.observation.membership;
+    let observed_ms = evidence.observation.duration_ms;
+    let has_moved = evidence.has_moved();
+
+    if !has_moved && let Some(cause) = rebalance_loop(evidence) {
+        return Some(cause);
+    }
+    if !has_moved && membership.never_settled {
+        return Some(Cause::UnfinishedRebalance { observed_ms });
+    }
+
+    let times = membership.rebalances;
+    let scale_outs = if has_moved { membership.growth } else { 0 };
+    (times >= MIN_REBALANCES + scale_outs).then_some(Cause::RepeatedRebalances { times, observed_ms })
+}
+
+fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
+    let group = evidence.group;
+    if !group.members.is_empty() || evidence.has_standalone_consumers() {
+        return None;
+    }
+
+    let has_not_started = group.findings.of_group == Some(lag::Cause::NeverCommitted);
+    if !has_not_started && !evidence.wanted().any(needs_a_consumer) {
+        return None;
+    }
+
+    // An application that waits for its next restart may have crashed on this record.
+    let oldest_unread = if evidence.has_had_members() {
+        None
+    } else {
+        oldest_unread(evidence)
+    };
+    Some(Cause::NoMembers {
+        oldest_unread,
+        may_be_standalone: group.protocol_type.is_empty() && evidence.partitions.iter().any(may_commit_again),
+    })
+}
+
+fn needs_a_consumer(progress: &Progress<'_>) -> bool {
+    match progress.sample {
+        Some(_) if progress.stands_still() => progress.next.is_some(),
+        Some(_) => progress.row.lag > Some(0),
+        None => {
+            // A single commit may be only the sample of this round.
+            let is_committing = progress.row.commits.len() > 1 && may_commit_again(progress);
+
+            progress.row.lag_ms > Some(LONGEST_INTERVAL_MS) && !is_committing
+        }
+    }
+}
+
+fn may_commit_again(progress: &Progress<'_>) -> bool {
+    progress
+        .silence_ms()
+        .is_some_and(|silence_ms| silence_ms < LONGEST_INTERVAL_MS)
+}
+
+/// Consumers that come and go without getting past a record may be crashing on it.
+fn with_blocking_record(evidence: &Evidence<'_>, cause: Cause) -> Cause {
+    let is_sure = evidence.observation.unchecked_causes.is_empty() && do_members_leave_early(evidence.group);
+
+    match (cause, oldest_unread(evidence)) {
+        (Cause::RepeatedRebalances { times, observed_ms }, Some((partition, offset))) => Cause::CrashLoop {
+            times,
+            observed_ms,
+            partition,
+            offset,
+            skip: if is_sure { Skip::Offered } else { Skip::Withheld },
+        },
+        (cause, _) => cause,
+    }
+}
+
+fn oldest_unread(evidence: &Evidence<'_>) -> Option<(TopicPartition, i64)> {
+    let oldest = evidence
+        .wanted()
+        .filter(|progress| evidence.group.lost_in(progress.row).unwrap_or(0) == 0)
+        .max_by_key(|progress| progress.row.lag_ms)?;
+
+    match oldest.next {
+        Some(Next::Record(offset)) => Some((oldest.row.partition.clone(), offset)),
+        _ => None,
+    }
+}

@@ -1,0 +1,114 @@
+//! The rules for one consumer group.
+//!
+//! `kt status`, the monitor and the console apply them to the history of every group's commits. `kt groups explain` adds
+//! an [`Observation`] of one group, with which the same rules find more, and sooner.
+
+mod cause;
+mod doubts;
+mod evidence;
+mod members;
+mod pace;
+mod partition;
+mod progress;
+mod rebalances;
+mod remedy;
+mod schedule;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+pub use cause::{Cause, Skip};
+pub(crate) use doubts::{doubts, time_to_be_sure};
+pub use evidence::Quota;
+pub(crate) use evidence::{Evidence, Membership, Observation, Traffic};
+pub(crate) use progress::{Next, Progress, Sample};
+pub use remedy::Remedy;
+pub(super) use remedy::create_offsets_topic;
+
+use super::Ignored;
+
+#[derive(Debug)]
+pub(crate) struct Diagnosis {
+    /// The one to fix first comes first.
+    pub causes: Vec<Cause>,
+    /// Those that the user has accepted.
+    pub ignored: Vec<Cause>,
+}
+
+pub(crate) fn diagnose(evidence: &Evidence<'_>, ignored: &Ignored) -> Diagnosis {
+    let mut all = all_causes(evidence, ignored);
+    all.sort();
+
+    // Skipping a record loses it, so that is not offered beside another explanation, even an ignored one.
+    let explanations = all.iter().filter(|cause| cause.holds_back_everything()).count();
+    for cause in &mut all {
+        if explanations > usize::from(cause.holds_back_everything()) {
+            cause.forbid_skip();
+        }
+    }
+
+    // The symptoms of an ignored cause stay, because the group is stuck all the same.
+    let (ignored, mut causes): (Vec<_>, Vec<_>) = all.into_iter().partition(|cause| ignored.has_id(cause.id()));
+    if causes.iter().any(Cause::holds_back_everything) {
+        causes.retain(|cause| !cause.is_symptom());
+    }
+
+    Diagnosis { causes, ignored }
+}
+
+fn all_causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
+    let group = evidence.group;
+    let mut causes: Vec<_> = evidence
+        .wanted()
+        .filter_map(|progress| partition::cause(evidence, progress))
+        .collect();
+
+    causes.extend(members::cause(evidence));
+    if causes
+        .iter()
+        .all(|cause| !cause.is_problem() || ignored.has_id(cause.id()))
+    {
+        causes.extend(pace::too_slow(evidence));
+    }
+
+    if causes.iter().any(Cause::is_symptom) {
+        let pending = evidence.observation.pending_offsets.clone();
+
+        causes.extend(pace::throttled(evidence));
+        causes.extend(pending.map(|partition| Cause::PendingOffsets { partition }));
+    }
+    causes.extend(evidence.observation.coordinator_fault.clone());
+
+    let missing = &group.findings.missing_topics;
+    if group.reads_only_missing_topics() && !missing.iter().all(|name| ignored.has_topic(name)) {
+        causes.push(Cause::MissingTopics { names: missing.clone() });
+    }
+
+    merge_unassigned_topics(evidence, &mut causes);
+    causes
+}
+
+/// The offsets in a topic that members still subscribe to are no leftovers.
+fn merge_unassigned_topics(evidence: &Evidence<'_>, causes: &mut Vec<Cause>) {
+    let subscribed = &evidence.group.findings.subscribed;
+
+    let mut names = BTreeSet::new();
+    causes.retain(|cause| match cause {
+        Cause::Unassigned { partition } if subscribed.contains(&*partition.topic) => {
+            names.insert(partition.topic.to_string());
+            false
+        }
+        _ => true,
+    });
+
+    if !names.is_empty() {
+        let names = names.into_iter().collect();
+        causes.push(Cause::UnassignedTopics { names });
+    }
+}
+
+/// Without milliseconds, unless it is shorter than a second.
+pub(crate) fn rough_duration(ms: i64) -> String {
+    crate::time::short_duration(if ms < 1000 { ms } else { ms - ms % 1000 })
+}

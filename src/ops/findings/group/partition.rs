@@ -1,0 +1,121 @@
+//! Why a group does not advance in one partition.
+
+use super::progress::LONGEST_INTERVAL_MS;
+use super::{Cause, Evidence, Next, Progress, Skip, pace};
+use crate::lag;
+
+/// Consumers notice a new partition within the default `metadata.max.age.ms`, and then need a rebalance.
+const DISCOVERY_MS: i64 = 6 * 60 * 1000;
+
+pub(super) fn cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<Cause> {
+    let group = evidence.group;
+    let partition = progress.row.partition.clone();
+    if progress.sample.is_some_and(|sample| sample.is_offline) {
+        return Some(Cause::OfflinePartition { partition });
+    }
+
+    match group.findings.causes.get(&partition) {
+        Some(&lag::Cause::BeyondEnd { offset, end }) => return Some(Cause::OffsetBeyondEnd { partition, offset, end }),
+        // A single offset may have been the marker of a transaction.
+        Some(&lag::Cause::Lost(offsets)) if offsets > 1 || group.findings.has_no_markers => {
+            return Some(Cause::OffsetDeleted { partition, offsets });
+        }
+        _ => {}
+    }
+
+    if !progress.stands_still() && !has_long_been_unassigned(evidence, progress) {
+        return pace::hot_partition(evidence, progress);
+    }
+    if progress.is_usual_pause() || evidence.schedule.is_some() {
+        return None;
+    }
+
+    match progress.next.clone()? {
+        Next::CorruptBatch(error) => Some(Cause::CorruptBatch { partition, error }),
+        Next::OpenTransaction {
+            offset,
+            transactional_id,
+        } => Some(Cause::OpenTransaction {
+            partition,
+            offset,
+            transactional_id,
+        }),
+        Next::Record(_) if is_unassigned(evidence, progress) => Some(unassigned(evidence, progress)),
+        Next::Record(_) if !evidence.is_consumed(progress) => None,
+        Next::Record(_) if evidence.waits_its_turn(progress) => {
+            let waiting_ms = progress.attended_ms();
+
+            (waiting_ms > LONGEST_INTERVAL_MS).then_some(Cause::Starved { partition, waiting_ms })
+        }
+        Next::Record(offset) if progress.uncommitted_from().is_some() => {
+            Some(Cause::NeverCommitted { partition, offset })
+        }
+        Next::Record(offset) => Some(stuck_record(evidence, progress, offset)),
+    }
+}
+
+fn is_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
+    let is_settled = evidence.group.state == Some("Stable") && evidence.observation.membership.rebalances == 0;
+
+    progress.row.member.is_none() && is_settled
+}
+
+/// Such a partition may have no commit by which to tell that it stands still.
+fn has_long_been_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
+    let group = evidence.group;
+    let age_ms = match group.findings.first_record_times_ms.get(&progress.row.partition) {
+        Some(time_ms) => evidence.now_ms - time_ms,
+        None => progress.waiting_ms(),
+    };
+
+    // Some clients have assignments in a format of their own, in which kt sees no partition at all.
+    age_ms > DISCOVERY_MS
+        && is_unassigned(evidence, progress)
+        && !progress.is_leftover
+        && group.members.iter().any(|member| !member.assignment.is_empty())
+}
+
+fn unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Cause {
+    let partition = progress.row.partition.clone();
+    let mut assigned = evidence.group.members.iter().flat_map(|member| &member.assignment);
+
+    if assigned.any(|other| other.topic == partition.topic) {
+        Cause::OverlookedPartition { partition }
+    } else {
+        Cause::Unassigned { partition }
+    }
+}
+
+fn stuck_record(evidence: &Evidence<'_>, progress: &Progress<'_>, offset: i64) -> Cause {
+    let member = progress.row.member.map(|index| &evidence.group.members[index]);
+
+    Cause::StuckRecord {
+        partition: progress.row.partition.clone(),
+        offset,
+        standing_ms: progress.standing_ms(),
+        consumer: member.map(|member| format!("{} on {}", member.client_id, member.host.trim_start_matches('/'))),
+        knows_commit_interval: progress.allowed_pause_ms().is_some(),
+        skip: skip(evidence, progress),
+    }
+}
+
+fn skip(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Skip {
+    let observation = &evidence.observation;
+
+    // A consumer that has only just joined may not have had the time to commit.
+    let is_intermittent = observation.membership.has_had_members && observation.membership.has_been_empty;
+
+    // A share group cannot be reset to an offset.
+    if evidence.group.kind() == Some("share") || is_intermittent || !observation.unchecked_causes.is_empty() {
+        return Skip::Withheld;
+    }
+
+    let has_missed_a_commit = progress.allowed_pause_ms().is_some()
+        || observation.exceeds_commit_interval
+        || progress.attended_ms() > 2 * LONGEST_INTERVAL_MS;
+    if has_missed_a_commit {
+        Skip::Offered
+    } else {
+        Skip::TooEarly
+    }
+}

@@ -1,0 +1,235 @@
+//! How a group's offset in one partition has moved, judged by its recent commits, and by an earlier sample if there is one.
+
+use std::time::Duration;
+
+use crate::lag::{PartitionLag, Verdict};
+
+/// A group stands still once it has missed this many of its usual commits.
+const MISSED_COMMITS: i64 = 3;
+
+/// Kafka's default `max.poll.interval.ms`.
+const MAX_POLL_INTERVAL_MS: i64 = 5 * 60 * 1000;
+
+/// The longest commit interval that is taken for a habit. Flink's checkpoints are usually closer together.
+pub const LONGEST_INTERVAL_MS: i64 = 10 * 60 * 1000;
+
+/// A consumer commits at the first poll after its interval.
+const COMMIT_JITTER_MS: i64 = 3000;
+
+/// The usual pause is the median of this many.
+const RECENT_PAUSES: usize = 9;
+
+#[derive(Debug)]
+pub struct Progress<'a> {
+    pub row: &'a PartitionLag,
+    pub now_ms: i64,
+    pub last_commit_of_group_ms: Option<i64>,
+    /// When the consumers were started.
+    pub started_ms: Option<i64>,
+    pub is_ignored: bool,
+    /// Whether the group no longer reads the topic.
+    pub is_leftover: bool,
+    pub sample: Option<Sample>,
+    /// `None` if that could not be read.
+    pub next: Option<Next>,
+}
+
+/// What an observation adds about a partition.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Sample {
+    pub duration_ms: i64,
+    pub first_offset: Option<i64>,
+    pub first_lag: Option<i64>,
+    pub is_offline: bool,
+    /// The log start offset, if there have been records but no commit throughout.
+    pub uncommitted_from: Option<i64>,
+}
+
+/// What the group would read next.
+#[derive(Clone, Debug)]
+pub enum Next {
+    Record(i64),
+    /// With the error.
+    CorruptBatch(String),
+    OpenTransaction {
+        offset: i64,
+        transactional_id: Option<String>,
+    },
+}
+
+impl Progress<'_> {
+    /// How far the offset has advanced during the observation.
+    pub fn consumed(&self) -> i64 {
+        let first_offset = self.sample.and_then(|sample| sample.first_offset);
+        let both = first_offset.zip(self.row.committed());
+
+        both.map_or(0, |(before, after)| (after - before).max(0))
+    }
+
+    pub(super) fn uncommitted_from(&self) -> Option<i64> {
+        self.sample?.uncommitted_from
+    }
+
+    /// The furthest that the group gets.
+    pub fn position(&self) -> i64 {
+        self.uncommitted_from()
+            .or(self.retry_limit())
+            .unwrap_or(self.row.offset)
+    }
+
+    pub fn stands_still(&self) -> bool {
+        let Some(sample) = self.sample else {
+            return matches!(self.row.verdict, Verdict::Stall | Verdict::Stop) || self.has_long_been_silent();
+        };
+
+        let has_not_moved = sample.first_offset == self.row.committed()
+            && sample.first_lag > Some(0)
+            && self.row.lag >= sample.first_lag;
+        has_not_moved || self.has_stopped_early() || sample.uncommitted_from.is_some() || self.retry_limit().is_some()
+    }
+
+    /// Burrow's rules notice a stop only after as much time as the known commits span, which can be days.
+    fn has_long_been_silent(&self) -> bool {
+        let silence_ms = self.last_commit_of_group_ms.map(|time_ms| self.now_ms - time_ms);
+
+        self.row.member.is_some() && silence_ms.min(self.row.lag_ms) > Some(MAX_POLL_INTERVAL_MS)
+    }
+
+    /// Whether it has stopped in the first half of the observation.
+    fn has_stopped_early(&self) -> bool {
+        let Some((sample, allowed_ms)) = self.sample.zip(self.allowed_pause_ms()) else {
+            return false;
+        };
+
+        self.row.lag > Some(0)
+            && self.row.lag_ms.is_some()
+            && self.waiting_ms() > allowed_ms.max(sample.duration_ms / 2)
+    }
+
+    /// Whether it advances, and has at least as much left as it has just consumed.
+    pub(super) fn is_catching_up(&self) -> bool {
+        if self.row.lag <= Some(0) || self.stands_still() {
+            return false;
+        }
+
+        let (step, lag) = match (self.sample, &self.row.commits[..]) {
+            // The first commit does not show where the consumer began.
+            (Some(Sample { first_offset: None, .. }), _) => return true,
+            (Some(sample), _) => (self.consumed(), sample.first_lag.max(self.row.lag)),
+            (None, [.., previous, last]) => (last.offset - previous.offset, self.row.lag),
+            (None, _) => return false,
+        };
+        step > 0 && lag >= Some(step.max(2))
+    }
+
+    /// The offset from which a consumer keeps seeking back. A single step back is a reset, and no loop.
+    fn retry_limit(&self) -> Option<i64> {
+        let mut falls = self
+            .row
+            .commits
+            .windows(2)
+            .rev()
+            .filter(|pair| pair[1].offset < pair[0].offset);
+        let last = falls.next()?[0];
+        let previous = falls.next()?[0];
+
+        let is_recent = self.now_ms - last.time_ms <= self.sample?.duration_ms;
+        let has_more = last.offset < self.row.offset + self.row.lag?;
+        (is_recent && has_more && last.offset == previous.offset && self.row.offset <= last.offset)
+            .then_some(last.offset)
+    }
+
+    /// The time of the first known commit of the present offset.
+    pub(super) fn arrival_ms(&self) -> Option<i64> {
+        // The samples of a share group count all its acknowledged records, so they can be ahead of its offset.
+        let commits = &self.row.commits;
+        let offset = self.row.offset.max(commits.last()?.offset);
+
+        let first = commits
+            .iter()
+            .rev()
+            .take_while(|commit| commit.offset == offset)
+            .last()?;
+        Some(first.time_ms)
+    }
+
+    /// How long the next record has been waiting with the group right before it, as far as the commits show.
+    pub(super) fn waiting_ms(&self) -> i64 {
+        let since_arrival_ms = self.arrival_ms().map_or(0, |time_ms| self.now_ms - time_ms);
+
+        since_arrival_ms.min(self.row.lag_ms.unwrap_or(i64::MAX))
+    }
+
+    pub(super) fn standing_ms(&self) -> i64 {
+        match self.sample {
+            Some(sample) if !self.has_stopped_early() => self.waiting_ms().max(sample.duration_ms),
+            _ => self.waiting_ms(),
+        }
+    }
+
+    /// Like [`Self::standing_ms`], without the time in which no consumer was running.
+    pub(super) fn attended_ms(&self) -> i64 {
+        self.standing_ms().min(self.running_ms())
+    }
+
+    fn running_ms(&self) -> i64 {
+        self.started_ms.map_or(i64::MAX, |time_ms| self.now_ms - time_ms)
+    }
+
+    pub(super) fn silence_ms(&self) -> Option<i64> {
+        Some(self.now_ms - self.row.commits.last()?.time_ms)
+    }
+
+    /// How long the group usually takes from one commit to the next.
+    fn usual_pause_ms(&self) -> Option<i64> {
+        let recent = self.row.commits.windows(2).rev().take(RECENT_PAUSES);
+
+        median(recent.map(|pair| pair[1].time_ms - pair[0].time_ms).collect())
+    }
+
+    /// `None` if too few commits are known to tell how often the group commits.
+    pub(super) fn allowed_pause_ms(&self) -> Option<i64> {
+        if self.row.commits.len() < 3 {
+            return None;
+        }
+
+        // A consumer can poll all the time, and commit rarely. Such a one may miss only two commits.
+        let usual_ms = self.usual_pause_ms()?.min(LONGEST_INTERVAL_MS);
+        Some((MISSED_COMMITS * usual_ms).min(MAX_POLL_INTERVAL_MS).max(2 * usual_ms))
+    }
+
+    /// The time until the next commit, if the group keeps its rhythm. `None` if that commit is overdue.
+    pub(super) fn next_commit_in(&self) -> Option<Duration> {
+        let elapsed_ms = self.silence_ms()?.min(self.running_ms());
+        let left_ms = self.usual_pause_ms()? + COMMIT_JITTER_MS - elapsed_ms;
+
+        u64::try_from(left_ms).ok().map(Duration::from_millis)
+    }
+
+    /// Whether the group has paused as long before, or was started too recently to have committed.
+    pub(super) fn is_usual_pause(&self) -> bool {
+        // After STOP, the silence is longer than all known pauses together.
+        let pause_ms = match self.row.verdict {
+            Verdict::Stop => self.running_ms(),
+            _ => self.attended_ms(),
+        };
+
+        self.allowed_pause_ms().is_some_and(|allowed_ms| pause_ms < allowed_ms)
+    }
+
+    pub(super) fn commits_regularly(&self) -> bool {
+        let both = self.silence_ms().zip(self.allowed_pause_ms());
+
+        both.is_some_and(|(silence_ms, allowed_ms)| silence_ms < allowed_ms)
+    }
+
+    pub(super) fn repeats_its_commit(&self) -> bool {
+        self.row.verdict == Verdict::Stall
+    }
+}
+
+/// Of an even number of values, the lower one.
+pub fn median(mut values: Vec<i64>) -> Option<i64> {
+    values.sort_unstable();
+    values.get(values.len().checked_sub(1)? / 2).copied()
+}

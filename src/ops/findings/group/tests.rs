@@ -1,0 +1,325 @@
+use std::sync::Arc;
+
+use kt_formats::TopicPartition;
+
+use super::*;
+use crate::findings::{Id, Snapshot};
+use crate::lag::{Commit, Generation, Group, Member, PartitionLag};
+use crate::status::Status;
+
+/// A group with one member, observed from second 90 to second 100.
+struct Case {
+    group: Group,
+    samples: Vec<Sample>,
+    next: Next,
+    observation: Observation,
+    ignored: Ignored,
+}
+
+/// Each partition is `[lag before, received, consumed]`.
+fn observed(partitions: &[[i64; 3]]) -> Case {
+    let mut case = Case {
+        group: Group::default(),
+        samples: Vec::new(),
+        next: Next::Record(10),
+        observation: Observation::default(),
+        ignored: Ignored::default(),
+    };
+    case.observation.duration_ms = 10_000;
+    case.observation.exceeds_commit_interval = true;
+    case.observation.membership.has_had_members = true;
+    case.group.state = Some("Stable");
+    case.group.members.push(Member {
+        host: "/h".to_owned(),
+        client_id: "c".to_owned(),
+        assignment: Vec::new(),
+    });
+
+    for (index, &[lag, received, consumed]) in (0..).zip(partitions) {
+        let partition = TopicPartition::new("t", index);
+        case.group.partitions.push(PartitionLag {
+            lag: Some(lag + received - consumed),
+            lag_ms: Some(10_000_000),
+            member: Some(0),
+            ..PartitionLag::unknown(partition.clone(), 10 + consumed)
+        });
+        case.samples.push(Sample {
+            duration_ms: 10_000,
+            first_offset: Some(10),
+            first_lag: Some(lag),
+            ..Sample::default()
+        });
+
+        let retained = 10 + lag + received;
+        case.observation
+            .traffic
+            .insert(partition, Traffic { received, retained });
+    }
+    case
+}
+
+impl Case {
+    /// Offsets of the first partition, with their times in seconds.
+    fn with_commits(mut self, commits: &[(i64, i64)]) -> Self {
+        let commits = commits.iter().map(|&(offset, seconds)| Commit {
+            offset,
+            time_ms: seconds * 1000,
+            lag: None,
+        });
+
+        self.group.partitions[0].commits = Arc::new(commits.collect());
+        self
+    }
+
+    /// The seconds at which the only member has joined and left, in turns.
+    fn with_runs(mut self, times: &[i64], max_poll_interval_ms: i64) -> Self {
+        for (step, seconds) in times.iter().enumerate() {
+            self.group.findings.generations.push(Generation {
+                time_ms: seconds * 1000,
+                members: 1 - step % 2,
+                max_poll_interval_ms: Some(max_poll_interval_ms),
+            });
+        }
+        self
+    }
+
+    fn without_members(mut self) -> Self {
+        self.observation.membership.has_had_members = false;
+        self.group.state = Some("Empty");
+        self.group.members.clear();
+        self.group.partitions[0].member = None;
+        self
+    }
+
+    fn evidence(&self) -> Evidence<'_> {
+        let mut status = Status::default();
+        status.evidence.groups_time_ms = 100_000;
+
+        let mut evidence = Evidence::new(Snapshot::of(&status), &self.group, &self.ignored);
+        evidence.observation = self.observation.clone();
+        for (progress, sample) in evidence.partitions.iter_mut().zip(&self.samples) {
+            progress.sample = Some(*sample);
+            progress.next = Some(self.next.clone());
+        }
+        evidence
+    }
+
+    fn diagnosis(&self) -> Diagnosis {
+        diagnose(&self.evidence(), &self.ignored)
+    }
+
+    fn skips(&self) -> bool {
+        self.diagnosis().causes[0]
+            .remedy("g")
+            .command
+            .contains("--to-offset 11")
+    }
+}
+
+fn causes(case: &Case) -> String {
+    let diagnosis = case.diagnosis();
+    let mut names: Vec<_> = diagnosis.causes.iter().map(Cause::name).collect();
+
+    names.extend(doubts(&case.evidence(), &diagnosis).iter().map(|_| "unknown"));
+    names.join(" ")
+}
+
+#[test]
+fn traffic_tells_skew_from_slowness_and_from_health() {
+    for (partitions, expected) in [
+        ([[5000, 900, 100], [0, 50, 50]], "hot-partition"),
+        ([[5000, 900, 100], [4000, 800, 100]], "too-slow"),
+        ([[5, 0, 0], [0, 50, 50]], "stuck-record"),
+        // It catches up.
+        ([[2000, 0, 0], [2000, 0, 500]], ""),
+        ([[5000, 100, 900], [4000, 100, 900]], ""),
+        // It keeps up with a skewed topic, and its next commit is due.
+        ([[10, 9000, 5000], [0, 50, 50]], ""),
+    ] {
+        assert_eq!(causes(&observed(&partitions)), expected, "{partitions:?}");
+    }
+}
+
+#[test]
+fn commits_tell_a_pause_from_a_hang_and_from_a_retry_loop() {
+    for (consumed, commits, expected) in [
+        (0, [(7, 0), (8, 20), (9, 50), (10, 80)], "unknown"),
+        (0, [(7, 10), (8, 20), (9, 30), (10, 40)], "stuck-record"),
+        (2, [(9, 89), (10, 90), (11, 91), (12, 92)], "stuck-record"),
+        (2, [(9, 84), (10, 89), (11, 94), (12, 99)], ""),
+        (2, [(17, 96), (12, 97), (17, 98), (12, 99)], "stuck-record"),
+        // A replay after a reset.
+        (2, [(99, 84), (10, 89), (11, 94), (12, 99)], ""),
+    ] {
+        let case = observed(&[[500, 0, consumed]]).with_commits(&commits);
+        assert_eq!(causes(&case), expected, "{commits:?}");
+    }
+}
+
+#[test]
+fn replacing_one_consumer_is_no_rebalance_storm() {
+    for (rebalances, growth, expected) in [(2, 0, ""), (3, 0, "rebalancing"), (3, 3, "")] {
+        let mut case = observed(&[[5, 5, 5]]);
+        case.observation.membership.rebalances = rebalances;
+        case.observation.membership.growth = growth;
+
+        assert_eq!(causes(&case), expected);
+    }
+}
+
+#[test]
+fn a_standalone_consumer_needs_no_members() {
+    for (consumed, expected) in [(5, ""), (0, "no-members")] {
+        assert_eq!(causes(&observed(&[[5, 5, consumed]]).without_members()), expected);
+    }
+}
+
+#[test]
+fn no_record_is_skipped_while_another_cause_is_possible() {
+    let mut case = observed(&[[5, 0, 0]]);
+    assert!(case.skips());
+
+    case.observation.unchecked_causes.push("refused".to_owned());
+    assert_eq!(causes(&case), "stuck-record unknown");
+    assert!(!case.skips());
+}
+
+#[test]
+fn an_ignored_cause_leaves_its_symptom_without_a_skip() {
+    let mut case = observed(&[[5, 0, 0]]);
+    case.observation.pending_offsets = Some(TopicPartition::new("t", 0));
+    assert_eq!(causes(&case), "open-transaction");
+
+    case.ignored.ids.push(Id::OpenTransaction);
+    assert_eq!(causes(&case), "stuck-record");
+    assert!(!case.skips());
+
+    case.ignored.ids.push(Id::StuckGroup);
+    assert_eq!(causes(&case), "");
+}
+
+#[test]
+fn an_ignored_topic_does_not_hide_that_nobody_reads_another() {
+    for topic in ["t", "u"] {
+        let mut case = observed(&[[5, 0, 0], [5, 0, 0]]).without_members();
+        case.group.partitions[1].partition = TopicPartition::new("u", 0);
+        case.ignored.topics = Some(Box::new(move |name| name == topic));
+
+        assert_eq!(causes(&case), "no-members");
+        assert_ne!(&*case.diagnosis().causes[0].partition().unwrap().topic, topic);
+    }
+}
+
+#[test]
+fn no_record_is_skipped_until_a_commit_is_known_to_be_overdue() {
+    for (commits, is_skipped) in [
+        (&[(10, -400)][..], false),
+        (&[(10, -2000)], true),
+        (&[(8, 10), (9, 15), (10, 20)], true),
+    ] {
+        let mut case = observed(&[[5, 0, 0]]).with_commits(commits);
+        case.observation.exceeds_commit_interval = false;
+
+        assert_eq!(case.skips(), is_skipped, "{commits:?}");
+    }
+}
+
+#[test]
+fn a_quota_is_blamed_only_if_it_explains_the_pace() {
+    for (consumed, bytes_per_sec, expected) in [
+        (100, 10_000, "throttled"),
+        (0, 2000, "throttled"),
+        (100, 5_000_000, "too-slow"),
+    ] {
+        let mut case = observed(&[[5000, 900, consumed]]);
+        case.observation
+            .record_bytes
+            .insert(TopicPartition::new("t", 0), 1000.0);
+        case.observation.quotas.push(Quota {
+            user: None,
+            client_id: Some(Some("c".to_owned())),
+            bytes_per_sec,
+        });
+
+        assert_eq!(causes(&case), expected, "{consumed} {bytes_per_sec}");
+    }
+}
+
+#[test]
+fn a_crash_loop_names_its_record_and_skips_it_only_if_no_batch_was_slow() {
+    for (max_poll_interval_ms, is_skipped) in [(300_000, true), (5000, false)] {
+        let mut case = observed(&[[5, 0, 0]]).with_runs(&[0, 5, 10, 15, 20, 25], max_poll_interval_ms);
+        case.observation.membership.rebalances = 3;
+
+        assert_eq!(
+            case.diagnosis().causes[0].record(),
+            Some((&TopicPartition::new("t", 0), 10))
+        );
+        assert_eq!(case.skips(), is_skipped);
+    }
+}
+
+#[test]
+fn the_next_usual_commit_is_awaited() {
+    let member = observed(&[[500, 0, 0]]).with_commits(&[(8, 20), (9, 50), (10, 80)]);
+    let standalone = observed(&[[500, 0, 0]])
+        .with_commits(&[(9, 50), (10, 80)])
+        .without_members();
+    let restarted = observed(&[[500, 0, 0]])
+        .with_commits(&[(8, -560), (9, -530), (10, -500)])
+        .with_runs(&[-900, -500, 80], 300_000);
+
+    for case in [member, standalone, restarted] {
+        let time = time_to_be_sure(&case.evidence(), &case.diagnosis());
+        assert_eq!(time.map(|time| time.as_secs()), Some(13));
+    }
+}
+
+#[test]
+fn a_job_needs_no_members_while_it_keeps_its_schedule() {
+    for (runs, age_s, expected) in [
+        ([-60, -55, 0, 5, 60, 65], 30, ""),
+        // It has left a record, is late, has no rhythm, or is a service that restarts regularly.
+        ([-60, -55, 0, 5, 60, 65], 50, "no-members"),
+        ([-120, -115, -60, -55, 0, 5], 30, "no-members"),
+        ([-600, -595, 0, 5, 60, 65], 30, "no-members"),
+        ([-60, -1, 0, 59, 60, 65], 30, "no-members"),
+    ] {
+        let mut case = observed(&[[5, 0, 0]]).without_members().with_runs(&runs, 300_000);
+        case.group.partitions[0].lag_ms = Some(age_s * 1000);
+
+        assert_eq!(causes(&case), expected, "{runs:?} {age_s}");
+    }
+}
+
+#[test]
+fn a_partition_waits_its_turn_only_behind_older_records() {
+    for (waiting_s, other_age_s, expected) in [
+        (100, 200, ""),
+        (100, 20, "stuck-record"),
+        (900, 1000, "starved-partition"),
+    ] {
+        let mut case = observed(&[[5, 0, 0], [2000, 0, 500]]).with_commits(&[(10, 100 - waiting_s)]);
+        case.group.partitions[1].lag_ms = Some(other_age_s * 1000);
+        case.ignored.ids.push(Id::HotPartition);
+
+        assert_eq!(causes(&case), expected);
+    }
+}
+
+#[test]
+fn nothing_is_skipped_for_a_job_a_new_consumer_or_a_corrupt_batch() {
+    let [mut job, mut new, mut corrupt] = std::array::from_fn(|_| observed(&[[5, 0, 0]]));
+    job.observation.membership.has_been_empty = true;
+    new.samples[0].uncommitted_from = Some(0);
+    corrupt.next = Next::CorruptBatch("bad checksum".to_owned());
+
+    for (case, expected) in [
+        (job, "stuck-record"),
+        (new, "never-committed"),
+        (corrupt, "corrupt-batch"),
+    ] {
+        assert_eq!(causes(&case), expected);
+        assert!(!case.skips());
+    }
+}
