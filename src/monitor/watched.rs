@@ -65,6 +65,26 @@ pub struct Slow {
     pub cleanup_policies: HashMap<String, String>,
 }
 
+/// What each round shows of the brokers' health. If it changes, the status is read again at once.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Outline {
+    brokers: usize,
+    offline: usize,
+    under_replicated: usize,
+    has_failed_requests: bool,
+}
+
+impl Outline {
+    fn of(report: &Report) -> Self {
+        Self {
+            brokers: report.brokers.len(),
+            offline: report.topics.iter().map(lag::Topic::offline).sum(),
+            under_replicated: report.topics.iter().map(lag::Topic::under_replicated).sum(),
+            has_failed_requests: report.failure.is_some(),
+        }
+    }
+}
+
 impl Watched {
     pub fn of(cluster: &Cluster) -> Self {
         let servers = match &cluster.connect.bootstrap {
@@ -235,18 +255,26 @@ impl Watched {
 
     /// With a client of its own, because a broker answers the requests of a connection in order.
     async fn follow_status(&self, connect: &kt_client::ConnectConfig) {
-        let (mut asked_at, mut client) = (None::<Instant>, None);
+        let mut asked_at = None::<Instant>;
+        let mut client = None;
+        let mut last_outline = None;
+
         loop {
             // Between two rounds, so that they do not need their memory at the same time.
             self.round_ended.notified().await;
-            let is_due = asked_at.is_none_or(|at| at.elapsed() >= SLOW_INTERVAL) || self.latest.lock().slow.is_none();
+
+            let outline = self.latest().report.as_deref().map(Outline::of);
+            let has_changed = std::mem::replace(&mut last_outline, outline) != outline;
+            let is_old = asked_at.is_none_or(|at| at.elapsed() >= SLOW_INTERVAL);
+            let is_due = has_changed || is_old || self.latest.lock().slow.is_none();
+
             if client.is_none() {
                 client = Admin::connect(connect)
                     .await
                     .ok()
                     .map(|admin| admin.read_only().with_timeout(SLOW_INTERVAL / 4));
             }
-            if let Some(admin) = client.as_ref().filter(|_| is_due) {
+            if is_due && let Some(admin) = &client {
                 asked_at = Some(Instant::now());
                 let slow = ask_slowly(admin, connect).await.ok().map(Arc::new);
                 self.latest.lock().slow = slow;

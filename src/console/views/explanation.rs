@@ -42,7 +42,7 @@ struct PreviewKey {
 async fn observe(cluster: &Opened, group: &str) -> Result<Observation, Failure> {
     let _permit = OBSERVATIONS.acquire().await;
     let admin = cluster.admin().await?;
-    let explanation = explain::explain(&admin, &cluster.given.connect, group, None, &Ignored::default()).await?;
+    let explanation = explain::explain_with(&admin, &cluster.given.connect, group, None, &Ignored::default()).await?;
 
     Ok(Observation {
         explanation: explanation.ok_or_else(|| Failure::missing("the group no longer exists."))?,
@@ -134,7 +134,7 @@ fn hide_transactional_id(id: &mut Option<String>, is_visible: impl Fn(&str) -> b
 
 fn cause_and_remedy(visit: &Visit, group: &str, mut cause: Cause) -> Markup {
     let advice = match &mut cause {
-        Cause::OpenTransaction { transactional_id, .. } => {
+        Cause::OpenTransaction { transactional_id, .. } | Cause::YoungTransaction { transactional_id, .. } => {
             hide_transactional_id(transactional_id, |id| visit.rights.allow(Right::Look, id))
         }
         _ => None,

@@ -48,6 +48,9 @@ pub fn section(visit: &Visit, status: &Status, report: Option<&Report>) -> Marku
             @if !problems.is_empty() {
                 p.title { (count(problems.len(), "problem")) }
                 ul { @for finding in &problems { (item(visit, finding)) } }
+            } @else if report.is_none() {
+                p.title { "No problems found so far" }
+                p { "The groups have not been read yet." }
             } @else if !unchecked.is_empty() {
                 p.title { "No problems found, but some checks could not run" }
             } @else if sees_everything(visit) {
@@ -95,7 +98,8 @@ fn item(visit: &Visit, finding: &Finding) -> Markup {
     html! {
         li {
             (evidence(visit, finding))
-            @if consequences.is_empty() { p.dim { (finding.effect) } } @else {
+            @if consequences.is_empty() || !finding.is_effect_implied() { p.dim { (finding.effect) } }
+            @if !consequences.is_empty() {
                 ul { @for one in consequences { li { (evidence(visit, one)) p.dim { (one.effect) } } } }
             }
             @match command {

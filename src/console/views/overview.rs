@@ -25,7 +25,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
 
         return Ok(Page::new("Overview", html! {}).json(visit, || as_json_with(&status, &found)));
     }
-    let seen = super::seen(visit, |seen| seen.status.is_some()).await?;
+    let seen = super::seen(visit, |seen| seen.status.is_some() && seen.whole().is_some()).await?;
     let report = seen.report.as_deref();
     let is_whole = visit.rights.allow_everywhere(Right::Look);
     let series = |pick: fn(&Point) -> Option<f64>| Vec::from_iter(seen.history.iter().map(|p| (p.time_ms, pick(p))));

@@ -13,6 +13,7 @@ use kt_formats::wire::ErrorCode;
 
 use crate::findings::group::Evidence;
 use crate::lag;
+use crate::words::argument;
 
 const EVERYONE: &str = "User:*";
 
@@ -45,6 +46,23 @@ async fn missing_read(admin: &Admin, group: &str, topics: BTreeSet<&str>) -> Res
 
     for topic in topics {
         let of_topic = read_acls(admin, AclResourceType::Topic, topic).await?;
+        let list = format!(
+            "kt acls list {} --resource-pattern-type match",
+            argument("topic", topic)
+        );
+
+        let mut denials = of_topic
+            .iter()
+            .map(|acl| &acl.entry)
+            .filter(|entry| entry.permission == AclPermission::Deny);
+        if let Some(denial) = denials.find(|entry| entry.principal == EVERYONE || may_read(&entry.principal, &of_group))
+        {
+            return Ok(Some(format!(
+                "an ACL denies {} Read on the topic {topic}; see {list}",
+                denial.principal
+            )));
+        }
+
         let refused: Vec<_> = candidates
             .iter()
             .filter(|principal| !may_read(principal, &of_topic))
@@ -52,7 +70,7 @@ async fn missing_read(admin: &Admin, group: &str, topics: BTreeSet<&str>) -> Res
 
         if !refused.is_empty() {
             return Ok(Some(format!(
-                "an ACL may be missing: {} has Read on the group, but not on the topic {topic}",
+                "an ACL may be missing: {} has Read on the group, but not on the topic {topic}; see {list}",
                 brief(&refused)
             )));
         }

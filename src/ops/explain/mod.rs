@@ -18,7 +18,7 @@ use kt_formats::check::Truth;
 
 use self::observation::Watcher;
 use crate::findings::Ignored;
-pub use crate::findings::group::{Cause, Quota, Remedy, Skip};
+pub use crate::findings::group::{Cause, Quota, Remedy};
 use crate::findings::group::{Evidence, Progress, diagnose, doubts, rough_duration, time_to_be_sure};
 
 /// Twice the default `auto.commit.interval.ms`.
@@ -45,7 +45,7 @@ impl Explanation {
         let diagnosis = diagnose(evidence, ignored);
 
         Self {
-            summary: summary(evidence),
+            summary: summary(evidence, &diagnosis.causes),
             unknown: doubts(evidence, &diagnosis),
             is_partial: !diagnosis.ignored.is_empty() || evidence.wanted().count() < evidence.partitions.len(),
             time_to_be_sure: time_to_be_sure(evidence, &diagnosis),
@@ -60,13 +60,26 @@ impl Explanation {
     }
 }
 
-/// Watches a group for `duration`, unless it has caught up. The default is extended if the group may only be between two
-/// commits. `None` if there is no such group.
+/// Watches a group for `observation`, unless it has caught up. `None` if there is no such group.
 ///
 /// # Errors
 /// No broker responds.
 #[boxed]
 pub async fn explain(
+    admin: &Admin,
+    connect: &ConnectConfig,
+    group: &str,
+    observation: Duration,
+) -> Result<Option<Explanation>, ApiError> {
+    explain_with(admin, connect, group, Some(observation), &Ignored::default()).await
+}
+
+/// Like [`explain`]. Without a `duration`, the default is extended if the group may only be between two commits.
+///
+/// # Errors
+/// No broker responds.
+#[boxed]
+pub async fn explain_with(
     admin: &Admin,
     connect: &ConnectConfig,
     group: &str,
@@ -83,7 +96,7 @@ pub async fn explain(
     }
 }
 
-fn summary(evidence: &Evidence<'_>) -> String {
+fn summary(evidence: &Evidence<'_>, causes: &[Cause]) -> String {
     if evidence.group.state.is_none() {
         return "its state is not known".to_owned();
     }
@@ -98,6 +111,11 @@ fn summary(evidence: &Evidence<'_>) -> String {
         "its lag is {lag}, and its offsets advanced by {consumed} in {}",
         rough_duration(evidence.observation.duration_ms)
     );
+
+    let has_no_members = causes.iter().any(|cause| matches!(cause, Cause::NoMembers { .. }));
+    if has_no_members && evidence.may_have_standalone_consumers() && !evidence.observation.exceeds_commit_interval {
+        text += "; its last commit came from a reset, or from a consumer with manual assignment that may commit again";
+    }
 
     if let Some(schedule) = evidence.schedule {
         let period = rough_duration(schedule.period_ms);

@@ -136,6 +136,7 @@ impl<'a> Watcher<'a> {
             exceeds_commit_interval: self.exceeds_commit_interval,
             gaps: after.gaps.clone(),
             coordinator_fault: coordinator_fault(cluster, self.name),
+            unchecked_causes: surroundings::outages(cluster, self.ignored),
             ..Observation::default()
         };
 

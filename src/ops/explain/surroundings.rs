@@ -1,4 +1,4 @@
-//! Gathers the causes that lie outside a group: partitions that refuse writes, transactions and quotas.
+//! Gathers the causes that lie outside a group: faults of the cluster, transactions and quotas.
 
 use std::collections::BTreeMap;
 
@@ -7,12 +7,27 @@ use kt_formats::TopicPartition;
 use kt_formats::topic_name::{self, TRANSACTION_STATE};
 
 use crate::findings::group::{Evidence, Next, Quota};
-use crate::findings::{Ignored, write_failures};
+use crate::findings::{self, Ignored, write_failures};
 use crate::lag;
 use crate::plan::quotas::all_quotas;
 use crate::status::Status;
 
 const CONSUMER_RATE: &str = "consumer_byte_rate";
+
+/// The faults of nodes that may hold up the group, in a sentence each.
+pub(super) fn outages(cluster: &Status, ignored: &Ignored) -> Vec<String> {
+    let mut found = findings::outages(cluster);
+    found.retain(|finding| !ignored.ids.contains(&finding.id));
+
+    let texts = found.iter().map(|finding| {
+        format!(
+            "the cause may be in the cluster: {} [{}]; see kt status",
+            finding.evidence(),
+            finding.id.name()
+        )
+    });
+    texts.collect()
+}
 
 /// An application that cannot write its results stops consuming, too. Kafka does not tell where a consumer writes.
 pub(super) fn add_write_failures(cluster: &Status, ignored: &Ignored, evidence: &mut Evidence<'_>) {

@@ -18,15 +18,22 @@ pub(super) fn find(snapshot: Snapshot<'_>) -> Vec<Finding> {
     let mut all = Vec::new();
 
     all.extend(split_cluster(status));
-    all.extend(shared_addresses(status));
-    all.extend(no_controller(status));
-    all.extend(unreachable_brokers(status));
+    all.extend(outages(status));
     all.extend(missing_brokers(status));
     all.extend(failed_controllers(status));
     all.extend(disks(status));
     all.extend(snapshot.loads.iter().flat_map(of_load));
     all.extend(leftover_throttles(status));
     all.extend(failed_connectors(status));
+    all
+}
+
+/// The faults of nodes that can stop any client.
+pub(crate) fn outages(status: &Status) -> Vec<Finding> {
+    let mut all = shared_addresses(status);
+
+    all.extend(no_controller(status));
+    all.extend(unreachable_brokers(status));
     all
 }
 
@@ -72,7 +79,8 @@ fn shared_addresses(status: &Status) -> Vec<Finding> {
         );
 
         Finding::new(Id::SharedAddress, what, Subjects::Nodes(ids))
-            .advising("Give each broker its own advertised.listeners, and restart it.")
+            .advising("Give each broker its own advertised.listeners, and restart it. This lists the addresses:")
+            .running("brokers list")
     });
     findings.collect()
 }
@@ -81,11 +89,11 @@ fn no_controller(status: &Status) -> Option<Finding> {
     match status.quorum {
         Quorum::Lost => Some(
             Finding::new(Id::NoQuorum, "the controllers have no quorum", Subjects::Cluster)
-                .advising("Start a majority of the controllers. Until then, the other findings may be out of date."),
+                .advising("Start a majority of the controllers. Until then, the other findings may be out of date. This responds once they have a leader:").running("metadata-quorum describe --status"),
         ),
         Quorum::Unknown if status.controller.is_none() && !status.brokers.is_empty() => Some(
             Finding::new(Id::NoController, "there is no active controller", Subjects::Cluster)
-                .advising("Check that the brokers can reach ZooKeeper or the controllers."),
+                .advising("Check that the brokers can reach ZooKeeper or the controllers. This lists the brokers:").running("brokers list"),
         ),
         Quorum::Unknown | Quorum::Led { .. } => None,
     }
@@ -110,7 +118,7 @@ fn unreachable_brokers(status: &Status) -> Option<Finding> {
     }
 
     let finding = Finding::new(Id::BrokerUnreachable, brief(&reasons), Subjects::Nodes(ids))
-        .advising("Start the broker, or check that this machine can reach its advertised address.");
+        .advising("Start the broker, or check that this machine can reach its advertised address. One that resets connections may be at its max.connections.per.ip. This lists the addresses:").running("brokers list");
     Some(finding)
 }
 

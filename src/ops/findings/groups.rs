@@ -60,10 +60,15 @@ fn id_of(cause: &Cause, evidence: &Evidence<'_>) -> Option<Id> {
 
     match cause {
         Cause::OffsetDeleted { .. } if !is_consumed => evidence.group.members.is_empty().then_some(Id::IdleGroup),
-        Cause::OffsetBeyondEnd { .. } | Cause::OpenTransaction { .. } | Cause::Unassigned { .. } if !is_consumed => {
+        Cause::OffsetBeyondEnd { .. }
+        | Cause::OpenTransaction { .. }
+        | Cause::YoungTransaction { .. }
+        | Cause::Unassigned { .. }
+            if !is_consumed =>
+        {
             None
         }
-        _ => Some(cause.id().general()),
+        _ => Some(cause.id_in_status()),
     }
 }
 
@@ -95,6 +100,11 @@ fn finding(id: Id, groups: &[&Group]) -> Finding {
         Id::OpenTransaction => (
             "stuck at an open transaction",
             "Let its producer finish, or abort it. This names the transaction:",
+            explain,
+        ),
+        Id::LongTransaction => (
+            "waiting for a transaction that has been open for less than 10 minutes",
+            "Check that its producer is running. This names the transaction:",
             explain,
         ),
         Id::LostRecords => (

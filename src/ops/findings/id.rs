@@ -108,6 +108,8 @@ ids! {
         "Problems in this part would go unnoticed.";
     IdleGroup "idle-group" Risk
         "Nobody consumes for them. That is harmless if they are no longer needed.";
+    LongTransaction "long-transaction" Risk
+        "The consumers wait until the transaction ends. That is normal if its producer commits only every few minutes.";
     StarvedPartition "starved-partition" Risk
         "The records of some partitions wait until the consumers have worked through a backlog in others.";
     BootstrapAddressDown "bootstrap-address-down" Risk
@@ -125,15 +127,6 @@ ids! {
 }
 
 impl Id {
-    /// The id that the same state has without an observation.
-    pub(super) fn general(self) -> Id {
-        match self {
-            Id::StuckRecord => Id::StuckGroup,
-            Id::NoMembers => Id::IdleGroup,
-            other => other,
-        }
-    }
-
     /// Whether its evidence comes only from watching one group, as `kt groups explain` does.
     pub fn needs_observation(self) -> bool {
         matches!(

@@ -15,6 +15,7 @@ mod tests;
 
 use std::collections::BTreeSet;
 
+pub(crate) use brokers::outages;
 use group::Cause;
 pub use id::{Id, UnknownId};
 use kt_client::waits::brief;
@@ -145,8 +146,16 @@ impl std::fmt::Debug for Ignored {
 }
 
 impl Ignored {
-    fn has_id(&self, id: Id) -> bool {
-        self.ids.contains(&id) || self.ids.contains(&id.general())
+    /// Whether it does not matter what is unknown about a group.
+    pub fn covers(&self, group: &Group) -> bool {
+        let mut behind = group.partitions.iter().filter(|row| row.lag != Some(0));
+        let is_described = group.state.is_some() && group.findings.of_group.is_none();
+
+        self.has_group(&group.name) || is_described && behind.all(|row| self.has_topic(&row.partition.topic))
+    }
+
+    fn has_cause(&self, cause: &Cause) -> bool {
+        self.ids.contains(&cause.id()) || self.ids.contains(&cause.id_in_status())
     }
 
     fn has_topic(&self, name: &str) -> bool {
@@ -220,6 +229,13 @@ impl Finding {
         self.severity > Severity::Risk
     }
 
+    /// Whether its consequences say more precisely what clients notice.
+    pub fn is_effect_implied(&self) -> bool {
+        self.consequences
+            .iter()
+            .any(|consequence| consequence.id != Id::CheckFailed)
+    }
+
     /// This finding, and then its consequences.
     pub fn with_consequences(&self) -> impl Iterator<Item = &Finding> {
         std::iter::once(self).chain(&self.consequences)
@@ -254,7 +270,7 @@ pub fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<Finding> {
     all.extend(groups::find(snapshot, ignored));
     all.extend(risks::find(snapshot.status, ignored));
     all.extend(brokers::failed_checks(snapshot.status));
-    all.retain(|finding| !ignored.has_id(finding.id));
+    all.retain(|finding| !ignored.ids.contains(&finding.id));
 
     let mut roots = nest(all);
     roots.sort_by_key(|finding| std::cmp::Reverse(finding.severity));

@@ -175,6 +175,10 @@ fn a_stuck_group_is_below_what_holds_it_up() {
     status.evidence.stable_ends.insert(partition, 2);
     assert_eq!(ids(&status, &Ignored::default()), "open-transaction");
 
+    let age_ms = status.lags[0].partitions[0].lag_ms.replace(120_000);
+    assert_eq!(ids(&status, &Ignored::default()), "long-transaction");
+    status.lags[0].partitions[0].lag_ms = age_ms;
+
     status.hanging.push("payments".to_owned());
     assert_eq!(
         ids(&status, &Ignored::default()),
@@ -264,19 +268,40 @@ fn a_new_partition_is_reported_once_consumers_should_have_noticed_it() {
 
 #[test]
 fn a_restarted_group_has_the_time_for_its_first_commit() {
-    for (started, expected) in [(20, ""), (100, "stuck-group")] {
+    for (started, expected) in [(20, ""), (200, ""), (400, "stuck-group")] {
         let commits = [0, 1, 2].map(|offset| Commit {
             offset,
             time_ms: offset * 30_000,
             lag: None,
         });
 
-        let mut status = with_generations(0, &[(2000, 0), (started, 1)]);
+        let mut status = with_generations(0, &[(10_000, 1), (2000, 0), (started, 1)]);
         let row = &mut status.lags[0].partitions[0];
         row.member = Some(0);
         row.verdict = Verdict::Stop;
         row.commits = Arc::new(commits.into());
 
         assert_eq!(ids(&status, &Ignored::default()), expected);
+    }
+}
+
+#[test]
+fn a_new_group_or_a_share_group_with_old_records_is_not_known_to_be_stuck() {
+    for (protocol, verdict, joined, expected) in [
+        ("consumer", Verdict::Stop, 50, ""),
+        ("consumer", Verdict::Stop, 21, "stuck-group"),
+        ("share", Verdict::Ok, 21, ""),
+    ] {
+        let mut status = with_generations(20, &[(joined, 1)]);
+        status.evidence.groups_time_ms = NOW_MS;
+        status.lags[0].protocol_type = protocol.to_owned();
+
+        let row = &mut status.lags[0].partitions[0];
+        row.member = Some(0);
+        row.verdict = verdict;
+        Arc::make_mut(&mut row.commits).remove(0);
+
+        assert_eq!(ids(&status, &Ignored::default()), expected);
+        assert_eq!(unchecked(&status).len(), usize::from(expected.is_empty()));
     }
 }

@@ -12,12 +12,14 @@ use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
 use kt_formats::internal_topic::keyed::{read_key, read_value, split_version};
 use kt_formats::internal_topic::record::group::{
-    GroupMetadataKey, GroupMetadataValue, OffsetCommitKey, OffsetCommitValue,
+    ConsumerGroupMemberMetadataKey, ConsumerGroupMemberMetadataValue, GroupMetadataKey, GroupMetadataValue,
+    OffsetCommitKey, OffsetCommitValue,
 };
 use kt_formats::wire::protocol::StrBytes;
 use kt_java::hash::JavaHash;
 use tokio::time::Instant;
 
+use super::generations::MemberChange;
 use super::{Generation, Topic};
 
 pub const TOPIC: &str = "__consumer_offsets";
@@ -39,7 +41,7 @@ pub struct Logged {
     pub happening: Happening,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub enum Happening {
     Commit {
         offset: i64,
@@ -50,6 +52,8 @@ pub enum Happening {
     Deletion,
     /// It concerns the whole group.
     Rebalance(Generation),
+    /// So does this.
+    Member(MemberChange),
 }
 
 #[derive(Debug, Default)]
@@ -247,6 +251,7 @@ fn decode(key: Option<&[u8]>, value: Option<&[u8]>, time_ms: i64) -> Option<Logg
     match split_version(key?).ok()? {
         (0 | 1, _) => decode_commit(key?, value),
         (2, _) => decode_generation(key?, value?, time_ms),
+        (5, _) => decode_member(key?, value, time_ms),
         _ => None,
     }
 }
@@ -264,6 +269,22 @@ fn decode_generation(key: &[u8], value: &[u8], time_ms: i64) -> Option<Logged> {
             time_ms,
             members: value.members.len(),
             max_poll_interval_ms: intervals_ms.max().filter(|ms| *ms > 0),
+        }),
+    })
+}
+
+fn decode_member(key: &[u8], value: Option<&[u8]>, time_ms: i64) -> Option<Logged> {
+    let key: ConsumerGroupMemberMetadataKey = read_key(key).ok()?;
+    let value: Option<ConsumerGroupMemberMetadataValue> = value.map(read_value).transpose().ok()?;
+
+    Some(Logged {
+        group: key.group_id,
+        topic: StrBytes::default(),
+        partition: -1,
+        happening: Happening::Member(MemberChange {
+            time_ms,
+            member_id: key.member_id.to_string(),
+            max_poll_interval_ms: value.map(|member| member.rebalance_timeout_ms.into()),
         }),
     })
 }

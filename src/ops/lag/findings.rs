@@ -27,7 +27,7 @@ pub struct Findings {
     pub generations: Vec<Generation>,
 }
 
-/// The outcome of a rebalance in the classic protocol.
+/// The outcome of a rebalance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Generation {

@@ -7,6 +7,7 @@
 mod ages;
 mod commits;
 mod findings;
+mod generations;
 mod groups;
 mod history;
 mod judge;

@@ -62,6 +62,10 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
     let quorum = match admin.describe_metadata_quorum().await {
         Ok(quorum) => Some(quorum),
         Err(e) if admin.tolerates(&e) => None,
+        Err(e) if e.is_retriable() => {
+            let text = "the controllers have no quorum, or do not respond; see 'kt status'";
+            return Err(ApiError::kafka(text));
+        }
         Err(e) => return Err(e),
     };
 

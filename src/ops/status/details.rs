@@ -89,13 +89,20 @@ pub(super) async fn add_for_writes(admin: &Admin, status: &mut Status) -> Result
     let evidence = &status.evidence;
     let degraded = evidence.degraded.iter().map(|one| one.partition.topic.to_string());
     let internal = evidence.topics.keys().filter(|name| topic_name::is_internal(name));
-    let names: BTreeSet<String> = degraded.chain(internal.cloned()).collect();
+    let mut names: Vec<String> = degraded.chain(internal.cloned()).collect();
+    names.sort();
+    names.dedup();
 
-    status.add_min_isrs(min_isrs(admin, &Vec::from_iter(names)).await);
+    status.add_min_isrs(min_isrs(admin, &names).await);
     status.evidence.add_min_isr_rule(admin).await;
 
     if !status.evidence.topics.contains_key(GROUP_METADATA) && !lag::Sight::of(admin).await?.lacks_topics {
-        let any_broker = Vec::from_iter(status.brokers.first().map(|broker| broker.id.to_string()));
+        let any_broker: Vec<String> = status
+            .responding_brokers()
+            .iter()
+            .take(1)
+            .map(ToString::to_string)
+            .collect();
 
         for entries in configs::configs(admin, ResourceType::Broker, &any_broker)
             .await

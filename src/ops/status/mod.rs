@@ -142,7 +142,8 @@ async fn with_servers(
 #[derive(Clone, Copy)]
 struct Timeouts {
     ping: Duration,
-    disks: Duration,
+    /// `None` skips the disks.
+    disks: Option<Duration>,
     groups: Duration,
     when_sick: Duration,
 }
@@ -154,7 +155,7 @@ impl Timeouts {
 
         Timeouts {
             ping: timeout(health::ANSWER_LIMIT),
-            disks: timeout(DISKS_LIMIT),
+            disks: Some(timeout(DISKS_LIMIT)),
             groups: timeout(admin.timeout().min(lag::Options::default().limit)),
             when_sick: timeout(SICK_LIMIT),
         }
@@ -170,16 +171,21 @@ pub async fn without_groups(admin: &Admin, wait: Option<Duration>) -> Result<Sta
     find(admin, wait, Groups::Skipped).await
 }
 
-/// The part of a status that tells which partitions are offline or refuse writes.
+/// The part of a status that tells which nodes do not respond, and which partitions are offline or refuse writes.
 pub(crate) async fn of_writes(admin: &Admin) -> Result<Status, ApiError> {
-    let (mut status, _) = nodes::describe(admin).await?;
+    let brokers = known_brokers(admin).await?;
+    let timeouts = Timeouts {
+        disks: None,
+        ..Timeouts::new(admin, None)
+    };
 
+    let (mut status, _) = nodes::check(admin, &brokers, timeouts).await?;
     details::add_for_writes(admin, &mut status).await?;
     Ok(status)
 }
 
 async fn find(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Result<Status, ApiError> {
-    let brokers: Vec<NodeInfo> = admin.cluster().await?.nodes.values().cloned().collect();
+    let brokers = known_brokers(admin).await?;
     let timeouts = Timeouts::new(admin, wait);
     let (report_sickness, is_sick) = oneshot::channel();
 
@@ -188,7 +194,7 @@ async fn find(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Resu
         let (mut status, reachable) = nodes::check(admin, &brokers, timeouts).await?;
 
         // The leaders have just been looked up, however long that takes at a distance.
-        let mut admin = admin.with_leader_max_age(timeouts.disks);
+        let mut admin = admin.with_leader_max_age(timeouts.ping);
         if status.is_sick() {
             admin = admin.with_timeout(timeouts.when_sick);
 
@@ -211,6 +217,10 @@ async fn find(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Resu
         Err(e) => status.unknown.push(("groups", e)),
     }
     Ok(status)
+}
+
+async fn known_brokers(admin: &Admin) -> Result<Vec<NodeInfo>, ApiError> {
+    Ok(admin.cluster().await?.nodes.values().cloned().collect())
 }
 
 /// Opens the connections to all brokers while the metadata is in flight.

@@ -37,10 +37,13 @@ pub(super) async fn check(
     status.silent_brokers = silent_brokers;
     let responding = status.responding_brokers();
 
-    // Managed clusters do not show their disks, which is no problem.
-    status.disks = disks::describe(&for_brokers.with_timeout(timeouts.disks), &responding).await;
-    let disk_error = status.disks.error.clone().filter(ApiError::is_retriable);
-    status.unknown.extend(disk_error.map(|e| ("disks", e)));
+    if let Some(timeout) = timeouts.disks {
+        status.disks = disks::describe(&for_brokers.with_timeout(timeout), &responding).await;
+
+        // Managed clusters do not show their disks, which is no problem.
+        let disk_error = status.disks.error.clone().filter(ApiError::is_retriable);
+        status.unknown.extend(disk_error.map(|e| ("disks", e)));
+    }
 
     // The first request may have gone to a broker that does not respond.
     if quorum.0 == Quorum::Lost && !status.silent_brokers.is_empty() {
@@ -59,7 +62,7 @@ pub(super) async fn check(
 }
 
 /// Returns what the metadata says, and the leader of each partition.
-pub(super) async fn describe(admin: &Admin) -> Result<(Status, Vec<(TopicPartition, i32)>), ApiError> {
+async fn describe(admin: &Admin) -> Result<(Status, Vec<(TopicPartition, i32)>), ApiError> {
     let (cluster, topics) = tokio::try_join!(
         admin.describe_cluster(DescribeClusterOptions::default()),
         admin.list_topics(true)

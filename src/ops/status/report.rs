@@ -9,6 +9,7 @@ use serde_json::json;
 use super::Status;
 use super::disks::Disk;
 use crate::connect::status::Connector;
+use crate::findings::group::is_undecided;
 use crate::findings::{self, Finding, Ignored, Snapshot};
 
 /// Something to look at, and the command that shows more or fixes it.
@@ -74,6 +75,20 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
         .any(|group| !group.members.is_empty() && group.lag() > Some(0));
     if has_backlog && status.evidence.lacks_commit_history {
         all.push("whether the groups with lag are stuck: that needs Read on __consumer_offsets".to_owned());
+    }
+
+    let undecided = groups.clone().filter(|group| {
+        group
+            .partitions
+            .iter()
+            .any(|row| is_undecided(group, row, snapshot.now_ms))
+    });
+    for group in undecided {
+        let text = format!(
+            "whether group {} is stuck: it has old records unread, but too little history; see kt groups explain",
+            group.name
+        );
+        all.push(printable::line(&text).into_owned());
     }
 
     for group in groups.filter(|group| group.lag().is_none()) {

@@ -20,6 +20,8 @@ use kt_ops::health;
 use kt_ops::status::{self, Status};
 pub use report::STATUS;
 
+const SCREEN_TIMEOUT: Duration = Duration::from_secs(10);
+
 pub(crate) static COMMAND: Command = Command {
     name: "status",
     about: "Check a cluster's health and suggest fixes",
@@ -94,7 +96,14 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         ));
     }
     let target = choice.open(ui, Access::Read)?;
-    let admin = target.admin(ui).await?;
+    let mut admin = target.admin(ui).await?;
+
+    // The screen keeps showing the last result, so it must soon notice a cluster that is gone.
+    let is_live_screen = args.watch.is_some() && ui.out_is_terminal() && ui.format() == Format::Table;
+    if is_live_screen {
+        admin = admin.with_timeout(limit.unwrap_or(SCREEN_TIMEOUT));
+    }
+
     let ask = async || {
         // Not a blocking task, which the runtime would wait for at its end.
         let (found, connect) = tokio::sync::oneshot::channel();
@@ -113,18 +122,14 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         };
 
         // An ignored group must not keep the result from being known either.
-        if let Some(is_ignored) = &ignored.groups {
-            let names = status.lags.iter().map(|group| &group.name);
-            status.evidence.ignored_groups = names.filter(|name| is_ignored(name)).cloned().collect();
-        }
+        let covered = status.lags.iter().filter(|group| ignored.covers(group));
+        status.evidence.ignored_groups = covered.map(|group| group.name.clone()).collect();
 
         let findings = findings::find(Snapshot::of(&status), &ignored);
         Ok((status, findings))
     };
-    if let Some(interval) = args
-        .watch
-        .filter(|_| ui.out_is_terminal() && ui.format() == Format::Table)
-    {
+
+    if is_live_screen && let Some(interval) = args.watch {
         let screen = screen::Screen::new(ui.out_has_colour());
         return live::watch(ui, screen, interval, ask).await;
     }

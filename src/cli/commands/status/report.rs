@@ -112,8 +112,7 @@ fn write_finding(out: &mut dyn Write, finding: &Finding) -> io::Result<()> {
     let mark = if finding.is_problem() { "!" } else { "Risk:" };
     writeln!(out, "\n{mark} {} [{}]", finding.evidence(), finding.id.name())?;
 
-    // The consequences say more precisely what clients notice.
-    if finding.consequences.is_empty() {
+    if !finding.is_effect_implied() {
         writeln!(out, "  {}", finding.effect)?;
     }
     for consequence in &finding.consequences {

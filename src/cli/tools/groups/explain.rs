@@ -66,7 +66,7 @@ pub(crate) async fn run(ui: &mut Ui, choice: Choice, request: &ExplainGroup) -> 
     let selection = reading::selection(ui, &Default::default(), choice.props())?;
     let clients = Clients::open(ui, choice, Access::Read).await?;
 
-    let watching = explain::explain(&clients.admin, &connect, group, request.observation, &request.ignored);
+    let watching = explain::explain_with(&clients.admin, &connect, group, request.observation, &request.ignored);
     let explanation = match ui.waiting("watching the group", watching).await {
         Ok(Some(explanation)) => explanation,
         Ok(None) => {

@@ -55,6 +55,13 @@ pub enum Cause {
         offset: i64,
         transactional_id: Option<String>,
     },
+    /// An open transaction that a healthy producer may still commit.
+    YoungTransaction {
+        partition: TopicPartition,
+        offset: i64,
+        transactional_id: Option<String>,
+        age_ms: i64,
+    },
     PendingOffsets {
         partition: TopicPartition,
     },
@@ -75,7 +82,7 @@ pub enum Cause {
         observed_ms: i64,
         partition: TopicPartition,
         offset: i64,
-        skip: Skip,
+        can_skip: bool,
     },
     Throttled {
         quota: Quota,
@@ -86,16 +93,19 @@ pub enum Cause {
         standing_ms: i64,
         consumer: Option<String>,
         knows_commit_interval: bool,
-        skip: Skip,
+        can_skip: bool,
     },
     NeverCommitted {
         partition: TopicPartition,
         offset: i64,
     },
+    /// The last member has left after its `max.poll.interval.ms`, and has not come back.
+    Evicted {
+        limit_ms: i64,
+        ago_ms: i64,
+    },
     NoMembers {
         oldest_unread: Option<(TopicPartition, i64)>,
-        /// Whether a client that was no member has committed recently.
-        may_be_standalone: bool,
     },
     Unassigned {
         partition: TopicPartition,
@@ -120,17 +130,6 @@ pub enum Cause {
     },
 }
 
-/// Whether to suggest skipping the record at which a group stands.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum Skip {
-    Offered,
-    /// The consumer's next commit may not be due yet.
-    TooEarly,
-    /// Another cause is possible, or the group cannot be reset.
-    Withheld,
-}
-
 impl Cause {
     pub fn id(&self) -> Id {
         match self {
@@ -141,12 +140,14 @@ impl Cause {
             Self::Throttled { .. } => Id::Throttled,
             Self::OffsetDeleted { .. } => Id::LostRecords,
             Self::OffsetBeyondEnd { .. } => Id::OffsetOutOfRange,
-            Self::OpenTransaction { .. } | Self::PendingOffsets { .. } => Id::OpenTransaction,
+            Self::OpenTransaction { .. } | Self::YoungTransaction { .. } | Self::PendingOffsets { .. } => {
+                Id::OpenTransaction
+            }
             Self::UnfinishedRebalance { .. }
             | Self::PollIntervalExceeded { .. }
             | Self::RepeatedRebalances { .. }
             | Self::CrashLoop { .. } => Id::Rebalancing,
-            Self::NoMembers { .. } => Id::NoMembers,
+            Self::NoMembers { .. } | Self::Evicted { .. } => Id::NoMembers,
             Self::NeverCommitted { .. } => Id::NeverCommitted,
             Self::StuckRecord { .. } => Id::StuckRecord,
             Self::Unassigned { .. } | Self::UnassignedTopics { .. } | Self::OverlookedPartition { .. } => {
@@ -156,6 +157,16 @@ impl Cause {
             Self::HotPartition { .. } => Id::HotPartition,
             Self::TooSlow { .. } => Id::TooSlow,
             Self::Starved { .. } => Id::StarvedPartition,
+        }
+    }
+
+    /// In a check of the whole cluster, nobody has looked at the record, or has said that this group should advance.
+    pub(in crate::findings) fn id_in_status(&self) -> Id {
+        match self {
+            Self::StuckRecord { .. } | Self::Evicted { .. } => Id::StuckGroup,
+            Self::NoMembers { .. } => Id::IdleGroup,
+            Self::YoungTransaction { .. } => Id::LongTransaction,
+            _ => self.id(),
         }
     }
 
@@ -188,8 +199,8 @@ impl Cause {
     }
 
     pub(super) fn forbid_skip(&mut self) {
-        if let Self::StuckRecord { skip, .. } | Self::CrashLoop { skip, .. } = self {
-            *skip = Skip::Withheld;
+        if let Self::StuckRecord { can_skip, .. } | Self::CrashLoop { can_skip, .. } = self {
+            *can_skip = false;
         }
     }
 
@@ -218,8 +229,9 @@ impl Cause {
             | Self::PendingOffsets { partition }
             | Self::NeverCommitted { partition, .. }
             | Self::Starved { partition, .. }
+            | Self::YoungTransaction { partition, .. }
             | Self::HotPartition { partition, .. } => Some(partition),
-            Self::NoMembers { oldest_unread, .. } => oldest_unread.as_ref().map(|(partition, _)| partition),
+            Self::NoMembers { oldest_unread } => oldest_unread.as_ref().map(|(partition, _)| partition),
             Self::UnfinishedRebalance { .. }
             | Self::RepeatedRebalances { .. }
             | Self::TooSlow { .. }
@@ -227,6 +239,7 @@ impl Cause {
             | Self::MissingTopics { .. }
             | Self::UnassignedTopics { .. }
             | Self::PollIntervalExceeded { .. }
+            | Self::Evicted { .. }
             | Self::Throttled { .. } => None,
         }
     }
@@ -239,7 +252,6 @@ impl Cause {
             | Self::CrashLoop { partition, offset, .. }
             | Self::NoMembers {
                 oldest_unread: Some((partition, offset)),
-                ..
             } => Some((partition, *offset)),
             _ => None,
         }
@@ -302,16 +314,23 @@ impl fmt::Display for Cause {
                 partition,
                 offset,
                 transactional_id,
+            } => write_blockage(f, partition, *offset, transactional_id.as_deref()),
+            Self::YoungTransaction {
+                partition,
+                offset,
+                transactional_id,
+                age_ms,
             } => {
-                let owner = transactional_id
-                    .as_ref()
-                    .map(|id| format!(" of '{id}'"))
-                    .unwrap_or_default();
-                write!(
-                    f,
-                    "An open transaction{owner} blocks read_committed consumers of {partition} at offset {offset}."
-                )
+                write_blockage(f, partition, *offset, transactional_id.as_deref())?;
+                write!(f, " It has been open for only {}.", rough_duration(*age_ms))
             }
+            Self::Evicted { limit_ms, ago_ms } => write!(
+                f,
+                "The group has no members. The last one left {} ago, after it had made no progress for its \
+                 max.poll.interval.ms of {}.",
+                rough_duration(*ago_ms),
+                rough_duration(*limit_ms)
+            ),
             Self::PendingOffsets { partition } => write!(
                 f,
                 "An open transaction has the group's next offset in {partition}, so no consumer can start there."
@@ -335,16 +354,10 @@ impl fmt::Display for Cause {
                 "The group rebalanced {times} times in {}, and has not got past offset {offset} of {partition}.",
                 rough_duration(*observed_ms)
             ),
-            Self::NoMembers {
-                oldest_unread,
-                may_be_standalone,
-            } => {
+            Self::NoMembers { oldest_unread } => {
                 f.write_str("The group has no members.")?;
                 if let Some((partition, offset)) = oldest_unread {
                     write!(f, " Its oldest unread record is at offset {offset} of {partition}.")?;
-                }
-                if *may_be_standalone {
-                    f.write_str(" Its last commit came from a reset, or from a consumer with manual assignment that may commit again.")?;
                 }
                 Ok(())
             }
@@ -403,4 +416,18 @@ impl fmt::Display for Cause {
             ),
         }
     }
+}
+
+fn write_blockage(
+    f: &mut fmt::Formatter<'_>,
+    partition: &TopicPartition,
+    offset: i64,
+    id: Option<&str>,
+) -> fmt::Result {
+    let owner = id.map(|id| format!(" of '{id}'")).unwrap_or_default();
+
+    write!(
+        f,
+        "An open transaction{owner} blocks read_committed consumers of {partition} at offset {offset}."
+    )
 }

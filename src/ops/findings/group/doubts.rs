@@ -6,7 +6,8 @@ use std::time::Duration;
 use kt_client::waits::brief;
 use kt_formats::TopicPartition;
 
-use super::{Cause, Diagnosis, Evidence, Progress};
+use super::{Cause, Diagnosis, Evidence, Progress, skip};
+use crate::findings::Id;
 
 /// Kafka Streams commits every 30 seconds.
 const LONGEST_USUAL_PAUSE: Duration = Duration::from_secs(35);
@@ -19,15 +20,18 @@ pub fn doubts(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Vec<String> {
     let mut doubts = evidence.observation.gaps.clone();
     doubts.extend(evidence.group.findings.of_group.iter().map(ToString::to_string));
 
-    let mut causes = diagnosis.causes.iter();
-    if causes.any(|cause| cause.is_symptom() || matches!(cause, Cause::CrashLoop { .. })) {
-        doubts.extend(evidence.observation.unchecked_causes.iter().cloned());
-    }
-
     let mut by_reason = BTreeMap::<String, Vec<&TopicPartition>>::new();
     for progress in unexplained(evidence, diagnosis) {
         if let Some(reason) = doubt(evidence, progress) {
             by_reason.entry(reason).or_default().push(&progress.row.partition);
+        }
+    }
+    for cause in &diagnosis.causes {
+        if let Cause::StuckRecord { partition, .. } = cause
+            && let Some(progress) = evidence.progress_in(partition)
+            && let Some(reason) = skip::too_early(evidence, progress)
+        {
+            by_reason.entry(reason.to_string()).or_default().push(partition);
         }
     }
     for (reason, partitions) in by_reason {
@@ -37,6 +41,12 @@ pub fn doubts(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Vec<String> {
     if evidence.group.state.is_none() && doubts.is_empty() && diagnosis.causes.is_empty() {
         doubts.push("the coordinator does not respond".to_owned());
     }
+
+    // The other possible causes matter only if something needs an explanation.
+    let mut causes = diagnosis.causes.iter();
+    if !doubts.is_empty() || causes.any(|cause| cause.is_symptom() || cause.id() == Id::Rebalancing) {
+        doubts.extend(evidence.observation.unchecked_causes.iter().cloned());
+    }
     doubts
 }
 
@@ -45,7 +55,7 @@ fn unexplained<'e>(evidence: &'e Evidence<'e>, diagnosis: &Diagnosis) -> Vec<&'e
     let causes = diagnosis.causes.iter().chain(&diagnosis.ignored);
     let is_all_explained = causes
         .clone()
-        .any(|cause| matches!(cause, Cause::NoMembers { .. }) || cause.holds_back_everything());
+        .any(|cause| cause.id() == Id::NoMembers || cause.holds_back_everything());
     if is_all_explained || evidence.schedule.is_some() {
         return Vec::new();
     }
@@ -96,10 +106,9 @@ pub fn time_to_be_sure(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Option
                 times.extend(progress.and_then(Progress::next_commit_in));
             }
             Cause::NeverCommitted { .. } => times.extend(rest_of_usual_pause(evidence.observation.duration_ms)),
-            Cause::NoMembers {
-                may_be_standalone: true,
-                ..
-            } => times.extend(evidence.standing().filter_map(Progress::next_commit_in)),
+            Cause::NoMembers { .. } if evidence.may_have_standalone_consumers() => {
+                times.extend(evidence.standing().filter_map(Progress::next_commit_in))
+            }
             _ => {}
         }
     }

@@ -6,6 +6,7 @@ use std::sync::OnceLock;
 use kt_formats::TopicPartition;
 
 use super::schedule::Schedule;
+use super::start::started_ms;
 use super::{Cause, Next, Progress};
 use crate::findings::{Ignored, Snapshot};
 use crate::lag::{Group, PartitionLag};
@@ -137,6 +138,11 @@ impl<'a> Evidence<'a> {
             && (self.has_moved() || is_simple && self.partitions.iter().any(Progress::commits_regularly))
     }
 
+    /// Whether a client that was no member has committed recently, but too rarely to tell a consumer from a reset.
+    pub fn may_have_standalone_consumers(&self) -> bool {
+        self.group.protocol_type.is_empty() && self.partitions.iter().any(Progress::may_commit_again)
+    }
+
     /// Whether a running consumer should advance in this partition.
     pub fn is_consumed(&self, progress: &Progress<'_>) -> bool {
         if self.has_had_members() {
@@ -182,14 +188,6 @@ fn next_by_offsets(snapshot: Snapshot<'_>, row: &PartitionLag) -> Next {
         },
         _ => Next::Record(row.offset),
     }
-}
-
-/// When the present members joined a group that was empty, if the history goes back that far.
-fn started_ms(group: &Group) -> Option<i64> {
-    let generations = &group.findings.generations;
-    let last_empty = generations.iter().rposition(|generation| generation.members == 0)?;
-
-    generations.get(last_empty + 1).map(|generation| generation.time_ms)
 }
 
 /// For each topic, the time of the last commit that a higher one has followed.

@@ -3,9 +3,12 @@
 use kt_formats::TopicPartition;
 
 use super::progress::LONGEST_INTERVAL_MS;
-use super::rebalances::{MIN_REBALANCES, do_members_leave_early, rebalance_loop};
-use super::{Cause, Evidence, Next, Progress, Skip};
+use super::rebalances::{MIN_REBALANCES, RESTART_MS, do_members_leave_early, eviction, rebalance_loop};
+use super::{Cause, Evidence, Next, Progress};
 use crate::lag;
+
+/// Members that have committed this often were an application, and no quick look at a topic.
+const STEADY_COMMITS: usize = 10;
 
 pub(super) fn cause(evidence: &Evidence<'_>) -> Option<Cause> {
     if evidence.schedule.is_some() {
@@ -14,7 +17,7 @@ pub(super) fn cause(evidence: &Evidence<'_>) -> Option<Cause> {
 
     match rebalances(evidence) {
         Some(cause) => Some(with_blocking_record(evidence, cause)),
-        None => no_members(evidence),
+        None => eviction(evidence).or_else(|| no_members(evidence)),
     }
 }
 
@@ -42,7 +45,7 @@ fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
     }
 
     let has_not_started = group.findings.of_group == Some(lag::Cause::NeverCommitted);
-    if !has_not_started && !evidence.wanted().any(needs_a_consumer) {
+    if !has_not_started && !evidence.wanted().any(|progress| needs_a_consumer(group, progress)) {
         return None;
     }
 
@@ -52,34 +55,28 @@ fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
     } else {
         oldest_unread(evidence)
     };
-    Some(Cause::NoMembers {
-        oldest_unread,
-        may_be_standalone: group.protocol_type.is_empty() && evidence.partitions.iter().any(may_commit_again),
-    })
+    Some(Cause::NoMembers { oldest_unread })
 }
 
-fn needs_a_consumer(progress: &Progress<'_>) -> bool {
+fn needs_a_consumer(group: &lag::Group, progress: &Progress<'_>) -> bool {
     match progress.sample {
         Some(_) if progress.stands_still() => progress.next.is_some(),
         Some(_) => progress.row.lag > Some(0),
+        None if !group.protocol_type.is_empty() && progress.row.commits.len() >= STEADY_COMMITS => {
+            progress.row.lag > Some(0) && progress.waiting_ms() > RESTART_MS
+        }
         None => {
             // A single commit may be only the sample of this round.
-            let is_committing = progress.row.commits.len() > 1 && may_commit_again(progress);
+            let is_committing = progress.row.commits.len() > 1 && progress.may_commit_again();
 
             progress.row.lag_ms > Some(LONGEST_INTERVAL_MS) && !is_committing
         }
     }
 }
 
-fn may_commit_again(progress: &Progress<'_>) -> bool {
-    progress
-        .silence_ms()
-        .is_some_and(|silence_ms| silence_ms < LONGEST_INTERVAL_MS)
-}
-
 /// Consumers that come and go without getting past a record may be crashing on it.
 fn with_blocking_record(evidence: &Evidence<'_>, cause: Cause) -> Cause {
-    let is_sure = evidence.observation.unchecked_causes.is_empty() && do_members_leave_early(evidence.group);
+    let can_skip = evidence.observation.unchecked_causes.is_empty() && do_members_leave_early(evidence.group);
 
     match (cause, oldest_unread(evidence)) {
         (Cause::RepeatedRebalances { times, observed_ms }, Some((partition, offset))) => Cause::CrashLoop {
@@ -87,7 +84,7 @@ fn with_blocking_record(evidence: &Evidence<'_>, cause: Cause) -> Cause {
             observed_ms,
             partition,
             offset,
-            skip: if is_sure { Skip::Offered } else { Skip::Withheld },
+            can_skip,
         },
         (cause, _) => cause,
     }

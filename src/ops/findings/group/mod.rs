@@ -13,18 +13,21 @@ mod progress;
 mod rebalances;
 mod remedy;
 mod schedule;
+mod skip;
+mod start;
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeSet;
 
-pub use cause::{Cause, Skip};
+pub use cause::Cause;
 pub(crate) use doubts::{doubts, time_to_be_sure};
 pub use evidence::Quota;
 pub(crate) use evidence::{Evidence, Membership, Observation, Traffic};
 pub(crate) use progress::{Next, Progress, Sample};
 pub use remedy::Remedy;
 pub(super) use remedy::create_offsets_topic;
+pub(crate) use start::is_undecided;
 
 use super::Ignored;
 
@@ -49,7 +52,7 @@ pub(crate) fn diagnose(evidence: &Evidence<'_>, ignored: &Ignored) -> Diagnosis 
     }
 
     // The symptoms of an ignored cause stay, because the group is stuck all the same.
-    let (ignored, mut causes): (Vec<_>, Vec<_>) = all.into_iter().partition(|cause| ignored.has_id(cause.id()));
+    let (ignored, mut causes): (Vec<_>, Vec<_>) = all.into_iter().partition(|cause| ignored.has_cause(cause));
     if causes.iter().any(Cause::holds_back_everything) {
         causes.retain(|cause| !cause.is_symptom());
     }
@@ -67,7 +70,7 @@ fn all_causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
     causes.extend(members::cause(evidence));
     if causes
         .iter()
-        .all(|cause| !cause.is_problem() || ignored.has_id(cause.id()))
+        .all(|cause| !cause.is_problem() || ignored.has_cause(cause))
     {
         causes.extend(pace::too_slow(evidence));
     }

@@ -1,7 +1,7 @@
 //! Why a group does not advance in one partition.
 
 use super::progress::LONGEST_INTERVAL_MS;
-use super::{Cause, Evidence, Next, Progress, Skip, pace};
+use super::{Cause, Evidence, Next, Progress, is_undecided, pace, skip};
 use crate::lag;
 
 /// Consumers notice a new partition within the default `metadata.max.age.ms`, and then need a rebalance.
@@ -35,13 +35,10 @@ pub(super) fn cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
         Next::OpenTransaction {
             offset,
             transactional_id,
-        } => Some(Cause::OpenTransaction {
-            partition,
-            offset,
-            transactional_id,
-        }),
+        } => Some(open_transaction(evidence, progress, offset, transactional_id)),
         Next::Record(_) if is_unassigned(evidence, progress) => Some(unassigned(evidence, progress)),
         Next::Record(_) if !evidence.is_consumed(progress) => None,
+        Next::Record(_) if progress.sample.is_none() && is_undecided(group, progress.row, evidence.now_ms) => None,
         Next::Record(_) if evidence.waits_its_turn(progress) => {
             let waiting_ms = progress.attended_ms();
 
@@ -95,27 +92,32 @@ fn stuck_record(evidence: &Evidence<'_>, progress: &Progress<'_>, offset: i64) -
         standing_ms: progress.standing_ms(),
         consumer: member.map(|member| format!("{} on {}", member.client_id, member.host.trim_start_matches('/'))),
         knows_commit_interval: progress.allowed_pause_ms().is_some(),
-        skip: skip(evidence, progress),
+        can_skip: skip::is_offered(evidence, progress),
     }
 }
 
-fn skip(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Skip {
-    let observation = &evidence.observation;
+fn open_transaction(
+    evidence: &Evidence<'_>,
+    progress: &Progress<'_>,
+    offset: i64,
+    transactional_id: Option<String>,
+) -> Cause {
+    let partition = progress.row.partition.clone();
 
-    // A consumer that has only just joined may not have had the time to commit.
-    let is_intermittent = observation.membership.has_had_members && observation.membership.has_been_empty;
-
-    // A share group cannot be reset to an offset.
-    if evidence.group.kind() == Some("share") || is_intermittent || !observation.unchecked_causes.is_empty() {
-        return Skip::Withheld;
-    }
-
-    let has_missed_a_commit = progress.allowed_pause_ms().is_some()
-        || observation.exceeds_commit_interval
-        || progress.attended_ms() > 2 * LONGEST_INTERVAL_MS;
-    if has_missed_a_commit {
-        Skip::Offered
-    } else {
-        Skip::TooEarly
+    // The group's next record is the first of the transaction.
+    match progress.row.lag_ms {
+        Some(age_ms) if age_ms <= LONGEST_INTERVAL_MS && !evidence.observation.exceeds_commit_interval => {
+            Cause::YoungTransaction {
+                partition,
+                offset,
+                transactional_id,
+                age_ms,
+            }
+        }
+        _ => Cause::OpenTransaction {
+            partition,
+            offset,
+            transactional_id,
+        },
     }
 }

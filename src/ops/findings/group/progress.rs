@@ -5,10 +5,10 @@ use std::time::Duration;
 use crate::lag::{PartitionLag, Verdict};
 
 /// A group stands still once it has missed this many of its usual commits.
-const MISSED_COMMITS: i64 = 3;
+pub const MISSED_COMMITS: i64 = 3;
 
 /// Kafka's default `max.poll.interval.ms`.
-const MAX_POLL_INTERVAL_MS: i64 = 5 * 60 * 1000;
+pub const MAX_POLL_INTERVAL_MS: i64 = 5 * 60 * 1000;
 
 /// The longest commit interval that is taken for a habit. Flink's checkpoints are usually closer together.
 pub const LONGEST_INTERVAL_MS: i64 = 10 * 60 * 1000;
@@ -176,7 +176,12 @@ impl Progress<'_> {
         self.started_ms.map_or(i64::MAX, |time_ms| self.now_ms - time_ms)
     }
 
-    pub(super) fn silence_ms(&self) -> Option<i64> {
+    pub(super) fn may_commit_again(&self) -> bool {
+        self.silence_ms()
+            .is_some_and(|silence_ms| silence_ms < LONGEST_INTERVAL_MS)
+    }
+
+    fn silence_ms(&self) -> Option<i64> {
         Some(self.now_ms - self.row.commits.last()?.time_ms)
     }
 

@@ -1,4 +1,4 @@
-//! Finds a rebalance loop in the generations that `__consumer_offsets` has of a group.
+//! Finds a rebalance loop, or an eviction, in the generations that `__consumer_offsets` has of a group.
 //!
 //! With the default `max.poll.interval.ms`, the rebalances of such a loop are five minutes apart, so watching the group
 //! for a few seconds sees none.
@@ -12,6 +12,15 @@ pub(super) const MIN_REBALANCES: usize = 3;
 
 /// A loop goes on if its last rebalance is younger than this, or than two poll intervals.
 const RECENT_MS: i64 = 10 * 60 * 1000;
+
+/// An application may be away for this long while it restarts.
+pub(super) const RESTART_MS: i64 = 2 * 60 * 1000;
+
+/// A group that nobody has restarted for this long counts as abandoned.
+const ABANDONED_MS: i64 = 60 * 60 * 1000;
+
+/// How long before a hang the last automatic commit may have been.
+const COMMIT_DELAY_MS: i64 = 15_000;
 
 /// Returns a cause if the group has rebalanced again and again, while a partition with records did not advance.
 pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
@@ -30,6 +39,16 @@ pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
         .rev()
         .find_map(|generation| generation.max_poll_interval_ms);
     if now_ms - last.time_ms > RECENT_MS.max(2 * max_poll_interval_ms.unwrap_or(0)) {
+        return None;
+    }
+
+    // Supervisors double the pause between restarts. After a much longer one, somebody has stopped the application.
+    let absences = generations.windows(2).filter(|pair| pair[0].members == 0);
+    let longest_absence_ms = absences
+        .map(|pair| pair[1].time_ms - pair[0].time_ms)
+        .max()
+        .unwrap_or(0);
+    if last.members == 0 && now_ms - last.time_ms > (3 * longest_absence_ms).max(RESTART_MS) {
         return None;
     }
 
@@ -55,6 +74,34 @@ pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
         }),
         None => None,
     }
+}
+
+/// A consumer that hangs leaves its group when its `max.poll.interval.ms` is over, while its process lives on. Only that
+/// timing tells it from one that was stopped.
+pub(super) fn eviction(evidence: &Evidence<'_>) -> Option<Cause> {
+    let generations = &evidence.group.findings.generations;
+    let last_with_members = generations.iter().rposition(|generation| generation.members > 0)?;
+    let limit_ms = generations[last_with_members].max_poll_interval_ms?;
+    let left_ms = generations.get(last_with_members + 1)?.time_ms;
+
+    let ago_ms = evidence.now_ms - left_ms;
+    let read = evidence.wanted().filter(|progress| !progress.is_leftover);
+    let waited_ms = read.filter_map(|progress| progress.row.lag_ms).max()? - ago_ms;
+    if !evidence.group.members.is_empty() || ago_ms > ABANDONED_MS || waited_ms < limit_ms / 2 {
+        return None;
+    }
+
+    // Some clients commit once more as they leave, which is no sign of life.
+    let commits = evidence.group.partitions.iter().flat_map(|row| row.commits.iter());
+    let times_ms = commits
+        .map(|commit| commit.time_ms)
+        .filter(|time_ms| (left_ms - time_ms).abs() > 1000);
+    let silent_ms = left_ms - times_ms.max()?;
+
+    // The hang began after the last commit, or with the first record of a quiet topic.
+    let on_time = limit_ms * 9 / 10..limit_ms + COMMIT_DELAY_MS;
+    let is_on_time = on_time.contains(&silent_ms) || on_time.contains(&silent_ms.min(waited_ms));
+    is_on_time.then_some(Cause::Evicted { limit_ms, ago_ms })
 }
 
 /// Whether the group keeps losing all members long before `max.poll.interval.ms` is over, which rules out a slow batch.

@@ -3,7 +3,7 @@
 use kt_formats::TopicPartition;
 use kt_formats::topic_name::GROUP_METADATA;
 
-use super::{Cause, Quota, Skip};
+use super::{Cause, Quota};
 use crate::words::argument;
 
 #[derive(Clone, Debug)]
@@ -67,7 +67,14 @@ impl Cause {
                     argument("transactionalId", id)
                 ),
             ),
-            Self::OpenTransaction { partition, .. } => (
+            Self::YoungTransaction {
+                transactional_id: Some(id),
+                ..
+            } => (
+                "Its producer may still commit it, as Flink does at each checkpoint. Only if that is gone, end it with 'kt transactions forceTerminateTransaction'. This shows its timeout:",
+                format!("transactions describe {}", argument("transactional-id", id)),
+            ),
+            Self::OpenTransaction { partition, .. } | Self::YoungTransaction { partition, .. } => (
                 "kt cannot find its transactional id, which takes Kafka 3.0, Read on the topic and Describe on the id. If this reports it as hanging, end it with 'kt transactions abort':",
                 format!(
                     "transactions find-hanging {} --partition {}",
@@ -86,7 +93,7 @@ impl Cause {
             Self::CrashLoop {
                 partition,
                 offset,
-                skip: Skip::Offered,
+                can_skip: true,
                 ..
             } => (
                 "The consumers leave soon after they join, as in a crash loop. Read their logs. Only if they fail on this record, stop them and run this with --execute:",
@@ -97,7 +104,7 @@ impl Cause {
                 members,
             ),
             Self::NeverCommitted { .. } => (
-                "This is harmless with auto.offset.reset=latest until a new record arrives, and for an application that stores its offsets elsewhere. Otherwise, check the consumer's log for a failure in its first batch. This lists the members:",
+                "This is harmless with auto.offset.reset=latest until a new record arrives, and for an application that stores its offsets elsewhere. Otherwise, check the consumer's log for a failure in its first batch, or for NoOffsetForPartitionException. This lists the members:",
                 members,
             ),
             Self::CorruptBatch { partition, .. } => (
@@ -115,24 +122,22 @@ impl Cause {
             Self::StuckRecord {
                 partition,
                 offset,
-                skip: Skip::Offered,
+                can_skip: true,
                 ..
             } => (
-                "Check the consumer's log: it may fail on this record or a later one in its batch, or wait for something else. One record can hold up all its partitions, so skip only the one that fails. To do so, stop the consumers and run this with --execute:",
+                "Check the consumer's log: it may fail on this record or a later one in its batch, wait for something else, or have its commits refused. One record can hold up all its partitions, so skip only the one that fails. To do so, stop the consumers and run this with --execute:",
                 format!("groups reset {group} {} --to-offset {}", one(partition), offset + 1),
             ),
-            Self::StuckRecord {
-                skip: Skip::TooEarly, ..
-            } => (
-                "Check the consumer's log. Too few of its commits are known to tell whether one is overdue, so watch it for longer than its commit interval:",
-                format!("groups explain {group} --for 2m"),
+            Self::Evicted { .. } => (
+                "The application may still run, with its consumer hanging. Take a thread dump, and restart it. This shows when it resumes:",
+                format!("groups describe {group}"),
             ),
             Self::Starved { .. } => (
                 "Add consumers, or lower max.partition.fetch.bytes so that the partitions take turns sooner. Also check that the application has not paused it. This lists the members:",
                 members,
             ),
             Self::StuckRecord { .. } => (
-                "Check the consumers' logs, and that they poll and acknowledge their records. This lists them:",
+                "Check the consumers' logs, and that they poll and can commit. This lists them:",
                 members,
             ),
             Self::UnassignedTopics { .. } => (

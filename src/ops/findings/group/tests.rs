@@ -215,7 +215,10 @@ fn no_record_is_skipped_until_a_commit_is_known_to_be_overdue() {
     for (commits, is_skipped) in [
         (&[(10, -400)][..], false),
         (&[(10, -2000)], true),
-        (&[(8, 10), (9, 15), (10, 20)], true),
+        // It may be in a slow batch, unless that would have taken too long, or it keeps committing.
+        (&[(8, 10), (9, 15), (10, 20)], false),
+        (&[(8, -310), (9, -305), (10, -300)], true),
+        (&[(10, 80), (10, 85), (10, 90), (10, 95)], true),
     ] {
         let mut case = observed(&[[5, 0, 0]]).with_commits(commits);
         case.observation.exceeds_commit_interval = false;
@@ -321,5 +324,25 @@ fn nothing_is_skipped_for_a_job_a_new_consumer_or_a_corrupt_batch() {
     ] {
         assert_eq!(causes(&case), expected);
         assert!(!case.skips());
+    }
+}
+
+#[test]
+fn a_consumer_that_left_after_its_poll_interval_hangs() {
+    for (last_commit, age_s, is_evicted) in [
+        (-252, 350, true),
+        (-900, 350, true),
+        // It was stopped at work, or with nothing to read.
+        (45, 350, false),
+        (-252, 40, false),
+    ] {
+        let mut case = observed(&[[5, 0, 0]])
+            .without_members()
+            .with_commits(&[(10, last_commit)])
+            .with_runs(&[-1000, 50], 300_000);
+        case.group.partitions[0].lag_ms = Some(age_s * 1000);
+
+        assert_eq!(causes(&case), "no-members");
+        assert_eq!(matches!(case.diagnosis().causes[0], Cause::Evicted { .. }), is_evicted);
     }
 }

@@ -12,15 +12,12 @@ use crate::lag::report::NOT_COMMITTED;
 use crate::lag::sight::hidden_topics;
 use crate::lag::{Cause, Group, PartitionLag, Report, Rules, survey};
 
-const MAX_GENERATIONS: usize = 32;
-
 impl Known {
     fn note(&mut self, logged: &Logged, report: &Report, rules: &Rules) {
-        if let Happening::Rebalance(generation) = logged.happening {
-            if self.generations.len() == MAX_GENERATIONS {
-                self.generations.remove(0);
-            }
-            return self.generations.push(generation);
+        match &logged.happening {
+            Happening::Rebalance(generation) => return self.generations.add(*generation),
+            Happening::Member(change) => return self.generations.add_member_change(change),
+            Happening::Commit { .. } | Happening::Abort | Happening::Deletion => self.is_logged = true,
         }
 
         let Some(topic) = report.topic(&logged.topic) else {
@@ -33,7 +30,7 @@ impl Known {
         };
         let tp = TopicPartition::new(topic.name.clone(), logged.partition);
         match logged.happening {
-            Happening::Rebalance(_) => {}
+            Happening::Rebalance(_) | Happening::Member(_) => {}
             Happening::Abort => drop(self.aborted.insert(tp)),
             Happening::Deletion => {
                 self.aborted.remove(&tp);
@@ -122,7 +119,6 @@ impl Tracker {
             if followed.contains(name)
                 && let Some(known) = groups.get_mut(name)
             {
-                known.is_logged |= !matches!(logged.happening, Happening::Rebalance(_));
                 known.note(&logged, report, rules);
             }
         };
@@ -189,7 +185,7 @@ impl Tracker {
             !window.is_forgotten
         });
         group.commits = known.commits;
-        group.findings.generations.clone_from(&known.generations);
+        group.findings.generations.clone_from(&known.generations.latest);
         known_since_ms.is_none()
     }
 }

@@ -16,9 +16,10 @@ use tokio::time::Instant;
 
 use self::verdicts::EarlierEnds;
 use super::commits::{CommitLog, TOPIC};
+use super::generations::Generations;
 use super::groups::GroupTypes;
 use super::history::{Ends, Window};
-use super::{Cause, Generation, Group, Policy, Report, Rules, Sight, groups, survey};
+use super::{Cause, Group, Policy, Report, Rules, Sight, groups, survey};
 use crate::Names;
 use crate::identity::Identity;
 
@@ -71,7 +72,7 @@ struct Known {
     aborted: BTreeSet<TopicPartition>,
     /// Where it has commits in topics that the brokers do not list.
     unlisted: BTreeSet<TopicPartition>,
-    generations: Vec<Generation>,
+    generations: Generations,
 }
 
 /// The groups of a round, ready to be judged.

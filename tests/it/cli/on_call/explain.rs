@@ -66,6 +66,10 @@ fn no_record_is_skipped_while_a_user_of_the_group_lacks_an_acl() {
             "{report}"
         );
     }
+
+    user.succeed("kt acls add --deny-principal User:app --operation Read --topic t");
+    let report = user.fail(&format!("{EXPLAIN} >&2"), "an ACL denies User:app");
+    assert!(user.succeed(report.rsplit_once("; see ").unwrap().1).contains("DENY"));
 }
 
 #[test]

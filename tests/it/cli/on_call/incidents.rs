@@ -8,7 +8,7 @@ use kt_formats::wire::messages::TopicName;
 use rdkafka::consumer::Consumer;
 use serde_json::Value;
 
-use super::{STEADY, commit, member_of};
+use super::{STEADY, commit, member_of, member_with};
 use crate::interop::librdkafka_transactions::consumer;
 use crate::support::nodes::Nodes;
 use crate::support::user::{LIMIT, User};
@@ -40,7 +40,7 @@ const ERROR: Incident = Incident {
 
 const RISK: Incident = Incident { exit: 0, ..ERROR };
 
-const INCIDENTS: [Incident; 16] = [
+const INCIDENTS: [Incident; 17] = [
     Incident {
         findings: "offsets-topic-missing",
         broker: "--override offsets.topic.replication.factor=3",
@@ -91,7 +91,15 @@ const INCIDENTS: [Incident; 16] = [
         findings: "rebalancing",
         broker: "--topic t",
         shell: "seq 5 | kt produce t && kt groups reset g --topic t --to-offset 1 --execute",
-        stage: crash_again_and_again,
+        stage: |user| crash_again_and_again(user, "classic"),
+        repair: "kt consume t --group g --max-messages 4",
+        ..ERROR
+    },
+    Incident {
+        findings: "rebalancing",
+        broker: "--topic t",
+        shell: "seq 5 | kt produce t && kt groups reset g --topic t --to-offset 1 --execute",
+        stage: |user| crash_again_and_again(user, "consumer"),
         repair: "kt consume t --group g --max-messages 4",
         ..ERROR
     },
@@ -186,9 +194,9 @@ fn commit_beyond_the_end(user: &User) -> Actors {
     Some(Box::new(member))
 }
 
-fn crash_again_and_again(user: &User) -> Actors {
+fn crash_again_and_again(user: &User, protocol: &str) -> Actors {
     for _ in 0..4 {
-        let member = member_of(user, "g");
+        let member = member_with(user, "g", &[("group.protocol", protocol)]);
         member.unsubscribe();
         member.poll(Duration::ZERO);
     }

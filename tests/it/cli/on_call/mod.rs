@@ -32,7 +32,11 @@ fn findings(user: &User, line: &str) -> Vec<Value> {
 
 /// Joins a group that reads the topic `t`. It commits nothing by itself.
 fn member_of(user: &User, group: &str) -> BaseConsumer {
-    let member = consumer(&user.servers, group, "read_committed", &[]);
+    member_with(user, group, &[])
+}
+
+fn member_with(user: &User, group: &str, settings: &[(&str, &str)]) -> BaseConsumer {
+    let member = consumer(&user.servers, group, "read_committed", settings);
     member.subscribe(&["t"]).unwrap();
 
     wait_until(LIMIT, "it has a partition", || {

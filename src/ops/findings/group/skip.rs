@@ -1,0 +1,46 @@
+//! Whether to suggest skipping the record at which a consumer stands. That loses the record, so it is the last resort.
+
+use super::progress::LONGEST_INTERVAL_MS;
+use super::start::max_poll_interval_ms;
+use super::{Evidence, Progress, rough_duration};
+
+/// Why a healthy consumer could look the same.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum TooEarly {
+    #[error("too few commits are known to tell that one is overdue; give a --for that exceeds the commit interval")]
+    UnknownInterval,
+    #[error(
+        "the consumer may be working on a slow batch, for up to its max.poll.interval.ms of {}; check again then, or \
+         give a --for that exceeds its longest batch",
+        rough_duration(*limit_ms)
+    )]
+    SlowBatch { limit_ms: i64 },
+}
+
+pub(super) fn is_offered(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
+    let observation = &evidence.observation;
+
+    // A consumer that has only just joined may not have had the time to commit.
+    let is_intermittent = observation.membership.has_had_members && observation.membership.has_been_empty;
+    let can_be_reset = evidence.group.kind() != Some("share");
+
+    can_be_reset
+        && !is_intermittent
+        && observation.unchecked_causes.is_empty()
+        && too_early(evidence, progress).is_none()
+}
+
+pub(super) fn too_early(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<TooEarly> {
+    if evidence.observation.exceeds_commit_interval {
+        return None;
+    }
+
+    let attended_ms = progress.attended_ms();
+    if progress.allowed_pause_ms().is_none() && attended_ms <= 2 * LONGEST_INTERVAL_MS {
+        return Some(TooEarly::UnknownInterval);
+    }
+
+    // Consumers commit between their batches. One that keeps committing the same offset is therefore in none.
+    let limit_ms = max_poll_interval_ms(evidence.group);
+    (!progress.commits_regularly() && attended_ms <= limit_ms).then_some(TooEarly::SlowBatch { limit_ms })
+}

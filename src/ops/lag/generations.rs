@@ -1,0 +1,88 @@
+//! The history of a group's members, from the records in `__consumer_offsets`.
+
+use std::collections::HashMap;
+
+use super::Generation;
+
+const MAX_GENERATIONS: usize = 32;
+
+/// The members of an application start, or stop, within this time of each other.
+const WAVE_MS: i64 = 10_000;
+
+/// A record about one member in the consumer protocol (KIP-848), which has no generations of its own.
+#[derive(Clone, Debug)]
+pub struct MemberChange {
+    pub time_ms: i64,
+    pub member_id: String,
+    /// `None` if it has left.
+    pub max_poll_interval_ms: Option<i64>,
+}
+
+#[derive(Debug, Default)]
+pub struct Generations {
+    /// The oldest first.
+    pub latest: Vec<Generation>,
+    /// The `max.poll.interval.ms` of each member. Those that joined before the first record that was read are missing.
+    members: HashMap<String, i64>,
+    was_join: Option<bool>,
+}
+
+impl Generations {
+    pub fn add(&mut self, generation: Generation) {
+        if self.latest.len() == MAX_GENERATIONS {
+            self.latest.remove(0);
+        }
+        self.latest.push(generation);
+    }
+
+    pub fn add_member_change(&mut self, change: &MemberChange) {
+        let before = self.members.len();
+        match change.max_poll_interval_ms {
+            Some(interval_ms) => self.members.insert(change.member_id.clone(), interval_ms),
+            None => self.members.remove(&change.member_id),
+        };
+        if self.members.len() == before {
+            return;
+        }
+
+        // The classic protocol would have had one rebalance for a whole wave of joins, or of leaves.
+        let is_join = self.members.len() > before;
+        if self.was_join.replace(is_join) == Some(is_join) {
+            self.latest.pop_if(|last| change.time_ms - last.time_ms < WAVE_MS);
+        }
+
+        self.add(Generation {
+            time_ms: change.time_ms,
+            members: self.members.len(),
+            max_poll_interval_ms: self.members.values().copied().max().filter(|ms| *ms > 0),
+        });
+    }
+}
+
+#[test]
+fn members_that_come_or_go_together_make_one_generation() {
+    let mut generations = Generations::default();
+
+    for (seconds, member, is_there) in [
+        (0, "a", true),
+        (1, "b", true),
+        (30, "b", true),
+        (40, "unknown", false),
+        (60, "a", false),
+        (61, "b", false),
+        (62, "a", true),
+    ] {
+        generations.add_member_change(&MemberChange {
+            time_ms: seconds * 1000,
+            member_id: member.to_owned(),
+            max_poll_interval_ms: is_there.then_some(5000),
+        });
+    }
+
+    let seen: Vec<_> = generations
+        .latest
+        .iter()
+        .map(|one| (one.time_ms, one.members))
+        .collect();
+    assert_eq!(seen, [(1000, 2), (61_000, 0), (62_000, 1)]);
+}
