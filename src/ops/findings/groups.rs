@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::group::{Cause, Evidence, diagnose};
+use super::group::{Cause, Evidence, diagnose, is_undecided};
 use super::{Finding, Id, Ignored, Snapshot, Subjects, coordinator_fault};
 use crate::lag::Group;
 use crate::status::{HANGING_MS, Status};
@@ -35,6 +35,19 @@ pub(super) fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<Finding> {
         ..finding(trouble.id, groups)
     });
     findings.collect()
+}
+
+/// Whether a group has no finding only because its history cannot tell yet.
+pub(crate) fn may_be_stuck(snapshot: Snapshot<'_>, group: &Group) -> bool {
+    let nothing = Ignored::default();
+
+    group
+        .partitions
+        .iter()
+        .any(|row| is_undecided(group, row, snapshot.now_ms))
+        && diagnose(&Evidence::new(snapshot, group, &nothing), &nothing)
+            .causes
+            .is_empty()
 }
 
 fn troubles(causes: &[Cause], evidence: &Evidence<'_>, status: &Status) -> Vec<Trouble> {

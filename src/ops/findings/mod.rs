@@ -17,6 +17,7 @@ use std::collections::BTreeSet;
 
 pub(crate) use brokers::outages;
 use group::Cause;
+pub(crate) use groups::may_be_stuck;
 pub use id::{Id, UnknownId};
 use kt_client::waits::brief;
 use kt_formats::{TopicPartition, printable};

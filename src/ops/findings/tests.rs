@@ -305,3 +305,18 @@ fn a_new_group_or_a_share_group_with_old_records_is_not_known_to_be_stuck() {
         assert_eq!(unchecked(&status).len(), usize::from(expected.is_empty()));
     }
 }
+
+#[test]
+fn a_group_that_has_recovered_from_such_a_stall_is_not_known_to_be_stuck() {
+    let mut status = with_generations(1, &[]);
+    let group = &mut status.lags[0];
+    group.partitions[0].member = Some(0);
+    group.partitions[0].verdict = Verdict::Stall;
+    group
+        .findings
+        .earlier_standstills_ms
+        .insert(TopicPartition::new("t", 0), 120_000);
+
+    assert_eq!(ids(&status, &Ignored::default()), "");
+    assert!(unchecked(&status)[0].contains("whether group g is stuck"));
+}

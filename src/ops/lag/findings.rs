@@ -19,6 +19,8 @@ pub struct Findings {
     pub causes: BTreeMap<TopicPartition, Cause>,
     /// How many offsets were deleted before the group had read them.
     pub lost: BTreeMap<TopicPartition, i64>,
+    /// For the partitions in which the group has recently stood still for about as long as now, the length of that time.
+    pub earlier_standstills_ms: BTreeMap<TopicPartition, i64>,
     /// For the partitions in which the group has not committed.
     pub first_record_times_ms: BTreeMap<TopicPartition, i64>,
     /// Those of `subscribed` that are known not to exist.

@@ -4,6 +4,16 @@ use std::sync::Arc;
 
 use super::{Commit, Rules};
 
+/// A longer standstill was an outage or a quiet topic, and says nothing about how the group works.
+const LONGEST_STANDSTILL_MS: i64 = 11 * 60 * 1000;
+
+/// A time in which the offset stayed the same, and after which it advanced.
+#[derive(Clone, Copy, Debug, Default)]
+struct Standstill {
+    length_ms: i64,
+    ended_ms: i64,
+}
+
 /// What lies ahead of a group in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unread {
@@ -32,6 +42,10 @@ pub struct Window {
     fetched: Option<i64>,
     /// Offsets and times from the log that may be newer than that.
     held: Vec<(i64, i64)>,
+    /// When the present offset was first committed. That commit may have left the window.
+    arrived_ms: i64,
+    /// The latest of the long ones.
+    standstill: Standstill,
 }
 
 impl Window {
@@ -63,7 +77,37 @@ impl Window {
         }
     }
 
+    /// The length of an earlier standstill, if the present one is not much longer.
+    pub fn similar_standstill_ms(&self, now_ms: i64, record_age_ms: Option<i64>) -> Option<i64> {
+        let waiting_ms = (now_ms - self.arrived_ms).min(record_age_ms.unwrap_or(i64::MAX));
+        let length_ms = self.standstill.length_ms;
+
+        (waiting_ms < length_ms * 3 / 2).then_some(length_ms)
+    }
+
+    fn note_arrival(&mut self, offset: i64, time_ms: i64) {
+        let last_offset = self.commits.last().map(|last| last.offset);
+        if last_offset == Some(offset) {
+            return;
+        }
+
+        if time_ms - self.standstill.ended_ms > LONGEST_STANDSTILL_MS {
+            self.standstill = Standstill::default();
+        }
+
+        let length_ms = time_ms - std::mem::replace(&mut self.arrived_ms, time_ms);
+        let is_advance = last_offset.is_some_and(|last| last < offset);
+        if is_advance && length_ms <= LONGEST_STANDSTILL_MS && length_ms >= self.standstill.length_ms * 3 / 4 {
+            self.standstill = Standstill {
+                length_ms,
+                ended_ms: time_ms,
+            };
+        }
+    }
+
     pub fn add(&mut self, offset: i64, mut time_ms: i64, rules: &Rules) {
+        self.note_arrival(offset, time_ms);
+
         let commits = Arc::make_mut(&mut self.commits);
         if let Some(last) = commits.pop_if(|last| (0..rules.min_distance_ms).contains(&(time_ms - last.time_ms))) {
             time_ms = last.time_ms;
@@ -143,6 +187,19 @@ mod tests {
             Vec::from_iter(window.commits.iter().map(|c| (c.offset, c.time_ms))),
             [(2, 10), (4, 20)]
         );
+    }
+
+    #[test]
+    fn a_standstill_is_remembered_beyond_the_window() {
+        let mut window = Window::default();
+
+        // The consumer of a transaction that takes two minutes commits every five seconds.
+        for seconds in (0..240).step_by(5) {
+            window.add(seconds.clamp(115, 130), seconds * 1000, &Rules::default());
+        }
+
+        assert_eq!(window.similar_standstill_ms(245_000, None), Some(120_000));
+        assert_eq!(window.similar_standstill_ms(400_000, None), None);
     }
 
     #[test]

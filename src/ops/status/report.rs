@@ -9,7 +9,6 @@ use serde_json::json;
 use super::Status;
 use super::disks::Disk;
 use crate::connect::status::Connector;
-use crate::findings::group::is_undecided;
 use crate::findings::{self, Finding, Ignored, Snapshot};
 
 /// Something to look at, and the command that shows more or fixes it.
@@ -77,15 +76,9 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
         all.push("whether the groups with lag are stuck: that needs Read on __consumer_offsets".to_owned());
     }
 
-    let undecided = groups.clone().filter(|group| {
-        group
-            .partitions
-            .iter()
-            .any(|row| is_undecided(group, row, snapshot.now_ms))
-    });
-    for group in undecided {
+    for group in groups.clone().filter(|group| findings::may_be_stuck(snapshot, group)) {
         let text = format!(
-            "whether group {} is stuck: it has old records unread, but too little history; see kt groups explain",
+            "whether group {} is stuck: it has old records unread, but may still go on; see kt groups explain",
             group.name
         );
         all.push(printable::line(&text).into_owned());

@@ -194,3 +194,16 @@ fn each_change_of_a_verdict_is_posted_until_it_is_taken() {
     assert_eq!(next("200 OK"), "g ERR OK 0");
     user.fail("kt monitor --alert-webhook hooks.example/secret", "must be a URL");
 }
+
+#[test]
+fn findings_follow_a_broker_that_stops_and_returns() {
+    let (user, _broker) = User::with_broker("--nodes 3 --topic t:3:3");
+    let monitor = Monitor::start(&user, "kt monitor --port 0 --interval 200ms");
+
+    for (command, findings) in [("wait in-sync", 0), ("stop 3", 1), ("restart 3", 0)] {
+        user.succeed(&format!("kt broker-ctl {command}"));
+        monitor.wait_for(&format!(
+            r#"kt_findings{{id="broker-down",severity="warning"}} {findings}"#
+        ));
+    }
+}

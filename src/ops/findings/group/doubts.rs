@@ -28,6 +28,7 @@ pub fn doubts(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Vec<String> {
     }
     for cause in &diagnosis.causes {
         if let Cause::StuckRecord { partition, .. } = cause
+            && evidence.observation.unchecked_causes.is_empty()
             && let Some(progress) = evidence.progress_in(partition)
             && let Some(reason) = skip::too_early(evidence, progress)
         {

@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use kt_formats::TopicPartition;
 
 use super::schedule::Schedule;
-use super::start::started_ms;
+use super::undecided::started_ms;
 use super::{Cause, Next, Progress};
 use crate::findings::{Ignored, Snapshot};
 use crate::lag::{Group, PartitionLag};

@@ -14,9 +14,9 @@ mod rebalances;
 mod remedy;
 mod schedule;
 mod skip;
-mod start;
 #[cfg(test)]
 mod tests;
+mod undecided;
 
 use std::collections::BTreeSet;
 
@@ -27,7 +27,7 @@ pub(crate) use evidence::{Evidence, Membership, Observation, Traffic};
 pub(crate) use progress::{Next, Progress, Sample};
 pub use remedy::Remedy;
 pub(super) use remedy::create_offsets_topic;
-pub(crate) use start::is_undecided;
+pub(crate) use undecided::is_undecided;
 
 use super::Ignored;
 

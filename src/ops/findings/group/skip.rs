@@ -1,7 +1,7 @@
 //! Whether to suggest skipping the record at which a consumer stands. That loses the record, so it is the last resort.
 
 use super::progress::LONGEST_INTERVAL_MS;
-use super::start::max_poll_interval_ms;
+use super::undecided::max_poll_interval_ms;
 use super::{Evidence, Progress, rough_duration};
 
 /// Why a healthy consumer could look the same.
@@ -15,6 +15,8 @@ pub(super) enum TooEarly {
         rough_duration(*limit_ms)
     )]
     SlowBatch { limit_ms: i64 },
+    #[error("the group has recently stood still for {}, and then gone on; check again later", rough_duration(*length_ms))]
+    RecoveredBefore { length_ms: i64 },
 }
 
 pub(super) fn is_offered(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
@@ -33,6 +35,15 @@ pub(super) fn is_offered(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bo
 pub(super) fn too_early(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<TooEarly> {
     if evidence.observation.exceeds_commit_interval {
         return None;
+    }
+
+    if let Some(&length_ms) = evidence
+        .group
+        .findings
+        .earlier_standstills_ms
+        .get(&progress.row.partition)
+    {
+        return Some(TooEarly::RecoveredBefore { length_ms });
     }
 
     let attended_ms = progress.attended_ms();

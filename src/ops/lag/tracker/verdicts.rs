@@ -81,6 +81,15 @@ impl Tracker {
             for row in &group.partitions {
                 if let Some(window) = known.windows.get_mut(&row.partition) {
                     window.was_warned = row.verdict == Verdict::Warn;
+
+                    if row.lag > Some(0)
+                        && let Some(length_ms) = window.similar_standstill_ms(report.time_ms, row.lag_ms)
+                    {
+                        group
+                            .findings
+                            .earlier_standstills_ms
+                            .insert(row.partition.clone(), length_ms);
+                    }
                 }
             }
         }

@@ -1,6 +1,5 @@
-//! Gives consumers that have just started the time for their first commits.
-//!
-//! Burrow's rules take them for stopped, because their records are old and their commits are few, or long ago.
+//! Finds the consumers that Burrow's rules take for stuck too early: those that have just started, and those that often
+//! stand still for a while.
 
 use super::progress::{MAX_POLL_INTERVAL_MS, MISSED_COMMITS};
 use crate::lag::{Group, PartitionLag, Verdict};
@@ -32,7 +31,14 @@ pub fn is_undecided(group: &Group, row: &PartitionLag, now_ms: i64) -> bool {
         return row.member.is_some() && row.commits.len() < 2 && row.lag_ms > Some(SHARE_DELAY_MS);
     }
 
-    row.member.is_some() && row.verdict == Verdict::Stop && next_commit_due_ms(group, row) > Some(now_ms)
+    // When a long transaction has just committed, its records are old, but their consumer has had no time for them.
+    let has_recovered_before = group.findings.earlier_standstills_ms.contains_key(&row.partition);
+
+    match row.verdict {
+        Verdict::Stall => has_recovered_before,
+        Verdict::Stop if row.member.is_some() => has_recovered_before || next_commit_due_ms(group, row) > Some(now_ms),
+        _ => false,
+    }
 }
 
 /// `None` unless the consumer is new.
