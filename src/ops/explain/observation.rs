@@ -87,7 +87,11 @@ impl<'a> Watcher<'a> {
             self.fail_if_refused().await?;
         }
 
-        let has_caught_up = group.lag() == Some(0) && matches!(group.state, Some("Stable" | "Empty"));
+        // A consumer in a retry loop commits the end of its partition now and then.
+        let history = Evidence::new(Snapshot::of(cluster).with_groups(before), group, self.ignored);
+        let has_caught_up = history.standing().count() == 0
+            && group.lag() == Some(0)
+            && matches!(group.state, Some("Stable" | "Empty"));
         if has_caught_up || group.state.is_none() {
             let evidence = self.compare(cluster, before, before);
             return Ok(evidence.map(|evidence| Explanation::of(&evidence, self.ignored)));

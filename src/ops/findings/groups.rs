@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::group::{Cause, Evidence, diagnose, is_undecided};
+use super::group::{Cause, Evidence, diagnose, is_undecided, may_crash_at_start};
 use super::{Finding, Id, Ignored, Snapshot, Subjects, coordinator_fault};
 use crate::lag::Group;
 use crate::status::{HANGING_MS, Status};
@@ -39,8 +39,11 @@ pub(super) fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<Finding> {
 
 /// Whether a group has no finding only because its history cannot tell yet.
 pub(crate) fn may_be_stuck(snapshot: Snapshot<'_>, group: &Group) -> bool {
-    let nothing = Ignored::default();
+    if may_crash_at_start(group, snapshot.now_ms) {
+        return true;
+    }
 
+    let nothing = Ignored::default();
     group
         .partitions
         .iter()

@@ -37,6 +37,7 @@ pub struct Snapshot<'a> {
     /// When the groups were read.
     pub now_ms: i64,
     pub sight: Sight,
+    pub lacks_commit_history: bool,
     pub loads: &'a [BrokerLoad],
 }
 
@@ -47,6 +48,7 @@ impl<'a> Snapshot<'a> {
             groups: &status.lags,
             now_ms: status.evidence.groups_time_ms,
             sight: status.sight,
+            lacks_commit_history: status.evidence.lacks_commit_history,
             loads: &status.evidence.loads,
         }
     }
@@ -58,6 +60,7 @@ impl<'a> Snapshot<'a> {
             groups: &report.groups,
             now_ms: report.time_ms,
             sight: report.sight,
+            lacks_commit_history: report.is_sampled,
             ..self
         }
     }
@@ -150,7 +153,7 @@ impl Ignored {
     /// Whether it does not matter what is unknown about a group.
     pub fn covers(&self, group: &Group) -> bool {
         let mut behind = group.partitions.iter().filter(|row| row.lag != Some(0));
-        let is_described = group.state.is_some() && group.findings.of_group.is_none();
+        let is_described = !group.partitions.is_empty() && group.findings.of_group.is_none();
 
         self.has_group(&group.name) || is_described && behind.all(|row| self.has_topic(&row.partition.topic))
     }

@@ -139,7 +139,8 @@ fn rebalances_are_a_loop_only_without_progress() {
     for (advanced, generations, expected) in [
         (2000, &evictions[..], "rebalancing"),
         (10, &evictions, ""),
-        // A scale-out, a single restart, and a loop that has ended.
+        // A scale-in, a scale-out, a single restart, and a loop that has ended.
+        (2000, &[(90, 4), (60, 3), (30, 2), (10, 1)], ""),
         (2000, &[(90, 1), (60, 2), (30, 3), (10, 4)], ""),
         (2000, &[(90, 1), (60, 0), (30, 1)], ""),
         (9000, &[(8000, 1), (7900, 1), (7800, 1), (7700, 1)], ""),
@@ -151,6 +152,24 @@ fn rebalances_are_a_loop_only_without_progress() {
             "{advanced} {generations:?}"
         );
     }
+}
+
+#[test]
+fn a_quiet_partition_or_a_transaction_does_not_make_restarts_a_loop() {
+    let restarts = [(90, 1), (60, 1), (30, 1), (10, 1)];
+
+    let mut status = with_generations(1, &restarts);
+    let quiet = TopicPartition::new("t", 1);
+    status.lags[0].partitions.push(PartitionLag::unknown(quiet.clone(), -1));
+    status.lags[0]
+        .findings
+        .causes
+        .insert(quiet, crate::lag::Cause::NeverCommitted);
+    assert_eq!(ids(&status, &Ignored::default()), "");
+
+    let mut status = with_generations(100, &restarts);
+    status.evidence.stable_ends.insert(TopicPartition::new("t", 0), 2);
+    assert_eq!(ids(&status, &Ignored::default()), "");
 }
 
 #[test]

@@ -72,13 +72,13 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
     let has_backlog = groups
         .clone()
         .any(|group| !group.members.is_empty() && group.lag() > Some(0));
-    if has_backlog && status.evidence.lacks_commit_history {
+    if has_backlog && snapshot.lacks_commit_history {
         all.push("whether the groups with lag are stuck: that needs Read on __consumer_offsets".to_owned());
     }
 
     for group in groups.clone().filter(|group| findings::may_be_stuck(snapshot, group)) {
         let text = format!(
-            "whether group {} is stuck: it has old records unread, but may still go on; see kt groups explain",
+            "whether group {} is stuck: it makes no progress, which may be harmless; see kt groups explain",
             group.name
         );
         all.push(printable::line(&text).into_owned());

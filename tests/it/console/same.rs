@@ -11,6 +11,23 @@ fn steady(json: &Value) -> String {
 }
 
 #[test]
+fn the_overview_lists_a_refused_check_as_the_status_does() {
+    let (user, _broker) = User::with_broker(
+        "--topic t --override super.users=User:nobody --override allow.everyone.if.no.acl.found=true",
+    );
+    user.succeed("kt acls add --topic t --allow-principal User:ANONYMOUS --operation Describe");
+    assert!(user.succeed("kt status").contains("min.insync.replicas: "));
+
+    let console = Console::of(&user, "");
+    wait_until(LIMIT, "the overview has the refusal", || {
+        let page = console.page("overview");
+
+        assert!(!page.contains("All is well"));
+        page.contains("min.insync.replicas: ")
+    });
+}
+
+#[test]
 fn the_json_of_each_view_is_that_of_its_command() {
     let mut user = User::of("");
     let acls = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer --override super.users=User:ANONYMOUS";

@@ -3,22 +3,27 @@
 use kt_formats::TopicPartition;
 
 use super::progress::LONGEST_INTERVAL_MS;
-use super::rebalances::{MIN_REBALANCES, RESTART_MS, do_members_leave_early, eviction, rebalance_loop};
-use super::{Cause, Evidence, Next, Progress};
+use super::rebalances::{MIN_REBALANCES, RESTART_MS, do_members_leave_early, rebalance_loop};
+use super::{Cause, Evidence, Next, Progress, eviction};
+use crate::findings::Ignored;
 use crate::lag;
 
 /// Members that have committed this often were an application, and no quick look at a topic.
 const STEADY_COMMITS: usize = 10;
 
-pub(super) fn cause(evidence: &Evidence<'_>) -> Option<Cause> {
+pub(super) fn causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
+    let mut causes = Vec::new();
     if evidence.schedule.is_some() {
-        return None;
+        return causes;
     }
 
-    match rebalances(evidence) {
-        Some(cause) => Some(with_blocking_record(evidence, cause)),
-        None => eviction(evidence).or_else(|| no_members(evidence)),
+    causes.extend(rebalances(evidence).map(|cause| with_blocking_record(evidence, cause)));
+
+    // A rebalance loop explains why the group is empty at times.
+    if causes.iter().all(|cause| ignored.has_cause(cause)) {
+        causes.extend(eviction::cause(evidence).or_else(|| no_members(evidence)));
     }
+    causes
 }
 
 fn rebalances(evidence: &Evidence<'_>) -> Option<Cause> {

@@ -5,6 +5,7 @@
 
 mod cause;
 mod doubts;
+mod eviction;
 mod evidence;
 mod members;
 mod pace;
@@ -27,7 +28,7 @@ pub(crate) use evidence::{Evidence, Membership, Observation, Traffic};
 pub(crate) use progress::{Next, Progress, Sample};
 pub use remedy::Remedy;
 pub(super) use remedy::create_offsets_topic;
-pub(crate) use undecided::is_undecided;
+pub(crate) use undecided::{is_undecided, may_crash_at_start};
 
 use super::Ignored;
 
@@ -67,7 +68,7 @@ fn all_causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
         .filter_map(|progress| partition::cause(evidence, progress))
         .collect();
 
-    causes.extend(members::cause(evidence));
+    causes.extend(members::causes(evidence, ignored));
     if causes
         .iter()
         .all(|cause| !cause.is_problem() || ignored.has_cause(cause))

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::lag::{PartitionLag, Verdict};
+use crate::lag::{Commit, PartitionLag, Verdict};
 
 /// A group stands still once it has missed this many of its usual commits.
 pub const MISSED_COMMITS: i64 = 3;
@@ -15,6 +15,9 @@ pub const LONGEST_INTERVAL_MS: i64 = 10 * 60 * 1000;
 
 /// A consumer commits at the first poll after its interval.
 const COMMIT_JITTER_MS: i64 = 3000;
+
+/// A retry loop has ended once the offset has not gone back for this long.
+const RETRY_PAUSE_MS: i64 = 30_000;
 
 /// The usual pause is the median of this many.
 const RECENT_PAUSES: usize = 9;
@@ -74,18 +77,22 @@ impl Progress<'_> {
     pub fn position(&self) -> i64 {
         self.uncommitted_from()
             .or(self.retry_limit())
+            .or(self.retried_offset())
             .unwrap_or(self.row.offset)
     }
 
     pub fn stands_still(&self) -> bool {
         let Some(sample) = self.sample else {
-            return matches!(self.row.verdict, Verdict::Stall | Verdict::Stop) || self.has_long_been_silent();
+            return matches!(self.row.verdict, Verdict::Stall | Verdict::Stop)
+                || self.has_long_been_silent()
+                || self.retried_offset().is_some();
         };
 
         let has_not_moved = sample.first_offset == self.row.committed()
             && sample.first_lag > Some(0)
             && self.row.lag >= sample.first_lag;
-        has_not_moved || self.has_stopped_early() || sample.uncommitted_from.is_some() || self.retry_limit().is_some()
+        let is_retrying = self.retry_limit().or(self.retried_offset()).is_some();
+        has_not_moved || self.has_stopped_early() || sample.uncommitted_from.is_some() || is_retrying
     }
 
     /// Burrow's rules notice a stop only after as much time as the known commits span, which can be days.
@@ -122,16 +129,27 @@ impl Progress<'_> {
         step > 0 && lag >= Some(step.max(2))
     }
 
-    /// The offset from which a consumer keeps seeking back. A single step back is a reset, and no loop.
+    /// The last two steps back, each with the commits before and after it. A single one is a reset, and no loop.
+    fn last_falls(&self) -> Option<[&[Commit]; 2]> {
+        let steps = self.row.commits.windows(2).rev();
+        let mut falls = steps.filter(|pair| pair[1].offset < pair[0].offset);
+
+        Some([falls.next()?, falls.next()?])
+    }
+
+    /// The offset to which a member keeps seeking back. An automatic commit between its poll and its seek can be anywhere.
+    fn retried_offset(&self) -> Option<i64> {
+        let [last, previous] = self.last_falls()?.map(|fall| fall[1]);
+
+        // A reset needs an empty group, so two falls since the members' start are their own.
+        let is_by_members = self.row.member.is_some() && self.started_ms < Some(previous.time_ms);
+        let is_recent = self.row.offset == last.offset || self.now_ms - last.time_ms < RETRY_PAUSE_MS;
+        (is_by_members && is_recent && last.offset == previous.offset).then_some(last.offset)
+    }
+
+    /// The offset from which a consumer keeps seeking back.
     fn retry_limit(&self) -> Option<i64> {
-        let mut falls = self
-            .row
-            .commits
-            .windows(2)
-            .rev()
-            .filter(|pair| pair[1].offset < pair[0].offset);
-        let last = falls.next()?[0];
-        let previous = falls.next()?[0];
+        let [last, previous] = self.last_falls()?.map(|fall| fall[0]);
 
         let is_recent = self.now_ms - last.time_ms <= self.sample?.duration_ms;
         let has_more = last.offset < self.row.offset + self.row.lag?;
@@ -219,7 +237,7 @@ impl Progress<'_> {
             _ => self.attended_ms(),
         };
 
-        self.allowed_pause_ms().is_some_and(|allowed_ms| pause_ms < allowed_ms)
+        Some(pause_ms) < self.allowed_pause_ms() && self.retried_offset().is_none()
     }
 
     pub(super) fn commits_regularly(&self) -> bool {

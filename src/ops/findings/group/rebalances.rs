@@ -1,10 +1,10 @@
-//! Finds a rebalance loop, or an eviction, in the generations that `__consumer_offsets` has of a group.
+//! Finds a rebalance loop in the generations that `__consumer_offsets` has of a group.
 //!
 //! With the default `max.poll.interval.ms`, the rebalances of such a loop are five minutes apart, so watching the group
 //! for a few seconds sees none.
 
 use super::progress::median;
-use super::{Cause, Evidence, Progress};
+use super::{Cause, Evidence, Next, Progress};
 use crate::lag::{self, Generation, Group};
 
 /// Replacing one consumer takes two rebalances.
@@ -16,11 +16,8 @@ const RECENT_MS: i64 = 10 * 60 * 1000;
 /// An application may be away for this long while it restarts.
 pub(super) const RESTART_MS: i64 = 2 * 60 * 1000;
 
-/// A group that nobody has restarted for this long counts as abandoned.
-const ABANDONED_MS: i64 = 60 * 60 * 1000;
-
-/// How long before a hang the last automatic commit may have been.
-const COMMIT_DELAY_MS: i64 = 15_000;
+/// For this long, a commit that is not due, or the backlog of another partition, explains a lack of progress.
+const EXCUSED_MS: i64 = 3 * 60 * 1000;
 
 /// Returns a cause if the group has rebalanced again and again, while a partition with records did not advance.
 pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
@@ -28,7 +25,7 @@ pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
 
     let waiting = evidence
         .wanted()
-        .filter_map(|progress| waiting_since_ms(group, progress));
+        .filter_map(|progress| waiting_since_ms(evidence, progress));
     let since_ms = waiting.min()?;
 
     let all = &group.findings.generations;
@@ -76,34 +73,6 @@ pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
     }
 }
 
-/// A consumer that hangs leaves its group when its `max.poll.interval.ms` is over, while its process lives on. Only that
-/// timing tells it from one that was stopped.
-pub(super) fn eviction(evidence: &Evidence<'_>) -> Option<Cause> {
-    let generations = &evidence.group.findings.generations;
-    let last_with_members = generations.iter().rposition(|generation| generation.members > 0)?;
-    let limit_ms = generations[last_with_members].max_poll_interval_ms?;
-    let left_ms = generations.get(last_with_members + 1)?.time_ms;
-
-    let ago_ms = evidence.now_ms - left_ms;
-    let read = evidence.wanted().filter(|progress| !progress.is_leftover);
-    let waited_ms = read.filter_map(|progress| progress.row.lag_ms).max()? - ago_ms;
-    if !evidence.group.members.is_empty() || ago_ms > ABANDONED_MS || waited_ms < limit_ms / 2 {
-        return None;
-    }
-
-    // Some clients commit once more as they leave, which is no sign of life.
-    let commits = evidence.group.partitions.iter().flat_map(|row| row.commits.iter());
-    let times_ms = commits
-        .map(|commit| commit.time_ms)
-        .filter(|time_ms| (left_ms - time_ms).abs() > 1000);
-    let silent_ms = left_ms - times_ms.max()?;
-
-    // The hang began after the last commit, or with the first record of a quiet topic.
-    let on_time = limit_ms * 9 / 10..limit_ms + COMMIT_DELAY_MS;
-    let is_on_time = on_time.contains(&silent_ms) || on_time.contains(&silent_ms.min(waited_ms));
-    is_on_time.then_some(Cause::Evicted { limit_ms, ago_ms })
-}
-
 /// Whether the group keeps losing all members long before `max.poll.interval.ms` is over, which rules out a slow batch.
 ///
 /// While other members stay, the generations do not show how long the one that left had been there.
@@ -119,10 +88,12 @@ pub(super) fn do_members_leave_early(group: &Group) -> bool {
 }
 
 /// Since when a partition has had unread records without advancing, as far as that is known.
-fn waiting_since_ms(group: &Group, progress: &Progress<'_>) -> Option<i64> {
+fn waiting_since_ms(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<i64> {
     let row = progress.row;
-    if group.findings.causes.get(&row.partition) == Some(&lag::Cause::NeverCommitted) {
-        return Some(i64::MIN);
+
+    // With auto.offset.reset=latest, a healthy group has no commit in a quiet partition.
+    if evidence.group.findings.causes.get(&row.partition) == Some(&lag::Cause::NeverCommitted) {
+        return Some(progress.last_commit_of_group_ms.unwrap_or(i64::MIN));
     }
 
     // An offset in a topic that the group no longer reads never advances.
@@ -130,19 +101,28 @@ fn waiting_since_ms(group: &Group, progress: &Progress<'_>) -> Option<i64> {
         return None;
     }
 
+    // A deployment also takes several rebalances, and can fall into a wait that has another reason.
+    let waiting_ms = progress.waiting_ms();
+    let is_ordinary = Some(waiting_ms) < progress.allowed_pause_ms() || evidence.waits_its_turn(progress);
+    if matches!(progress.next, Some(Next::OpenTransaction { .. })) || is_ordinary && waiting_ms < EXCUSED_MS {
+        return None;
+    }
+
     let written_ms = row.lag_ms.map_or(i64::MIN, |age_ms| progress.now_ms - age_ms);
     Some(progress.arrival_ms()?.max(written_ms))
 }
 
-/// Counts the generations with members, except those that only made the group larger than before.
+/// Counts the generations with members, except those that made the group larger, or smaller, than it has been.
 fn count_rebalances(generations: &[Generation]) -> usize {
+    let mut fewest_members = usize::MAX;
     let mut most_members = 0;
     let mut count = 0;
 
     for members in generations.iter().map(|generation| generation.members) {
-        if members > 0 && members <= most_members {
+        if members > 0 && (fewest_members..=most_members).contains(&members) {
             count += 1;
         }
+        fewest_members = fewest_members.min(members);
         most_members = most_members.max(members);
     }
     count

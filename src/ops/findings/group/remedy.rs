@@ -129,7 +129,7 @@ impl Cause {
                 format!("groups reset {group} {} --to-offset {}", one(partition), offset + 1),
             ),
             Self::Evicted { .. } => (
-                "The application may still run, with its consumer hanging. Take a thread dump, and restart it. This shows when it resumes:",
+                "If the application still runs, its consumer hangs: take a thread dump. Then restart it. This shows when it resumes:",
                 format!("groups describe {group}"),
             ),
             Self::Starved { .. } => (

@@ -42,7 +42,8 @@ impl Schedule {
                     .is_some_and(|age_ms| now_ms - age_ms >= completed.start_ms)
             });
 
-        (is_regular && !is_late && is_brief && has_caught_up).then_some(Self { period_ms })
+        let has_committed = partitions.iter().any(|progress| progress.row.committed().is_some());
+        (is_regular && !is_late && is_brief && has_committed && has_caught_up).then_some(Self { period_ms })
     }
 }
 

@@ -51,7 +51,7 @@ pub(super) fn too_early(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Opt
         return Some(TooEarly::UnknownInterval);
     }
 
-    // Consumers commit between their batches. One that keeps committing the same offset is therefore in none.
+    // Even a consumer that keeps committing the same offset may be at work, with its partitions paused.
     let limit_ms = max_poll_interval_ms(evidence.group);
-    (!progress.commits_regularly() && attended_ms <= limit_ms).then_some(TooEarly::SlowBatch { limit_ms })
+    (attended_ms <= limit_ms).then_some(TooEarly::SlowBatch { limit_ms })
 }

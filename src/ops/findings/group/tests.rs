@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use kt_formats::TopicPartition;
 
+use super::schedule::Schedule;
 use super::*;
 use crate::findings::{Id, Snapshot};
 use crate::lag::{Commit, Generation, Group, Member, PartitionLag};
@@ -148,6 +149,7 @@ fn commits_tell_a_pause_from_a_hang_and_from_a_retry_loop() {
         (2, [(9, 89), (10, 90), (11, 91), (12, 92)], "stuck-record"),
         (2, [(9, 84), (10, 89), (11, 94), (12, 99)], ""),
         (2, [(17, 96), (12, 97), (17, 98), (12, 99)], "stuck-record"),
+        (2, [(17, 84), (12, 89), (25, 94), (12, 99)], "stuck-record"),
         // A replay after a reset.
         (2, [(99, 84), (10, 89), (11, 94), (12, 99)], ""),
     ] {
@@ -215,10 +217,10 @@ fn no_record_is_skipped_until_a_commit_is_known_to_be_overdue() {
     for (commits, is_skipped) in [
         (&[(10, -400)][..], false),
         (&[(10, -2000)], true),
-        // It may be in a slow batch, unless that would have taken too long, or it keeps committing.
+        // It may be in a slow batch, unless that would have taken too long.
         (&[(8, 10), (9, 15), (10, 20)], false),
         (&[(8, -310), (9, -305), (10, -300)], true),
-        (&[(10, 80), (10, 85), (10, 90), (10, 95)], true),
+        (&[(10, 80), (10, 85), (10, 90), (10, 95)], false),
     ] {
         let mut case = observed(&[[5, 0, 0]]).with_commits(commits);
         case.observation.exceeds_commit_interval = false;
@@ -332,6 +334,8 @@ fn a_consumer_that_left_after_its_poll_interval_hangs() {
     for (last_commit, age_s, is_evicted) in [
         (-252, 350, true),
         (-900, 350, true),
+        // A static member stays until its session ends.
+        (-297, 395, true),
         // It was stopped at work, or with nothing to read.
         (45, 350, false),
         (-252, 40, false),
@@ -345,4 +349,12 @@ fn a_consumer_that_left_after_its_poll_interval_hangs() {
         assert_eq!(causes(&case), "no-members");
         assert_eq!(matches!(case.diagnosis().causes[0], Cause::Evicted { .. }), is_evicted);
     }
+}
+
+#[test]
+fn a_crash_loop_without_commits_is_no_schedule() {
+    let case = observed(&[]).with_runs(&[60, 61, 72, 73, 84, 85], 300_000);
+
+    assert_eq!(Schedule::kept_by(&case.group, &[], 90_000), None);
+    assert!(may_crash_at_start(&case.group, 90_000));
 }

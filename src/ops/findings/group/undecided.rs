@@ -2,6 +2,7 @@
 //! stand still for a while.
 
 use super::progress::{MAX_POLL_INTERVAL_MS, MISSED_COMMITS};
+use super::rebalances::{RESTART_MS, do_members_leave_early};
 use crate::lag::{Group, PartitionLag, Verdict};
 
 /// Twice the time for which a share consumer may hold a record by default.
@@ -39,6 +40,14 @@ pub fn is_undecided(group: &Group, row: &PartitionLag, now_ms: i64) -> bool {
         Verdict::Stop if row.member.is_some() => has_recovered_before || next_commit_due_ms(group, row) > Some(now_ms),
         _ => false,
     }
+}
+
+/// Whether members keep leaving before the first commit. They may also have nothing to read.
+pub fn may_crash_at_start(group: &Group, now_ms: i64) -> bool {
+    let last = group.findings.generations.last();
+    let is_recent = last.is_some_and(|last| now_ms - last.time_ms < RESTART_MS);
+
+    group.partitions.is_empty() && is_recent && do_members_leave_early(group)
 }
 
 /// `None` unless the consumer is new.

@@ -66,7 +66,9 @@ impl Tracker {
             log.is_none_or(|log| log.end.is_none() || log.end > log.start.max(Some(row.offset)))
         };
 
-        !group.is_share() && (group.partitions.iter().any(may_be_behind) || !self.is_quick_check)
+        // Consumers that crash before their first commit leave nothing but their rebalances.
+        let may_be_stuck = group.partitions.is_empty() || group.partitions.iter().any(may_be_behind);
+        !group.is_share() && (may_be_stuck || !self.is_quick_check)
     }
 
     pub(super) async fn read_commits(&mut self, report: &mut Report) {

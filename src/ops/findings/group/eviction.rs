@@ -1,0 +1,46 @@
+//! Finds a consumer that hangs. It leaves its group when its `max.poll.interval.ms` is over, while its process lives on.
+//! Only that timing tells it from one that was stopped.
+
+use std::ops::RangeInclusive;
+
+use super::{Cause, Evidence};
+
+/// A group that nobody has restarted for this long counts as abandoned.
+const ABANDONED_MS: i64 = 60 * 60 * 1000;
+
+/// How long before a hang the last automatic commit may have been.
+const COMMIT_DELAY_MS: i64 = 15_000;
+
+/// How long after its poll interval a member is gone. A static one only stops its heartbeats, and stays for the default
+/// `session.timeout.ms`.
+const LEAVE_DELAYS_MS: [RangeInclusive<i64>; 2] = [-1000..=1000, 39_000..=46_000];
+
+pub(super) fn cause(evidence: &Evidence<'_>) -> Option<Cause> {
+    let generations = &evidence.group.findings.generations;
+    let last_with_members = generations.iter().rposition(|generation| generation.members > 0)?;
+    let limit_ms = generations[last_with_members].max_poll_interval_ms?;
+    let left_ms = generations.get(last_with_members + 1)?.time_ms;
+
+    let ago_ms = evidence.now_ms - left_ms;
+    let read = evidence.wanted().filter(|progress| !progress.is_leftover);
+    let waited_ms = read.filter_map(|progress| progress.row.lag_ms).max()? - ago_ms;
+    if !evidence.group.members.is_empty() || ago_ms > ABANDONED_MS || waited_ms < limit_ms / 2 {
+        return None;
+    }
+
+    let assigned_ms = left_ms - generations[last_with_members].time_ms;
+    for delay_ms in LEAVE_DELAYS_MS {
+        // Some clients commit once more when the interval is over, which is no sign of life.
+        let commits = evidence.group.partitions.iter().flat_map(|row| row.commits.iter());
+        let ages_ms = commits.map(|commit| left_ms - commit.time_ms);
+        let silent_ms = ages_ms.filter(|age_ms| !delay_ms.contains(age_ms)).min()?;
+
+        // The hang began after the last commit, with the first record of a quiet topic, or with a new partition.
+        let hangs_ms = [silent_ms, silent_ms.min(waited_ms), silent_ms.min(assigned_ms)];
+        let on_time = limit_ms + delay_ms.start()..limit_ms + delay_ms.end() + COMMIT_DELAY_MS;
+        if hangs_ms.iter().any(|hang_ms| on_time.contains(hang_ms)) {
+            return Some(Cause::Evicted { limit_ms, ago_ms });
+        }
+    }
+    None
+}
