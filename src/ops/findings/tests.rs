@@ -251,16 +251,26 @@ fn lag_is_unchecked_without_the_history_of_commits() {
 
 #[test]
 fn a_partition_may_wait_while_its_consumer_works_on_another_backlog() {
-    for (other_lag, expected) in [(5000, ""), (1, "stuck-group")] {
-        let mut status = with_generations(1, &[]);
+    for (other_lag, other_member, rebalanced, expected) in [
+        (5000, 0, 60, ""),
+        (1, 0, 6, "stuck-group"),
+        // The backlog has just moved to another member, or has been there for a while.
+        (5000, 1, 6, ""),
+        (5000, 1, 60, "stuck-group"),
+    ] {
+        let mut status = with_generations(1, &[(rebalanced, 2)]);
         let rows = &mut status.lags[0].partitions;
         rows[0].member = Some(0);
         rows.push(PartitionLag {
             partition: TopicPartition::new("t", 1),
             lag: Some(other_lag),
+            member: Some(other_member),
             ..rows[0].clone()
         });
-        rows[0].verdict = Verdict::Stop;
+        rows[0].verdict = Verdict::Stall;
+
+        let repeated = rows[1].commits[1];
+        Arc::make_mut(&mut rows[1].commits).push(repeated);
 
         assert_eq!(ids(&status, &Ignored::default()), expected);
     }

@@ -164,6 +164,8 @@ impl<'a> Evidence<'a> {
     pub fn waits_its_turn(&self, progress: &Progress<'_>) -> bool {
         /// Fetches from different brokers are not in step, nor are the clocks of producers.
         const MARGIN_MS: i64 = 15_000;
+        /// The time from a rebalance to the first commit of a partition's new member.
+        const HANDOVER_MS: i64 = 20_000;
 
         let ages_ms = self.backlog_ages_ms.get_or_init(|| {
             let mut ages_ms = BTreeMap::new();
@@ -174,7 +176,11 @@ impl<'a> Evidence<'a> {
             ages_ms
         });
 
-        let age_ms = ages_ms.get(&progress.row.member);
+        // Just after a rebalance, the partition has spent its wait with another member.
+        let age_ms = match self.group.findings.generations.last() {
+            Some(last) if self.now_ms - last.time_ms < HANDOVER_MS => ages_ms.values().max(),
+            _ => ages_ms.get(&progress.row.member),
+        };
         age_ms.is_some_and(|age_ms| *age_ms >= progress.waiting_ms() - MARGIN_MS)
     }
 }

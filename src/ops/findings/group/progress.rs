@@ -119,12 +119,15 @@ impl Progress<'_> {
             return false;
         }
 
-        let (step, lag) = match (self.sample, &self.row.commits[..]) {
+        let (step, lag) = match self.sample {
             // The first commit does not show where the consumer began.
-            (Some(Sample { first_offset: None, .. }), _) => return true,
-            (Some(sample), _) => (self.consumed(), sample.first_lag.max(self.row.lag)),
-            (None, [.., previous, last]) => (last.offset - previous.offset, self.row.lag),
-            (None, _) => return false,
+            Some(Sample { first_offset: None, .. }) => return true,
+            Some(sample) => (self.consumed(), sample.first_lag.max(self.row.lag)),
+            None => {
+                // A consumer repeats its last commit when it gives up a partition.
+                let mut steps = self.row.commits.windows(2).map(|pair| pair[1].offset - pair[0].offset);
+                (steps.rfind(|step| *step != 0).unwrap_or(0), self.row.lag)
+            }
         };
         step > 0 && lag >= Some(step.max(2))
     }
@@ -138,7 +141,7 @@ impl Progress<'_> {
     }
 
     /// The offset to which a member keeps seeking back. An automatic commit between its poll and its seek can be anywhere.
-    fn retried_offset(&self) -> Option<i64> {
+    pub(super) fn retried_offset(&self) -> Option<i64> {
         let [last, previous] = self.last_falls()?.map(|fall| fall[1]);
 
         // A reset needs an empty group, so two falls since the members' start are their own.

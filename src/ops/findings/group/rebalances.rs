@@ -16,7 +16,7 @@ const RECENT_MS: i64 = 10 * 60 * 1000;
 /// An application may be away for this long while it restarts.
 pub(super) const RESTART_MS: i64 = 2 * 60 * 1000;
 
-/// For this long, a commit that is not due, or the backlog of another partition, explains a lack of progress.
+/// For this long, a usual pause, or the backlog of another partition, explains a lack of progress.
 const EXCUSED_MS: i64 = 3 * 60 * 1000;
 
 /// Returns a cause if the group has rebalanced again and again, while a partition with records did not advance.
@@ -103,7 +103,13 @@ fn waiting_since_ms(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
 
     // A deployment also takes several rebalances, and can fall into a wait that has another reason.
     let waiting_ms = progress.waiting_ms();
-    let is_ordinary = Some(waiting_ms) < progress.allowed_pause_ms() || evidence.waits_its_turn(progress);
+    let is_ordinary = Some(waiting_ms) < progress.allowed_pause_ms()
+        || evidence
+            .group
+            .findings
+            .earlier_standstills_ms
+            .contains_key(&row.partition)
+        || evidence.waits_its_turn(progress);
     if matches!(progress.next, Some(Next::OpenTransaction { .. })) || is_ordinary && waiting_ms < EXCUSED_MS {
         return None;
     }

@@ -9,6 +9,8 @@ use super::{Evidence, Progress, rough_duration};
 pub(super) enum TooEarly {
     #[error("too few commits are known to tell that one is overdue; give a --for that exceeds the commit interval")]
     UnknownInterval,
+    #[error("the consumer keeps seeking back, and a retry may still succeed; give a --for that exceeds its retries")]
+    Retrying,
     #[error(
         "the consumer may be working on a slow batch, for up to its max.poll.interval.ms of {}; check again then, or \
          give a --for that exceeds its longest batch",
@@ -37,6 +39,9 @@ pub(super) fn too_early(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Opt
         return None;
     }
 
+    if progress.retried_offset().is_some() {
+        return Some(TooEarly::Retrying);
+    }
     if let Some(&length_ms) = evidence
         .group
         .findings
