@@ -185,7 +185,10 @@ fn no_route_shows_the_marker_to_a_restricted_role() {
         wait_until(LIMIT, text, || {
             let page = shop.team.page(who, "group?group=stuck");
             assert!(!page.contains(MARKER), "{who}: {page}");
-            page.contains(text) && page.contains("--to-offset 1")
+
+            // With a single commit, nothing shows that the next one is overdue.
+            assert!(!page.contains("--to-offset"), "{who}: {page}");
+            page.contains(text) && page.contains("--group stuck --members")
         });
     }
     let readers = shop.user.succeed("kt consume audit --filter value.page=record");
