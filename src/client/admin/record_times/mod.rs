@@ -1,0 +1,190 @@
+//! Finds the first record at or after an offset. Usually that takes only the batch that contains it (KIP-74).
+
+mod search;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeSet, HashMap};
+use std::ops::ControlFlow;
+
+use futures_util::future::FutureExt;
+use futures_util::stream::{self, StreamExt};
+use indexmap::IndexMap;
+use kt_formats::TopicPartition;
+use kt_formats::boxed;
+use kt_formats::record::Record;
+use kt_formats::wire::messages::FetchRequest;
+use kt_formats::wire::messages::fetch_request::{FetchPartition, FetchTopic};
+use kt_formats::wire::messages::fetch_response::PartitionData;
+use kt_formats::wire::protocol::VersionRange;
+use parking_lot::Mutex;
+use tokio::sync::Semaphore;
+
+use self::search::{Fetch, Search};
+use super::driver::{CallNames, Outcome, leaders};
+use super::*;
+
+/// Maximum number of concurrent requests to one broker.
+const IN_FLIGHT: usize = 2048;
+/// The search gives up after this many rounds without a record: only markers, aborted records and compacted batches.
+const MAX_ROUNDS: usize = 32;
+
+/// What lies ahead of an offset.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Ahead {
+    Record {
+        offset: i64,
+        time_ms: i64,
+        key: Option<Vec<u8>>,
+    },
+    /// No record, up to this offset, which is the end.
+    Nothing { until: i64 },
+    /// No record up to this offset, where the search has given up.
+    Unseen { from: i64 },
+}
+
+impl Ahead {
+    fn of(record: &Record<'_>) -> Self {
+        Self::Record {
+            offset: record.offset,
+            time_ms: record.timestamp,
+            key: record.key.map(<[u8]>::to_vec),
+        }
+    }
+}
+
+impl Admin {
+    /// Returns, for each partition, the timestamp of the first record at or after the offset, in milliseconds since
+    /// 1970, or `None` if there is no such record. An offset before the start of the log stands for the start.
+    #[boxed]
+    pub async fn record_times(&self, requested: &[(TopicPartition, i64)]) -> Items<TopicPartition, Option<i64>> {
+        let time = |ahead| match ahead {
+            Ahead::Record { time_ms, .. } => Some(time_ms),
+            Ahead::Nothing { .. } | Ahead::Unseen { .. } => None,
+        };
+        let found = self.look_ahead(requested, IsolationLevel::ReadUncommitted).await;
+        found.into_iter().map(|(tp, ahead)| (tp, ahead.map(time))).collect()
+    }
+
+    /// Finds the first record at or after each offset. With `ReadCommitted` it passes over aborted records, but those of
+    /// an open transaction count. A partition may be requested with several offsets.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn look_ahead(
+        &self,
+        requested: &[(TopicPartition, i64)],
+        isolation: IsolationLevel,
+    ) -> Items<TopicPartition, Ahead> {
+        let mut offsets = IndexMap::<TopicPartition, BTreeSet<i64>>::new();
+        for (partition, offset) in requested {
+            offsets.entry(partition.clone()).or_default().insert(*offset);
+        }
+
+        let search = |(partition, wanted): (TopicPartition, _)| {
+            let search = Search::new(partition.clone(), wanted, isolation);
+            (partition, Mutex::new(search))
+        };
+        let searches: &IndexMap<TopicPartition, Mutex<Search>> = &offsets.into_iter().map(search).collect();
+
+        let names = CallNames {
+            lookup: "recordTimes(api=METADATA)",
+            fulfil: "recordTimes(api=FETCH)",
+        };
+        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
+            async move {
+                // Newer versions identify topics only by id.
+                let versions = VersionRange { min: 4, max: 12 };
+                let leader = &Leader {
+                    admin,
+                    spec: CallSpec { versions, ..spec },
+                    in_flight: Semaphore::new(IN_FLIGHT),
+                };
+
+                let run = |partition: TopicPartition| async move {
+                    let outcome = match leader.search(&partition, &searches[&partition]).await {
+                        Err(e) if e.is_retriable() => Outcome::Unmap(e),
+                        end => Outcome::Done(end),
+                    };
+                    (partition, outcome)
+                };
+                Ok(stream::iter(keys).map(run).buffer_unordered(IN_FLIGHT).collect().await)
+            }
+            .boxed()
+        };
+
+        let partitions: Vec<TopicPartition> = searches.keys().cloned().collect();
+        let ends: HashMap<_, _> = self
+            .drive(names, &partitions, leaders, fulfil)
+            .await
+            .into_iter()
+            .collect();
+
+        // What was found before a failure still counts.
+        let result = |(partition, offset): &(TopicPartition, i64)| {
+            let ahead = match searches[partition].lock().progress(*offset) {
+                ControlFlow::Break(result) => result.clone(),
+                ControlFlow::Continue(from) => ends[partition].clone().map(|()| Ahead::Unseen { from }),
+            };
+            (partition.clone(), ahead)
+        };
+        requested.iter().map(result).collect()
+    }
+}
+
+/// The broker that searches fetch from.
+struct Leader {
+    admin: Admin,
+    spec: CallSpec,
+    in_flight: Semaphore,
+}
+
+impl Leader {
+    /// Fails only if a retry may help.
+    async fn search(&self, partition: &TopicPartition, search: &Mutex<Search>) -> Result<(), ApiError> {
+        for round in 0..MAX_ROUNDS {
+            let fetches = search.lock().plan(round);
+            if fetches.is_empty() {
+                break;
+            }
+
+            let in_flight = fetches.into_iter().map(|fetch| async move {
+                let response = self.fetch(partition, fetch).await;
+                search.lock().add(fetch, response)
+            });
+            join_all(in_flight).await.into_iter().collect::<Result<(), _>>()?;
+        }
+        Ok(())
+    }
+
+    async fn fetch(&self, partition: &TopicPartition, fetch: Fetch) -> Result<PartitionData, ApiError> {
+        let _in_flight = self.in_flight.acquire().await;
+        let call = self
+            .admin
+            .router
+            .call(self.spec, |_| request(partition, fetch), |_| Verdict::Done);
+        let response = Box::pin(call).await?;
+
+        let data = response.responses.into_iter().flat_map(|topic| topic.partitions).next();
+        data.ok_or_else(|| ApiError::kafka(format!("The server response did not contain a result for {partition}")))
+    }
+}
+
+/// At least one batch, whatever its size, without waiting for new records.
+fn request(tp: &TopicPartition, fetch: Fetch) -> FetchRequest {
+    let bytes = i32::try_from(fetch.bytes).unwrap_or(i32::MAX);
+    let partition = FetchPartition::default()
+        .with_partition(tp.partition)
+        .with_fetch_offset(fetch.offset)
+        .with_partition_max_bytes(bytes);
+    let topic = FetchTopic::default()
+        .with_topic(topic_name(&tp.topic))
+        .with_partitions(vec![partition]);
+
+    FetchRequest::default()
+        .with_isolation_level(fetch.skips_aborted.into())
+        .with_max_wait_ms(0)
+        .with_min_bytes(0)
+        .with_max_bytes(bytes)
+        .with_topics(vec![topic])
+}
