@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::{join, join_all};
+use futures_util::future::{FutureExt, join, join_all, try_join};
 use kt_formats::topic_name::{GROUP_METADATA, TRANSACTION_STATE};
 use parking_lot::Mutex;
 
@@ -24,6 +24,12 @@ pub(super) enum CoordinatorType {
 /// The broker that had each group or transactional id in the latest list.
 #[derive(Debug, Default)]
 pub(super) struct Listed(Mutex<HashMap<CoordinatorType, HashMap<String, i32>>>);
+
+/// Why the lists of the cached brokers do not count.
+enum Unconfirmed {
+    Changed(Arc<View>),
+    Failed(ApiError),
+}
 
 impl Admin {
     /// Returns the same client, but it skips FindCoordinator for the groups and transactions that it has listed.
@@ -70,15 +76,30 @@ impl Admin {
             CoordinatorType::Transaction => (TRANSACTION_STATE, "transactions"),
         };
 
-        let mut view = self.router.fresh_view(spec).await?;
+        // The cached brokers are usually still right, so they are asked while fresh metadata is in flight.
+        let mut is_cached = self.router.cache().view().is_some();
+        let mut view = self.router.view(spec).await?;
+
         let (lists, offline) = loop {
+            let confirmation = async {
+                if is_cached {
+                    self.confirm_brokers(spec, &view).await?;
+                }
+                Ok(())
+            };
             let listing = join_all(view.nodes.keys().map(|&id| ask(id)));
+            let listing = join(listing, gaps::offline_partitions(self, topic));
 
             view = tokio::select! {
                 biased;
-                both = join(listing, gaps::offline_partitions(self, topic)) => break both,
+                confirmed = try_join(confirmation, listing.map(Ok)) => match confirmed {
+                    Ok(((), both)) => break both,
+                    Err(Unconfirmed::Changed(fresh)) => fresh,
+                    Err(Unconfirmed::Failed(e)) => return Err(e),
+                },
                 smaller = self.wait_for_departure(spec, &view) => smaller,
             };
+            is_cached = false;
         };
 
         // A broker's error already tells the user that the list is incomplete.
@@ -95,6 +116,16 @@ impl Admin {
         }
 
         Ok(view.nodes.values().cloned().zip(lists).collect())
+    }
+
+    async fn confirm_brokers(&self, spec: &CallSpec, cached: &View) -> Result<(), Unconfirmed> {
+        let fresh = self.router.fresh_view(spec).await.map_err(Unconfirmed::Failed)?;
+
+        if fresh.nodes == cached.nodes && fresh.cluster_id == cached.cluster_id {
+            Ok(())
+        } else {
+            Err(Unconfirmed::Changed(fresh))
+        }
     }
 
     /// Returns the metadata once it lacks a broker of `before`.
