@@ -168,8 +168,27 @@ impl Admin {
     /// `SECURITY_DISABLED` if the cluster has no authorizer.
     #[boxed]
     pub async fn describe_acls(&self, filter: &AclBindingFilter) -> Result<Vec<AclBinding>, AdminError> {
+        self.describe_matching_acls(filter_fields(filter)).await
+    }
+
+    /// The few deny rules among the ACLs of a resource type. An [`AclBindingFilter`] cannot select them.
+    ///
+    /// # Errors
+    /// As [`Admin::describe_acls`].
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn describe_deny_acls(&self, resource_type: AclResourceType) -> Result<Vec<AclBinding>, AdminError> {
+        let filter = filter_fields(&AclBindingFilter::default())
+            .with_resource_type_filter(resource_type as i8)
+            .with_permission_type(AclPermission::Deny as i8);
+
+        self.describe_matching_acls(filter).await
+    }
+
+    /// DescribeAcls has the fields of a filter of DeleteAcls.
+    async fn describe_matching_acls(&self, filter: DeleteAclsFilter) -> Result<Vec<AclBinding>, AdminError> {
         let make = |_| {
-            let fields = filter_fields(filter);
+            let fields = filter.clone();
             DescribeAclsRequest::default()
                 .with_resource_type_filter(fields.resource_type_filter)
                 .with_resource_name_filter(fields.resource_name_filter)

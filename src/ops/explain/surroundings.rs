@@ -9,7 +9,9 @@ use kt_formats::topic_name::GROUP_METADATA;
 
 use crate::broker_load;
 use crate::configs::{configs, setting};
-use crate::findings::group::{CONSUMER_RATE, Evidence, Observation, OtherCause, PRODUCER_RATE, Quota, is_low};
+use crate::findings::group::{
+    Authorizer, CONSUMER_RATE, Evidence, Observation, OtherCause, PRODUCER_RATE, Quota, is_low,
+};
 use crate::findings::refusals;
 use crate::lag::{Group, Report, offsets_partition};
 use crate::plan::acls::enforced_acls;
@@ -24,13 +26,13 @@ pub(super) async fn add_acls(admin: &Admin, evidence: &mut Evidence<'_>) {
 
     let observation = &mut evidence.observation;
     match enforced_acls(admin).await {
-        Ok(acls) => observation.authorizer.acls = acls,
+        Ok(acls) => observation.authorizer = Authorizer::new(acls),
         Err(e) => observation
             .other_causes
             .push(OtherCause::failed("the consumers' ACLs", &e)),
     }
 
-    if !observation.authorizer.acls.is_empty()
+    if observation.authorizer.has_acls()
         && let Some(broker) = evidence.group.coordinator
     {
         observation.authorizer.denies_by_default = denies_by_default(admin, broker).await;

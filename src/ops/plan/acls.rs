@@ -7,10 +7,8 @@ use kt_client::admin::{
     AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermission, AclResourceType, Admin, Items,
     PatternType, ResourcePattern,
 };
-use kt_client::router::{Target, Verdict};
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
-use kt_formats::wire::messages::DescribeAclsRequest;
 
 use super::{Change, Each, Edit, MANY, MAX_RECORDS, State, Thing, by_present, from_all, in_requests, one_by_one};
 
@@ -111,26 +109,8 @@ pub(crate) async fn enforced_acls(admin: &Admin) -> Result<BTreeSet<AclBinding>,
 
 /// The names and prefixes that an ACL denies to any user. A request for them tells whether this user is meant.
 pub(crate) async fn denied_names(admin: &Admin, resource_type: AclResourceType) -> Result<BTreeSet<String>, ApiError> {
-    // Services ask this in every round, and an `AclBindingFilter` cannot select the few deny rules among all ACLs.
-    let request = DescribeAclsRequest::default()
-        .with_resource_type_filter(resource_type as i8)
-        .with_resource_name_filter(None)
-        .with_pattern_type_filter(PatternType::Any as i8)
-        .with_principal_filter(None)
-        .with_host_filter(None)
-        .with_operation(AclOperation::Any as i8)
-        .with_permission_type(AclPermission::Deny as i8);
-
-    let response = admin
-        .request("describeAcls", Target::Any, |_| request.clone(), |_| Verdict::Done)
-        .await;
-    let resources = response.and_then(|response| {
-        ApiError::check(response.error_code, response.error_message.as_deref())?;
-        Ok(response.resources)
-    });
-
-    match resources {
-        Ok(resources) => Ok(resources.iter().map(|one| one.resource_name.to_string()).collect()),
+    match admin.describe_deny_acls(resource_type).await {
+        Ok(acls) => Ok(acls.into_iter().map(|acl| acl.pattern.name).collect()),
         Err(e) if lacks_authorizer(admin, &e) => Ok(BTreeSet::new()),
         Err(e) => Err(e),
     }

@@ -53,7 +53,7 @@ pub fn possible_acl_faults(evidence: &Evidence<'_>, diagnosis: &Diagnosis, ignor
 /// Whether the group's consumers are this user. `None` if its ACLs do not tell.
 pub(super) fn is_user_of_group(evidence: &Evidence<'_>, name: &str) -> Option<bool> {
     let authorizer = &evidence.observation.authorizer;
-    let users = Users::new(&authorizer.acls, None);
+    let users = authorizer.users(None);
     let group = Resource::new(AclResourceType::Group, &evidence.group.name);
     let principal = format!("User:{name}");
 
@@ -70,7 +70,7 @@ pub(super) fn is_user_of_group(evidence: &Evidence<'_>, name: &str) -> Option<bo
 fn standing_accesses<'a>(evidence: &'a Evidence<'_>) -> Vec<Access<'a>> {
     let group = evidence.group;
     let authorizer = &evidence.observation.authorizer;
-    if authorizer.acls.is_empty() {
+    if !authorizer.has_acls() {
         return Vec::new();
     }
 
@@ -116,7 +116,7 @@ impl<'a> Access<'a> {
     }
 
     fn cause(&self) -> Option<Cause> {
-        let users = Users::new(&self.authorizer.acls, self.host);
+        let users = self.authorizer.users(self.host);
         let named = users.named_readers(self.group);
 
         let causes: Option<Vec<Cause>> = named.into_iter().map(|user| self.certain_cause(user)).collect();
@@ -137,7 +137,7 @@ impl<'a> Access<'a> {
     }
 
     fn faults(&self) -> Vec<AclFault> {
-        let users = Users::new(&self.authorizer.acls, self.host);
+        let users = self.authorizer.users(self.host);
         let mut faults = Vec::new();
 
         for user in self.likely_users(&users) {

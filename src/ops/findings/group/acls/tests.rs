@@ -7,10 +7,7 @@ const TOOL: &str = "allow tool read group *, allow tool read topic *";
 
 /// Each is `PERMISSION USER[@HOST] OPERATION TYPE NAME`. A prefix ends with `+`.
 fn parse(acls: &[&str]) -> Authorizer {
-    Authorizer {
-        acls: acls.iter().flat_map(|some| some.split(", ")).map(parse_one).collect(),
-        denies_by_default: false,
-    }
+    Authorizer::new(acls.iter().flat_map(|some| some.split(", ")).map(parse_one).collect())
 }
 
 fn parse_one(acl: &str) -> AclBinding {
@@ -135,9 +132,10 @@ fn any_other_fault_is_a_possible_cause() {
 
 #[test]
 fn a_resource_without_acls_is_closed_where_the_brokers_deny_by_default() {
-    let closed = |line| Authorizer {
-        denies_by_default: true,
-        ..parse(&[line])
+    let closed = |line| {
+        let mut authorizer = parse(&[line]);
+        authorizer.denies_by_default = true;
+        authorizer
     };
 
     let without_topic = closed("allow app read group g");

@@ -32,52 +32,64 @@ impl<'a> Resource<'a> {
 
 #[derive(Clone, Debug, Default)]
 pub struct Authorizer {
-    pub acls: BTreeSet<AclBinding>,
+    by_principal: BTreeMap<String, Vec<AclBinding>>,
+    of_everyone: Vec<AclBinding>,
     /// Whether `allow.everyone.if.no.acl.found` is known to be off.
     pub denies_by_default: bool,
 }
 
 impl Authorizer {
-    /// Whether only super users can use the resource without a grant.
-    pub(super) fn protects(&self, resource: Resource<'_>) -> bool {
-        self.denies_by_default || self.acls.iter().any(|acl| resource.is_covered_by(acl))
-    }
-}
-
-/// All users that have an ACL, as they connect from one host.
-pub(super) struct Users<'a> {
-    by_principal: BTreeMap<&'a str, Vec<&'a AclBinding>>,
-    of_everyone: Vec<&'a AclBinding>,
-    host: Option<&'a str>,
-}
-
-impl<'a> Users<'a> {
-    /// Without a `host`, the ACLs of all hosts apply.
-    pub fn new(acls: &'a BTreeSet<AclBinding>, host: Option<&'a str>) -> Self {
-        let mut by_principal = BTreeMap::<&str, Vec<_>>::new();
+    pub fn new(acls: BTreeSet<AclBinding>) -> Self {
+        let mut by_principal = BTreeMap::<String, Vec<_>>::new();
         for acl in acls {
-            by_principal.entry(&acl.entry.principal).or_default().push(acl);
+            by_principal.entry(acl.entry.principal.clone()).or_default().push(acl);
         }
 
         Self {
             of_everyone: by_principal.remove(EVERYONE).unwrap_or_default(),
             by_principal,
-            host,
+            denies_by_default: false,
         }
     }
 
+    pub fn has_acls(&self) -> bool {
+        self.acls().next().is_some()
+    }
+
+    fn acls(&self) -> impl Iterator<Item = &AclBinding> {
+        self.by_principal.values().flatten().chain(&self.of_everyone)
+    }
+
+    /// Whether only super users can use the resource without a grant.
+    pub(super) fn protects(&self, resource: Resource<'_>) -> bool {
+        self.denies_by_default || self.acls().any(|acl| resource.is_covered_by(acl))
+    }
+
+    /// Without a `host`, the ACLs of all hosts apply.
+    pub(super) fn users<'a>(&'a self, host: Option<&'a str>) -> Users<'a> {
+        Users { authorizer: self, host }
+    }
+}
+
+/// All users that have an ACL, as they connect from one host.
+pub(super) struct Users<'a> {
+    authorizer: &'a Authorizer,
+    host: Option<&'a str>,
+}
+
+impl Users<'_> {
     /// Stands for a user that no ACL names.
     pub fn everyone(&self) -> User<'_> {
         User {
             principal: EVERYONE,
             personal: &[],
-            of_everyone: &self.of_everyone,
+            of_everyone: &self.authorizer.of_everyone,
             host: self.host,
         }
     }
 
     pub fn all(&self) -> impl Iterator<Item = User<'_>> {
-        let named = self.by_principal.iter().map(|(principal, personal)| User {
+        let named = self.authorizer.by_principal.iter().map(|(principal, personal)| User {
             principal,
             personal,
             ..self.everyone()
@@ -114,8 +126,8 @@ impl<'a> Users<'a> {
 #[derive(Clone, Copy)]
 pub(super) struct User<'a> {
     pub principal: &'a str,
-    personal: &'a [&'a AclBinding],
-    of_everyone: &'a [&'a AclBinding],
+    personal: &'a [AclBinding],
+    of_everyone: &'a [AclBinding],
     host: Option<&'a str>,
 }
 
@@ -176,7 +188,7 @@ impl<'a> User<'a> {
     }
 
     fn acls(self, permission: AclPermission) -> impl Iterator<Item = &'a AclBinding> {
-        let all = self.personal.iter().chain(self.of_everyone).copied();
+        let all = self.personal.iter().chain(self.of_everyone);
 
         all.filter(move |acl| acl.entry.permission == permission)
             .filter(move |acl| acl.entry.host == ANY_HOST || self.host.is_none_or(|host| acl.entry.host == host))
