@@ -61,13 +61,13 @@ pub async fn keep_checking(observer: &Observer, servers: &Servers) {
     let Ok(admin) = Admin::of_servers(servers, observer) else {
         return;
     };
-    let admin = admin.read_only().with_timeout(CALL_TIMEOUT);
+    let admin = admin.read_only();
     let (mut checked, mut checked_at) = (BTreeSet::new(), Instant::now());
     loop {
         sleep(DELAY).await;
         let needs = observer.0.needs.lock().clone();
         if !needs.is_empty() && (needs != checked || checked_at.elapsed() >= INTERVAL) {
-            check(&admin, &needs).await;
+            check(&admin.with_timeout(CALL_TIMEOUT + observer.time_to_connect()), &needs).await;
             (checked, checked_at) = (needs, Instant::now());
         }
     }
@@ -135,6 +135,6 @@ async fn check_min_isr(admin: &Admin, topic: &TopicDescription) {
         let wait = Wait::begin(admin.observer());
         let why = || format!("fewer than {min} replicas are in sync (min.insync.replicas)");
         wait.set(|| waits::list("partition", &refusing), why);
-        sleep(CALL_TIMEOUT).await;
+        sleep(admin.timeout()).await;
     }
 }

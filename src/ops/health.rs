@@ -13,15 +13,14 @@ pub const ANSWER_LIMIT: Duration = Duration::from_secs(3);
 /// A controller that has not fetched for this long is down. They fetch twice a second.
 const SILENT_CONTROLLER_MS: i64 = 10_000;
 
-/// What a short timeout must add for a distant cluster. With TLS and SCRAM, the first response on a new connection
-/// takes up to ten round trips.
-pub(crate) fn time_to_connect(admin: &Admin) -> Duration {
-    admin.round_trip() * 10
-}
-
 /// [`ANSWER_LIMIT`] for a cluster at the distance of this one.
 pub(crate) fn answer_limit(admin: &Admin) -> Duration {
-    ANSWER_LIMIT + time_to_connect(admin)
+    ANSWER_LIMIT + admin.time_to_connect()
+}
+
+/// How many lookups to have in flight. Each takes memory, but at a distance, round trips matter more.
+pub(crate) fn lookups_at_once(admin: &Admin, if_near: usize) -> usize {
+    if admin.is_near() { if_near } else { if_near * 10 }
 }
 
 /// The state of the controllers.

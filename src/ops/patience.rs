@@ -239,7 +239,9 @@ impl Watch {
 
 /// Asks the servers. If none of them answers, also asks the brokers that the clients know.
 async fn survey(observer: &Observer, servers: &Servers) -> Finding {
-    let finding = servers.survey_by(&observer.route(), Instant::now() + SILENCE).await;
+    let limit = SILENCE + observer.time_to_connect();
+    let finding = servers.survey_by(&observer.route(), Instant::now() + limit).await;
+
     let mut addresses = observer.known_brokers();
     addresses.retain(|address| !servers.addresses.contains(address));
     if !matches!(finding, Finding::Down(_)) || addresses.is_empty() {
@@ -249,7 +251,7 @@ async fn survey(observer: &Observer, servers: &Servers) -> Finding {
         addresses,
         ..servers.clone()
     };
-    match others.survey_by(&observer.route(), Instant::now() + SILENCE).await {
+    match others.survey_by(&observer.route(), Instant::now() + limit).await {
         up @ Finding::Up(_) => up,
         _ => finding,
     }
@@ -264,9 +266,10 @@ async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, t
             continue;
         }
 
+        let slow_call = SLOW_CALL + observer.time_to_connect();
         last_seen.retain(|_, at| at.elapsed() < REPEAT_AFTER);
         let is_new = |awaited: &Awaited| !last_seen.contains_key(&awaited.subject);
-        if observer.waits_older_than(SLOW_CALL).iter().any(is_new)
+        if observer.waits_older_than(slow_call).iter().any(is_new)
             && !matches!(survey(observer, servers).await, Finding::Up(_))
         {
             outage.suspicion.notify_one();
@@ -277,7 +280,7 @@ async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, t
             sleep(SLOW_CALL).await;
             continue;
         }
-        for Awaited { subject, why } in observer.waits_older_than(SLOW_CALL) {
+        for Awaited { subject, why } in observer.waits_older_than(slow_call) {
             let line = format!("waiting for {subject}: {why}");
             if last_seen.insert(subject, Instant::now()).is_none() {
                 tell(&[line]);

@@ -190,6 +190,12 @@ impl Admin {
         self.router.round_trip()
     }
 
+    /// What a short timeout must add for a distant cluster.
+    #[doc(hidden)]
+    pub fn time_to_connect(&self) -> Duration {
+        self.round_trip() * crate::net::reach::ROUND_TRIPS_TO_CONNECT
+    }
+
     /// Lets later requests find their leaders in a response that the caller has just received.
     #[doc(hidden)]
     pub fn update_cache(&self, response: &MetadataResponse) {

@@ -108,6 +108,11 @@ impl Shared {
         self.admin.get_or_try_init(connect).await
     }
 
+    pub(super) fn use_admin(&self, admin: &Admin) {
+        // Fails only if a lookup has already connected another, which works as well.
+        let _ = self.admin.set(admin.clone().read_only());
+    }
+
     pub fn catalog(&self) -> MutexGuard<'_, Catalog> {
         self.catalog.lock()
     }

@@ -18,7 +18,7 @@ use super::fetch::{FetchStatistics, Fetched, Reading, Start};
 use super::gap::{Cause, Gap};
 use super::ledger::{Coverage, Ledger, Position};
 use super::settings::{Scope, Settings};
-use crate::admin::{Items, OffsetSpec};
+use crate::admin::{Admin, Items, OffsetSpec};
 use crate::error::ApiError;
 use crate::net::thread::Task;
 
@@ -77,6 +77,24 @@ impl Follower {
         let catalog = Catalog::new(known, pattern.is_some());
         let mut follower = Self::new(Background::start(settings, catalog, pattern)?, coverage);
         follower.watch = Some(follower.background.watch(false));
+        follower.begin(assignments);
+        Ok(follower)
+    }
+
+    /// Like [`Follower::assigned`] with [`Scope::Assigned`], but it starts with the leaders that `admin` has cached.
+    ///
+    /// # Errors
+    /// No thread can be started.
+    #[doc(hidden)]
+    pub fn with_admin(
+        admin: &Admin,
+        settings: Settings,
+        assignments: Vec<Assignment>,
+        known: &[KnownTopic],
+    ) -> Result<Self, ApiError> {
+        let mut follower = Self::assigned(settings, Vec::new(), Scope::Assigned, known)?;
+
+        follower.background.shared.use_admin(admin);
         follower.begin(assignments);
         Ok(follower)
     }

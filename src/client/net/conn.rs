@@ -355,6 +355,12 @@ impl Conn {
         self.in_flight.idle_time()
     }
 
+    pub(super) fn has_checked_node(&self) -> bool {
+        let reached = self.reached.try_lock();
+
+        reached.is_ok_and(|reached| reached.as_ref().is_some_and(|identity| identity.node_id.is_some()))
+    }
+
     /// Whether even the fastest response took longer than it would within a data center.
     pub(crate) fn is_far(&self) -> bool {
         self.round_trip() >= FAR_ROUND_TRIP

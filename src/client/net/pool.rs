@@ -74,14 +74,15 @@ impl Pool {
         }
     }
 
-    /// Returns the connection that this client has used last, or else an idle one.
+    /// Returns the connection that this client has used last, or else an idle one. One that has passed the node
+    /// check saves a round trip.
     pub fn borrow(&self, address: &Address, borrower: Borrower) -> Option<Arc<Conn>> {
         let mut all = self.entries.lock();
         let entries = all.get_mut(address)?;
         entries.retain(|entry| entry.borrower.can_use(&entry.conn));
 
         let available = entries.iter_mut().filter(|entry| entry.is_available_to(borrower));
-        let entry = available.min_by_key(|entry| entry.borrower != borrower)?;
+        let entry = available.min_by_key(|entry| (entry.borrower != borrower, !entry.conn.has_checked_node()))?;
 
         entry.borrower = borrower;
         Some(entry.conn.clone())

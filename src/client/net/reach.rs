@@ -9,6 +9,7 @@ mod process_wide;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
@@ -25,6 +26,9 @@ use crate::waits::Waits;
 
 #[doc(hidden)]
 pub use process_wide::{is_awaited, listen, process_wide, reached};
+
+/// With TLS and SCRAM, the first response on a new connection takes up to this many round trips.
+pub(crate) const ROUND_TRIPS_TO_CONNECT: u32 = 10;
 
 #[derive(Debug)]
 pub enum Report {
@@ -51,6 +55,8 @@ pub(crate) struct Observed {
     /// Also keeps the tunnels open from one client of a command to the next.
     route: OnceLock<Route>,
     brokers: Mutex<Vec<Address>>,
+    /// As of the last metadata. Unlike the connections, it outlasts an outage.
+    round_trip: Mutex<Duration>,
     pub clusters: Mutex<Clusters>,
     pub prefetch: Mutex<Option<Prefetch>>,
     rejected_credentials: OnceLock<FailedProbe>,
@@ -100,6 +106,16 @@ impl Observer {
     /// The brokers that a client learned of last. They may outlive the bootstrap servers.
     pub fn known_brokers(&self) -> Vec<Address> {
         self.0.brokers.lock().clone()
+    }
+
+    /// What a short timeout must add for a distant cluster.
+    #[doc(hidden)]
+    pub fn time_to_connect(&self) -> Duration {
+        *self.0.round_trip.lock() * ROUND_TRIPS_TO_CONNECT
+    }
+
+    pub(crate) fn note_round_trip(&self, time: Duration) {
+        *self.0.round_trip.lock() = time;
     }
 
     /// A listener that has gone does not count, so that no client waits for its decision.

@@ -48,7 +48,7 @@ impl<'a> Watcher<'a> {
                 window: COMMIT_WINDOW,
                 ..lag::Rules::default()
             },
-            limit: lag::Options::default().limit + crate::health::time_to_connect(admin),
+            limit: lag::Options::default().limit + admin.time_to_connect(),
             ..lag::Options::default()
         };
 

@@ -3,10 +3,9 @@
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeSet, HashMap};
 use std::ops::{ControlFlow, Range};
-use std::sync::Arc;
 
-use kt_client::admin::{IsolationLevel, decode_subscription};
-use kt_client::consumer::{Assignment, Chunk, Event, Follower, Scope, Settings, Start};
+use kt_client::admin::{Admin, IsolationLevel, decode_subscription};
+use kt_client::consumer::{Assignment, Chunk, Event, Follower, KnownTopic, Settings, Start};
 use kt_client::fetch::FetchSettings;
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
@@ -18,6 +17,7 @@ use kt_formats::internal_topic::record::group::{
 use kt_formats::wire::protocol::StrBytes;
 use kt_java::hash::JavaHash;
 use tokio::time::Instant;
+use uuid::Uuid;
 
 use super::generations::MemberChange;
 use super::{Generation, Topic};
@@ -26,6 +26,11 @@ pub const TOPIC: &str = "__consumer_offsets";
 /// How many records before the end reading starts: in all, and at least in a partition. The topic may have gigabytes.
 const TAIL_RECORDS: i64 = 2_000_000;
 const MIN_TAIL_RECORDS: i64 = 50_000;
+
+/// A service keeps its responses small, to save memory.
+const RESPONSE_BYTES: i32 = 2 << 20;
+/// A quick check reads about 30 MB at most, and does so in two round trips from three brokers.
+const BRIEF_RESPONSE_BYTES: i32 = 8 << 20;
 
 /// The partition of the topic in which Kafka has a group's commits.
 pub(crate) fn partition_of(group: &str, partitions: usize) -> i32 {
@@ -54,6 +59,16 @@ pub enum Happening {
     Rebalance(Generation, Vec<String>),
     /// So does this.
     Member(MemberChange),
+}
+
+/// The topic as a round has found it, and the client that has found it.
+#[derive(Clone, Copy)]
+pub struct LogSource<'a> {
+    pub admin: &'a Admin,
+    pub connect: &'a ConnectConfig,
+    pub topic: &'a Topic,
+    /// Nil before Kafka 2.8.
+    pub topic_id: Uuid,
 }
 
 #[derive(Debug, Default)]
@@ -123,12 +138,12 @@ impl CommitLog {
     /// Above all, the lack of the right to read the topic.
     pub async fn catch_up(
         &mut self,
-        connect: &ConnectConfig,
-        (topic, wanted): (&Topic, &BTreeSet<i32>),
+        source: LogSource<'_>,
+        wanted: &BTreeSet<i32>,
         deadline: Instant,
         mut each: impl FnMut(Logged),
     ) -> Result<(), ApiError> {
-        let partition = |number: i32| topic.partitions.get(usize::try_from(number).ok()?);
+        let partition = |number: i32| source.topic.partitions.get(usize::try_from(number).ok()?);
         let end = |number: i32| partition(number)?.end;
         let tail = (TAIL_RECORDS / wanted.len().max(1) as i64).max(MIN_TAIL_RECORDS);
         let tail = if self.is_brief { tail / 10 } else { tail };
@@ -157,8 +172,8 @@ impl CommitLog {
         {
             let mut follower = match self.follower.take() {
                 Some(follower) => follower,
-                None if is_first_round => self.follow(connect, &topic.name, end)?,
-                None => self.follow(connect, &topic.name, |_| None)?,
+                None if is_first_round => self.follow(source, end)?,
+                None => self.follow(source, |_| None)?,
             };
             let event = tokio::time::timeout_at(deadline, follower.next()).await;
             self.follower = Some(follower);
@@ -186,32 +201,40 @@ impl CommitLog {
         Ok(())
     }
 
-    fn follow(
-        &self,
-        connect: &ConnectConfig,
-        topic: &Arc<str>,
-        end: impl Fn(i32) -> Option<i64>,
-    ) -> Result<Follower, ApiError> {
+    fn follow(&self, source: LogSource<'_>, end: impl Fn(i32) -> Option<i64>) -> Result<Follower, ApiError> {
         let start = |(number, read): (&i32, &Read)| Assignment {
-            partition: TopicPartition::new(topic.clone(), *number),
+            partition: TopicPartition::new(source.topic.name.clone(), *number),
             start: Start::Offset(read.next),
             end: end(*number),
         };
-        let settings = Settings {
-            fetch: FetchSettings {
-                response_bytes: 2 << 20,
-                buffer_bytes: 2 << 20,
-                isolation: IsolationLevel::ReadUncommitted,
-                ..FetchSettings::default()
-            },
-            ..Settings::of(connect)
+        let assignments = self.positions.iter().map(start).collect();
+
+        let known = KnownTopic {
+            name: source.topic.name.clone(),
+            id: source.topic_id,
+            partitions: i32::try_from(source.topic.partitions.len()).unwrap_or(i32::MAX),
         };
-        Follower::assigned(
-            settings,
-            self.positions.iter().map(start).collect(),
-            Scope::Assigned,
-            &[],
-        )
+        let settings = Settings {
+            fetch: self.fetch_settings(),
+            ..Settings::of(source.connect)
+        };
+
+        Follower::with_admin(source.admin, settings, assignments, &[known])
+    }
+
+    fn fetch_settings(&self) -> FetchSettings {
+        let mut settings = FetchSettings {
+            response_bytes: RESPONSE_BYTES,
+            isolation: IsolationLevel::ReadUncommitted,
+            ..FetchSettings::default()
+        };
+        if self.is_brief {
+            settings.response_bytes = BRIEF_RESPONSE_BYTES;
+            settings.partition_bytes = BRIEF_RESPONSE_BYTES;
+        }
+
+        settings.buffer_bytes = settings.response_bytes as usize;
+        settings
     }
 
     /// The partitions that may have the commits of a group.
@@ -232,6 +255,11 @@ impl CommitLog {
             self.positions.get(&number).filter(|read| read.next >= end)
         };
         self.partitions_of(group, topic).map(read).collect()
+    }
+
+    /// Whether reading has stopped before the end of a group's partitions.
+    pub fn is_cut_short(&self, group: &str, topic: &Topic) -> bool {
+        self.has_read && self.reads(group, topic).is_none()
     }
 
     /// From when on all commits of a group are known.

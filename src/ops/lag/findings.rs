@@ -29,6 +29,10 @@ pub struct Findings {
     pub missing_topics: Vec<String>,
     /// Its latest rebalances, the oldest first. Empty if `__consumer_offsets` was not read.
     pub generations: Vec<Generation>,
+    /// Whether the time ran out before its partition of `__consumer_offsets` had been read.
+    pub has_unread_commits: bool,
+    /// Whether a quick check could not read a record at which a member stands.
+    pub lacks_next_record: bool,
 }
 
 /// The outcome of a rebalance.

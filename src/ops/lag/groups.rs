@@ -13,8 +13,8 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed, join_all};
 
 use super::report::{NOT_COMMITTED, SHARE};
-use super::sight::hidden_topics;
 use super::survey::why;
+use super::unlisted::UnlistedTopics;
 use super::{Cause, Findings, Group, Member, PartitionLag, Policy, Report};
 
 /// The names of groups, each with its type if a broker has listed that.
@@ -328,7 +328,7 @@ pub(super) fn add_unclaimed_rows(report: &mut Report, policy: &Policy) {
 }
 
 /// Adds those of these groups that exist, with a row for each partition that they have an offset in or are assigned.
-pub async fn add(admin: &Admin, groups: GroupTypes, policy: &Policy, report: &mut Report) {
+pub(super) async fn add(admin: &Admin, groups: GroupTypes, policy: &Policy, report: &mut Report) -> UnlistedTopics {
     let names: Vec<String> = groups.keys().cloned().collect();
     let listed_as_share = of_type(&groups, GroupType::Share);
     let (mut offsets, share_offsets, mut described) = tokio::join!(
@@ -355,9 +355,9 @@ pub async fn add(admin: &Admin, groups: GroupTypes, policy: &Policy, report: &mu
         .filter(|topic| report.topic(topic).is_none())
         .cloned()
         .collect();
-    // A topic that is not listed has been deleted, unless it is hidden. If no broker tells which, it may be hidden.
-    let hidden = hidden_topics(admin, &unlisted).await.unwrap_or(unlisted);
-    let (mut untold, mut failure) = (Vec::new(), None::<ApiError>);
+
+    let mut untold = Vec::new();
+    let mut failure = None::<ApiError>;
     for name in names {
         let both = offsets.remove(&name).zip(described.remove(&name));
         let (mut group, positions) = match both.unwrap_or((Ok(Positions::new()), Ok(None))) {
@@ -385,20 +385,18 @@ pub async fn add(admin: &Admin, groups: GroupTypes, policy: &Policy, report: &mu
             }
         };
 
-        let subscribed = group.findings.subscribed.iter();
-        let missing = subscribed.filter(|topic| report.topic(topic).is_none() && !hidden.contains(*topic));
-        group.findings.missing_topics = missing.cloned().collect();
-
-        add_rows(&mut group, positions, &hidden, report);
+        add_rows(&mut group, positions, &unlisted, report);
         group.partitions.retain(|p| policy.has_topic(&p.partition.topic));
         report.groups.push(group);
     }
     if let Some(e) = failure {
         report.add_gap(format!("cannot describe {}: {}", list("group", &untold), why(&e)), &e);
     }
+
+    UnlistedTopics(unlisted)
 }
 
-fn add_rows(group: &mut Group, mut positions: Positions, hidden: &BTreeSet<String>, report: &Report) {
+fn add_rows(group: &mut Group, mut positions: Positions, unlisted: &BTreeSet<String>, report: &Report) {
     let mut owners = HashMap::new();
     for (n, member) in group.members.iter().enumerate() {
         for tp in &member.assignment {
@@ -412,7 +410,7 @@ fn add_rows(group: &mut Group, mut positions: Positions, hidden: &BTreeSet<Strin
             // The tasks of Kafka Streams span topics with different numbers of partitions.
             Some(_) if offset == NOT_COMMITTED && report.partition(&tp).is_none() => continue,
             Some(topic) => TopicPartition::new(topic.name.clone(), tp.partition),
-            None if hidden.contains(&*tp.topic) => {
+            None if unlisted.contains(&*tp.topic) => {
                 group.findings.causes.insert(tp.clone(), Cause::HiddenTopic);
                 tp
             }

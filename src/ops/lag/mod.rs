@@ -17,6 +17,7 @@ mod sight;
 mod survey;
 mod tracker;
 mod trend;
+mod unlisted;
 mod verdict;
 
 pub use ages::record_ages;

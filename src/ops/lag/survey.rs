@@ -10,6 +10,7 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed, join_all};
 
 use super::{Partition, Policy, Report, Sight, Topic, groups};
+use crate::health::lookups_at_once;
 use crate::identity::{self, Identity};
 
 /// While it is asked about, a partition takes more than a kilobyte.
@@ -34,7 +35,9 @@ pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report
     };
     let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
     let (readers, _) = groups::readers(listed, &mut report);
-    groups::add(admin, readers, &policy, &mut report).await;
+    let unlisted = groups::add(admin, readers, &policy, &mut report).await;
+    unlisted.find_missing(admin).await.apply_to(&mut report);
+
     add_offsets(admin, Some(&wanted), &mut report).await;
     Ok(report)
 }
@@ -96,7 +99,7 @@ type Bounds = Result<std::ops::Range<i64>, ApiError>;
 /// Asks one leader, in parts. Once it has not answered, it is not asked again.
 async fn bounds(admin: &Admin, partitions: &[TopicPartition]) -> Vec<Bounds> {
     let mut all = Vec::with_capacity(partitions.len());
-    for part in partitions.chunks(PARTITIONS_PER_REQUEST) {
+    for part in partitions.chunks(lookups_at_once(admin, PARTITIONS_PER_REQUEST)) {
         let ask = async |spec| {
             let lookups = Vec::from_iter(part.iter().map(|tp| (tp.clone(), spec)));
             let answers = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;

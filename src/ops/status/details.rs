@@ -7,12 +7,10 @@ use kt_client::admin::{
     AclResourceType, Admin, ConfigEntry, ConfigSource, Items, ListTransactionsOptions, ResourceType, TransactionListing,
 };
 use kt_client::waits::brief;
-use kt_formats::TopicPartition;
 use kt_formats::topic_name::{self, GROUP_METADATA};
 use kt_formats::wire::ErrorCode;
 
-use super::hanging::Blocked;
-use super::{BROKER_CONFIGS, HANGING_MS, MIN_ISR, Status, TOPICS, hanging};
+use super::{BROKER_CONFIGS, HANGING_MS, MIN_ISR, Status, TOPICS};
 use crate::configs::{self, min_isrs};
 use crate::lag;
 use crate::plan::acls::denied_names;
@@ -24,7 +22,7 @@ const THROTTLES: [&str; 3] = [
     "replica.alter.log.dirs.io.max.bytes.per.second",
 ];
 
-pub(super) async fn add_all(admin: &Admin, reachable: &[TopicPartition], status: &mut Status) {
+pub(super) async fn add_all(admin: &Admin, status: &mut Status) {
     let names: Vec<String> = status.evidence.topics.keys().cloned().collect();
     let broker_ids: Vec<String> = status.responding_brokers().iter().map(ToString::to_string).collect();
 
@@ -39,11 +37,10 @@ pub(super) async fn add_all(admin: &Admin, reachable: &[TopicPartition], status:
         }
     };
 
-    let (moving, broker_configs, min_isrs, open, visibility, long_running) = tokio::join!(
+    let (moving, broker_configs, min_isrs, visibility, long_running) = tokio::join!(
         moving,
         configs::configs(admin, ResourceType::Broker, &broker_ids),
         min_isrs(admin, &names),
-        hanging::find(admin, reachable),
         visibility(admin, status),
         admin.list_transactions(&long_running),
     );
@@ -72,11 +69,6 @@ pub(super) async fn add_all(admin: &Admin, reachable: &[TopicPartition], status:
     match long_running {
         Ok(listed) => status.add_transactions(admin, listed),
         Err(e) => status.unknown.push(("transactions", e)),
-    }
-    if let Err(e) = open.and_then(|blocked| status.add_blocked(blocked)) {
-        // Brokers before Kafka 2.8 cannot describe producers. The report lists that as unchecked.
-        admin.tolerates(&e);
-        status.unknown.push(("open transactions", e));
     }
 }
 
@@ -161,16 +153,6 @@ impl Status {
         };
 
         self.unknown.push((TOPICS, error));
-    }
-
-    fn add_blocked(&mut self, blocked: Blocked) -> Result<(), ApiError> {
-        self.evidence.stable_ends = blocked.stable_ends;
-        self.evidence.blockers = blocked.blockers;
-
-        let orphans = blocked.orphans?;
-        self.hanging.extend(orphans.iter().map(ToString::to_string));
-        self.evidence.orphaned_transactions = orphans;
-        Ok(())
     }
 
     /// Adds the ongoing transactions, and the error of the first broker that failed.

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use futures_util::future::{Either, select};
 use kt_client::ApiError;
 use kt_client::admin::{AclResourceType, Admin, IsolationLevel, ListTransactionsOptions, OffsetSpec};
 use kt_client::waits::brief;
@@ -10,9 +11,11 @@ use kt_formats::TopicPartition;
 use kt_formats::topic_name::TRANSACTION_STATE;
 use kt_formats::wire::ErrorCode;
 use kt_java::lang::now_ms;
+use tokio::sync::oneshot;
 
-use super::HANGING_MS;
 use super::transactions::{Blocker, Producers, blockers_and_producers};
+use super::{HANGING_MS, Status, Timeouts};
+use crate::health::lookups_at_once;
 use crate::lag::UNLIKELY_NAME;
 use crate::plan::acls::denied_names;
 
@@ -35,13 +38,48 @@ impl std::fmt::Display for OpenTransaction {
 
 /// The partitions with an open transaction.
 pub(super) struct Blocked {
-    pub stable_ends: BTreeMap<TopicPartition, i64>,
-    pub blockers: BTreeMap<TopicPartition, Blocker>,
+    stable_ends: BTreeMap<TopicPartition, i64>,
+    blockers: BTreeMap<TopicPartition, Blocker>,
     /// These need more permissions than the offsets do.
-    pub orphans: Result<Vec<OpenTransaction>, ApiError>,
+    orphans: Result<Vec<OpenTransaction>, ApiError>,
 }
 
-pub(super) async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Result<Blocked, ApiError> {
+impl Status {
+    pub(super) fn add_blocked(&mut self, blocked: Blocked) -> Result<(), ApiError> {
+        self.evidence.stable_ends = blocked.stable_ends;
+        self.evidence.blockers = blocked.blockers;
+
+        let orphans = blocked.orphans?;
+        self.hanging.extend(orphans.iter().map(ToString::to_string));
+        self.evidence.orphaned_transactions = orphans;
+        Ok(())
+    }
+}
+
+/// Starts as soon as the partitions are known. If the other checks find the cluster unhealthy, it starts again with a
+/// short timeout, and with the partitions whose leaders respond.
+pub(super) async fn read(
+    admin: &Admin,
+    timeouts: Timeouts,
+    partitions: oneshot::Receiver<Vec<TopicPartition>>,
+    reachable_if_sick: oneshot::Receiver<Vec<TopicPartition>>,
+) -> Result<Blocked, ApiError> {
+    // Without metadata, the whole status fails.
+    let partitions = partitions.await.unwrap_or_default();
+    let in_all = Box::pin(find(admin, &partitions));
+
+    let reachable = match select(in_all, reachable_if_sick).await {
+        Either::Left((Ok(blocked), _)) => return Ok(blocked),
+        // A broker that does not respond is reported once, by the other checks.
+        Either::Left((Err(e), reachable_if_sick)) => reachable_if_sick.await.map_err(|_| e)?,
+        Either::Right((Ok(reachable), _)) => reachable,
+        Either::Right((Err(_healthy), in_all)) => return in_all.await,
+    };
+
+    find(&admin.with_timeout(timeouts.when_sick), &reachable).await
+}
+
+async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Result<Blocked, ApiError> {
     let stable_ends = with_open_transactions(admin, partitions).await?;
 
     let names: Vec<TopicPartition> = stable_ends.keys().cloned().collect();
@@ -69,7 +107,7 @@ pub(super) async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Result
 async fn orphans(
     admin: &Admin,
     partitions: &[TopicPartition],
-    mut suspects: Vec<OpenTransaction>,
+    suspects: Vec<OpenTransaction>,
 ) -> Result<Vec<OpenTransaction>, ApiError> {
     let visibility = async {
         // Looking for a coordinator would create its topic.
@@ -81,18 +119,21 @@ async fn orphans(
         }
         Ok::<_, ApiError>(())
     };
-    let (coordinated, visibility) = tokio::join!(coordinated(admin, &suspects), visibility);
+    let (orphans, visibility) = tokio::join!(uncoordinated(admin, suspects), visibility);
+    let orphans = orphans?;
 
-    let coordinated = coordinated?;
+    match visibility {
+        Err(e) if !orphans.is_empty() => {
+            let message = format!("that of {} may be hanging, but {}", brief(&orphans), e.text());
+            Err(ApiError::new(e.code, Some(message)))
+        }
+        _ => Ok(orphans),
+    }
+}
+
+async fn uncoordinated(admin: &Admin, mut suspects: Vec<OpenTransaction>) -> Result<Vec<OpenTransaction>, ApiError> {
+    let coordinated = coordinated(admin, &suspects).await?;
     suspects.retain(|open| !coordinated.contains(&(open.producer_id, open.partition.clone())));
-    if suspects.is_empty() {
-        return Ok(suspects);
-    }
-
-    if let Err(e) = visibility {
-        let message = format!("that of {} may be hanging, but {}", brief(&suspects), e.text());
-        return Err(ApiError::new(e.code, Some(message)));
-    }
 
     // A coordinator also forgets a transaction that has ended in the meantime.
     let mut blocked: Vec<TopicPartition> = suspects.iter().map(|open| open.partition.clone()).collect();
@@ -132,7 +173,7 @@ async fn with_open_transactions(
 ) -> Result<BTreeMap<TopicPartition, i64>, ApiError> {
     let mut blocked = BTreeMap::new();
 
-    for chunk in partitions.chunks(PARTITIONS_AT_ONCE) {
+    for chunk in partitions.chunks(lookups_at_once(admin, PARTITIONS_AT_ONCE)) {
         let lookups: Vec<_> = chunk
             .iter()
             .map(|partition| (partition.clone(), OffsetSpec::Latest))

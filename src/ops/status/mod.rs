@@ -19,7 +19,7 @@ use crate::health::{self, Quorum};
 use crate::lag;
 use disks::Disks;
 use evidence::Evidence;
-use futures_util::future::try_join;
+use futures_util::future::try_join3;
 use groups::Groups;
 use kt_client::admin::{Admin, NodeInfo};
 use kt_client::{ApiError, ConnectConfig};
@@ -156,7 +156,7 @@ struct Timeouts {
 
 impl Timeouts {
     fn new(admin: &Admin, wait: Option<Duration>) -> Self {
-        let to_connect = health::time_to_connect(admin);
+        let to_connect = admin.time_to_connect();
         let timeout = |nearby: Duration| wait.unwrap_or(nearby + to_connect);
 
         Timeouts {
@@ -185,7 +185,7 @@ pub(crate) async fn of_writes(admin: &Admin) -> Result<Status, ApiError> {
         ..Timeouts::new(admin, None)
     };
 
-    let (mut status, _) = nodes::check(admin, &brokers, timeouts).await?;
+    let (mut status, _) = nodes::check(admin, &brokers, timeouts, drop).await?;
     details::add_for_writes(admin, &mut status).await?;
     Ok(status)
 }
@@ -194,29 +194,42 @@ async fn find(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Resu
     let brokers = known_brokers(admin).await?;
     let timeouts = Timeouts::new(admin, wait);
     let (report_sickness, is_sick) = oneshot::channel();
+    let (report_partitions, partitions) = oneshot::channel();
+    let (report_reachable, reachable_if_sick) = oneshot::channel();
+
+    // The leaders are looked up once, however long the checks take at a distance.
+    let with_leaders = admin.with_leader_max_age(timeouts.groups);
 
     let of_groups = async { Ok(groups.read(admin, timeouts, is_sick).await) };
+    let of_transactions = async { Ok(hanging::read(&with_leaders, timeouts, partitions, reachable_if_sick).await) };
     let of_cluster = async {
-        let (mut status, reachable) = nodes::check(admin, &brokers, timeouts).await?;
+        let on_metadata = |partitions| drop(report_partitions.send(partitions));
+        let (mut status, reachable) = nodes::check(admin, &brokers, timeouts, on_metadata).await?;
 
-        // The leaders have just been looked up, however long that takes at a distance.
-        let mut admin = admin.with_leader_max_age(timeouts.ping);
+        let mut admin = with_leaders.clone();
         if status.is_sick() {
             admin = admin.with_timeout(timeouts.when_sick);
 
-            // Nobody listens once the groups have been read.
+            // A check that has ended no longer listens.
             let _ = report_sickness.send(());
+            let _ = report_reachable.send(reachable);
         }
 
-        details::add_all(&admin, &reachable, &mut status).await;
+        details::add_all(&admin, &mut status).await;
         Ok::<_, ApiError>(status)
     };
 
-    let (report, mut status) = tokio::select! {
+    let (report, blocked, mut status) = tokio::select! {
         biased;
         never = connect_early(admin) => match never {},
-        both = try_join(of_groups, of_cluster) => both?,
+        all = try_join3(of_groups, of_transactions, of_cluster) => all?,
     };
+
+    if let Err(e) = blocked.and_then(|blocked| status.add_blocked(blocked)) {
+        // Brokers before Kafka 2.8 cannot describe producers. The report lists that as unchecked.
+        admin.tolerates(&e);
+        status.unknown.push(("open transactions", e));
+    }
 
     match report {
         Ok(report) => status.add_groups(report),

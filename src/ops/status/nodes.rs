@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use futures_util::TryFutureExt;
 use kt_client::admin::{Admin, DescribeClusterOptions, NodeInfo, TopicDescription};
 use kt_client::{ApiError, waits};
 use kt_formats::wire::ErrorCode;
@@ -14,18 +15,22 @@ use crate::health::{self, Quorum};
 const TOPICS_AT_ONCE: usize = 1000;
 
 /// Also returns the partitions whose leaders respond. `known` has the brokers of the cached metadata.
+///
+/// `on_metadata` gets all partitions that have a leader, without waiting for the connections to those leaders.
 pub(super) async fn check(
     admin: &Admin,
     known: &[NodeInfo],
     timeouts: Timeouts,
+    on_metadata: impl FnOnce(Vec<TopicPartition>),
 ) -> Result<(Status, Vec<TopicPartition>), ApiError> {
     // A broker handles the requests of a connection in order. These checks count a timeout as a fault, so they must not
     // wait behind large responses. A request for the quorum blocks its connection while there is no controller.
     let for_brokers = admin.with_separate_connections().with_timeout(timeouts.ping);
     let for_quorum = admin.with_separate_connections().with_timeout(timeouts.ping);
 
+    let describing = describe(admin).inspect_ok(|(_, leaders)| on_metadata(partitions(leaders)));
     let (described, mut silent_brokers, mut quorum) = tokio::join!(
-        describe(admin),
+        describing,
         health::silent_brokers(&for_brokers, known),
         health::quorum_with_voters(&for_quorum)
     );
@@ -58,7 +63,11 @@ pub(super) async fn check(
     }
 
     leaders.retain(|(_, leader)| responding.contains(leader));
-    Ok((status, leaders.into_iter().map(|(partition, _)| partition).collect()))
+    Ok((status, partitions(&leaders)))
+}
+
+fn partitions(leaders: &[(TopicPartition, i32)]) -> Vec<TopicPartition> {
+    leaders.iter().map(|(partition, _)| partition.clone()).collect()
 }
 
 /// Adds the brokers that turn new clients away, as at `max.connections.per.ip`. A service that keeps its connections

@@ -1,6 +1,9 @@
 //! What is wrong with a cluster, and its status as JSON.
 
+use std::collections::BTreeMap;
+
 use kt_client::ApiError;
+use kt_client::waits::list;
 use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, printable};
@@ -10,6 +13,7 @@ use super::Status;
 use super::disks::Disk;
 use crate::connect::status::Connector;
 use crate::findings::{self, Finding, Ignored, Snapshot};
+use crate::lag::Group;
 use crate::words::error_text;
 
 /// Something to look at, and the command that shows more or fixes it.
@@ -70,10 +74,10 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
     let ignored = &status.evidence.ignored_groups;
     let groups = snapshot.groups.iter().filter(|group| !ignored.contains(&group.name));
 
-    let has_backlog = groups
-        .clone()
-        .any(|group| !group.members.is_empty() && group.lag() > Some(0));
-    if has_backlog && snapshot.lacks_commit_history {
+    let behind: Vec<&Group> = groups.clone().filter(|group| group.lag() > Some(0)).collect();
+    if !snapshot.lacks_commit_history {
+        all.extend(unread_evidence(&behind));
+    } else if behind.iter().any(|group| !group.members.is_empty()) {
         all.push("whether the groups with lag are stuck: that needs Read on __consumer_offsets".to_owned());
     }
 
@@ -93,6 +97,28 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
         all.push(printable::line(&text).into_owned());
     }
     all
+}
+
+/// Names the groups that may be stuck unnoticed, in one sentence for each reason.
+fn unread_evidence(groups: &[&Group]) -> Vec<String> {
+    let mut by_reason = BTreeMap::<&str, Vec<&str>>::new();
+
+    for group in groups {
+        let reason = if group.findings.has_unread_commits {
+            "reading __consumer_offsets timed out; kt status --wait 1m allows more time"
+        } else if group.findings.lacks_next_record {
+            "the next record could not be read; that needs Read on its topic, and --wait on a slow link"
+        } else {
+            continue;
+        };
+        by_reason.entry(reason).or_default().push(&group.name);
+    }
+
+    let sentences = by_reason.into_iter().map(|(reason, names)| {
+        let text = format!("the progress of {}: {reason}", list("group", &names));
+        printable::line(&text).into_owned()
+    });
+    sentences.collect()
 }
 
 pub fn connectors(status: &Status) -> impl Iterator<Item = &Connector> {
@@ -124,7 +150,7 @@ pub fn as_json(s: &Status, problems: &[Problem]) -> serde_json::Value {
         .brokers
         .iter()
         .map(|n| json!({"id": n.id, "host": n.host, "port": n.port, "rack": n.rack}));
-    let group = |g: &crate::lag::Group| {
+    let group = |g: &Group| {
         let lag_ms = g.lag_ms().filter(|_| g.lag() > Some(0));
         json!({"group": g.name, "state": g.state, "lag": g.lag(), "lag_ms": lag_ms, "lost": g.lost()})
     };

@@ -109,6 +109,22 @@ fn lag_and_status_take_fewer_round_trips_than_there_are_groups() {
 }
 
 #[test]
+fn a_distant_broker_is_not_reported_while_it_connects() {
+    let mut user = User::of("");
+    let mut broker = user.start("kt broker --port 0 --client-config client --sasl scram-sha-256:ann:secret");
+    user.servers = broker.value_of("bootstrap.servers");
+
+    // The first response on each further connection takes over three seconds, after which a nearby broker is reported.
+    let network = distant(&user, 700);
+    let outcome = user.run(&format!("kt status --command-config client --map {}", network.map));
+
+    assert!(outcome.out().contains("All is well"), "{}", outcome.err());
+    for alarm in ["waiting for", "no connection"] {
+        assert!(!outcome.err().contains(alarm), "{}", outcome.err());
+    }
+}
+
+#[test]
 fn a_copy_takes_fewer_round_trips_than_there_are_groups() {
     const GROUPS: usize = 200;
 

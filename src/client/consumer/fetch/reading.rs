@@ -80,12 +80,13 @@ impl Reading {
 
 /// A need is checked on new connections until the command ends. A short range is read before that would help.
 async fn note_needs(shared: &Shared, positions: &BTreeMap<TopicPartition, Position>) {
+    let observer = shared.settings.connect.props.observer();
     if positions.values().all(|position| position.end.is_some()) {
-        tokio::time::sleep(needs::DELAY).await;
+        tokio::time::sleep(needs::DELAY + observer.time_to_connect()).await;
     }
 
     let needs = positions.keys().cloned().map(Need::Partition);
-    shared.settings.connect.props.observer().need(needs);
+    observer.need(needs);
 }
 
 /// Only ends with an error.

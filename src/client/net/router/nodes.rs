@@ -133,6 +133,7 @@ impl Nodes {
             self.route.check_distinct(&known)?;
         }
         self.observer.learned(&known);
+        self.observer.note_round_trip(self.cluster.pool.round_trip());
 
         cache.set_view(&view);
         if let Some((prefetch, response)) = prefetch.zip(refreshed.prefetched) {

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use kt_client::admin::parse_topic_id;
 use kt_formats::TopicPartition;
 use tokio::time::Instant;
 
 use super::{Known, RETRY_AFTER, Tracker};
-use crate::lag::commits::{CommitLog, Happening, Logged, TOPIC};
+use crate::lag::commits::{CommitLog, Happening, LogSource, Logged, TOPIC};
 use crate::lag::history::Window;
 use crate::lag::report::NOT_COMMITTED;
 use crate::lag::sight::hidden_topics;
@@ -124,9 +125,18 @@ impl Tracker {
                 known.note(&logged, report, rules);
             }
         };
+
+        let topic_id = self.identity.topics.get(TOPIC).and_then(|id| parse_topic_id(id));
+        let source = LogSource {
+            admin: &self.admin,
+            connect,
+            topic,
+            topic_id: topic_id.unwrap_or_default(),
+        };
+
         let deadline = Instant::now() + self.options.limit;
         log.is_brief = self.is_quick_check;
-        let read = log.catch_up(connect, (topic, &partitions), deadline, note);
+        let read = log.catch_up(source, &partitions, deadline, note);
         if read.await.is_err_and(|e| !e.is_retriable()) {
             self.log = Err(Instant::now());
         }
@@ -162,6 +172,8 @@ impl Tracker {
         let is_in_log = self.follows(group, report) && !self.lacks_commits(group, report);
         let log = self.log.as_ref().ok().filter(|_| is_in_log).zip(report.topic(TOPIC));
         let known_since_ms = log.and_then(|(log, topic)| log.known_since_ms(&group.name, topic));
+        group.findings.has_unread_commits = log.is_some_and(|(log, topic)| log.is_cut_short(&group.name, topic));
+
         let known = self.groups.entry(group.name.clone()).or_default();
         group.partitions.retain_mut(|p| {
             let window = known.windows.entry(p.partition.clone()).or_default();

@@ -181,7 +181,7 @@ impl Tracker {
         self.forget_replaced(identity);
         let names = self.wanted_groups(names, is_complete);
 
-        groups::add(&self.admin, names, &self.policy, &mut report).await;
+        let unlisted = groups::add(&self.admin, names, &self.policy, &mut report).await;
         groups::add_unclaimed_rows(&mut report, &self.policy);
 
         // The ends come after the commits, so that an offset is beyond its end only if something is wrong.
@@ -194,7 +194,12 @@ impl Tracker {
             HashSet::from_iter(rows.map(|p| p.partition.clone()).chain(of_log))
         });
         report.time_ms = chrono::Utc::now().timestamp_millis();
-        survey::add_offsets(&self.admin, wanted.as_ref(), &mut report).await;
+        let ((), missing) = tokio::join!(
+            survey::add_offsets(&self.admin, wanted.as_ref(), &mut report),
+            unlisted.find_missing(&self.admin)
+        );
+
+        missing.apply_to(&mut report);
         groups::recheck_overtaken(&self.admin, &mut report).await;
         self.remember(&report);
 

@@ -8,9 +8,13 @@ use kt_formats::TopicPartition;
 use tokio::time::Instant;
 
 use super::{LOOKUPS_AT_ONCE, Tracker};
+use crate::health::lookups_at_once;
 use crate::lag::ages::look_ahead;
 use crate::lag::history::Unread;
 use crate::lag::{Group, PartitionLag, Report};
+
+/// A group that has advanced within this time is not stuck, however old its next record is.
+const PROGRESS_MS: i64 = 60_000;
 
 /// A partition, and the offset at which a search begins.
 type Place = (TopicPartition, i64);
@@ -48,6 +52,20 @@ impl Tracker {
         searches
     }
 
+    /// Whether the search has failed in a partition in which a member may be stuck.
+    pub(super) fn has_failed_search(&self, group: &Group, report: &Report) -> bool {
+        let is_advancing = |row: &PartitionLag| {
+            let mut steps = row.commits.windows(2).filter(|pair| pair[0].offset < pair[1].offset);
+            steps.any(|pair| report.time_ms - pair[1].time_ms < PROGRESS_MS)
+        };
+
+        group
+            .partitions
+            .iter()
+            .filter(|row| row.member.is_some() && row.lag > group.lost_in(row) && !is_advancing(row))
+            .any(|row| self.unread(&group.name, row, report).is_none())
+    }
+
     pub(super) fn note_unread(&mut self, searches: Vec<Search>, found: &HashMap<Place, Unread>) {
         for search in searches {
             let Some(unread) = found.get(&search.place) else {
@@ -68,7 +86,7 @@ pub(super) async fn run(admin: &Admin, searches: &[Search], limit: Duration) -> 
     let deadline = Instant::now() + limit;
     let mut found = HashMap::new();
 
-    for some in searches.chunks(LOOKUPS_AT_ONCE) {
+    for some in searches.chunks(lookups_at_once(admin, LOOKUPS_AT_ONCE)) {
         let Some(time_left) = deadline.checked_duration_since(Instant::now()) else {
             break;
         };

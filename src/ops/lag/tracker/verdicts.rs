@@ -76,6 +76,7 @@ impl Tracker {
             }
 
             group.findings.has_no_markers = !may_have_transactions;
+            group.findings.lacks_next_record = self.is_quick_check && self.has_failed_search(group, report);
 
             let known = self.groups.entry(group.name.clone()).or_default();
             for row in &group.partitions {

@@ -8,11 +8,13 @@ use kt::client::{Bootstrap, ConnectConfig};
 use kt_formats::record::{BatchOptions, RecordBatchBuilder, batch};
 use kt_formats::wire::messages::TopicName;
 use kt_ops::status::{check_new_connections, for_services};
-use rdkafka::consumer::Consumer;
+use rdkafka::consumer::{CommitMode, Consumer};
+use rdkafka::{Offset, TopicPartitionList};
 use serde_json::Value;
 
 use super::{STEADY, commit, member_of, member_with};
 use crate::interop::librdkafka_transactions::consumer;
+use crate::support::network::Network;
 use crate::support::nodes::Nodes;
 use crate::support::user::{LIMIT, User};
 use crate::support::wire::{Wire, produce};
@@ -337,4 +339,48 @@ async fn a_service_notices_a_broker_that_takes_no_more_connections() {
     user.succeed("kt configs --alter --broker 1 --add-config max.connections.per.ip=1");
     check_new_connections(&admin, &mut seen).await;
     assert_eq!(seen.silent_brokers.len(), 1);
+}
+
+#[test]
+fn all_is_not_well_if_the_commits_take_too_long_to_read() {
+    let (user, _broker) = User::with_broker("--topic t");
+    user.succeed("seq 500 | kt produce t");
+    let member = member_of(&user, "g");
+
+    for offset in 0..200 {
+        let mut offsets = TopicPartitionList::new();
+        let mut position = offsets.add_partition("t", 0);
+        position.set_offset(Offset::Offset(offset)).unwrap();
+        position.set_metadata("x".repeat(4000));
+
+        member.commit(&offsets, CommitMode::Sync).unwrap();
+    }
+    assert!(user.succeed("kt status").contains("All is well"));
+
+    // The commits take 16 seconds.
+    let network = Network::to(&user.servers);
+    network.state().bytes_per_second = Some(50_000);
+
+    user.fail(
+        &format!("kt status --strict --map {} >&2", network.map),
+        "the progress of group g: reading __consumer_offsets timed out",
+    );
+}
+
+#[test]
+fn all_is_not_well_if_the_next_record_takes_too_long_to_read() {
+    let (user, _broker) = User::with_broker("--topic t");
+    user.write("record", "x".repeat(800_000));
+    user.succeed("kt produce t < record");
+
+    let member = member_of(&user, "g");
+    commit(&member, 0);
+
+    let network = Network::to(&user.servers);
+    network.state().bytes_per_second = Some(50_000);
+
+    user.fail(
+        &format!("kt status --strict --map {} >&2", network.map),
+        "the progress of group g: the next record could not be read",
+    );
 }
