@@ -128,6 +128,8 @@ ids! {
         "The brokers refuse the consumers' requests.";
     RefusedRequests "refused-requests" Warning
         "Some client has kept failing in the last minutes. The metrics do not tell which.";
+    OversizedBatches "oversized-batches" Risk
+        "Java's producer splits such a batch. Most other clients fail, and all do on a single record of that size.";
 }
 
 impl Id {

@@ -32,8 +32,12 @@ const READS: &[&str] = &["Metadata", "Fetch"];
 
 const CHECK_ACLS: &str = "The brokers' authorizer log names the user and the resource.";
 const CHECK_INSTANCE_IDS: &str = "Give each consumer its own group.instance.id.";
+const CHECK_FENCING: &str = "Give each producer its own transactional.id, and commit within transaction.timeout.ms.";
 
-/// The errors that no retry overcomes, with their usual remedies.
+/// Java's producer splits such a batch and sends it again, so this error alone does not show a failure.
+const TOO_LARGE: &str = "MESSAGE_TOO_LARGE";
+
+/// The errors that repeating the request does not overcome, with their usual remedies.
 const ERRORS: &[(&str, &str)] = &[
     ("CLUSTER_AUTHORIZATION_FAILED", CHECK_ACLS),
     ("TOPIC_AUTHORIZATION_FAILED", CHECK_ACLS),
@@ -48,7 +52,7 @@ const ERRORS: &[(&str, &str)] = &[
         "Compare the records' timestamps with the topic's message.timestamp.* limits.",
     ),
     (
-        "MESSAGE_TOO_LARGE",
+        TOO_LARGE,
         "Raise the topic's max.message.bytes, or send smaller batches.",
     ),
     (
@@ -58,6 +62,16 @@ const ERRORS: &[(&str, &str)] = &[
     (
         "INVALID_TRANSACTION_TIMEOUT",
         "Lower transaction.timeout.ms to the brokers' transaction.max.timeout.ms.",
+    ),
+    ("PRODUCER_FENCED", CHECK_FENCING),
+    ("INVALID_PRODUCER_EPOCH", CHECK_FENCING),
+    (
+        "UNSUPPORTED_ASSIGNOR",
+        "Set group.remote.assignor to one of the brokers' group.consumer.assignors.",
+    ),
+    (
+        "INVALID_REGULAR_EXPRESSION",
+        "Write the subscription's pattern in RE2/J syntax.",
     ),
     (
         "INVALID_SESSION_TIMEOUT",
@@ -99,6 +113,7 @@ pub(crate) fn is_refusal(request: &str, error: &str) -> bool {
 
 /// One kind of refusal, on all brokers together.
 struct Refusal {
+    id: Id,
     /// Follows "the brokers refuse".
     what: String,
     advice: &'static str,
@@ -143,7 +158,7 @@ pub(super) fn find(loads: &[BrokerLoad]) -> Vec<Finding> {
     let findings = lasting.iter().map(|refusal| {
         let brokers = Subjects::Nodes(refusal.total.brokers.iter().copied().collect());
 
-        Finding::new(Id::RefusedRequests, format!("the brokers refuse {refusal}"), brokers)
+        Finding::new(refusal.id, format!("the brokers refuse {refusal}"), brokers)
             .advising(format!("{} This shows whether the count still rises:", refusal.advice))
             .running(&refusal.command)
     });
@@ -160,6 +175,7 @@ pub(crate) fn recent(loads: &[BrokerLoad], includes_reads: bool) -> Vec<String> 
     refusals(loads, &requests).iter().map(ToString::to_string).collect()
 }
 
+/// The most frequent first.
 fn refusals(loads: &[BrokerLoad], requests: &[&str]) -> Vec<Refusal> {
     let mut all = vec![failed_authentications(loads)];
     all.extend(
@@ -169,6 +185,7 @@ fn refusals(loads: &[BrokerLoad], requests: &[&str]) -> Vec<Refusal> {
     );
 
     all.retain(|refusal| !refusal.total.brokers.is_empty());
+    all.sort_by(|a, b| b.total.per_minute.total_cmp(&a.total.per_minute));
     all
 }
 
@@ -183,6 +200,11 @@ fn with_error(loads: &[BrokerLoad], requests: &[&str], error: &str, advice: &'st
     }
 
     Refusal {
+        id: if error == TOO_LARGE {
+            Id::OversizedBatches
+        } else {
+            Id::RefusedRequests
+        },
         what: format!("{} requests with {error}", total.names()),
         advice,
         command: format!("jmx 'kafka.network:name=ErrorsPerSec,error={error},*' --attributes Count"),
@@ -202,6 +224,7 @@ fn failed_authentications(loads: &[BrokerLoad]) -> Refusal {
     }
 
     Refusal {
+        id: Id::RefusedRequests,
         what: format!("attempts to authenticate on the listener {}", total.names()),
         advice: "The brokers' logs name the host, and the fault in its credentials or its TLS handshake.",
         command: COMMAND.to_owned(),
@@ -238,6 +261,17 @@ fn only_lasting_refusals_of_applications_are_an_alarm() {
 
     for (request, error, count, per_minute, is_alarm, is_recent) in [
         ("Produce", "INVALID_RECORD", 6.0, 2.5, true, true),
+        ("EndTxn", "INVALID_PRODUCER_EPOCH", 160.0, 10.0, true, true),
+        (
+            "ConsumerGroupHeartbeat",
+            "UNSUPPORTED_ASSIGNOR",
+            160.0,
+            10.0,
+            true,
+            true,
+        ),
+        // A producer that splits its batches.
+        ("Produce", "MESSAGE_TOO_LARGE", 900.0, 60.0, false, true),
         // A single mistake, one that has been corrected, a tool, and a change of leaders.
         ("Produce", "INVALID_RECORD", 1.0, 12.0, false, true),
         ("Produce", "INVALID_RECORD", 900.0, 0.01, false, false),
@@ -259,7 +293,7 @@ fn only_lasting_refusals_of_applications_are_an_alarm() {
             load: Ok(load.clone()),
         });
 
-        assert_eq!(find(&loads).len(), usize::from(is_alarm), "{load:?}");
+        assert_eq!(find(&loads).iter().any(Finding::is_problem), is_alarm, "{load:?}");
         assert_eq!(recent(&loads, true).len(), usize::from(is_recent), "{load:?}");
     }
 }
