@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use futures_util::future::{Either, select};
 use kt_client::ApiError;
-use kt_client::admin::{AclResourceType, Admin, IsolationLevel, ListTransactionsOptions, OffsetSpec};
+use kt_client::admin::{AclResourceType, Admin, IsolationLevel, ListTransactionsOptions, OffsetSpec, ProducerState};
 use kt_client::waits::brief;
 use kt_formats::TopicPartition;
 use kt_formats::topic_name::TRANSACTION_STATE;
@@ -13,7 +13,7 @@ use kt_formats::wire::ErrorCode;
 use kt_java::lang::now_ms;
 use tokio::sync::oneshot;
 
-use super::transactions::{Blocker, Producers, blockers_and_producers};
+use super::transactions::{Blocker, blockers_and_producers};
 use super::{HANGING_MS, Status, Timeouts};
 use crate::health::lookups_at_once;
 use crate::lag::UNLIKELY_NAME;
@@ -37,22 +37,43 @@ impl std::fmt::Display for OpenTransaction {
 }
 
 /// The partitions with an open transaction.
+#[derive(Default)]
 pub(super) struct Blocked {
     stable_ends: BTreeMap<TopicPartition, i64>,
     blockers: BTreeMap<TopicPartition, Blocker>,
-    /// These need more permissions than the offsets do.
-    orphans: Result<Vec<OpenTransaction>, ApiError>,
+    orphans: Vec<OpenTransaction>,
+    /// Why some partition could not be checked. That does not affect the others.
+    error: Option<ApiError>,
+}
+
+impl Blocked {
+    fn is_coordinated(&self, open: &OpenTransaction) -> bool {
+        let is_blocker = self.stable_ends.get(&open.partition) == Some(&open.start_offset);
+
+        is_blocker && self.blockers.get(&open.partition).is_some_and(|one| one.is_coordinated)
+    }
+
+    /// A missing permission must not hide a failure.
+    fn note_error(&mut self, error: ApiError) {
+        if self.error.as_ref().is_none_or(ApiError::is_authorization) {
+            self.error = Some(error);
+        }
+    }
 }
 
 impl Status {
-    pub(super) fn add_blocked(&mut self, blocked: Blocked) -> Result<(), ApiError> {
+    pub(super) fn add_blocked(&mut self, admin: &Admin, blocked: Blocked) {
+        self.hanging.extend(blocked.orphans.iter().map(ToString::to_string));
+
         self.evidence.stable_ends = blocked.stable_ends;
         self.evidence.blockers = blocked.blockers;
+        self.evidence.orphaned_transactions = blocked.orphans;
 
-        let orphans = blocked.orphans?;
-        self.hanging.extend(orphans.iter().map(ToString::to_string));
-        self.evidence.orphaned_transactions = orphans;
-        Ok(())
+        if let Some(e) = blocked.error {
+            // Brokers before Kafka 2.8 cannot describe producers. The report lists that as unchecked.
+            admin.tolerates(&e);
+            self.unknown.push(("open transactions", e));
+        }
     }
 }
 
@@ -63,15 +84,18 @@ pub(super) async fn read(
     timeouts: Timeouts,
     partitions: oneshot::Receiver<Vec<TopicPartition>>,
     reachable_if_sick: oneshot::Receiver<Vec<TopicPartition>>,
-) -> Result<Blocked, ApiError> {
+) -> Blocked {
     // Without metadata, the whole status fails.
     let partitions = partitions.await.unwrap_or_default();
     let in_all = Box::pin(find(admin, &partitions));
 
     let reachable = match select(in_all, reachable_if_sick).await {
-        Either::Left((Ok(blocked), _)) => return Ok(blocked),
+        Either::Left((blocked, _)) if blocked.error.is_none() => return blocked,
         // A broker that does not respond is reported once, by the other checks.
-        Either::Left((Err(e), reachable_if_sick)) => reachable_if_sick.await.map_err(|_| e)?,
+        Either::Left((blocked, reachable_if_sick)) => match reachable_if_sick.await {
+            Ok(reachable) => reachable,
+            Err(_healthy) => return blocked,
+        },
         Either::Right((Ok(reachable), _)) => reachable,
         Either::Right((Err(_healthy), in_all)) => return in_all.await,
     };
@@ -79,29 +103,30 @@ pub(super) async fn read(
     find(&admin.with_timeout(timeouts.when_sick), &reachable).await
 }
 
-async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Result<Blocked, ApiError> {
-    let stable_ends = with_open_transactions(admin, partitions).await?;
+async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
+    let mut blocked = with_open_transactions(admin, partitions).await;
 
-    let names: Vec<TopicPartition> = stable_ends.keys().cloned().collect();
-    let (blockers, producers) = blockers_and_producers(admin, &names).await;
+    let names: Vec<TopicPartition> = blocked.stable_ends.keys().cloned().collect();
+    let (blockers, described) = blockers_and_producers(admin, &names).await;
+    blocked.blockers = blockers;
+
+    let mut suspects = Vec::new();
+    for (partition, producers) in described {
+        match producers {
+            Ok(producers) => suspects.extend(old_transactions(&partition, &producers)),
+            Err(e) => blocked.note_error(e),
+        }
+    }
 
     // A backfill writes old timestamps in healthy transactions. Those that a coordinator has just described need no check.
-    let is_coordinated = |open: &OpenTransaction| {
-        let blocker = blockers.get(&open.partition);
-
-        stable_ends.get(&open.partition) == Some(&open.start_offset) && blocker.is_some_and(|one| one.is_coordinated)
-    };
-    let orphans = match old_transactions(producers) {
-        Ok(suspects) if suspects.iter().all(is_coordinated) => Ok(Vec::new()),
-        Ok(suspects) => orphans(admin, partitions, suspects).await,
-        Err(e) => Err(e),
-    };
-
-    Ok(Blocked {
-        stable_ends,
-        blockers,
-        orphans,
-    })
+    suspects.retain(|open| !blocked.is_coordinated(open));
+    if !suspects.is_empty() {
+        match orphans(admin, partitions, suspects).await {
+            Ok(orphans) => blocked.orphans = orphans,
+            Err(e) => blocked.note_error(e),
+        }
+    }
+    blocked
 }
 
 async fn orphans(
@@ -139,7 +164,11 @@ async fn uncoordinated(admin: &Admin, mut suspects: Vec<OpenTransaction>) -> Res
     let mut blocked: Vec<TopicPartition> = suspects.iter().map(|open| open.partition.clone()).collect();
     blocked.dedup();
 
-    let still_open = old_transactions(admin.describe_producers(&blocked, None).await)?;
+    let mut still_open = Vec::new();
+    for (partition, producers) in admin.describe_producers(&blocked, None).await {
+        still_open.extend(old_transactions(&partition, &producers?));
+    }
+
     suspects.retain(|open| still_open.contains(open));
     Ok(suspects)
 }
@@ -167,11 +196,8 @@ async fn ensure_ids_are_visible(admin: &Admin) -> Result<(), ApiError> {
 }
 
 /// Offsets need only the Describe permission, whereas DescribeProducers needs Read.
-async fn with_open_transactions(
-    admin: &Admin,
-    partitions: &[TopicPartition],
-) -> Result<BTreeMap<TopicPartition, i64>, ApiError> {
-    let mut blocked = BTreeMap::new();
+async fn with_open_transactions(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
+    let mut blocked = Blocked::default();
 
     for chunk in partitions.chunks(lookups_at_once(admin, PARTITIONS_AT_ONCE)) {
         let lookups: Vec<_> = chunk
@@ -186,33 +212,34 @@ async fn with_open_transactions(
         for ((partition, end), (_, stable_end)) in ends.into_iter().zip(stable_ends) {
             match (end, stable_end) {
                 (Ok(end), Ok(stable_end)) if stable_end.offset < end.offset => {
-                    blocked.insert(partition, stable_end.offset);
+                    blocked.stable_ends.insert(partition, stable_end.offset);
                 }
-                (Err(e), _) | (_, Err(e)) if e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Err(e),
+                (Err(e), _) | (_, Err(e)) if e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => blocked.note_error(e),
                 _ => {}
             }
         }
-    }
-    Ok(blocked)
-}
 
-fn old_transactions(described: Producers) -> Result<Vec<OpenTransaction>, ApiError> {
-    let mut found = Vec::new();
-
-    for (partition, producers) in described {
-        for producer in producers? {
-            if let Some(start_offset) = producer.current_transaction_start_offset
-                && now_ms().saturating_sub(producer.last_timestamp) > HANGING_MS
-            {
-                found.push(OpenTransaction {
-                    partition: partition.clone(),
-                    producer_id: producer.producer_id,
-                    start_offset,
-                });
-            }
+        // Each further chunk would wait for the same timeout.
+        if blocked.error.as_ref().is_some_and(ApiError::is_retriable) {
+            break;
         }
     }
-    Ok(found)
+    blocked
+}
+
+fn old_transactions(partition: &TopicPartition, producers: &[ProducerState]) -> Vec<OpenTransaction> {
+    let silent = producers
+        .iter()
+        .filter(|producer| now_ms().saturating_sub(producer.last_timestamp) > HANGING_MS);
+
+    let open = silent.filter_map(|producer| {
+        Some(OpenTransaction {
+            partition: partition.clone(),
+            producer_id: producer.producer_id,
+            start_offset: producer.current_transaction_start_offset?,
+        })
+    });
+    open.collect()
 }
 
 /// The producers and partitions of the transactions that coordinators know.

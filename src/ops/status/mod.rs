@@ -225,12 +225,7 @@ async fn find(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Resu
         all = try_join3(of_groups, of_transactions, of_cluster) => all?,
     };
 
-    if let Err(e) = blocked.and_then(|blocked| status.add_blocked(blocked)) {
-        // Brokers before Kafka 2.8 cannot describe producers. The report lists that as unchecked.
-        admin.tolerates(&e);
-        status.unknown.push(("open transactions", e));
-    }
-
+    status.add_blocked(admin, blocked);
     match report {
         Ok(report) => status.add_groups(report),
         Err(e) => status.unknown.push(("groups", e)),

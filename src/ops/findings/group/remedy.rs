@@ -86,7 +86,7 @@ impl Cause {
                 format!("transactions describe {}", argument("transactional-id", id)),
             ),
             Self::OpenTransaction { partition, .. } | Self::YoungTransaction { partition, .. } => (
-                "kt cannot find its transactional id, which takes Kafka 3.0, Read on the topic and Describe on the id. If this reports it as hanging, end it with 'kt transactions abort':",
+                "No coordinator shows it. Either none knows it, and it never times out, or kt lacks Kafka 3.0, Read on the topic or Describe on its id. If this reports it as hanging, which takes 15 minutes, end it with 'kt transactions abort':",
                 format!(
                     "transactions find-hanging {} --partition {}",
                     argument("topic", &partition.topic),
@@ -98,8 +98,8 @@ impl Cause {
                 "status".to_owned(),
             ),
             Self::PendingOffsets { .. } => (
-                "Let the producer finish, or wait for its transaction.timeout.ms. Only if it is gone, end the transaction with 'kt transactions forceTerminateTransaction'. This lists the transactions:",
-                "transactions list".to_owned(),
+                "No coordinator shows it. Either none knows it, and it never times out, or kt lacks Kafka 3.0, Read on __consumer_offsets or Describe on its id. If this reports it as hanging, which takes 15 minutes, end it with 'kt transactions abort':",
+                "transactions find-hanging --topic __consumer_offsets".to_owned(),
             ),
             Self::UnfinishedRebalance { .. } => (
                 "A member that has stopped polling delays a rebalance for up to max.poll.interval.ms. Find it in the consumers' logs, and restart it. If all of them poll, read the coordinator's log. This lists the members:",
