@@ -173,7 +173,11 @@ impl CommitLog {
             let mut follower = match self.follower.take() {
                 Some(follower) => follower,
                 None if is_first_round => self.follow(source, end)?,
-                None => self.follow(source, |_| None)?,
+                None => {
+                    // This one stays. A timeout of its lookups must not close the connections of later rounds.
+                    let admin = &source.admin.with_separate_connections();
+                    self.follow(LogSource { admin, ..source }, |_| None)?
+                }
             };
             let event = tokio::time::timeout_at(deadline, follower.next()).await;
             self.follower = Some(follower);
