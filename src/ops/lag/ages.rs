@@ -23,16 +23,16 @@ pub async fn record_ages(
 ) -> HashMap<(TopicPartition, i64), i64> {
     let found = look_ahead(admin, unread, IsolationLevel::ReadUncommitted).await;
     let now_ms = chrono::Utc::now().timestamp_millis();
-    let age = |(place, unread): (_, Unread)| Some((place, (now_ms - unread.time_ms?).max(0)));
+    let age = |(place, unread): (_, Option<Unread>)| Some((place, (now_ms - unread?.time_ms?).max(0)));
     found.into_iter().filter_map(age).collect()
 }
 
-/// What lies ahead of each offset. Omits those whose lookup fails.
+/// What lies ahead of each offset. `None` if that cannot be read. Omits those whose lookup times out.
 pub async fn look_ahead(
     admin: &Admin,
     unread: impl IntoIterator<Item = (TopicPartition, i64)>,
     isolation: IsolationLevel,
-) -> HashMap<(TopicPartition, i64), Unread> {
+) -> HashMap<(TopicPartition, i64), Option<Unread>> {
     let lookups: Vec<_> = unread.into_iter().collect();
     let found = admin.look_ahead(&lookups, isolation).await;
     let now_ms = chrono::Utc::now().timestamp_millis();
@@ -42,7 +42,11 @@ pub async fn look_ahead(
         let (next, time_ms) = match ahead {
             Ok(Ahead::Record { offset, time_ms, .. }) => (offset, Some(time_ms)),
             Ok(Ahead::Nothing { until: next } | Ahead::Unseen { from: next }) => (next, None),
-            Err(_) => continue,
+            Err(e) if e.is_retriable() => continue,
+            Err(_) => {
+                all.insert((partition, from), None);
+                continue;
+            }
         };
 
         let unread = Unread {
@@ -51,7 +55,7 @@ pub async fn look_ahead(
             is_record: time_ms.is_some(),
             time_ms: time_ms.filter(|time_ms| is_plausible(*time_ms, now_ms)),
         };
-        all.insert((partition, from), unread);
+        all.insert((partition, from), Some(unread));
     }
     all
 }

@@ -31,7 +31,7 @@ pub struct Findings {
     pub generations: Vec<Generation>,
     /// Whether the time ran out before its partition of `__consumer_offsets` had been read.
     pub has_unread_commits: bool,
-    /// Whether a quick check could not read a record at which a member stands.
+    /// Whether a quick check could not read a record at which the group stands.
     pub lacks_next_record: bool,
 }
 
@@ -77,6 +77,8 @@ pub enum Cause {
     TooOld {
         limit_ms: i64,
     },
+    /// Only markers and aborted records may be left.
+    SearchTimedOut,
 }
 
 impl Cause {
@@ -122,6 +124,7 @@ impl fmt::Display for Cause {
             Self::Left => f.write_str("no member reads the topic any more, but an offset is left"),
             Self::Abandoned => f.write_str("the group has no members, and its lag grows"),
             Self::MayBeMarker => f.write_str("one record, or the marker of a transaction, is unread"),
+            Self::SearchTimedOut => f.write_str("reading the next record timed out"),
             Self::TooMany { limit } => write!(f, "the lag is above {limit}"),
             Self::TooOld { limit_ms } => write!(f, "an unread record is older than {}", short_duration(*limit_ms)),
         }

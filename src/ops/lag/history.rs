@@ -34,6 +34,8 @@ pub struct Window {
     pub commits: Arc<Vec<Commit>>,
     /// What was found at the committed offset.
     pub unread: Option<Unread>,
+    /// Whether the last search for that has run out of time.
+    pub has_search_timed_out: bool,
     /// Whether the last round's verdict was WARN.
     pub was_warned: bool,
     /// Hidden until the next commit.

@@ -40,6 +40,7 @@ pub struct Evidence<'a> {
     pub told_lag: Option<i64>,
     /// `None` if no record was looked for, or none may be read.
     pub unread: Option<Unread>,
+    pub has_search_timed_out: bool,
     /// The least of the recent ends.
     pub least_end: Option<i64>,
     pub was_warned: bool,
@@ -245,6 +246,13 @@ impl Judge {
         if may_be_marker && ruling.verdict >= Verdict::Err {
             return ruling.because(Verdict::Warn, Cause::MayBeMarker);
         }
+
+        let has_seen_record = evidence.unread.is_some_and(|unread| unread.is_record);
+        let may_be_aborted = evidence.has_search_timed_out && !has_seen_record && self.may_have_transactions;
+        if may_be_aborted && ruling.verdict >= Verdict::Err {
+            return ruling.because(Verdict::Unknown, Cause::SearchTimedOut);
+        }
+
         if self.max_lag_ms.is_some() && ruling.lag_ms.is_none() && ruling.verdict < Verdict::Unknown {
             return ruling.because(Verdict::Unknown, Cause::NoAge);
         }

@@ -122,7 +122,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let defaults = lag::Options::default();
     let options = lag::Options {
         groups: (!args.groups.is_empty()).then(|| args.groups.iter().cloned().collect()),
-        limit: patience::given(&ui.common)?.unwrap_or(defaults.limit),
+        limit: patience::given(&ui.common)?.unwrap_or(defaults.limit + admin.time_to_connect()),
         ..defaults
     };
     let mut tracker = Tracker::new(&admin, &target.connect, options).with_policy(policy);

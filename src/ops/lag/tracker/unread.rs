@@ -19,6 +19,9 @@ const PROGRESS_MS: i64 = 60_000;
 /// A partition, and the offset at which a search begins.
 type Place = (TopicPartition, i64);
 
+/// `None` where the records cannot be read. Omits the searches that have run out of time.
+type Found = HashMap<Place, Option<Unread>>;
+
 pub(super) struct Search {
     group: String,
     committed: i64,
@@ -52,7 +55,16 @@ impl Tracker {
         searches
     }
 
-    /// Whether the search has failed in a partition in which a member may be stuck.
+    pub(super) fn has_search_timed_out(&self, group: &str, row: &PartitionLag) -> bool {
+        let window = self
+            .groups
+            .get(group)
+            .and_then(|known| known.windows.get(&row.partition));
+
+        window.is_some_and(|window| window.has_search_timed_out)
+    }
+
+    /// Whether a search has failed where the group stands still. A refusal counts only where it has a member.
     pub(super) fn has_failed_search(&self, group: &Group, report: &Report) -> bool {
         let is_advancing = |row: &PartitionLag| {
             let mut steps = row.commits.windows(2).filter(|pair| pair[0].offset < pair[1].offset);
@@ -62,27 +74,30 @@ impl Tracker {
         group
             .partitions
             .iter()
-            .filter(|row| row.member.is_some() && row.lag > group.lost_in(row) && !is_advancing(row))
+            .filter(|row| row.member.is_some() || self.has_search_timed_out(&group.name, row))
+            .filter(|row| row.lag > group.lost_in(row) && !is_advancing(row))
             .any(|row| self.unread(&group.name, row, report).is_none())
     }
 
-    pub(super) fn note_unread(&mut self, searches: Vec<Search>, found: &HashMap<Place, Unread>) {
+    pub(super) fn note_unread(&mut self, searches: Vec<Search>, found: &Found) {
         for search in searches {
-            let Some(unread) = found.get(&search.place) else {
-                continue;
-            };
+            let outcome = found.get(&search.place);
 
             let known = self.groups.entry(search.group).or_default();
-            known.windows.entry(search.place.0).or_default().unread = Some(Unread {
-                from: search.committed,
-                ..*unread
-            });
+            let window = known.windows.entry(search.place.0).or_default();
+            window.has_search_timed_out = outcome.is_none();
+
+            if let Some(Some(unread)) = outcome {
+                window.unread = Some(Unread {
+                    from: search.committed,
+                    ..*unread
+                });
+            }
         }
     }
 }
 
-/// Omits the searches that fail, and the last ones if the time runs out.
-pub(super) async fn run(admin: &Admin, searches: &[Search], limit: Duration) -> HashMap<Place, Unread> {
+pub(super) async fn run(admin: &Admin, searches: &[Search], limit: Duration) -> Found {
     let deadline = Instant::now() + limit;
     let mut found = HashMap::new();
 

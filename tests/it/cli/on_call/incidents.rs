@@ -9,11 +9,12 @@ use kt_formats::record::{BatchOptions, RecordBatchBuilder, batch};
 use kt_formats::wire::messages::TopicName;
 use kt_ops::status::{check_new_connections, for_services};
 use rdkafka::consumer::{CommitMode, Consumer};
+use rdkafka::producer::Producer;
 use rdkafka::{Offset, TopicPartitionList};
 use serde_json::Value;
 
 use super::{STEADY, commit, member_of, member_with};
-use crate::interop::librdkafka_transactions::consumer;
+use crate::interop::librdkafka_transactions::{consumer, open_transaction, producer, send};
 use crate::support::network::Network;
 use crate::support::nodes::Nodes;
 use crate::support::user::{LIMIT, User};
@@ -368,19 +369,49 @@ fn all_is_not_well_if_the_commits_take_too_long_to_read() {
 }
 
 #[test]
-fn all_is_not_well_if_the_next_record_takes_too_long_to_read() {
+fn a_group_is_unknown_if_its_next_record_takes_too_long_to_read() {
     let (user, _broker) = User::with_broker("--topic t");
-    user.write("record", "x".repeat(800_000));
-    user.succeed("kt produce t < record");
 
+    let writer = producer(&user.servers, "undone", &[]);
+    writer.begin_transaction().unwrap();
+    send(&writer, "t", 0, &"x".repeat(800_000));
+    writer.flush(LIMIT).unwrap();
+    writer.abort_transaction(LIMIT).unwrap();
+    wait_until(LIMIT, "the marker is written", || {
+        user.succeed("kt get-offsets --topic t") == "t:0:2\n"
+    });
+
+    // The group looks stalled until the batch shows that it is aborted.
     let member = member_of(&user, "g");
-    commit(&member, 0);
+    for _ in 0..10 {
+        commit(&member, 0);
+    }
+    user.succeed("kt lag && kt status --strict");
 
     let network = Network::to(&user.servers);
     network.state().bytes_per_second = Some(50_000);
 
-    user.fail(
-        &format!("kt status --strict --map {} >&2", network.map),
-        "the progress of group g: the next record could not be read",
+    let mut lag = user.start(&format!("kt lag --map {} >&2", network.map));
+    let status = user.succeed(&format!("kt status --map {}", network.map));
+
+    assert!(
+        status.contains("group g: the next record could not be read"),
+        "{status}"
     );
+    lag.wait_for("reading the next record timed out");
+}
+
+#[test]
+fn a_partition_that_cannot_be_checked_hides_no_hanging_transaction_in_another() {
+    let (user, _broker) = User::with_broker(
+        "--topic t --topic secret --override transaction.partition.verification.enable=false \
+         --override super.users= --override allow.everyone.if.no.acl.found=true",
+    );
+    write_after_the_transaction(&user);
+    let _writer = open_transaction(&user.servers, "secret");
+    user.succeed("kt acls add --topic secret --allow-principal 'User:*' --operation Describe");
+
+    let status = user.fail("kt status >&2", "producer 77 in t-0 [hanging-transaction]");
+
+    assert!(status.contains("secret-0 due to authorization failure"), "{status}");
 }
