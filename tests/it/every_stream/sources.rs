@@ -7,9 +7,10 @@ use super::table::ROWS;
 use crate::support::root;
 
 /// How code begins to follow a topic, or to write to one.
-const STARTS: [&str; 5] = [
+const STARTS: [&str; 6] = [
     "Follower::assigned(",
     "Follower::in_group(",
+    "Follower::with_admin(",
     "WorkGroup::join(",
     "partitions.follow(",
     "Producer::start(",
