@@ -293,7 +293,9 @@ fn only_lasting_refusals_of_applications_are_an_alarm() {
             load: Ok(load.clone()),
         });
 
-        assert_eq!(find(&loads).iter().any(Finding::is_problem), is_alarm, "{load:?}");
+        let (alarms, risks): (Vec<_>, Vec<_>) = find(&loads).into_iter().partition(Finding::is_problem);
+        assert_eq!(alarms.len(), usize::from(is_alarm), "{load:?}");
+        assert_eq!(risks.len(), usize::from(error == "MESSAGE_TOO_LARGE"), "{load:?}");
         assert_eq!(recent(&loads, true).len(), usize::from(is_recent), "{load:?}");
     }
 }
