@@ -55,7 +55,7 @@ impl Tracker {
         searches
     }
 
-    pub(super) fn has_search_timed_out(&self, group: &str, row: &PartitionLag) -> bool {
+    fn has_search_timed_out(&self, group: &str, row: &PartitionLag) -> bool {
         let window = self
             .groups
             .get(group)

@@ -116,7 +116,7 @@ impl Tracker {
                 .and_then(|now| Some(now.start?..now.end?)),
             told_lag: row.told_lag,
             unread: self.unread(&group.name, p, report),
-            has_search_timed_out: self.has_search_timed_out(&group.name, p),
+            has_search_timed_out: window.is_some_and(|window| window.has_search_timed_out),
             least_end: row.least_end,
             was_warned: window.is_some_and(|window| window.was_warned),
             ends: self.ends.get(&p.partition).filter(|_| self.options.is_monitor),
