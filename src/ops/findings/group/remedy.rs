@@ -86,7 +86,7 @@ impl Cause {
                 format!("transactions describe {}", argument("transactional-id", id)),
             ),
             Self::OpenTransaction { partition, .. } | Self::YoungTransaction { partition, .. } => (
-                "No coordinator shows it. Either none knows it, and it never times out, or kt lacks Kafka 3.0, Read on the topic or Describe on its id. If this reports it as hanging, which takes 15 minutes, end it with 'kt transactions abort':",
+                "kt cannot find the transactional id. The lookup needs Kafka 3.0, Read on the topic and Describe on the id. If you have those, no coordinator knows the transaction, and it never times out. If this reports it as hanging after 15 minutes, end it with 'kt transactions abort':",
                 format!(
                     "transactions find-hanging {} --partition {}",
                     argument("topic", &partition.topic),
@@ -98,7 +98,7 @@ impl Cause {
                 "status".to_owned(),
             ),
             Self::PendingOffsets { .. } => (
-                "No coordinator shows it. Either none knows it, and it never times out, or kt lacks Kafka 3.0, Read on __consumer_offsets or Describe on its id. If this reports it as hanging, which takes 15 minutes, end it with 'kt transactions abort':",
+                "kt cannot find the transactional id. The lookup needs Kafka 3.0, Read on __consumer_offsets and Describe on the id. If you have those, no coordinator knows the transaction, and it never times out. If this reports it as hanging after 15 minutes, end it with 'kt transactions abort':",
                 "transactions find-hanging --topic __consumer_offsets".to_owned(),
             ),
             Self::UnfinishedRebalance { .. } => (
