@@ -19,6 +19,8 @@ pub(crate) struct Sample {
     /// Of one record.
     pub key_bytes: u64,
     pub value_bytes: u64,
+    /// By the meter's clock.
+    pub sent_us: u64,
     pub since_sent_us: u64,
     pub since_due_us: u64,
 }
@@ -82,6 +84,7 @@ impl<G> Meter<G> {
                 records: run.records as u64,
                 key_bytes: run.label.key_bytes as u64,
                 value_bytes: run.label.value_bytes as u64,
+                sent_us: timing.sent_us,
                 since_sent_us: timing.since_sent(now_us),
                 since_due_us: timing.since_due(now_us),
             };

@@ -23,6 +23,7 @@ use crate::recorder::{Recorder, float};
 use crate::records::{KeyChoice, Shape};
 use crate::result::{EarlyEnd, TestResult};
 use crate::schedule::{Schedule, Stage};
+use crate::stamp::Clock;
 use crate::stats::{STEADY_STATE, progress_line, total_line};
 use crate::tally::Tally;
 use crate::{Host, Result, Stop, display};
@@ -55,6 +56,8 @@ pub struct Options {
     /// They share the records and the rate.
     pub clients: usize,
     pub duration: Option<Duration>,
+    /// How long records are sent before the duration and the plan's records begin.
+    pub warmup: Duration,
     /// If there are any, they replace the plan's throughput.
     pub stages: Vec<Stage>,
     pub keys: KeyChoice,
@@ -96,8 +99,12 @@ struct Measurements {
     counts_from_due: bool,
     /// Kafka's tool leaves its own kinds of keys out of the megabytes.
     counts_keys: bool,
+    /// A warm-up has either a number of records, or an end by the meter's clock.
     warmup_left: u64,
+    warmup_end_us: u64,
     all: Recorder,
+    /// During a warm-up, the earliest time at which the steady state can begin.
+    steady_start: Option<Instant>,
     /// Begins when the last record of the warm-up is acknowledged.
     steady: Option<Recorder>,
     /// Since the last progress line.
@@ -115,6 +122,17 @@ impl Measurements {
         } else {
             sample.since_sent_us
         }
+    }
+
+    /// Returns how many of these records belong to the warm-up.
+    fn take_warmup(&mut self, sample: &Sample) -> u64 {
+        if sample.sent_us < self.warmup_end_us {
+            return sample.records;
+        }
+
+        let records = self.warmup_left.min(sample.records);
+        self.warmup_left -= records;
+        records
     }
 
     fn progress_lines(&mut self, interval: Duration) -> Vec<String> {
@@ -148,20 +166,26 @@ impl Gauge for Measurements {
             max: java_size,
         });
 
-        let mut records = sample.records;
-        if self.warmup_left > 0 && self.warmup_left <= records {
-            records -= self.warmup_left;
-            self.steady = Some(Recorder::starting_at(TOOL, sample.now));
-            self.recent = Tally::default();
-            self.recent_start = sample.now;
+        let warmup_records = self.take_warmup(&sample);
+        if warmup_records > 0 {
+            self.steady_start = self.steady_start.map(|start| start.max(sample.now));
         }
-        self.warmup_left = self.warmup_left.saturating_sub(sample.records);
 
-        if records > 0 {
-            self.recent.add(records, records * size, latency_us);
-            if let Some(steady) = &mut self.steady {
-                steady.add_at(sample.now, records, records * size, Some(latency_us));
-            }
+        let records = sample.records - warmup_records;
+        if records == 0 {
+            self.recent.add(warmup_records, warmup_records * size, latency_us);
+            return;
+        }
+
+        if let Some(start) = self.steady_start.take() {
+            self.steady = Some(Recorder::starting_at(TOOL, start));
+            self.recent = Tally::default();
+            self.recent_start = start;
+        }
+
+        self.recent.add(records, records * size, latency_us);
+        if let Some(steady) = &mut self.steady {
+            steady.add_at(sample.now, records, records * size, Some(latency_us));
         }
     }
 
@@ -182,18 +206,24 @@ impl ProducerTest {
 
         let load = Load {
             schedule: if !options.stages.is_empty() {
-                Schedule::Stages(options.stages.clone())
+                Schedule::with_warmup(options.warmup, &options.stages)
             } else if plan.throughput >= 0.0 {
                 Schedule::steady(plan.throughput)
             } else {
                 Schedule::Unlimited
             },
+            warmup: options.warmup,
             records: plan.records,
             duration: options.duration,
             transaction: plan.transaction_ms.map(millis),
         };
+        let distinct_values = match options.seed {
+            Some(_) => 0,
+            None if options.warmup.is_zero() => plan.records,
+            None => UNLIMITED,
+        };
         let shape = Shape {
-            pool: Pool::new(plan.payload, if options.seed.is_some() { 0 } else { plan.records }),
+            pool: Pool::new(plan.payload, distinct_values),
             keys: options.keys.clone(),
             seed: options.seed,
             headers: options.headers.clone(),
@@ -224,7 +254,7 @@ impl ProducerTest {
         stop: Stop,
         host: &'a Arc<dyn Host>,
     ) -> Result<Outcome> {
-        let meter = Arc::new(Meter::new(self.measurements(Instant::now())));
+        let meter = Arc::new(Meter::new(self.measurements(Instant::now(), Clock::start())));
         let counted = meter.clone();
         host.report_progress(Box::new(move || {
             format!(
@@ -253,7 +283,7 @@ impl ProducerTest {
         let mut is_interrupted = stop.clone().now_or_never().is_some();
 
         let started = Instant::now();
-        meter.lock().gauge = self.measurements(started);
+        meter.lock().gauge = self.measurements(started, meter.clock);
         let mut running = self.load.clone().start(generators, meter.clock, started, host)?;
         is_interrupted |= self.follow(&mut running, &meter, progress, stop, &**host).await?;
 
@@ -274,11 +304,19 @@ impl ProducerTest {
         Ok(outcome)
     }
 
-    fn measurements(&self, started: Instant) -> Measurements {
+    fn has_warmup(&self) -> bool {
+        self.warmup > 0 || !self.load.warmup.is_zero()
+    }
+
+    fn measurements(&self, started: Instant, clock: Clock) -> Measurements {
+        let warmup_end = started + self.load.warmup;
+
         Measurements {
             counts_from_due: self.options.counts_from_due,
             counts_keys: self.options.keys.kafkas_range().is_none(),
             warmup_left: self.warmup,
+            warmup_end_us: clock.micros_at(warmup_end),
+            steady_start: self.has_warmup().then_some(warmup_end),
             all: Recorder::starting_at(TOOL, started),
             steady: None,
             recent: Tally::default(),
@@ -365,7 +403,7 @@ impl ProducerTest {
     fn conclude(&self, meter: &Meter<Measurements>, finished: &Finished) -> Outcome {
         let mut readings = meter.lock();
         let outcomes = std::mem::take(&mut readings.outcomes);
-        let measurements = std::mem::replace(&mut readings.gauge, self.measurements(finished.ended));
+        let measurements = std::mem::replace(&mut readings.gauge, self.measurements(finished.ended, meter.clock));
         drop(readings);
 
         let mut measured = measurements.all;
@@ -380,7 +418,7 @@ impl ProducerTest {
         };
         let metrics = self.metrics(&finished.statistics, &sent, measured.elapsed());
 
-        if self.warmup > 0 {
+        if self.has_warmup() {
             measured = measurements
                 .steady
                 .unwrap_or_else(|| Recorder::starting_at(TOOL, finished.ended));
@@ -400,10 +438,9 @@ impl ProducerTest {
 
         let mut result = TestResult::new(summary);
         let details = &mut result.details;
-        details.target_rate = self
-            .load
-            .schedule
-            .rate_between(Duration::ZERO, self.load.duration.unwrap_or(Duration::from_secs(1)));
+        let warmup = self.load.warmup;
+        let duration = self.load.duration.unwrap_or(Duration::from_secs(1));
+        details.target_rate = self.load.schedule.rate_between(warmup, warmup.saturating_add(duration));
         details.attempted = Some(outcomes.acknowledged + outcomes.failed);
         details.cpu_ms = finished.strain.cpu_time.map(|time| time.as_millis() as u64);
         details

@@ -57,6 +57,13 @@ impl Schedule {
         Self::Stages(vec![Stage::steady(rate, Duration::ZERO)])
     }
 
+    /// The stages, after a warm-up at the rate with which the first of them begins.
+    pub fn with_warmup(warmup: Duration, stages: &[Stage]) -> Self {
+        let first_rate = stages.first().map_or(0.0, |first| first.from);
+
+        Self::Stages([&[Stage::steady(first_rate, warmup)], stages].concat())
+    }
+
     /// The seconds from the start until the record with this number is due, which may be infinitely many. `None`
     /// without a limit.
     pub fn due(&self, number: u64) -> Option<f64> {

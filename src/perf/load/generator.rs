@@ -54,6 +54,8 @@ pub(super) struct Task {
     pub load: Load,
     pub clock: Clock,
     pub started: Instant,
+    /// By the clock.
+    pub warmup_end_us: u64,
     pub generators: u64,
     pub is_stopped: AtomicBool,
 }
@@ -72,6 +74,8 @@ pub(super) struct Worker<'a> {
     task: &'a Task,
     generator: &'a mut Generator,
     next_number: u64,
+    /// Its share of the load's records. Those of the warm-up do not count.
+    records_left: u64,
     burst_records: u64,
     max_burst_records: u64,
     transaction_start: Option<Instant>,
@@ -86,6 +90,7 @@ impl<'a> Worker<'a> {
             task,
             generator,
             next_number: index,
+            records_left: task.load.records.saturating_sub(index).div_ceil(task.generators),
             burst_records: 1,
             max_burst_records: (by_size as u64).clamp(1, MAX_BURST_RECORDS),
             transaction_start: None,
@@ -97,10 +102,10 @@ impl<'a> Worker<'a> {
     pub fn run(&mut self) -> Result<(), ApiError> {
         let task = self.task;
 
-        while self.next_number < task.load.records && !task.is_stopped.load(Ordering::Relaxed) {
+        while self.records_left > 0 && !task.is_stopped.load(Ordering::Relaxed) {
             let now = Instant::now();
             let elapsed = now - task.started;
-            if task.load.duration.is_some_and(|duration| elapsed >= duration) {
+            if task.load.total_duration().is_some_and(|duration| elapsed >= duration) {
                 break;
             }
 
@@ -133,7 +138,7 @@ impl<'a> Worker<'a> {
         let until_end = self
             .task
             .load
-            .duration
+            .total_duration()
             .map_or(Duration::MAX, |duration| duration - elapsed);
         let until_due = Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX);
 
@@ -144,19 +149,20 @@ impl<'a> Worker<'a> {
 
     /// How many of its own records the next burst has.
     fn records_due_by(&self, seconds: f64) -> u64 {
-        let load = &self.task.load;
-        let scheduled = load.schedule.records_within(seconds);
-        let end = scheduled.map_or(load.records, |records| {
-            (records as u64).saturating_add(1).min(load.records)
-        });
+        let scheduled = self.task.load.schedule.records_within(seconds);
+        let end = scheduled.map_or(u64::MAX, |records| (records as u64).saturating_add(1));
 
         let share = end.saturating_sub(self.next_number).div_ceil(self.task.generators);
-        share.clamp(1, self.burst_records)
+        share.min(self.records_left).clamp(1, self.burst_records)
     }
 
     fn send(&mut self, count: u64, timing: Timing) {
         self.generator.records.send(&*self.generator.producer, count, timing);
         self.next_number += count * self.task.generators;
+
+        if timing.sent_us >= self.task.warmup_end_us {
+            self.records_left -= count;
+        }
     }
 
     fn adapt_burst(&mut self, took: Duration) {

@@ -32,6 +32,8 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Clone, Debug)]
 pub(crate) struct Load {
     pub schedule: Schedule,
+    /// The records and the duration count from the end of this time.
+    pub warmup: Duration,
     /// Of all producers together.
     pub records: u64,
     pub duration: Option<Duration>,
@@ -79,6 +81,11 @@ pub(crate) struct Finished {
 }
 
 impl Load {
+    /// The time from the start until the last record is due, if there is a limit.
+    fn total_duration(&self) -> Option<Duration> {
+        self.duration.map(|duration| duration.saturating_add(self.warmup))
+    }
+
     pub fn start(
         self,
         generators: Vec<Generator>,
@@ -89,9 +96,10 @@ impl Load {
         let producers: Vec<_> = generators.iter().map(|generator| generator.producer.clone()).collect();
         let mut running = Running {
             gives_up_at: self
-                .duration
+                .total_duration()
                 .and_then(|duration| started.checked_add(duration.saturating_add(GRACE))),
             task: Arc::new(Task {
+                warmup_end_us: clock.micros_at(started + self.warmup),
                 load: self,
                 clock,
                 started,
@@ -156,6 +164,11 @@ impl Running {
         &self.task.load.schedule
     }
 
+    /// Whether all records have been sent, and have their outcomes.
+    pub fn has_ended(&self) -> bool {
+        self.threads.is_empty()
+    }
+
     /// Sends no further records, and gives those in the buffer some time.
     pub fn stop(&mut self) {
         self.stop_within(GRACE);
@@ -184,7 +197,7 @@ impl Running {
         }
 
         self.longest_pause = self.longest_pause.max(due.elapsed());
-        !self.threads.is_empty()
+        !self.has_ended()
     }
 
     fn give_up_if_late(&mut self, acknowledged: u64) {

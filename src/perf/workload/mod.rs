@@ -37,6 +37,9 @@ use crate::{Error, Host, Result, Stop, member};
 /// Of producers, and of consumers. Each has threads and connections of its own.
 pub const MAX_CLIENTS: usize = 1000;
 
+/// The longest test. One that only has a number of records gets this duration.
+pub const MAX_DURATION: Duration = Duration::from_secs(366 * 24 * 3600);
+
 /// The topics, and the clients of each.
 #[derive(Clone, Debug)]
 pub struct Layout {
@@ -105,6 +108,8 @@ pub struct Workload {
     pub headers: Vec<(String, Vec<u8>)>,
     pub pace: Pace,
     pub warmup: Duration,
+    /// The test ends early once it has sent this many after the warm-up.
+    pub records: Option<u64>,
     pub backlog: Option<Backlog>,
     pub library: Library,
 }
@@ -260,7 +265,10 @@ impl Workload {
                 *duration
             }
         };
-        options.push(("duration", humantime::format_duration(duration).to_string()));
+        if duration < MAX_DURATION {
+            options.push(("duration", humantime::format_duration(duration).to_string()));
+        }
+        options.extend(self.records.map(|records| ("num-records", records.to_string())));
         options.push(("warmup", humantime::format_duration(self.warmup).to_string()));
 
         if !matches!(self.keys, KeyChoice::None) {

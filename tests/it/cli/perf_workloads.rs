@@ -49,6 +49,36 @@ fn every_group_reads_every_record_and_nothing_is_left() {
 }
 
 #[test]
+fn both_tests_end_after_a_number_of_records() {
+    let (user, _broker) = User::with_broker("--topic load");
+
+    for test in ["producer load", "run"] {
+        let measured = result(&user, &format!("kt perf-test {test} -n 101 --clients 3 --rate 2000"));
+
+        assert_eq!(measured["records"], 101, "{test}");
+    }
+}
+
+#[test]
+fn a_timed_warmup_is_sent_but_not_measured() {
+    let (user, _broker) = User::with_broker("--topic load");
+    let measured = result(
+        &user,
+        "kt perf-test producer load --warmup 1s -n 25 --clients 2 --rate 100",
+    );
+    let stored = user.succeed("kt consume load --stop-at-end").lines().count();
+
+    assert_eq!(measured["records"], 25);
+    assert!(stored > 25, "{stored}");
+
+    // A plain number is the released abbreviation of --warmup-records.
+    assert_eq!(
+        result(&user, "kt perf-test producer load --warmup 10 -n 25")["records"],
+        15
+    );
+}
+
+#[test]
 fn latency_counts_from_the_time_at_which_a_record_was_due() {
     let (user, _broker) = User::with_broker("");
     user.succeed("kt broker-ctl delay Produce 2s times=1 client=perf-producer-client");

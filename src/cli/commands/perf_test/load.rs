@@ -55,6 +55,7 @@ impl LoadArgs {
             library,
             clients: self.clients.unwrap_or(1).into(),
             duration: self.duration,
+            warmup: Duration::ZERO,
             // Kafka's kinds of keys come with Kafka's values.
             seed: seed.or(keys.kafkas_range().map(|_| 0)),
             keys,

@@ -1,5 +1,7 @@
 //! `kt perf-test producer`
 
+use std::time::Duration;
+
 use clap::ArgGroup;
 use kt_client::props::Properties;
 use kt_perf::library::Library;
@@ -10,7 +12,7 @@ use kt_perf::threshold::Scope;
 
 use super::load::LoadArgs;
 use super::sending::SendingArgs;
-use super::values::Speed;
+use super::values::{Speed, Warmup};
 use super::verdict::VerdictArgs;
 use super::{DEFAULT_RECORD_BYTES, DEFAULT_RECORDS, Defaults, values, warn_of_deprecated};
 use crate::args::names;
@@ -50,9 +52,6 @@ struct Args {
     /// The topic, as an option.
     #[arg(short, long, value_name = "TOPIC", value_parser = names::parse)]
     topic: Option<String>,
-    /// Number of records to send (1000000 by default).
-    #[arg(short, long, value_name = "N", value_parser = values::count::<u64>)]
-    num_records: Option<u64>,
     #[command(flatten)]
     sending: SendingArgs,
     /// Kafka's form of --rate: records per second, or -1 for no limit.
@@ -71,9 +70,10 @@ struct Args {
     #[arg(long, value_name = "MS", value_parser = values::positive_millis, help_heading = "Records")]
     transaction_duration_ms: Option<i64>,
 
-    /// Leave the first records out of the steady-state results.
-    #[arg(long, value_name = "N", allow_negative_numbers = true, help_heading = "Measurement")]
-    warmup_records: Option<i64>,
+    /// Leave the first records out of the results, or a time such as 5s. Also --warmup.
+    #[arg(long = "warmup-records", alias = "warmup", value_name = "N|DURATION", value_parser = values::warmup)]
+    #[arg(allow_negative_numbers = true, help_heading = "Measurement")]
+    warmup: Option<Warmup>,
     /// Time between progress lines (5s by default).
     #[arg(long, value_name = "MS", value_parser = values::positive_millis, help_heading = "Measurement")]
     reporting_interval: Option<i64>,
@@ -124,6 +124,10 @@ impl Verb for Args {
             options: Options {
                 stages: self.sending.stages(workload.payload.mean_bytes().unwrap_or_default()),
                 headers: self.sending.headers(),
+                warmup: match self.warmup {
+                    Some(Warmup::Time(time)) => time,
+                    Some(Warmup::Records(_)) | None => Duration::ZERO,
+                },
                 ..self.load.options(library, self.sending.random_seed)?
             },
             judging: self.verdict.judging(Scope::Producers)?,
@@ -177,12 +181,14 @@ impl Args {
 
     fn workload(&self, ui: &mut Ui, defaults: &mut Defaults) -> CliResult<Workload> {
         let records = match self.load.duration {
-            Some(_) => self.num_records.unwrap_or(UNLIMITED),
-            None => defaults.fill("num-records", self.num_records, DEFAULT_RECORDS),
+            Some(_) => self.sending.num_records.unwrap_or(UNLIMITED),
+            None => defaults.fill("num-records", self.sending.num_records, DEFAULT_RECORDS),
         };
 
-        // As in Kafka, a negative number means no warm-up.
-        let warmup_records = u64::try_from(self.warmup_records.unwrap_or(0)).unwrap_or(0);
+        let warmup_records = match self.warmup {
+            Some(Warmup::Records(records)) => records,
+            Some(Warmup::Time(_)) | None => 0,
+        };
         if warmup_records >= records {
             return Err(CliError::usage(format!(
                 "--warmup-records must be less than --num-records, which is {records}"

@@ -17,6 +17,9 @@ use crate::{CliResult, Ui};
 #[derive(Debug, clap::Args)]
 #[command(group(ArgGroup::new("payload")))]
 pub(super) struct SendingArgs {
+    /// Number of records to send. Default: 1000000, in 'run' no limit.
+    #[arg(short, long, value_name = "N", value_parser = values::count::<u64>)]
+    pub num_records: Option<u64>,
     /// Records or bytes per second: 20k, 50MB/s or max. Default: max, in 'run' 10k.
     #[arg(long, value_name = "RATE", value_parser = values::speed, allow_negative_numbers = true)]
     pub rate: Option<Speed>,

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use kt_perf::rate::{InvalidRate, Rate};
+use kt_perf::workload::MAX_DURATION;
 
 use crate::args::byte_size::{self, InvalidSize};
 use crate::args::time::parse_duration;
 
 const MAX_CLIENTS: u16 = 1000;
 const MAX_RUNS: u16 = 100;
-const MAX_DURATION: Duration = Duration::from_secs(366 * 24 * 3600);
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum InvalidValue {
@@ -52,6 +52,21 @@ pub(super) fn speed(text: &str) -> Result<Speed, InvalidValue> {
     match text.parse::<Rate>()? {
         rate if rate.is_zero() => Err(InvalidValue::Zero),
         rate => Ok(Speed::Limited(rate)),
+    }
+}
+
+/// The warm-up of the producer test.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Warmup {
+    Records(u64),
+    Time(Duration),
+}
+
+pub(super) fn warmup(text: &str) -> Result<Warmup, InvalidValue> {
+    match text.parse::<i64>() {
+        // As in Kafka, a negative number means no warm-up.
+        Ok(records) => Ok(Warmup::Records(u64::try_from(records).unwrap_or(0))),
+        Err(_) => duration(text).map(Warmup::Time),
     }
 }
 

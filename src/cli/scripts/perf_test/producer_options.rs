@@ -206,6 +206,7 @@ pub(super) fn options(ns: &Namespace) -> CliResult<Options> {
         library: Library::Native,
         clients: 1,
         duration: None,
+        warmup: std::time::Duration::ZERO,
         keys,
         seed: is_seeded.then(|| ns.number(opt::RANDOM_SEED).unwrap_or(0)),
         counts_from_due: false,

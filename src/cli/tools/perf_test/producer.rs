@@ -125,6 +125,10 @@ fn settings(plan: &Plan, options: &Options) -> Setup {
     setup.set_option("duration", options.duration.map(humantime::format_duration));
     setup.set_option("throughput", Some(plan.throughput));
     setup.set_option("warmup-records", (plan.warmup > 0).then_some(plan.warmup));
+    setup.set_option(
+        "warmup",
+        (!options.warmup.is_zero()).then(|| humantime::format_duration(options.warmup)),
+    );
     setup.set_option("transaction-duration-ms", plan.transaction_ms);
     setup.set_option("key-distribution", has_keys.then_some(&options.keys));
     setup.set_option("record-key-range", options.keys.kafkas_range());

@@ -9,7 +9,7 @@ use kt_client::props::Properties;
 use kt_formats::wire::ErrorCode;
 use kt_perf::display::{self, plural};
 use kt_perf::workload::files::Driver;
-use kt_perf::workload::{ClientProperties, Pace, Values, Workload, WorkloadTest};
+use kt_perf::workload::{ClientProperties, MAX_DURATION, Pace, Values, Workload, WorkloadTest};
 
 use super::host::Live;
 use super::verdict::{self, Judging};
@@ -155,20 +155,25 @@ fn describe(workload: &Workload, values: &Values, servers: &str) -> String {
         groups => format!("{} of {}", count(groups, "group"), count(layout.consumers, "consumer")),
     };
 
+    let for_time = |duration: Duration| match duration {
+        MAX_DURATION => String::new(),
+        _ => format!(" for {}", format_duration(duration)),
+    };
     let pace = match &workload.pace {
-        Pace::Unlimited(duration) => format!("as fast as possible for {}", format_duration(*duration)),
+        Pace::Unlimited(duration) => format!("as fast as possible{}", for_time(*duration)),
         Pace::Search { duration, .. } => format!("in steps of {}", format_duration(*duration)),
         Pace::Stages(stages) => {
-            let duration = format_duration(stages.iter().map(|stage| stage.duration).sum::<Duration>());
+            let time = for_time(stages.iter().map(|stage| stage.duration).sum());
             match &stages[..] {
-                [only] if only.from == only.to => format!("at {} records/s for {duration}", display::rate(only.to)),
-                _ => format!("in {} for {duration}", count(stages.len(), "stage")),
+                [only] if only.from == only.to => format!("at {} records/s{time}", display::rate(only.to)),
+                _ => format!("in {}{time}", count(stages.len(), "stage")),
             }
         }
     };
+    let records = workload.records.map_or("records".to_owned(), display::records);
 
     format!(
-        "using {} on {servers}, with {}, {} and {groups}{}\nsending records of {} {pace}, after a warm-up of {}",
+        "using {} on {servers}, with {}, {} and {groups}{}\nsending {records} of {} {pace}, after a warm-up of {}",
         layout
             .existing_topic
             .as_ref()

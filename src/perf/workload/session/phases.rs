@@ -48,10 +48,7 @@ impl Session<'_> {
     pub(super) async fn measure_workload(&mut self, resources: &Resources) -> Result<Measured> {
         let workload = &self.test.workload;
         let (schedule, stages) = match &workload.pace {
-            Pace::Stages(stages) => {
-                let warmup = Stage::steady(stages[0].from, workload.warmup);
-                (Schedule::Stages([&[warmup], &stages[..]].concat()), stages.clone())
-            }
+            Pace::Stages(stages) => (Schedule::with_warmup(workload.warmup, stages), stages.clone()),
             Pace::Unlimited(duration) | Pace::Search { duration, .. } => {
                 (Schedule::Unlimited, vec![Stage::steady(0.0, *duration)])
             }
@@ -86,6 +83,9 @@ impl Session<'_> {
             if !self.is_interrupted {
                 steps.push(self.end_stage(f64::midpoint(stage.from, stage.to)));
             }
+            if measuring.running.has_ended() {
+                break;
+            }
         }
 
         let mut measured = self.conclude(resources, measuring, Running::stop).await?;
@@ -99,7 +99,8 @@ impl Session<'_> {
     async fn warm_up(&mut self, schedule: Schedule, warmup: Duration) -> Result<Measuring> {
         let load = Load {
             schedule,
-            records: u64::MAX,
+            warmup,
+            records: self.test.workload.records.unwrap_or(u64::MAX),
             duration: None,
             transaction: None,
         };

@@ -19,11 +19,11 @@ pub(super) struct Args {
     /// How long to measure (30s by default, or 10s for each step of --find-max).
     #[arg(long, value_name = "DURATION", value_parser = values::positive_duration)]
     pub duration: Option<Duration>,
-    /// How long to send before that (5s by default, or 2s for each step).
+    /// How long to send before that (5s by default, 2s for each step, and none with -n).
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     pub warmup: Option<Duration>,
     /// Find the highest rate that is sustained, and meets --require.
-    #[arg(long, conflicts_with_all = ["stage", "backlog"])]
+    #[arg(long, conflicts_with_all = ["stage", "backlog", "num_records"])]
     pub find_max: bool,
     /// First pause the consumers until they are this far behind, such as 1GB.
     #[arg(long, value_name = "SIZE", value_parser = byte_size::parse::<u64>, conflicts_with = "stage")]

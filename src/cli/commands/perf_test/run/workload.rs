@@ -8,7 +8,7 @@ use kt_perf::payloads::Payload;
 use kt_perf::records::KeyChoice;
 use kt_perf::schedule::Stage;
 use kt_perf::workload::files::{Driver, WorkloadFile};
-use kt_perf::workload::{Backlog, Layout, MAX_CLIENTS, Pace, Values, Workload};
+use kt_perf::workload::{Backlog, Layout, MAX_CLIENTS, MAX_DURATION, Pace, Values, Workload};
 
 use super::args::Args;
 use crate::args::units;
@@ -61,7 +61,9 @@ pub(super) fn build(args: &Args, file: Option<&WorkloadFile>, driver: &Driver, v
     let pace = pace(args, file, values.payload.mean_bytes().unwrap_or_default())?;
     let is_search = matches!(pace, Pace::Search { .. });
 
+    let records = args.sending.num_records;
     let default_warmup = match file {
+        _ if records.is_some() => Duration::ZERO,
         _ if is_search => STEP_WARMUP,
         Some(file) => file.warmup(),
         None => DEFAULT_WARMUP,
@@ -80,8 +82,14 @@ pub(super) fn build(args: &Args, file: Option<&WorkloadFile>, driver: &Driver, v
             "a backlog needs consumer groups and one fixed rate; --backlog 0 turns it off",
         ));
     }
+    if records.is_some() && (is_search || backlog.bytes > 0) {
+        return Err(CliError::usage(
+            "a backlog, or a search for the highest rate, cannot end at --num-records; set --rate and --backlog 0",
+        ));
+    }
 
     Ok(Workload {
+        records,
         name: file.and_then(|file| file.name.clone()),
         driver: driver.name.clone(),
         layout,
@@ -176,6 +184,7 @@ fn pace(args: &Args, file: Option<&WorkloadFile>, record_bytes: f64) -> CliResul
 
     let duration = args
         .duration
+        .or(args.sending.num_records.map(|_| MAX_DURATION))
         .or(file.and_then(WorkloadFile::duration))
         .unwrap_or(DEFAULT_DURATION);
     if duration.is_zero() {
