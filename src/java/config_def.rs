@@ -28,6 +28,14 @@ impl ConfigType {
         self as i8
     }
 
+    /// The inverse of [`Self::code`].
+    pub fn from_code(code: i8) -> Option<Self> {
+        use ConfigType::{Boolean, Class, Double, Int, List, Long, Password, Short, String};
+        let all = [Boolean, String, Int, Short, Long, Double, List, Class, Password];
+
+        all.into_iter().find(|config_type| config_type.code() == code)
+    }
+
     fn parse(self, text: &str) -> Option<Value> {
         Some(match self {
             Self::Boolean => Value::Boolean(text.to_ascii_lowercase().parse().ok()?),

@@ -7,6 +7,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, AlterConfigOp, ConfigEntry, ConfigSource, OpType, ResourceType};
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_java::config_def::{self, ConfigError, ConfigType, Valid};
 
 use super::configs::AlterConfigs;
 use super::{Each, throttles};
@@ -36,7 +37,7 @@ fn is_of_broker(change: &AlterConfigs) -> bool {
     change.resource.resource_type == ResourceType::Broker
 }
 
-async fn describe_any_broker(admin: &Admin) -> Option<Vec<ConfigEntry>> {
+pub(super) async fn describe_any_broker(admin: &Admin) -> Option<Vec<ConfigEntry>> {
     let broker = admin.cluster().await.ok()?.nodes.keys().next()?.to_string();
 
     crate::configs::configs(&admin.once(), ResourceType::Broker, &[broker])
@@ -47,19 +48,26 @@ async fn describe_any_broker(admin: &Admin) -> Option<Vec<ConfigEntry>> {
 
 fn check(op: &AlterConfigOp, described: &[ConfigEntry]) -> Result<(), ApiError> {
     let name = &op.name;
-    let entry = described.iter().find(|entry| entry.name == *name);
-    let (OpType::Set, Some(value), Some(entry)) = (op.op, &op.value, entry) else {
+    let (OpType::Set, Some(value)) = (op.op, &op.value) else {
+        return Ok(());
+    };
+    let Some(entry) = described.iter().find(|entry| entry.name == *name) else {
         return Ok(());
     };
 
-    let problem = if needs_restart(entry) {
-        format!("Cannot update these configs dynamically: {name}")
-    } else if let Some(expected) = mismatched_type(entry.config_type, value.trim()) {
-        format!("Invalid value {value} for configuration {name}: expected {expected}")
-    } else {
+    if needs_restart(entry) {
+        let text = format!("Cannot update these configs dynamically: {name}");
+        return Err(ApiError::with_text(ErrorCode::INVALID_REQUEST, text));
+    }
+
+    // Brokers before Kafka 2.6 do not tell the type.
+    let Some(config_type) = ConfigType::from_code(entry.config_type) else {
         return Ok(());
     };
-    Err(ApiError::with_text(ErrorCode::INVALID_REQUEST, problem))
+    match config_def::parse(name, config_type, Valid::Any, value) {
+        Ok(_) => Ok(()),
+        Err(ConfigError(text)) => Err(ApiError::with_text(ErrorCode::INVALID_REQUEST, text)),
+    }
 }
 
 /// Kafka also describes throttles and the configs of listeners and plugins as read-only, although it lets them be changed.
@@ -73,16 +81,4 @@ fn needs_restart(entry: &ConfigEntry) -> bool {
         entry.is_sensitive || entry.name.starts_with("listener.name.") || throttles::is_rate(&entry.name);
 
     entry.is_read_only && is_static && !is_exception
-}
-
-/// The codes are those of [`ConfigEntry::config_type`].
-fn mismatched_type(config_type: i8, value: &str) -> Option<&'static str> {
-    match config_type {
-        1 if value.to_ascii_lowercase().parse::<bool>().is_err() => Some("true or false"),
-        3 if value.parse::<i32>().is_err() => Some("a number of type INT"),
-        4 if value.parse::<i16>().is_err() => Some("a number of type SHORT"),
-        5 if value.parse::<i64>().is_err() => Some("a number of type LONG"),
-        6 if value.parse::<f64>().is_err() => Some("a number of type DOUBLE"),
-        _ => None,
-    }
 }

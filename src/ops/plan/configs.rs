@@ -7,6 +7,7 @@ use kt_client::admin::{
 };
 use serde_json::Value;
 
+use super::config_validation::describe_any_broker;
 use super::{Change, Each, Edit, State, Thing, in_requests, results, throttles};
 
 #[derive(Clone, Debug)]
@@ -77,9 +78,21 @@ impl AlterConfigs {
         self
     }
 
-    fn found(&self, entries: &[ConfigEntry]) -> Vec<Found> {
+    /// The defaults of all brokers describe only the keys that are set. One broker's description tells which others are secret.
+    fn is_of_broker_defaults(&self) -> bool {
+        self.resource.resource_type == ResourceType::Broker && self.resource.name.is_empty()
+    }
+
+    fn found(&self, entries: &[ConfigEntry], of_any_broker: &[ConfigEntry]) -> Vec<Found> {
+        let of_any_broker = if self.is_of_broker_defaults() {
+            of_any_broker
+        } else {
+            &[]
+        };
+
         let found = |op: &AlterConfigOp| {
             let entry = entries.iter().find(|entry| entry.name == op.name);
+            let definition = entry.or_else(|| of_any_broker.iter().find(|entry| entry.name == op.name));
             let setting = match entry {
                 Some(entry) if entry.source == own_source(&self.resource) => {
                     entry.value.clone().map_or(Setting::Secret, Setting::Own)
@@ -89,7 +102,7 @@ impl AlterConfigs {
             Found {
                 name: op.name.clone(),
                 setting,
-                is_secret: entry.map_or_else(|| self.may_be_secret(&op.name), |entry| entry.is_sensitive),
+                is_secret: definition.map_or_else(|| self.may_be_secret(&op.name), |entry| entry.is_sensitive),
             }
         };
         self.ops.iter().map(found).collect()
@@ -173,7 +186,14 @@ impl Change for AlterConfigs {
         let resources: Vec<_> = changes.iter().map(|change| change.resource.clone()).collect();
         let described = admin.describe_configs(&resources, DescribeConfigsOptions::default());
         let both = changes.iter().zip(results(described.await));
-        both.map(|(change, entries)| Ok(change.found(&entries?))).collect()
+
+        let mut of_any_broker = Vec::new();
+        if changes.iter().any(Self::is_of_broker_defaults) {
+            of_any_broker = describe_any_broker(admin).await.unwrap_or_default();
+        }
+
+        both.map(|(change, entries)| Ok(change.found(&entries?, &of_any_broker)))
+            .collect()
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {

@@ -155,11 +155,15 @@ fn a_dry_run_checks_broker_configs_without_sending_them() {
     let steps = [
         (
             "! hosted configs alter --broker 1 --add-config num.io.threads=many --dry-run",
-            "type INT",
+            "not a whole number of 32 bits",
         ),
         (
             "! hosted configs alter --broker 1 --add-config broker.rack=a --dry-run",
             "dynamically",
+        ),
+        (
+            "hosted configs alter --broker-defaults --add-config num.io.threads=9 --dry-run",
+            "-> 9",
         ),
     ];
 
