@@ -12,7 +12,6 @@ mod nodes;
 pub mod report;
 pub(crate) mod transactions;
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use crate::broker_load;
@@ -226,11 +225,7 @@ async fn find(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Resu
         Ok::<_, ApiError>(status)
     };
 
-    let (report, blocked, mut status) = tokio::select! {
-        biased;
-        never = connect_early(admin) => match never {},
-        all = try_join3(of_groups, of_transactions, of_cluster) => all?,
-    };
+    let (report, blocked, mut status) = try_join3(of_groups, of_transactions, of_cluster).await?;
 
     status.add_blocked(admin, blocked);
     match report {
@@ -242,14 +237,6 @@ async fn find(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Resu
 
 async fn known_brokers(admin: &Admin) -> Result<Vec<NodeInfo>, ApiError> {
     Ok(admin.cluster().await?.nodes.values().cloned().collect())
-}
-
-/// Opens the connections to all brokers while the metadata is in flight.
-async fn connect_early(admin: &Admin) -> Infallible {
-    // The checks report a broker that does not respond.
-    let _ = admin.once().api_versions().await;
-
-    std::future::pending().await
 }
 
 impl Status {
