@@ -188,10 +188,16 @@ impl<'a> Evidence<'a> {
         let ages_ms = self.backlog_ages_ms.get_or_init(|| {
             let mut ages_ms = BTreeMap::new();
             for busy in self.partitions.iter().filter(|other| other.is_catching_up()) {
-                let oldest_ms = ages_ms.entry(busy.row.member).or_insert(0);
-                *oldest_ms = busy.row.lag_ms.unwrap_or(i64::MAX).max(*oldest_ms);
+                let is_skipped = self.group.findings.skipped_ages.contains(&busy.row.partition);
+                let age_ms = busy.row.lag_ms.or((!is_skipped).then_some(i64::MAX));
+
+                let oldest_ms = ages_ms.entry(busy.row.member).or_insert(None);
+                *oldest_ms = age_ms.max(*oldest_ms);
             }
-            ages_ms
+
+            // The ages that the download budget has left stand for the others. Without any, the backlog may be of any age.
+            let known_or_oldest = |(member, age_ms): (_, Option<i64>)| (member, age_ms.unwrap_or(i64::MAX));
+            ages_ms.into_iter().map(known_or_oldest).collect()
         });
 
         // Just after a rebalance, the partition has spent its wait with another member.

@@ -35,6 +35,7 @@ impl Schedule {
         let has_caught_up = partitions
             .iter()
             .filter(|progress| !progress.is_ignored && !progress.is_leftover)
+            .filter(|progress| !group.findings.skipped_ages.contains(&progress.row.partition))
             .all(|progress| {
                 progress
                     .row

@@ -349,6 +349,17 @@ fn a_partition_waits_its_turn_only_behind_older_records() {
 }
 
 #[test]
+fn a_backlog_beyond_the_download_budget_does_not_excuse_a_stuck_partition() {
+    let mut case = observed(&[[5, 0, 0], [2000, 0, 500], [1000, 0, 500]]).with_commits(&[(10, 0)]);
+    case.ignored.ids.push(Id::HotPartition);
+    case.group.partitions[1].lag_ms = Some(20_000);
+    case.group.partitions[2].lag_ms = None;
+    case.group.findings.skipped_ages.insert(TopicPartition::new("t", 2));
+
+    assert_eq!(causes(&case), "stuck-record");
+}
+
+#[test]
 fn nothing_is_skipped_for_a_job_a_new_consumer_or_a_corrupt_batch() {
     let [mut job, mut new, mut corrupt] = std::array::from_fn(|_| observed(&[[5, 0, 0]]));
     job.observation.membership.has_been_empty = true;

@@ -25,6 +25,13 @@ struct Revision {
     cause: Option<lag::Cause>,
 }
 
+impl Revision {
+    const OK: Self = Self {
+        verdict: Verdict::Ok,
+        cause: None,
+    };
+}
+
 pub fn revise_verdicts(report: &mut Report, policy: &Policy, sampling: Sampling) {
     let status = Status::default();
     let may_miss_commits = report.is_sampled && sampling == Sampling::MayMissCommits;
@@ -44,10 +51,10 @@ pub fn revise_verdicts(report: &mut Report, policy: &Policy, sampling: Sampling)
             };
 
             row.verdict = verdict;
-            group
-                .findings
-                .causes
-                .extend(cause.map(|cause| (row.partition.clone(), cause)));
+            match cause {
+                Some(cause) => group.findings.causes.insert(row.partition.clone(), cause),
+                None => group.findings.causes.remove(&row.partition),
+            };
         }
     }
     report.groups = groups;
@@ -62,9 +69,12 @@ fn revise(
     let group = evidence.group;
     let row = progress.row;
 
-    // Lost records and the user's thresholds count whatever the consumer does.
-    if group.findings.causes.contains_key(&row.partition) {
-        return None;
+    let is_between_runs = evidence.schedule.is_some() && policy.max_lag_ms.of(&group.name).is_none();
+    match group.findings.causes.get(&row.partition) {
+        Some(lag::Cause::Abandoned) if is_between_runs => return Some(Revision::OK),
+        // Lost records and the user's thresholds count whatever the consumer does.
+        Some(_) => return None,
+        None => {}
     }
 
     if matches!(row.verdict, Verdict::Stall | Verdict::Stop) {
@@ -105,10 +115,7 @@ fn excuse(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_commits: bo
         let is_expected = evidence.waits_its_turn(progress) || progress.is_usual_pause() || evidence.schedule.is_some();
 
         return Some(if is_expected {
-            Revision {
-                verdict: Verdict::Ok,
-                cause: None,
-            }
+            Revision::OK
         } else {
             Revision {
                 verdict: Verdict::Warn,

@@ -275,6 +275,7 @@ impl Tracker {
                 .collect();
 
             open.sort_by_key(|(urgency, row)| (*urgency, Reverse(group.partitions[row.partition].lag)));
+            require_backlog_ages(group, &mut open);
             ranked.extend(open.into_iter().enumerate());
         }
 
@@ -340,6 +341,22 @@ impl Tracker {
                 Urgency::OnlyForAge
             },
         )
+    }
+}
+
+/// Whether a member is stuck in one partition depends on the age of the backlog that it works on in another. So the
+/// largest backlog of each member that stands still somewhere is read, whatever the budget. `open` is sorted by lag.
+fn require_backlog_ages(group: &Group, open: &mut [(Urgency, &Row)]) {
+    let standing = group.partitions.iter().filter(|row| row.verdict > Verdict::Err);
+    let mut members: BTreeSet<usize> = standing.filter_map(|row| row.member).collect();
+
+    for (urgency, row) in open {
+        let row = &group.partitions[row.partition];
+        let has_advanced = row.commits.windows(2).any(|pair| pair[0].offset < pair[1].offset);
+
+        if row.verdict < Verdict::Err && has_advanced && row.member.is_some_and(|member| members.remove(&member)) {
+            *urgency = Urgency::Required;
+        }
     }
 }
 
