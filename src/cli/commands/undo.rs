@@ -121,7 +121,7 @@ async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<Foun
     }
 
     let reader = choice.clone().open(ui, Access::Read)?.admin(ui).await?;
-    let now = Identity::read_all(&reader).await?;
+    let now = read_identity(&reader, journal, named.as_ref()).await?;
 
     let recorded = match named {
         Some(recorded) => recorded,
@@ -168,6 +168,20 @@ async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<Foun
         choice,
         reader,
     })
+}
+
+/// Reads all topics only if the newest change was made elsewhere, because any older one may then be meant.
+async fn read_identity(admin: &Admin, journal: &Journal, named: Option<&Recorded>) -> CliResult<Identity> {
+    if let Some(named) = named {
+        return Ok(named.read_identity(admin).await?);
+    }
+
+    let newest = latest(journal, |_| true)?;
+    let now = newest.read_identity(admin).await?;
+    if newest.kinship(&now).is_elsewhere() {
+        return Ok(Identity::read_all(admin).await?);
+    }
+    Ok(now)
 }
 
 /// Connects as the change did, unless the command line names a cluster.

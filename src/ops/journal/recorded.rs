@@ -2,7 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kt_client::ApiError;
+use kt_client::admin::Admin;
 use kt_client::waits::list;
+use kt_formats::boxed;
 
 use super::{Entry, Journal};
 use crate::identity::{Identity, Kinship};
@@ -28,7 +31,19 @@ pub struct Comparison {
 }
 
 impl Recorded {
-    /// Whether the change was made to this cluster. `now` has all its topics.
+    /// Reads the present identity of the cluster, with the topics that this entry knows.
+    ///
+    /// # Errors
+    /// No broker responds.
+    #[boxed]
+    pub async fn read_identity(&self, admin: &Admin) -> Result<Identity, ApiError> {
+        let mut topics = stale::topics_of(&self.entry.edits);
+        topics.extend(self.identity.iter().flat_map(|seen| seen.topics.keys().cloned()));
+
+        Identity::read(admin, topics).await
+    }
+
+    /// Whether the change was made to this cluster. `now` has at least the topics of [`Self::read_identity`].
     pub fn kinship(&self, now: &Identity) -> Kinship {
         match &self.identity {
             Some(seen) => seen.kinship(now),
@@ -54,7 +69,7 @@ impl Recorded {
 }
 
 impl Journal {
-    /// Compares what an entry has seen with a cluster. `now` has all its topics.
+    /// Compares what an entry has seen with a cluster. `now` has at least the topics of [`Recorded::read_identity`].
     #[doc(hidden)]
     pub fn compare(&self, recorded: &Recorded, now: &Identity) -> Comparison {
         let is_restored = |edit: &&Edit| edit.loss().is_none();

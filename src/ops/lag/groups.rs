@@ -13,8 +13,8 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed, join_all};
 
 use super::report::{NOT_COMMITTED, SHARE};
+use super::sight::hidden_topics;
 use super::survey::why;
-use super::unlisted::UnlistedTopics;
 use super::{Cause, Findings, Group, Member, PartitionLag, Policy, Report};
 
 /// The names of groups, each with its type if a broker has listed that.
@@ -327,11 +327,40 @@ pub(super) fn add_unclaimed_rows(report: &mut Report, policy: &Policy) {
     report.groups = groups;
 }
 
-/// Adds those of these groups that exist, with a row for each partition that they have an offset in or are assigned.
-pub(super) async fn add(admin: &Admin, groups: GroupTypes, policy: &Policy, report: &mut Report) -> UnlistedTopics {
+/// What the coordinators have said about some groups.
+pub(super) struct Fetched {
+    names: Vec<String>,
+    offsets: HashMap<String, Result<Positions, ApiError>>,
+    described: HashMap<String, Described>,
+}
+
+impl Fetched {
+    fn subscribed(&self) -> impl Iterator<Item = &String> {
+        let groups = self.described.values().flatten().flatten();
+
+        groups.flat_map(|group| &group.findings.subscribed)
+    }
+
+    /// The topics that the groups subscribe to, are assigned, or have offsets in.
+    pub fn topics(&self) -> BTreeSet<String> {
+        let members = self
+            .described
+            .values()
+            .flatten()
+            .flatten()
+            .flat_map(|group| &group.members);
+        let assigned = members.flat_map(|member| &member.assignment);
+        let committed = self.offsets.values().flatten().flat_map(Positions::keys);
+
+        let of_partitions = assigned.chain(committed).map(|partition| partition.topic.to_string());
+        of_partitions.chain(self.subscribed().cloned()).collect()
+    }
+}
+
+pub(super) async fn fetch(admin: &Admin, groups: GroupTypes) -> Fetched {
     let names: Vec<String> = groups.keys().cloned().collect();
     let listed_as_share = of_type(&groups, GroupType::Share);
-    let (mut offsets, share_offsets, mut described) = tokio::join!(
+    let (mut offsets, share_offsets, described) = tokio::join!(
         committed(admin, &names),
         started(admin, &listed_as_share),
         describe(admin, &groups)
@@ -347,15 +376,28 @@ pub(super) async fn add(admin: &Admin, groups: GroupTypes, policy: &Policy, repo
     }
     offsets.extend(started(admin, &other_share_groups).await);
 
-    let unlisted = described
-        .values()
-        .flatten()
-        .flatten()
-        .flat_map(|group| &group.findings.subscribed)
-        .filter(|topic| report.topic(topic).is_none())
-        .cloned()
-        .collect();
+    Fetched {
+        names,
+        offsets,
+        described,
+    }
+}
 
+/// Adds those of the groups that exist, with a row for each partition that they have an offset in or are assigned.
+pub(super) async fn add(admin: &Admin, fetched: Fetched, policy: &Policy, report: &mut Report) {
+    // A topic that the brokers do not list is missing, or an ACL hides it. If they do not say which, it counts as hidden.
+    let unlisted = fetched.subscribed().filter(|topic| report.topic(topic).is_none());
+    let unlisted: BTreeSet<String> = unlisted.cloned().collect();
+    let hidden = hidden_topics(admin, &unlisted)
+        .await
+        .unwrap_or_else(|_| unlisted.clone());
+    let missing = &unlisted - &hidden;
+
+    let Fetched {
+        names,
+        mut offsets,
+        mut described,
+    } = fetched;
     let mut untold = Vec::new();
     let mut failure = None::<ApiError>;
     for name in names {
@@ -385,18 +427,17 @@ pub(super) async fn add(admin: &Admin, groups: GroupTypes, policy: &Policy, repo
             }
         };
 
-        add_rows(&mut group, positions, &unlisted, report);
+        group.findings.missing_topics = group.findings.subscribed.intersection(&missing).cloned().collect();
+        add_rows(&mut group, positions, &hidden, report);
         group.partitions.retain(|p| policy.has_topic(&p.partition.topic));
         report.groups.push(group);
     }
     if let Some(e) = failure {
         report.add_gap(format!("cannot describe {}: {}", list("group", &untold), why(&e)), &e);
     }
-
-    UnlistedTopics(unlisted)
 }
 
-fn add_rows(group: &mut Group, mut positions: Positions, unlisted: &BTreeSet<String>, report: &Report) {
+fn add_rows(group: &mut Group, mut positions: Positions, hidden: &BTreeSet<String>, report: &Report) {
     let mut owners = HashMap::new();
     for (n, member) in group.members.iter().enumerate() {
         for tp in &member.assignment {
@@ -410,7 +451,7 @@ fn add_rows(group: &mut Group, mut positions: Positions, unlisted: &BTreeSet<Str
             // The tasks of Kafka Streams span topics with different numbers of partitions.
             Some(_) if offset == NOT_COMMITTED && report.partition(&tp).is_none() => continue,
             Some(topic) => TopicPartition::new(topic.name.clone(), tp.partition),
-            None if unlisted.contains(&*tp.topic) => {
+            None if hidden.contains(&*tp.topic) => {
                 group.findings.causes.insert(tp.clone(), Cause::HiddenTopic);
                 tp
             }

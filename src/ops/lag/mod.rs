@@ -19,7 +19,6 @@ pub mod standalone;
 mod survey;
 mod tracker;
 mod trend;
-mod unlisted;
 mod verdict;
 
 pub use ages::record_ages;

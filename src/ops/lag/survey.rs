@@ -7,7 +7,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, ListGroupsOptions, NodeInfo, OffsetSpec};
 use kt_client::waits::{brief, obstacle};
 use kt_formats::wire::ErrorCode;
-use kt_formats::{TopicPartition, boxed, join_all};
+use kt_formats::{TopicPartition, boxed, join_all, topic_name};
 
 use super::{Partition, Policy, Report, Sight, Topic, groups};
 use crate::health::lookups_at_once;
@@ -18,7 +18,7 @@ const PARTITIONS_PER_REQUEST: usize = 2000;
 
 /// The brokers and topics, without offsets.
 pub async fn metadata(admin: &Admin) -> Result<Report, ApiError> {
-    Ok(with_identity(admin).await?.0)
+    Ok(with_topics(admin, None).await?.0)
 }
 
 /// The offsets of these topics, and the groups that read them, without their lags.
@@ -26,10 +26,7 @@ pub async fn metadata(admin: &Admin) -> Result<Report, ApiError> {
 pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report, ApiError> {
     let admin = &admin.with_timeout(admin.timeout().min(super::Options::default().limit));
 
-    // Old brokers create an internal topic that they are asked about by name.
-    let has_internal = topics.iter().any(|name| kt_formats::topic_name::is_internal(name));
-    let (mut report, _) = with_topics(admin, (!has_internal).then_some(&topics)).await?;
-    report.topics.retain(|topic| !topic.partitions.is_empty());
+    let (mut report, _) = with_topics(admin, Some(&topics)).await?;
 
     report.sight = Sight::of(admin).await?;
     let chosen = report.topics.iter().filter(|topic| topics.contains(&*topic.name));
@@ -40,25 +37,28 @@ pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report
     };
     let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
     let (readers, _) = groups::readers(listed, &mut report);
-    let mut unlisted = groups::add(admin, readers, &policy, &mut report).await;
-    unlisted.0.retain(|topic| policy.has_topic(topic));
-    unlisted.find_missing(admin).await.apply_to(&mut report);
+    let fetched = groups::fetch(admin, readers).await;
+    groups::add(admin, fetched, &policy, &mut report).await;
 
     add_offsets(admin, Some(&wanted), &mut report).await;
     Ok(report)
 }
 
-pub async fn with_identity(admin: &Admin) -> Result<(Report, Identity), ApiError> {
-    with_topics(admin, None).await
-}
-
-/// `None` stands for all topics.
+/// The brokers, and those of these topics that exist. `None` stands for all topics.
 pub(super) async fn with_topics(
     admin: &Admin,
     names: Option<&BTreeSet<String>>,
 ) -> Result<(Report, Identity), ApiError> {
-    let answer = identity::metadata(admin, names).await?;
+    // Brokers without topic ids create an internal topic that they are asked about by name.
+    let has_internal = names.into_iter().flatten().any(|name| topic_name::is_internal(name));
+    let must_list_all = has_internal && admin.lacks_topic_ids().await;
+    let names = names.filter(|_| !must_list_all);
+
+    let mut answer = identity::metadata(admin, names).await?;
     admin.update_cache(&answer);
+    if names.is_some() {
+        answer.topics.retain(|topic| !topic.partitions.is_empty());
+    }
 
     let identity = Identity::of(&answer);
     let brokers = answer.brokers.iter().map(|broker| NodeInfo {

@@ -14,7 +14,6 @@ use super::replicas::{Assignment, Reassign};
 use super::topics::{Definition, DeleteTopic};
 use super::ways::{Ways, value};
 use super::{Edit, Plan, Plans, State, Thing, managed_configs, throttles};
-use crate::identity::Identity;
 use crate::journal::{Journal, Recorded};
 
 #[derive(Debug, Default)]
@@ -42,7 +41,7 @@ impl Undo {
     pub async fn of(admin: &Admin, journal: &Journal, recorded: &Recorded) -> Result<(Self, Vec<String>), ApiError> {
         let mut undo = Self::plan(admin, recorded.entry.edits.clone()).await;
         // After the plans have looked, which notice by themselves what changes from then on.
-        let comparison = journal.compare(recorded, &Identity::read_all(admin).await?);
+        let comparison = journal.compare(recorded, &recorded.read_identity(admin).await?);
         undo.conflicts.splice(0..0, comparison.conflicts);
         Ok((undo, comparison.unchecked))
     }

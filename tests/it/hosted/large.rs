@@ -9,8 +9,8 @@ use crate::support::user::User;
 
 #[test]
 fn one_topic_or_group_does_not_read_the_others() {
-    let (user, _broker) = User::with_broker("--topic t:1");
-    user.succeed("echo x | kt produce t && kt groups reset g --topic t --to-latest --execute");
+    let (user, _broker) = User::with_broker("--topic t:1 --topic a.b:1");
+    user.succeed("echo x | kt produce t && kt groups reset g h i --topic t --to-latest --execute");
 
     // Their names alone take 48 KB.
     user.succeed("kt topics create $(seq -f %0240g 200) -p 1");
@@ -19,8 +19,12 @@ fn one_topic_or_group_does_not_read_the_others() {
         "kt topics describe t",
         "kt configs describe t",
         "kt configs alter t max.message.bytes=2000000",
+        "kt undo --yes",
+        "kt topics describe a.b",
+        "kt lag g",
         "kt groups describe g",
         "kt groups reset g --to-earliest --execute",
+        "kt groups delete h i --yes",
     ] {
         let network = Network::to(&user.servers);
         user.succeed(&format!("{line} --map {}", network.map));

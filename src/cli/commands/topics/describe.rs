@@ -72,7 +72,7 @@ impl Verb for Args {
 
         Ok(Request::Describe(DescribeTopics {
             selection: Selection {
-                topics: self.topics.to_read()?,
+                topics: self.topics.to_describe()?,
                 excludes_internal: self.exclude_internal,
                 allows_missing: self.if_exists,
             },

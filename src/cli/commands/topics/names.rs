@@ -41,6 +41,13 @@ impl TopicNames {
         })
     }
 
+    pub fn to_describe(&self) -> CliResult<Topics> {
+        match &self.terms()?[..] {
+            [Term::Name(name)] if self.topic.is_empty() => Ok(Topics::Name(name.clone())),
+            _ => self.to_read(),
+        }
+    }
+
     /// With `--if-exists`, a config would pass for a missing topic, and the others would be deleted.
     pub fn refuse_configs(&self) -> CliResult {
         match self.words.iter().find(|word| is_config(word)) {

@@ -43,6 +43,11 @@ pub(super) async fn check_names(service: &Service, names: &[String]) -> CliResul
         return Ok(());
     }
 
+    let states = kt_ops::groups::state_of_each(&service.admin, service.kind, names).await;
+    if states.iter().all(|(_, state)| is_alive(state)) {
+        return Ok(());
+    }
+
     let listed = service.admin.list_groups(&ListGroupsOptions::default()).await?.groups;
     service.admin.observer().take_gaps();
 
@@ -54,20 +59,44 @@ pub(super) async fn check_names(service: &Service, names: &[String]) -> CliResul
         .map(|group| &group.group_id)
         .collect();
 
-    // A group is also missing from the list if an ACL hides it or its coordinator is down. Describing it tells which.
-    for name in names.iter().filter(|name| !known.contains(name)) {
-        let states = kt_ops::groups::states(&service.admin, service.kind, std::slice::from_ref(name)).await;
-        let states = states.map_err(|e| e.about(format!("no group was deleted: cannot describe group '{name}'")))?;
+    // A group is also missing from the list if an ACL hides it or its coordinator is down. Its description tells which.
+    let mut others = states.into_iter();
+    match others.find(|(name, state)| !is_alive(state) && !known.contains(name)) {
+        None => Ok(()),
+        Some((name, Err(e))) if e.code != ErrorCode::GROUP_ID_NOT_FOUND => {
+            let context = format!("no group was deleted: cannot describe group '{name}'");
+            Err(e.about(context).into())
+        }
+        Some((name, _)) => Err(CliError::failed(format!(
+            "{} group '{name}' does not exist, so no group was deleted",
+            service.kind.name()
+        ))),
+    }
+}
 
-        if let [(_, None | Some(GroupState::Dead))] = states[..] {
-            let kind = service.kind.name();
-            return Err(CliError::failed(format!(
-                "{kind} group '{name}' does not exist, so no group was deleted"
-            )));
+fn is_alive(state: &Result<GroupState, ApiError>) -> bool {
+    state.as_ref().is_ok_and(|state| *state != GroupState::Dead)
+}
+
+/// The groups with their states, for [`check`]. Kafka's script lists all groups, which needs every broker. kt asks only
+/// the coordinators of named groups, unless one of them cannot be described.
+pub(super) async fn listings(service: &Service, request: &DeleteGroups) -> CliResult<Vec<GroupListing>> {
+    let names = request.groups.names();
+    if request.checks_first && !names.is_empty() {
+        let states = kt_ops::groups::state_of_each(&service.admin, service.kind, &names).await;
+
+        if states.iter().all(|(_, state)| is_alive(state)) {
+            let listings = states.into_iter().map(|(group_id, state)| GroupListing {
+                group_id,
+                group_type: None,
+                protocol: String::new(),
+                state: state.ok(),
+            });
+            return Ok(listings.collect());
         }
     }
 
-    Ok(())
+    service.all_groups(&request.groups).await
 }
 
 pub async fn delete(service: &Service, groups: Vec<String>) -> Deleted {

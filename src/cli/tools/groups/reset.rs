@@ -146,19 +146,29 @@ impl Resetter {
         Ok(())
     }
 
-    /// Commits the offsets if the request says so, after saving the old ones in the undo file.
-    pub async fn finish(&self, ui: &mut Ui, new: &mut NewOffsets, undo: Option<&mut UndoFile>) -> CliResult {
+    /// Reads the old offsets, and saves them in the undo file. Returns whether the new ones are to be committed.
+    async fn prepare_commits(
+        &self,
+        ui: &mut Ui,
+        all: &mut [&mut NewOffsets],
+        undo: Option<&mut UndoFile>,
+    ) -> CliResult<bool> {
         if undo.is_some() || self.needs_old_offsets(ui) {
-            new.old = self.service.committed(&new.group).await?;
-        }
-        if !self.request.executes {
-            return Ok(());
+            let old = join_all(all.iter().map(|new| self.service.committed(&new.group))).await;
+            for (new, old) in all.iter_mut().zip(old) {
+                new.old = old?;
+            }
         }
 
-        if let Some(undo) = undo.filter(|_| !ui.is_rehearsing()) {
-            undo.save(ui, new)?;
+        if let Some(undo) = undo.filter(|_| self.request.executes && !ui.is_rehearsing()) {
+            all.iter().try_for_each(|new| undo.save(ui, new))?;
         }
-        if new.offsets.is_empty() {
+        Ok(self.request.executes)
+    }
+
+    /// Commits the offsets of one group if the request says so. As in Kafka's script, a failure ends the command.
+    pub async fn finish(&self, ui: &mut Ui, new: &mut NewOffsets, undo: Option<&mut UndoFile>) -> CliResult {
+        if !self.prepare_commits(ui, &mut [&mut *new], undo).await? || new.offsets.is_empty() {
             return Ok(());
         }
 
@@ -186,18 +196,8 @@ impl Resetter {
         all: &mut [&mut NewOffsets],
         undo: Option<&mut UndoFile>,
     ) -> CliResult {
-        if undo.is_some() || self.needs_old_offsets(ui) {
-            let old = join_all(all.iter().map(|new| self.service.committed(&new.group))).await;
-            for (new, old) in all.iter_mut().zip(old) {
-                new.old = old?;
-            }
-        }
-        if !self.request.executes {
+        if !self.prepare_commits(ui, all, undo).await? {
             return Ok(());
-        }
-
-        if let Some(undo) = undo.filter(|_| !ui.is_rehearsing()) {
-            all.iter().try_for_each(|new| undo.save(ui, new))?;
         }
 
         let changed: Vec<_> = all.iter_mut().filter(|new| !new.offsets.is_empty()).collect();

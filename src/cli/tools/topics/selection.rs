@@ -23,6 +23,8 @@ pub(crate) enum Topics {
     KafkaPattern(String),
     /// One argument of `kt topics describe`. It matches like Kafka's, and a term without a match gets a warning.
     Lenient(Vec<Term>),
+    /// One plain name, given as a word. If no topic has it, it is `Lenient`.
+    Name(String),
     /// Each of these must select a topic, and a name selects only that topic.
     Terms(Vec<Term>),
     /// Like `Terms`, but only one of them has to select a topic.
@@ -94,7 +96,7 @@ impl Selection {
 
         match &self.topics {
             Topics::All => Ok(all),
-            Topics::KafkaPattern(pattern) => matches(pattern, &all),
+            Topics::KafkaPattern(pattern) | Topics::Name(pattern) => matches(pattern, &all),
             Topics::Lenient(terms) | Topics::Terms(terms) | Topics::Alternatives(terms) => {
                 let patterns: Vec<_> = terms.iter().map(Term::text).collect();
                 matches(&patterns.join("|"), &all)
@@ -107,6 +109,7 @@ impl Selection {
         let pattern = match &self.topics {
             Topics::Terms(terms) | Topics::Alternatives(terms) => return self.resolve(ui, admin, terms).await,
             Topics::Lenient(terms) => return self.resolve_leniently(ui, admin, terms).await,
+            Topics::Name(name) => return self.resolve_leniently(ui, admin, &[Term::Name(name.clone())]).await,
             Topics::KafkaPattern(pattern) => pattern.as_str(),
             Topics::All => "",
         };
@@ -142,26 +145,31 @@ impl Selection {
         Ok(())
     }
 
-    /// `None` if other topics could match. As in Kafka, a dot matches any character.
+    /// The names to ask for. `None` if other topics could match: as in Kafka, a dot in `--topic` matches any character.
     pub fn literal_names(&self) -> Option<Vec<&str>> {
         let texts = match &self.topics {
             Topics::All => return None,
-            Topics::KafkaPattern(pattern) => vec![pattern.as_str()],
+            Topics::KafkaPattern(text) | Topics::Name(text) => vec![text.as_str()],
             Topics::Lenient(terms) | Topics::Terms(terms) | Topics::Alternatives(terms) => {
                 terms.iter().map(Term::text).collect()
             }
         };
 
+        let may_have_dots = matches!(self.topics, Topics::Name(_));
         let are_literal = texts
             .iter()
-            .all(|text| topic_name::is_legal(text) && !text.contains('.'));
+            .all(|text| topic_name::is_legal(text) && (may_have_dots || !text.contains('.')));
         (are_literal && !texts.is_empty() && !self.excludes_internal).then_some(texts)
     }
 
     /// The topics among which to select.
     async fn visible(&self, admin: &Admin) -> CliResult<Vec<String>> {
         if let Some(names) = self.literal_names() {
-            return Ok(admin.existing_topics(&names).await?);
+            let existing = admin.existing_topics(&names).await?;
+            let may_match_others = existing.is_empty() && names.iter().any(|name| name.contains('.'));
+            if !may_match_others {
+                return Ok(existing);
+            }
         }
 
         let topics = admin.list_topics(!self.excludes_internal).await?;

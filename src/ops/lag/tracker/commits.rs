@@ -24,6 +24,10 @@ impl Known {
         let Some(topic) = report.topic(&logged.topic) else {
             let tp = TopicPartition::new(logged.topic.as_str(), logged.partition);
             match logged.happening {
+                Happening::Abort => self.aborted.insert(tp.clone()),
+                _ => self.aborted.remove(&tp),
+            };
+            match logged.happening {
                 Happening::Deletion => self.unlisted.remove(&tp),
                 _ => self.unlisted.insert(tp),
             };
@@ -147,10 +151,15 @@ impl Tracker {
         let unlisted = self.groups.values().flat_map(|known| &known.unlisted);
         let unlisted: BTreeSet<String> = unlisted.map(|tp| tp.topic.to_string()).collect();
         let hidden = hidden_topics(&self.admin, &unlisted).await.unwrap_or(unlisted);
+        let aborted_in = self.other_topics_with_aborts(report).await;
+
         for group in groups.iter_mut().filter(|group| group.state.is_some()) {
             let known = self.groups.entry(group.name.clone()).or_default();
             known.unlisted.retain(|tp| hidden.contains(&*tp.topic));
-            known.aborted.retain(|tp| report.partition(tp).is_some());
+            known
+                .aborted
+                .retain(|tp| report.partition(tp).or(aborted_in.partition(tp)).is_some());
+
             let aborted = known.aborted.iter().map(|tp| (tp, Cause::OnlyAborted));
             let all = aborted.chain(known.unlisted.iter().map(|tp| (tp, Cause::HiddenTopic)));
             for (tp, cause) in all.filter(|(tp, _)| self.policy.has_topic(&tp.topic)) {
@@ -164,6 +173,19 @@ impl Tracker {
                 group.findings.causes.insert(tp.clone(), cause);
             }
         }
+    }
+
+    /// A report of named groups lacks a topic in which they have neither a member nor an offset, although it exists.
+    async fn other_topics_with_aborts(&self, report: &Report) -> Report {
+        let aborted = self.groups.values().flat_map(|known| &known.aborted);
+        let unreported = aborted.filter(|tp| report.topic(&tp.topic).is_none());
+        let names: BTreeSet<String> = unreported.map(|tp| tp.topic.to_string()).collect();
+        if names.is_empty() {
+            return Report::default();
+        }
+
+        let found = survey::with_topics(&self.admin, Some(&names)).await;
+        found.map(|(report, _)| report).unwrap_or_default()
     }
 
     /// Adds what the log has not told, and returns whether that is all. Members are taken to commit even if they do not

@@ -8,16 +8,17 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use kt_client::admin::{Admin, GroupListings, ListGroupsOptions};
+use kt_client::admin::{Admin, ListGroupsOptions};
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
+use kt_formats::topic_name::TRANSACTION_STATE;
 use tokio::time::Instant;
 
 use self::verdicts::EarlierEnds;
 use super::commits::{CommitLog, TOPIC};
 use super::generations::Generations;
-use super::groups::GroupTypes;
+use super::groups::{Fetched, GroupTypes};
 use super::history::{Ends, Window};
 use super::{Cause, Group, Policy, Report, Rules, Sight, groups, survey};
 use crate::Names;
@@ -32,7 +33,7 @@ const LOOKUPS_AT_ONCE: usize = 10_000;
 
 pub struct Options {
     pub rules: Rules,
-    /// `None` for all.
+    /// `None` for all. With names, a report may have only the topics of these groups.
     pub groups: Option<BTreeSet<String>>,
     pub filter: Option<Names>,
     /// Whether to report the offsets of all topics, and to estimate ages between rounds instead of reading records.
@@ -70,7 +71,7 @@ struct Known {
     is_logged: bool,
     /// Where its last commit was aborted.
     aborted: BTreeSet<TopicPartition>,
-    /// Where it has commits in topics that the brokers do not list.
+    /// Where it has commits in topics that the report lacks.
     unlisted: BTreeSet<TopicPartition>,
     generations: Generations,
 }
@@ -163,25 +164,12 @@ impl Tracker {
     /// No broker answers. If only some do not, the report has gaps.
     #[boxed]
     pub async fn round(&mut self) -> Result<Report, ApiError> {
-        let listing = async {
-            match self.options.groups {
-                Some(_) => Ok(GroupListings::default()),
-                None => self.admin.list_groups(&ListGroupsOptions::default()).await,
-            }
-        };
-        let (metadata, sight, listing) = tokio::join!(survey::with_identity(&self.admin), self.sight(), listing);
-
-        let (mut report, identity) = metadata?;
-        let (names, is_complete) = match &self.options.groups {
-            Some(named) => (named.iter().map(|name| (name.clone(), None)).collect(), true),
-            None => groups::readers(listing?, &mut report),
+        let (mut report, fetched) = match &self.options.groups {
+            Some(named) => self.fetch_named_groups(named.clone()).await?,
+            None => self.fetch_all_groups().await?,
         };
 
-        report.sight = self.sight.insert(sight?).1;
-        self.forget_replaced(identity);
-        let names = self.wanted_groups(names, is_complete);
-
-        let unlisted = groups::add(&self.admin, names, &self.policy, &mut report).await;
+        groups::add(&self.admin, fetched, &self.policy, &mut report).await;
         groups::add_unclaimed_rows(&mut report, &self.policy);
 
         // The ends come after the commits, so that an offset is beyond its end only if something is wrong.
@@ -194,12 +182,8 @@ impl Tracker {
             HashSet::from_iter(rows.map(|p| p.partition.clone()).chain(of_log))
         });
         report.time_ms = chrono::Utc::now().timestamp_millis();
-        let ((), missing) = tokio::join!(
-            survey::add_offsets(&self.admin, wanted.as_ref(), &mut report),
-            unlisted.find_missing(&self.admin)
-        );
+        survey::add_offsets(&self.admin, wanted.as_ref(), &mut report).await;
 
-        missing.apply_to(&mut report);
         groups::recheck_overtaken(&self.admin, &mut report).await;
         self.remember(&report);
 
@@ -224,6 +208,40 @@ impl Tracker {
             may_move && group.partitions.iter().any(|p| p.lag > Some(allowed))
         });
         Ok(report)
+    }
+
+    async fn fetch_all_groups(&mut self) -> Result<(Report, Fetched), ApiError> {
+        let options = ListGroupsOptions::default();
+        let (metadata, sight, listing) = tokio::join!(
+            survey::with_topics(&self.admin, None),
+            self.sight(),
+            self.admin.list_groups(&options)
+        );
+
+        let (mut report, identity) = metadata?;
+        let (names, is_complete) = groups::readers(listing?, &mut report);
+        report.sight = self.sight.insert(sight?).1;
+        self.forget_replaced(identity);
+
+        let fetched = groups::fetch(&self.admin, self.wanted_groups(names, is_complete)).await;
+        Ok((report, fetched))
+    }
+
+    /// Reads only the topics of these groups, and Kafka's own. A monitor reports the offsets of all topics.
+    async fn fetch_named_groups(&mut self, names: BTreeSet<String>) -> Result<(Report, Fetched), ApiError> {
+        let names = names.into_iter().map(|name| (name, None)).collect();
+        let names = self.wanted_groups(names, true);
+        let (sight, fetched) = tokio::join!(self.sight(), groups::fetch(&self.admin, names));
+        let sight = sight?;
+
+        let mut topics = fetched.topics();
+        topics.extend([TOPIC, TRANSACTION_STATE].map(str::to_owned));
+        let topics = (!self.options.is_monitor).then_some(&topics);
+
+        let (mut report, identity) = survey::with_topics(&self.admin, topics).await?;
+        report.sight = self.sight.insert(sight).1;
+        self.forget_replaced(identity);
+        Ok((report, fetched))
     }
 
     /// Reads what has happened before this round. Takes the groups out of the report.

@@ -143,7 +143,11 @@ async fn named_partitions(ui: &Ui, resetter: &Resetter) -> CliResult<Option<Vec<
 
     match &request.topics {
         Topics::All => Ok(None),
-        Topics::Named(topics) => partitions_to_reset(ui, &service.admin, topics).await.map(Some),
+        Topics::Named(topics) => {
+            let partitions = partitions_to_reset(ui, &service.admin, topics).await?;
+            check_partitions(&service.admin, &partitions).await?;
+            Ok(Some(partitions))
+        }
         Topics::Unspecified if request.scenario.names_partitions() => Ok(Some(Vec::new())),
         Topics::Unspecified => Err(CliError::usage_with_help(
             "One of the reset scopes should be defined: --all-topics, --topic.",
@@ -155,9 +159,12 @@ async fn scope_of<'a>(resetter: &Resetter, group: &'a str, named: Option<&[Topic
     let service = &resetter.service;
     let partitions = match named {
         Some(named) => named.to_vec(),
-        None => hash_map_order(service.committed(group).await?.into_keys().collect(), |tp| tp),
+        None => {
+            let committed = hash_map_order(service.committed(group).await?.into_keys().collect(), |tp| tp);
+            check_partitions(&service.admin, &committed).await?;
+            committed
+        }
     };
-    check_partitions(&service.admin, &partitions).await?;
 
     Ok(Scope {
         group,

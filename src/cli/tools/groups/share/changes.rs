@@ -40,7 +40,7 @@ pub(crate) async fn delete_groups(ui: &mut Ui, service: &Service, request: &Dele
         service.wait_until_inactive(ui, &groups, request.wait_inactive).await?;
     }
 
-    let known = service.all_groups(&request.groups).await?;
+    let known = delete_groups::listings(service, request).await?;
     let wanted = match &request.groups {
         Groups::All => known.iter().map(|g| g.group_id.clone()).collect(),
         named => named.names(),

@@ -35,7 +35,7 @@ struct Deleted {
 pub(crate) async fn groups(ui: &mut Ui, service: &Service, request: &DeleteGroups) -> CliResult {
     let groups = service.groups(&request.groups).await?;
     service.wait_until_inactive(ui, &groups, request.wait_inactive).await?;
-    let listed = service.all_groups(&request.groups).await?;
+    let listed = delete_groups::listings(service, request).await?;
     let (ready, refused) = delete_groups::check(Kind::Streams, groups, &listed);
 
     let mut internal = HashMap::new();
