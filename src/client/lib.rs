@@ -14,12 +14,12 @@
 //! - [`props`]: Java's `.properties` format; [`config`]: typed keys of Kafka's AdminClientConfig, with its error texts
 //! - [`error`]: [`ApiError`], modelled on the errors of Kafka's Java clients: code, exception class, message, cause
 //! - [`admin`]: the methods of Kafka's `Admin`, one file per noun
-//! - `consumer`: the one follower, on [`fetch`]; [`share`]: the consumer of share groups
+//! - `consumer`: the one consumer, on [`fetch`]; [`share`]: the consumer of share groups
 //! - `producer`: the one producer
 //! - `net`: sockets ([`conn`]), the connection pool and metadata cache, routing and deadlines ([`router`]), the back-off,
 //!   and whether the cluster answers ([`reach`], [`probe`])
 //! - [`too_old`]: the Kafka release that a refused request needs
-//! - [`waits`]: which broker or partition a call waits for; [`needs`]: the same for producers and consumers
+//! - `diagnostics`: which broker or partition a call waits for, and what a listing lacks
 //! - [`security`], [`oauth`]: authentication and encryption
 //! - `librdkafka` (feature `librdkafka`): group membership, and the producers of Kafka's scripts
 //!
@@ -40,23 +40,20 @@ pub mod config_def;
 pub mod config_providers;
 #[doc(hidden)]
 pub mod consumer;
+#[doc(hidden)]
+pub mod diagnostics;
 pub mod error;
-pub mod gaps;
 pub mod java_class;
 #[cfg(feature = "librdkafka")]
 pub mod librdkafka;
-pub mod needs;
 #[doc(hidden)]
 pub mod net;
 pub mod oauth;
 pub mod offset_reset;
 #[doc(hidden)]
 pub mod producer;
-#[doc(hidden)]
-pub mod prompts;
 pub mod props;
-#[doc(hidden)]
-pub mod request_log;
+mod released;
 pub mod rest;
 pub mod samples;
 pub mod security;
@@ -67,16 +64,20 @@ mod testing;
 mod testing_http;
 #[doc(hidden)]
 pub mod tie;
-pub mod too_old;
 pub mod topic_name;
-pub mod waits;
 
 pub use config::{Bootstrap, ClientConfig, ConnectConfig};
 #[doc(inline)]
 pub use consumer::fetch;
+#[doc(inline)]
+pub use diagnostics::too_old;
+#[doc(hidden)]
+pub use diagnostics::{prompts, request_log, wording};
 pub use error::{AdminError, ApiError};
 #[cfg(feature = "librdkafka")]
 #[doc(inline)]
 pub use librdkafka::{acked, backlog, bulk, consume, produce, record_size};
 #[doc(inline)]
 pub use net::{conn, probe, reach, router, view};
+#[doc(hidden)]
+pub use released::{gaps, needs, waits};

@@ -147,7 +147,7 @@ pub fn reason(e: &ApiError) -> String {
     };
 
     match e.code {
-        ErrorCode::REQUEST_TIMED_OUT => kt_client::waits::obstacle(e),
+        ErrorCode::REQUEST_TIMED_OUT => kt_client::wording::obstacle(e),
         _ if e.is_authorization() => format!("The console's Kafka principal lacks the permission for this. {text}"),
         _ => text.to_owned(),
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kt_client::admin::Admin;
-use kt_client::consumer::{self, Assignment, Event, Follower, KnownTopic, Scope, Settings, TopicChange};
+use kt_client::consumer::{self, Assignment, Consumer, Event, KnownTopic, Scope, Settings, TopicChange};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
@@ -99,7 +99,7 @@ pub(crate) enum Change {
 
 #[derive(Debug)]
 pub(crate) enum Stream {
-    Cluster(Box<Follower>),
+    Cluster(Box<Consumer>),
     Backup(backup::Reader),
 }
 
@@ -135,11 +135,11 @@ impl Cluster {
             Settings::new(&self.consumer(isolation)),
             spans.into_iter().map(assignment).collect(),
         );
-        let follower = match scope {
-            Some(scope) => Follower::assigned(settings, assignments, scope, &known)?,
-            None => Follower::of_range(settings, assignments, &known, Patience::default().silent)?,
+        let consumer = match scope {
+            Some(scope) => Consumer::assigned(settings, assignments, scope, &known)?,
+            None => Consumer::of_range(settings, assignments, &known, Patience::default().silent)?,
         };
-        Ok(Stream::Cluster(Box::new(follower)))
+        Ok(Stream::Cluster(Box::new(consumer)))
     }
 }
 
@@ -365,7 +365,7 @@ impl Stream {
     pub async fn next(&mut self) -> Result<Step> {
         match self {
             Self::Backup(reader) => reader.next().await,
-            Self::Cluster(follower) => Ok(match follower.next().await? {
+            Self::Cluster(consumer) => Ok(match consumer.next().await? {
                 Event::Records(chunk) => Step::Load(Load::of(&chunk)?),
                 Event::Gap(gap) => Step::Missing(gap),
                 Event::NewPartition(change) | Event::NewTopic(change) => Step::Changed(Change::Grown(change)),

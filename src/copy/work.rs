@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
-use kt_client::waits;
+use kt_client::wording;
 
 use crate::account::{Account, Ids};
 use crate::error::{Error, Result, refused};
@@ -138,7 +138,7 @@ impl Job {
             }
         }
         if !untraced.is_empty() {
-            let partitions = waits::list("partition", &untraced);
+            let partitions = wording::list("partition", &untraced);
             tell(&format!(
                 "warning: the source has changed leaders and deleted records, so a truncation before its start would go unnoticed in {partitions}"
             ));
@@ -147,7 +147,7 @@ impl Job {
             tell(&format!(
                 "warning: the source has no topic ids, and no record that is known from the last run, so a topic that was created \
                  again would go unnoticed in {}",
-                waits::list("partition", &doubtful)
+                wording::list("partition", &doubtful)
             ));
         }
         Ok(())
@@ -288,7 +288,10 @@ impl Task {
             }
         }
         if !lost.is_empty() {
-            tell(&format!("warning: earlier runs could not copy {}", waits::brief(&lost)));
+            tell(&format!(
+                "warning: earlier runs could not copy {}",
+                wording::brief(&lost)
+            ));
         }
         let doubtful = self
             .work
@@ -299,7 +302,7 @@ impl Task {
         if !doubtful.is_empty() {
             tell(&format!(
                 "warning: an earlier run may have missed tombstones of {}",
-                waits::list("partition", &doubtful)
+                wording::list("partition", &doubtful)
             ));
         }
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
 use kt_client::props::Properties;
-use kt_client::{ApiError, Bootstrap, waits};
+use kt_client::{ApiError, Bootstrap, wording};
 use kt_ops::broker_load::{self, BrokerLoad};
 use kt_ops::findings::{self, Finding, Ignored, Snapshot};
 use kt_ops::lag::{self, Policy, Report, Rules, Sight, Tracker};
@@ -163,7 +163,7 @@ impl Watched {
 
     fn away(&self, e: &ApiError, alerts: &mut Alerts) {
         let why = if e.is_retriable() {
-            waits::obstacle(e)
+            wording::obstacle(e)
         } else {
             e.chain().last().unwrap_or(e).text().to_owned()
         };

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use kt_client::admin::{Admin, DescribeClusterOptions, NodeInfo, QuorumInfo};
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_formats::boxed;
 
 /// How long a healthy node needs at most to answer these questions.
@@ -82,7 +82,7 @@ pub async fn silent_brokers(admin: &Admin, brokers: &[NodeInfo]) -> Vec<(NodeInf
                 .await
                 .err()
                 .filter(|e| !e.is_refusal())?;
-            Some((node, waits::obstacle(&error)))
+            Some((node, wording::obstacle(&error)))
         }
     };
     join_all(brokers.iter().map(ask)).await.into_iter().flatten().collect()

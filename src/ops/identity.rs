@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, format_topic_id};
 use kt_client::router::{Target, Verdict};
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::boxed;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::{MetadataRequest, MetadataResponse, TopicName};

@@ -11,13 +11,13 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use kt_client::config::Address;
-use kt_client::needs;
+use kt_client::diagnostics::dependencies;
+use kt_client::diagnostics::pending_calls::Awaited;
 use kt_client::net::route::{self, Route};
 use kt_client::probe::{Finding, Refusal, Servers};
 use kt_client::reach::{Observer, Report};
 use kt_client::security::SecurityProtocol;
 use kt_client::view::View;
-use kt_client::waits::Awaited;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::sync::mpsc::UnboundedReceiver;
@@ -104,7 +104,7 @@ impl Watch {
             }
         };
         let checks = async {
-            needs::keep_checking(&observer, &servers).await;
+            dependencies::keep_checking(&observer, &servers).await;
             std::future::pending().await
         };
         tokio::select! {

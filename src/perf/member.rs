@@ -5,8 +5,8 @@ use std::ops::{ControlFlow, Range};
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
-use kt_client::consume::{self, Consumer};
-use kt_client::consumer::{Chunk, Event, Follower, GroupSettings, Policy, Settings, Start, Topics};
+use kt_client::consume;
+use kt_client::consumer::{Chunk, Consumer, Event, GroupSettings, Policy, Settings, Start, Topics};
 use kt_client::fetch::FetchStatistics;
 use kt_client::props::Properties;
 use kt_client::{ApiError, librdkafka};
@@ -124,8 +124,11 @@ pub(crate) trait Listener: Send {
 
 #[derive(Debug)]
 pub(crate) enum Member {
-    Native(Box<Follower>),
-    Librdkafka { consumer: Box<Consumer>, seen: SeenEvents },
+    Native(Box<Consumer>),
+    Librdkafka {
+        consumer: Box<consume::Consumer>,
+        seen: SeenEvents,
+    },
 }
 
 #[derive(Debug, Default)]
@@ -161,13 +164,13 @@ impl Member {
 
     fn join_natively(settings: Settings, topics: &[String]) -> Result<Self, ApiError> {
         let topics: Vec<_> = topics.iter().cloned().map(Topics::Named).collect();
-        let follower = Follower::in_group(settings.with_policy(Policy::AsKafka), &topics, GroupSettings::default())?;
+        let consumer = Consumer::in_group(settings.with_policy(Policy::AsKafka), &topics, GroupSettings::default())?;
 
-        Ok(Self::Native(Box::new(follower)))
+        Ok(Self::Native(Box::new(consumer)))
     }
 
     fn join_with_librdkafka(props: &Properties, topics: &[String]) -> Result<Self, ApiError> {
-        let consumer = Consumer::with_own_defaults(props)?;
+        let consumer = consume::Consumer::with_own_defaults(props)?;
         consumer.subscribe(&Vec::from_iter(topics.iter().map(String::as_str)))?;
 
         Ok(Self::Librdkafka {
@@ -179,15 +182,15 @@ impl Member {
     /// Waits for the next records or other event, and tells the listener. Cancel safe.
     pub async fn poll(&mut self, listener: &mut impl Listener) -> Result {
         match self {
-            Self::Native(follower) => poll_follower(follower, listener).await,
-            Self::Librdkafka { consumer, seen } => poll_consumer(consumer, seen, listener).await,
+            Self::Native(consumer) => poll_native(consumer, listener).await,
+            Self::Librdkafka { consumer, seen } => poll_librdkafka(consumer, seen, listener).await,
         }
     }
 
     /// While it is paused, it fetches nothing. Otherwise a part of a backlog would already be in its buffer.
     pub fn set_paused(&mut self, is_paused: bool) -> Result {
         match self {
-            Self::Native(follower) if is_paused => follower.pause(),
+            Self::Native(consumer) if is_paused => consumer.pause(),
             // The next poll starts it again.
             Self::Native(_) => {}
             Self::Librdkafka { consumer, .. } => consumer.set_paused(is_paused)?,
@@ -198,12 +201,12 @@ impl Member {
     /// Commits and leaves the group. Returns the statistics of the native client.
     pub async fn close(self) -> Option<FetchStatistics> {
         let statistics = match &self {
-            Self::Native(follower) => Some(follower.statistics()),
+            Self::Native(consumer) => Some(consumer.statistics()),
             Self::Librdkafka { .. } => None,
         };
 
         let closing = tokio::task::spawn_blocking(move || match self {
-            Self::Native(follower) => drop(follower.close()),
+            Self::Native(consumer) => drop(consumer.close()),
             Self::Librdkafka { consumer, .. } => {
                 // rust-rdkafka polls while it closes a consumer. A message that it got then would be committed unread.
                 let _ = consumer.set_paused(true);
@@ -217,14 +220,14 @@ impl Member {
     }
 }
 
-async fn poll_follower(follower: &mut Follower, listener: &mut impl Listener) -> Result {
-    match follower.next().await.map_err(Error::Client)? {
+async fn poll_native(consumer: &mut Consumer, listener: &mut impl Listener) -> Result {
+    match consumer.next().await.map_err(Error::Client)? {
         Event::Records(_) if listener.wanted() == 0 => {}
         Event::Records(chunk) if chunk.is_empty() => listener.reached(chunk.partition(), chunk.offsets().end),
         Event::Records(chunk) => {
             let next = listener.records(&Slice::of(&chunk))?;
 
-            if let Some(turn) = follower.turn() {
+            if let Some(turn) = consumer.turn() {
                 turn.advance(&chunk, next);
             }
             listener.reached(chunk.partition(), next);
@@ -247,7 +250,7 @@ async fn poll_follower(follower: &mut Follower, listener: &mut impl Listener) ->
     Ok(())
 }
 
-async fn poll_consumer(consumer: &Consumer, seen: &mut SeenEvents, listener: &mut impl Listener) -> Result {
+async fn poll_librdkafka(consumer: &consume::Consumer, seen: &mut SeenEvents, listener: &mut impl Listener) -> Result {
     let mut next = Some(consumer.recv().await);
     if !std::mem::replace(&mut seen.has_any, true) {
         let at = consumer.first_assigned_at().unwrap_or_else(Instant::now);
@@ -293,7 +296,7 @@ async fn poll_consumer(consumer: &Consumer, seen: &mut SeenEvents, listener: &mu
 }
 
 /// A partition may end with transaction markers, which are no messages. librdkafka's position is past them.
-fn report_end(consumer: &Consumer, number: i32, ends_seen: usize, listener: &mut impl Listener) {
+fn report_end(consumer: &consume::Consumer, number: i32, ends_seen: usize, listener: &mut impl Listener) {
     let mut positions = consumer.positions();
     positions.retain(|(partition, _)| partition.partition == number);
     let have_all_ended = ends_seen >= positions.len();

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use kt_client::acked::{AckedProducer, Reports};
 use kt_client::admin::Admin;
-use kt_client::consumer::{Assignment, Event, Follower, Policy, Scope, Settings, Start};
+use kt_client::consumer::{Assignment, Consumer, Event, Policy, Scope, Settings, Start};
 use kt_client::produce::OutgoingRecord;
 use kt_client::producer::arrivals::end_offsets;
 use kt_client::props::Properties;
@@ -69,13 +69,13 @@ struct Received {
     headers: Vec<(String, Option<Vec<u8>>)>,
 }
 
-/// The producer, and the follower that reads its records back.
+/// The producer, and the consumer that reads its records back.
 #[derive(Debug)]
 pub struct Clients {
     host: Arc<dyn Host>,
     producer: AckedProducer,
     reports: Reports,
-    follower: Follower,
+    consumer: Consumer,
     /// The producer's properties.
     props: Properties,
 }
@@ -95,13 +95,13 @@ impl Clients {
         let mut settings = Settings::of(connect).with_policy(Policy::AsKafka);
         settings.fetch.min_bytes = 1;
         settings.fetch.max_wait_ms = 500;
-        let follower =
-            Follower::assigned(settings, starts, Scope::Assigned, &[]).map_err(|e| Error::failed(e.text()))?;
+        let consumer =
+            Consumer::assigned(settings, starts, Scope::Assigned, &[]).map_err(|e| Error::failed(e.text()))?;
         Ok(Self {
             host,
             producer,
             reports,
-            follower,
+            consumer,
             props,
         })
     }
@@ -144,7 +144,7 @@ impl Clients {
         let deadline = tokio::time::Instant::now() + Duration::from_millis(POLL_TIMEOUT_MS);
         let mut got = Vec::new();
         while got.is_empty() {
-            let Ok(next) = tokio::time::timeout_at(deadline, self.follower.next()).await else {
+            let Ok(next) = tokio::time::timeout_at(deadline, self.consumer.next()).await else {
                 break;
             };
             let chunk = match next.map_err(|e| Error::failed(e.text()))? {

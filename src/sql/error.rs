@@ -73,7 +73,7 @@ impl From<storage::Error> for Error {
     fn from(e: storage::Error) -> Self {
         match e {
             storage::Error::Kafka(e) if e.code == ErrorCode::REQUEST_TIMED_OUT => {
-                Self::Passing(kt_client::waits::obstacle(&e))
+                Self::Passing(kt_client::wording::obstacle(&e))
             }
             e if e.is_retriable() => Self::Passing(e.to_string()),
             e => Self::Other(e.to_string()),

@@ -163,7 +163,7 @@ impl Run {
             }
             Gap::Partitions { all, why } => Err(Error::Passing(format!(
                 "cannot read {}: {why}",
-                kt_client::waits::list("partition", all)
+                kt_client::wording::list("partition", all)
             ))),
             Gap::Offsets {
                 partition,

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use chrono::{DateTime, SecondsFormat};
-use kt_client::waits;
+use kt_client::wording;
 use kt_copy::backup::{Backup, Holding, Keys, Place};
 use kt_java::lang::now_ms;
 use serde_json::{Value, json};
@@ -320,7 +320,7 @@ async fn prune(ui: &mut Ui, which: Which, age: Duration, is_dry_run: bool, is_ag
     }
     ui.announce(|ui| sheet.print(ui))?;
     if !plan.spared.is_empty() {
-        let topics = waits::list("topic", &plan.spared);
+        let topics = wording::list("topic", &plan.spared);
         ui.print_err(&format!(
             "skipping {topics}, whose old records may be the current ones of their keys; --topic prunes them anyway"
         ))?;

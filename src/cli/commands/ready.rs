@@ -20,9 +20,10 @@ use crate::{CliError, CliResult, Ui};
 use kt_client::acked::AckedProducer;
 use kt_client::admin::{Admin, NewTopic, NodeInfo};
 use kt_client::consume::{Consumer, Event, Position};
+use kt_client::diagnostics::dependencies;
 use kt_client::probe::{Finding, Servers};
 use kt_client::produce::OutgoingRecord;
-use kt_client::{ApiError, ConnectConfig, needs, waits};
+use kt_client::{ApiError, ConnectConfig, wording};
 use kt_formats::TopicPartition;
 use kt_ops::health::{self, Quorum};
 
@@ -186,7 +187,7 @@ async fn working_brokers(
     };
     let silent = silent
         .iter()
-        .map(|(node, why)| format!("{}: {why}", waits::broker(node)));
+        .map(|(node, why)| format!("{}: {why}", wording::broker(node)));
     Err(std::iter::once(why).chain(silent).collect::<Vec<_>>().join("; "))
 }
 
@@ -236,7 +237,7 @@ async fn send_and_read(connect: &ConnectConfig, servers: &str, topic: &str) -> R
     props.set("linger.ms", "0");
     // librdkafka waits half a second before it asks for a producer id, and before it looks up the earliest offset.
     props.set("enable.idempotence", "false");
-    needs::add_writes(&props, topic);
+    dependencies::add_writes(&props, topic);
     let (producer, mut reports) = AckedProducer::new(&props)?;
     let record = OutgoingRecord {
         topic,

@@ -2,7 +2,7 @@
 
 use kt_client::admin::Admin;
 use kt_client::rest;
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_ops::connect;
 use kt_ops::identity::{Identity, Kinship};
 use kt_ops::journal::{Entry, Journal, Recorded, Status};

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use kt_client::consumer::{Chunk, Event, Follower, GroupSettings, Settings, Topics};
+use kt_client::consumer::{Chunk, Consumer, Event, GroupSettings, Settings, Topics};
 use serde_json::json;
 
 use super::verifiable_producer::config_file;
@@ -110,7 +110,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     // Kafka's consumer joins on its first poll. Without anything to consume, it is never polled.
     let joins = limit != Some(0) && legal_name(topic);
     let member =
-        joins.then(|| Follower::in_group(settings, &[Topics::Named(topic.to_owned())], GroupSettings::default()));
+        joins.then(|| Consumer::in_group(settings, &[Topics::Named(topic.to_owned())], GroupSettings::default()));
     let member = member.transpose().map_err(|e| construction_error("consumer", e))?;
     let mut consumer = VerifiableConsumer {
         member,
@@ -258,7 +258,7 @@ fn ends(polled: &[ConsumedRecord]) -> Vec<(TopicPartition, i64)> {
 }
 
 struct VerifiableConsumer {
-    member: Option<Follower>,
+    member: Option<Consumer>,
     assigned: Vec<TopicPartition>,
     /// Whether an assignment has been reported.
     joined: bool,
@@ -281,7 +281,7 @@ impl VerifiableConsumer {
             }
             // Java's poll returns everything fetched so far, up to `max.poll.records`.
             while self.buffered.len() < self.poll_records
-                && let Some(event) = self.member.as_mut().and_then(Follower::try_next)
+                && let Some(event) = self.member.as_mut().and_then(Consumer::try_next)
             {
                 self.take(ui, event?)?;
             }

@@ -1,6 +1,6 @@
 //! Changes as lines like those of a diff, or as rows. Dry runs, `kt apply`, `kt undo` and `kt log` print them.
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_ops::plan::losses::Loss;
 use kt_ops::plan::wording::action;
 pub use kt_ops::plan::wording::line;

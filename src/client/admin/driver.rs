@@ -14,8 +14,9 @@ use kt_formats::wire::protocol::VersionRange;
 
 use super::coordinators::CoordinatorType;
 use super::*;
+use crate::diagnostics::pending_calls::Wait;
 use crate::net::router::Attempts;
-use crate::waits::{self, Wait};
+use crate::wording;
 use kt_formats::TopicPartition;
 
 /// The outcome for one key in one round.
@@ -88,10 +89,10 @@ impl CallNames {
     fn awaited<K: std::fmt::Display>(self, keys: &[K]) -> String {
         match self.lookup.contains("FIND_COORDINATOR") {
             true if self.lookup.contains("Transaction") || self.lookup.contains("Producer") => {
-                format!("the coordinator of {}", waits::list("transaction", keys))
+                format!("the coordinator of {}", wording::list("transaction", keys))
             }
-            true => format!("the coordinator of {}", waits::list("group", keys)),
-            false => waits::list("partition", keys),
+            true => format!("the coordinator of {}", wording::list("group", keys)),
+            false => wording::list("partition", keys),
         }
     }
 }
@@ -106,7 +107,7 @@ struct Failed<K> {
 
 impl<K> Failed<K> {
     fn why(&self) -> String {
-        let why = waits::obstacle(&self.error);
+        let why = wording::obstacle(&self.error);
         self.node
             .map_or_else(|| why.clone(), |id| format!("broker {id}: {why}"))
     }

@@ -1,4 +1,4 @@
-//! A follower's thread. It fetches while the caller is busy, and keeps the catalog up to date even if the caller
+//! A consumer's thread. It fetches while the caller is busy, and keeps the catalog up to date even if the caller
 //! asks for nothing, as a paused connector does.
 
 use std::sync::{Arc, OnceLock};
@@ -25,7 +25,7 @@ const COMPARISON_INTERVAL: Duration = Duration::from_secs(5);
 /// That broker may be down, and must not hold up the regular lookups.
 const COMPARISON_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What the thread has for the follower, in the order in which it happened.
+/// What the thread has for the consumer, in the order in which it happened.
 #[derive(Debug)]
 pub(super) enum Message {
     /// With the number of the [`super::fetch::Reading`], which may have been replaced since.
@@ -38,7 +38,7 @@ pub(super) enum Message {
 /// Gets the topics that match the pattern, whenever they change.
 pub(super) type Subscriber = Box<dyn Fn(&[Arc<str>]) -> Result<(), ApiError> + Send + Sync>;
 
-/// What the tasks of the thread share with each other, with the follower, and with its group member.
+/// What the tasks of the thread share with each other, with the consumer, and with its group member.
 pub(crate) struct Shared {
     pub(super) settings: Settings,
     pub(super) statistics: Mutex<FetchStatistics>,
@@ -118,7 +118,7 @@ impl Shared {
     }
 
     pub(super) fn send(&self, message: Message) {
-        // Fails only if the follower is being dropped.
+        // Fails only if the consumer is being dropped.
         let _ = self.out.send(message);
     }
 

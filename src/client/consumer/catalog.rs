@@ -1,4 +1,4 @@
-//! What a follower knows about its topics. Each answer of the cluster is compared with it, whoever has asked.
+//! What a consumer knows about its topics. Each answer of the cluster is compared with it, whoever has asked.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -60,7 +60,7 @@ struct Entry {
     id: Uuid,
     /// 0 if it has never been seen.
     partitions: i32,
-    /// How many of them existed when the follower began.
+    /// How many of them existed when the consumer began.
     old_partitions: i32,
     /// The id before it was recreated, and when that was noticed.
     former: Option<(Uuid, Instant)>,
@@ -79,7 +79,7 @@ pub(crate) struct Catalog {
 }
 
 impl Catalog {
-    /// Starts with what the caller has seen, so that nothing between its look and the follower's first is missed.
+    /// Starts with what the caller has seen, so that nothing between its look and the consumer's first is missed.
     pub(super) fn new(known: &[KnownTopic], is_complete: bool) -> Self {
         let mut catalog = Self::default();
         for topic in known {
@@ -121,7 +121,7 @@ impl Catalog {
         (entry.incarnation == incarnation).then_some(entry.id)
     }
 
-    /// Whether a partition has come about since the follower began.
+    /// Whether a partition has come about since the consumer began.
     #[cfg(feature = "librdkafka")]
     pub fn is_new(&self, partition: &TopicPartition) -> bool {
         let entry = self.topics.get(&partition.topic);

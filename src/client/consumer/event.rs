@@ -1,4 +1,4 @@
-//! What a follower yields.
+//! What a consumer yields.
 
 use std::fmt;
 use std::ops::Range;
@@ -21,12 +21,12 @@ pub enum Event {
     NewTopic(TopicChange),
     /// A topic was deleted and created again. Its offsets now mean other records.
     Recreated(TopicChange),
-    /// The follower goes on with the other topics, and waits for this one.
+    /// The consumer goes on with the other topics, and waits for this one.
     Deleted(TopicChange),
     Gap(Gap),
     /// The group has given this member these partitions, in place of all that it had.
     Assigned(Vec<Assignment>),
-    /// Nothing is left to read. Only a follower of a range has an end.
+    /// Nothing is left to read. Only a consumer of a range has an end.
     End,
 }
 
@@ -49,7 +49,7 @@ impl Assignment {
     }
 }
 
-/// What has happened to a topic. `Display` tells that to the user, with what the follower does about it.
+/// What has happened to a topic. `Display` tells that to the user, with what the consumer does about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicChange {
     pub topic: Arc<str>,

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use kt_formats::TopicPartition;
 
-use crate::waits;
+use crate::wording;
 
 /// Records that a reader was asked for and does not return.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,7 +54,7 @@ impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const RECREATED: &str = "the topic was deleted and created again";
         match self {
-            Self::Partitions { all, why } => write!(f, "skipping {}: {why}", waits::list("partition", all)),
+            Self::Partitions { all, why } => write!(f, "skipping {}: {why}", wording::list("partition", all)),
             Self::Offsets {
                 partition,
                 offsets,

@@ -1,4 +1,4 @@
-//! A follower that is a member of a consumer group.
+//! A consumer that is a member of a consumer group.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -10,8 +10,8 @@ use super::background::Background;
 use super::catalog::Catalog;
 use super::chunk::Chunk;
 use super::event::{Assignment, Event};
-use super::follower::Follower;
 use super::ledger::{Coverage, Position};
+use super::polling::Consumer;
 use super::settings::{LOOK_INTERVAL, Policy, Settings};
 use super::topics::Topics;
 use crate::error::ApiError;
@@ -41,16 +41,16 @@ pub trait Unprocessed: std::fmt::Debug + Send + Sync {
     fn first_offsets(&self) -> HashMap<TopicPartition, i64>;
 }
 
-/// Has librdkafka notice new partitions as soon as a follower does.
+/// Has librdkafka notice new partitions as soon as a consumer does.
 pub(super) fn look_often(props: &mut Properties) {
     props.set_default("metadata.max.age.ms", LOOK_INTERVAL.as_millis().to_string());
 }
 
-/// The caller's turn with a follower's records. Rebalances wait until it is dropped, so they commit all that it has
+/// The caller's turn with a consumer's records. Rebalances wait until it is dropped, so they commit all that it has
 /// processed. Without a group, it does nothing.
 #[derive(Debug)]
 pub struct Turn<'a> {
-    follower: &'a Follower,
+    consumer: &'a Consumer,
     held: Option<membership::Turn<'a>>,
 }
 
@@ -63,7 +63,7 @@ impl Turn<'_> {
     /// Notes that the records of a chunk have been processed up to an offset, which is then committed in due time. It is
     /// never committed for a later topic of the same name.
     pub fn advance(&self, chunk: &Chunk, next: i64) {
-        if let Some(member) = &self.follower.member {
+        if let Some(member) = &self.consumer.member {
             let position = membership::Position {
                 offset: next,
                 leader_epoch: chunk.fetched.leader_epoch_at(next - 1),
@@ -75,15 +75,15 @@ impl Turn<'_> {
 
     /// Like [`Turn::advance`], for an offset of the topic as it is now.
     pub fn set_position(&self, partition: &TopicPartition, offset: i64) {
-        if let Some(member) = &self.follower.member {
-            let catalog = || self.follower.background.shared.catalog();
+        if let Some(member) = &self.consumer.member {
+            let catalog = || self.consumer.background.shared.catalog();
             let incarnation = catalog().incarnation(&partition.topic);
             member.advance(partition, membership::Position::at(offset, incarnation));
         }
     }
 }
 
-impl Follower {
+impl Consumer {
     /// Joins the group `group.id`, and reads what that assigns of some topics.
     ///
     /// # Errors
@@ -113,7 +113,7 @@ impl Follower {
             fallback,
             policy,
             group,
-            follower: Some(background.shared.clone()),
+            consumer: Some(background.shared.clone()),
         };
         let member = Member::join_with(&props, &names, rules)?;
         // librdkafka's own patterns have another syntax than Java's.
@@ -121,10 +121,10 @@ impl Follower {
         let subscriber = move |names: &[Arc<str>]| subscribe(&Vec::from_iter(names.iter().map(|name| &**name)));
         let _ = background.shared.subscriber.set(Box::new(subscriber));
 
-        let mut follower = Self::new(background, Coverage::Group);
-        follower.watch = Some(follower.background.watch(true));
-        follower.member = Some(member);
-        Ok(follower)
+        let mut consumer = Self::new(background, Coverage::Group);
+        consumer.watch = Some(consumer.background.watch(true));
+        consumer.member = Some(member);
+        Ok(consumer)
     }
 
     pub(super) fn poll_group(&mut self, context: &mut Context<'_>) -> Poll<Result<Event, ApiError>> {
@@ -175,7 +175,7 @@ impl Follower {
             Some(member) => Some(member.turn()?),
             None => None,
         };
-        Some(Turn { follower: self, held })
+        Some(Turn { consumer: self, held })
     }
 
     /// Commits these offsets for the group, and blocks until the coordinator has them.
@@ -188,7 +188,7 @@ impl Follower {
             .map_or(Ok(()), |member| member.commit_sync(offsets))
     }
 
-    /// Like [`Follower::commit`].
+    /// Like [`Consumer::commit`].
     #[doc(hidden)]
     pub fn commit_with_metadata(
         &self,
@@ -199,7 +199,7 @@ impl Follower {
             .map_or(Ok(()), |member| member.commit_with_metadata(offsets))
     }
 
-    /// Commits the positions if it [`Follower::commits`], and leaves the group. Blocks while the coordinator is away.
+    /// Commits the positions if it [`Consumer::commits`], and leaves the group. Blocks while the coordinator is away.
     ///
     /// # Errors
     /// The commit failed. The member has left regardless.
@@ -207,7 +207,7 @@ impl Follower {
         self.leave(Member::close)
     }
 
-    /// Like [`Follower::close`], but quicker, for a process that is about to exit.
+    /// Like [`Consumer::close`], but quicker, for a process that is about to exit.
     ///
     /// # Errors
     /// The commit failed.

@@ -1,4 +1,4 @@
-//! Accounts for every offset that a follower was asked for. It knows no sockets and no clock.
+//! Accounts for every offset that a consumer was asked for. It knows no sockets and no clock.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -12,7 +12,7 @@ use super::fetch::Start;
 use super::gap::{Cause, Gap};
 use super::settings::Policy;
 use crate::error::ApiError;
-use crate::waits;
+use crate::wording;
 
 /// Where reading goes on in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub(super) struct Position {
     pub end: Option<i64>,
 }
 
-/// Which partitions a follower reads.
+/// Which partitions a consumer reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Coverage {
     /// Each up to its end.
@@ -99,7 +99,7 @@ impl Ledger {
         match end {
             Ok(end) => self.cut(partition, end, Cause::Truncated),
             Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => self.cut(partition, i64::MIN, deleted()),
-            Err(e) => self.cut(partition, i64::MIN, Cause::Unavailable(waits::obstacle(&e))),
+            Err(e) => self.cut(partition, i64::MIN, Cause::Unavailable(wording::obstacle(&e))),
         }
     }
 
@@ -212,7 +212,7 @@ impl Ledger {
         let name = &change.topic.name;
         let partitions = Vec::from_iter(new.clone().map(|n| TopicPartition::new(name.clone(), n)));
         let what = match change.kind {
-            ChangeKind::Grown { .. } => format!("topic {name} has the new {}", waits::list("partition", &partitions)),
+            ChangeKind::Grown { .. } => format!("topic {name} has the new {}", wording::list("partition", &partitions)),
             ChangeKind::Created => format!("topic {name} is new"),
             ChangeKind::Recreated => format!("topic {name} was deleted and created again"),
             ChangeKind::Deleted if self.coverage == Coverage::Pattern => return format!("topic {name} was deleted"),

@@ -1,14 +1,14 @@
-//! kt's one consumer. A [`Follower`] reads the partitions that it is assigned, or those that its group gives it, and
+//! kt's one consumer. A [`Consumer`] reads the partitions that it is assigned, or those that its group gives it, and
 //! tells what happens to their topics meanwhile.
 //!
 //! ```no_run
 //! # async fn demo(props: kt_client::props::Properties) -> Result<(), kt_client::ApiError> {
 //! use std::ops::ControlFlow;
-//! use kt_client::consumer::{Assignment, Event, Follower, Scope, Settings, Start};
+//! use kt_client::consumer::{Assignment, Event, Consumer, Scope, Settings, Start};
 //! let start = Assignment::new(kt_formats::TopicPartition::new("orders", 0), Start::Earliest);
-//! let mut follower = Follower::assigned(Settings::new(&props), vec![start], Scope::Topics, &[])?;
+//! let mut consumer = Consumer::assigned(Settings::new(&props), vec![start], Scope::Topics, &[])?;
 //! loop {
-//!     match follower.next().await? {
+//!     match consumer.next().await? {
 //!         Event::Records(chunk) => drop(chunk.visit(&mut |record| {
 //!             println!("{}", record.received.offset);
 //!             ControlFlow::Continue(())
@@ -25,7 +25,7 @@
 //!
 //! Nothing is skipped in silence: each offset is part of a [`Chunk`], of a [`Gap`], or of an error.
 //!
-//! - `background` is the follower's thread. It runs [`fetch`], and looks at the topics from time to time.
+//! - `background` is the consumer's thread. It runs [`fetch`], and looks at the topics from time to time.
 //! - `catalog` compares what either sees with what was known, and tells the lives of a topic apart.
 //! - `ledger` has the positions, each of which belongs to one such life, and turns all news into events.
 //! - `group` adds librdkafka's group membership.
@@ -35,11 +35,11 @@ pub(crate) mod catalog;
 mod chunk;
 mod event;
 pub mod fetch;
-mod follower;
 mod gap;
 #[cfg(feature = "librdkafka")]
 mod group;
 mod ledger;
+mod polling;
 mod record;
 mod settings;
 mod topics;
@@ -52,12 +52,16 @@ pub use event::{Assignment, Event, TopicChange};
 pub use fetch::Start;
 #[doc(hidden)]
 pub use fetch::is_corrupt;
-pub use follower::Follower;
 pub use gap::{Cause, Gap};
 #[cfg(feature = "librdkafka")]
 pub use group::{GroupSettings, Turn, Unprocessed};
+pub use polling::Consumer;
 pub use record::{Decoded, OwnedRecord, Received, Record, Timestamp};
 pub use settings::{Policy, Scope, Settings};
 pub use topics::{Pattern, Topics};
 #[cfg(feature = "librdkafka")]
 pub use workers::WorkGroup;
+
+/// The name that releases had for [`Consumer`].
+#[doc(hidden)]
+pub use polling::Consumer as Follower;

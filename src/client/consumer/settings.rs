@@ -1,4 +1,4 @@
-//! How a follower reads.
+//! How a consumer reads.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use super::topics::Pattern;
 use crate::config::{self, ConnectConfig};
 use crate::props::Properties;
 
-/// The size of a response without `fetch.max.bytes`. Java's is 50 MiB, but a follower holds about three.
+/// The size of a response without `fetch.max.bytes`. Java's is 50 MiB, but a consumer holds about three.
 const RESPONSE_BYTES: i32 = 8 << 20;
 /// How often topics are looked at without `metadata.max.age.ms`.
 pub(super) const LOOK_INTERVAL: Duration = Duration::from_secs(2);
@@ -17,17 +17,17 @@ const INTERVAL_PER_PARTITION: Duration = Duration::from_micros(200);
 const KAFKAS_INTERVAL: Duration = Duration::from_secs(300);
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(100);
 
-/// What a follower does about the things that it has not been told a start for.
+/// What a consumer does about the things that it has not been told a start for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Policy {
     /// A new partition, a new topic and a recreated one are read from their starts. If retention overtakes the
-    /// follower, it takes what is left. `auto.offset.reset` only decides where it begins.
+    /// consumer, it takes what is left. `auto.offset.reset` only decides where it begins.
     SkipNothing,
     /// Like Java's consumer: `auto.offset.reset` decides always, and a recreated topic is read from the old offsets on.
     AsKafka,
 }
 
-/// What an assigned follower reads besides the partitions that it starts with.
+/// What an assigned consumer reads besides the partitions that it starts with.
 #[derive(Clone, Debug)]
 pub enum Scope {
     Assigned,

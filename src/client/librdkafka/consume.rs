@@ -8,11 +8,11 @@ use rdkafka::message::{BorrowedMessage, Message as _};
 use rdkafka::types::{RDKafkaErrorCode, RDKafkaRespErr};
 use rdkafka::{Offset, TopicPartitionList};
 
+use crate::diagnostics::dependencies::Need;
 use crate::error::ApiError;
 use crate::librdkafka::produce::to_api_error;
 use crate::librdkafka::unread::{self, Unread};
 use crate::librdkafka::{self, DataConfig, DataContext};
-use crate::needs::Need;
 use crate::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;

@@ -5,13 +5,14 @@ use std::time::Duration;
 use kt_formats::boxed;
 
 use super::batch_size;
+use crate::ConnectConfig;
 use crate::admin::Admin;
+use crate::diagnostics::dependencies;
 use crate::error::ApiError;
 use crate::producer::record::KAFKAS_BATCH_BYTES;
 use crate::producer::topic_wait::await_topic;
 pub use crate::producer::topic_wait::max_block;
 use crate::props::Properties;
-use crate::{ConnectConfig, needs};
 
 /// Waits up to `max_block` until the cluster knows the topic, which a broker may create. Returns the partitions that
 /// have a leader (Kafka: `KafkaProducer.waitOnMetadata`).
@@ -21,7 +22,7 @@ use crate::{ConnectConfig, needs};
 /// an invalid name.
 #[boxed]
 pub async fn wait_on_metadata(props: &Properties, topic: &str, max_block: Duration) -> Result<Vec<i32>, ApiError> {
-    needs::add_writes(props, topic);
+    dependencies::add_writes(props, topic);
     let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;
     let found = await_topic(&admin.with_timeout(max_block), topic).await?;
     let with_leader = found.partitions.iter().filter(|p| p.leader_id.0 >= 0);
@@ -43,7 +44,7 @@ impl Destination {
     /// Those of [`wait_on_metadata`].
     #[boxed]
     pub async fn find(props: &Properties, topic: &str) -> Result<Self, ApiError> {
-        needs::add_writes(props, topic);
+        dependencies::add_writes(props, topic);
         let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;
         let found = await_topic(&admin.with_timeout(max_block(props)), topic).await?;
         let max_batch_bytes = batch_size::limit_of(&admin, topic, found.topic_authorized_operations).await;

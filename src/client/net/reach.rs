@@ -15,14 +15,14 @@ use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use crate::config::Address;
+use crate::diagnostics::dependencies::Need;
+use crate::diagnostics::pending_calls::Waits;
 use crate::error::ApiError;
-use crate::needs::Need;
 use crate::net::cluster::Clusters;
 use crate::net::metadata::Prefetch;
 use crate::net::probe::{FailedProbe, Refusal, Servers};
 use crate::net::route::Route;
 use crate::too_old::Missed;
-use crate::waits::Waits;
 
 #[doc(hidden)]
 pub use process_wide::{is_awaited, listen, process_wide, reached};

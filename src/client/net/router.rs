@@ -19,8 +19,9 @@ use super::backoff::Backoff;
 use super::cache::MetadataCache;
 use super::cluster::Cluster;
 use crate::changes::{Changes, is_change};
+use crate::diagnostics::pending_calls::Wait;
 use crate::net::route::Route;
-use crate::waits::{self, Wait};
+use crate::wording;
 use bytes::{Bytes, BytesMut};
 use kt_formats::boxed;
 use kt_formats::wire::login::unblock;
@@ -416,7 +417,7 @@ impl Router {
         let explain = |e| self.observer().note_missing(too_old::explain(e, conn, api, &fits));
         let version = conn.newest_version(api).map_err(explain).map_err(Failure::Final)?;
         wait.set(
-            || waits::broker(node),
+            || wording::broker(node),
             || "it throttles this client, which has exceeded a quota".to_owned(),
         );
         if within(spec.deadline, conn.wait_while_throttled()).await.is_none() {
@@ -428,7 +429,10 @@ impl Router {
         } else {
             ""
         };
-        wait.set(|| waits::broker(node), || format!("no response to {}{hint}", spec.name));
+        wait.set(
+            || wording::broker(node),
+            || format!("no response to {}{hint}", spec.name),
+        );
 
         let timeouts = self.timeouts(spec);
         let check = self.nodes.check(&connected, timeouts);
@@ -486,9 +490,9 @@ impl Router {
         match (spec.target, candidates.first()) {
             // If none answers, the whole cluster is away, which `reach` reports.
             (Target::Any, _) => wait.clear(),
-            (_, Some(node)) => wait.set(|| waits::broker(node), || "it does not respond".to_owned()),
+            (_, Some(node)) => wait.set(|| wording::broker(node), || "it does not respond".to_owned()),
             (Target::Controller, None) => wait.set(|| "the controller".to_owned(), || "there is none".to_owned()),
-            (Target::Node(id), None) => wait.set(|| format!("broker {id}"), || waits::obstacle(&no_assignment())),
+            (Target::Node(id), None) => wait.set(|| format!("broker {id}"), || wording::obstacle(&no_assignment())),
         }
         if candidates.is_empty() {
             return Err(Failure::Lost(no_assignment()));

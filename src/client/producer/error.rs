@@ -7,7 +7,7 @@ use kt_formats::wire::ErrorCode;
 
 use super::record;
 use crate::error::ApiError;
-use crate::waits;
+use crate::wording;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
@@ -21,7 +21,7 @@ pub enum Error {
         limit: usize,
     },
     /// `cause` is the last obstacle. The records may have been written.
-    #[error("partition {partition} does not accept records: {}", waits::obstacle(.cause))]
+    #[error("partition {partition} does not accept records: {}", wording::obstacle(.cause))]
     TimedOut { partition: TopicPartition, cause: ApiError },
     #[error("topic {0} does not exist")]
     NoTopic(Arc<str>),
@@ -86,7 +86,7 @@ impl Error {
     pub(super) fn as_in_java(&self) -> ApiError {
         match self {
             Self::TimedOut { cause, .. } => {
-                record::expired().caused_by(ApiError::with_text(cause.code, waits::obstacle(cause)))
+                record::expired().caused_by(ApiError::with_text(cause.code, wording::obstacle(cause)))
             }
             Self::NoPartition(_) => record::unknown_partition(),
             Self::NoTopic(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into(),

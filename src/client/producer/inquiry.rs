@@ -15,7 +15,7 @@ use kt_java::lang::now_ms;
 
 use super::{Sequence, Written};
 use crate::admin::{Admin, IsolationLevel, OffsetSpec, ProducerState};
-use crate::consumer::{self, Assignment, Event, Follower, Start};
+use crate::consumer::{self, Assignment, Consumer, Event, Start};
 use crate::error::ApiError;
 
 /// A broker forgets a producer whose last batch has older timestamps than `producer.id.expiration.ms`. That is one day by
@@ -106,7 +106,7 @@ impl Question {
 /// What the leader has said about the producer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Memory {
-    /// It has at least the first batch, but its followers may not.
+    /// It has at least the first batch, but its consumers may not.
     HasSome,
     DoesNotKnowProducer,
     NotAvailable,
@@ -328,10 +328,10 @@ async fn read_logs(admin: &Admin, searches: &mut HashMap<TopicPartition, Search<
 
     let mut settings = consumer::Settings::of(&admin.connect_config());
     settings.fetch.isolation = IsolationLevel::ReadUncommitted;
-    let mut follower = Follower::of_range(settings, assignments, &[], admin.request_timeout())?;
+    let mut consumer = Consumer::of_range(settings, assignments, &[], admin.request_timeout())?;
 
     while unfinished > 0 {
-        match follower.next().await? {
+        match consumer.next().await? {
             Event::Records(chunk) => {
                 let Some(search) = searches.get_mut(chunk.partition()).filter(|search| !search.is_over()) else {
                     continue;

@@ -17,9 +17,9 @@ use super::batch::{Batch, State};
 use super::doubt::Occasion;
 use super::link::Lane;
 use super::request::Rejection;
+use crate::diagnostics::pending_calls::Wait;
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
-use crate::waits::Wait;
 
 /// A broker recognizes a duplicate among the last five batches of a producer.
 pub(super) const MAX_IN_FLIGHT: usize = 5;

@@ -10,8 +10,9 @@ use super::batch::{Batch, State};
 use super::doubt::Occasion;
 use super::responses::Response;
 use super::{Error, InvalidRecord, Outcome, Producer};
+use crate::diagnostics::pending_calls::Wait;
 use crate::error::ApiError;
-use crate::waits::{self, Wait};
+use crate::wording;
 
 /// Longer than it takes Kafka to replace a dead leader. A batch that fails for so long is logged.
 const SLOW_WRITE: Duration = Duration::from_secs(15);
@@ -60,10 +61,10 @@ impl Producer {
         }
         if !slow.is_empty() {
             slow.sort();
-            let partitions = waits::list("partition", &slow);
+            let partitions = wording::list("partition", &slow);
             tracing::warn!(
                 "cannot write to {partitions}: {}; trying again",
-                waits::obstacle(&cause)
+                wording::obstacle(&cause)
             );
         }
 

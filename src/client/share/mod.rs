@@ -39,7 +39,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Instant;
 
-use super::needs::Need;
+use crate::diagnostics::dependencies::Need;
 use kt_formats::boxed;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::{MetadataRequest, MetadataResponse, TopicName};

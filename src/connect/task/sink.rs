@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use kt_client::consumer::{Chunk, Event, Follower, GroupSettings, Pattern, Settings, Topics};
+use kt_client::consumer::{Chunk, Consumer, Event, GroupSettings, Pattern, Settings, Topics};
 use kt_client::props::Properties;
 use kt_connect_plugins::{Error, Props, Record, Result};
 use kt_formats::{TopicPartition, record, topic_name};
@@ -78,7 +78,7 @@ pub(super) async fn run(task: &Task, pipeline: Pipeline, start: fn(&Props) -> Re
         commits_starts: false,
         ..GroupSettings::default()
     };
-    let mut follower = Follower::in_group(settings, &topics, group).map_err(client_error)?;
+    let mut consumer = Consumer::in_group(settings, &topics, group).map_err(client_error)?;
     let slice = props
         .get("max.poll.records")
         .and_then(|count| count.trim().parse().ok());
@@ -94,8 +94,8 @@ pub(super) async fn run(task: &Task, pipeline: Pipeline, start: fn(&Props) -> Re
         starts: HashMap::new(),
         has_delivered: false,
     };
-    let end = reader.follow(&mut follower).await;
-    if let Err(e) = follower.close() {
+    let end = reader.follow(&mut consumer).await;
+    if let Err(e) = consumer.close() {
         tracing::warn!(
             "task {} could not commit its offsets, and will repeat records: {}",
             task.id(),
@@ -106,18 +106,18 @@ pub(super) async fn run(task: &Task, pipeline: Pipeline, start: fn(&Props) -> Re
 }
 
 impl Reader<'_> {
-    async fn follow(&mut self, follower: &mut Follower) -> Result<()> {
+    async fn follow(&mut self, consumer: &mut Consumer) -> Result<()> {
         while self.task.may_run().await {
             self.task.report(State::Running);
             loop {
                 let event = tokio::select! {
                     biased;
                     () = self.task.leaves(Target::Started) => break,
-                    event = follower.next() => event.map_err(client_error)?,
+                    event = consumer.next() => event.map_err(client_error)?,
                 };
                 let task = self.task;
                 match event {
-                    Event::Records(chunk) => self.deliver(follower, chunk).await?,
+                    Event::Records(chunk) => self.deliver(consumer, chunk).await?,
                     Event::Assigned(_) => self.starts.clear(),
                     Event::NewPartition(change) | Event::NewTopic(change) => {
                         tracing::info!("task {}: {change}", task.id());
@@ -132,8 +132,8 @@ impl Reader<'_> {
     }
 
     /// A rebalance waits for this, and then commits what it has delivered.
-    async fn deliver(&mut self, follower: &Follower, chunk: Chunk) -> Result<()> {
-        let Some(turn) = follower.turn() else { return Ok(()) };
+    async fn deliver(&mut self, consumer: &Consumer, chunk: Chunk) -> Result<()> {
+        let Some(turn) = consumer.turn() else { return Ok(()) };
         let partition = chunk.partition();
         if chunk.is_empty() {
             match self.has_delivered {

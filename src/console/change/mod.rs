@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect};
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_ops::plan::{Edit, Outcome, wording};
 use maud::{Markup, html};
 use serde_json::json;

@@ -1,7 +1,7 @@
 //! Takes a change in the journal back. Unlike `kt undo --force`, it never overwrites what has changed since.
 
 use kt_client::rest::share_a_server;
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_ops::connect;
 use kt_ops::journal::Status;
 use kt_ops::plan::Thing;

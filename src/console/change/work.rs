@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_ops::connect::{Step, Workers};
 use kt_ops::journal::{Draft, Entry, Origin};
 use kt_ops::plan::losses::{self, Loss};

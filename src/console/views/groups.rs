@@ -1,6 +1,6 @@
 //! Consumer groups, with their lag and verdicts.
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_ops::lag::{Group, PartitionLag, Report, Verdict};
 use kt_ops::rows;
 use maud::{Markup, html};

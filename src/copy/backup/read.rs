@@ -92,7 +92,7 @@ impl Backup {
     }
 
     pub(super) fn stored(&self, name: &str) -> Result<&Stored> {
-        let has = || kt_client::waits::brief(&self.topics());
+        let has = || kt_client::wording::brief(&self.topics());
         let stored = self.manifest.topics.get(name);
         stored.ok_or_else(|| refused(format!("the backup has no topic '{name}', only {}", has())))
     }

@@ -3,7 +3,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::TopicPartition;
 
 use super::claim::Claim;

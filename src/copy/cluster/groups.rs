@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::admin::{Admin, GroupOffsets, GroupState, Items, ListGroupsOptions, OffsetAndMetadata};
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, join_all};
 use kt_ops::groups::{Committed, Kind, states};
@@ -169,7 +169,7 @@ impl<'a> Translation<'a> {
         if !moved.is_empty() {
             remarks.warnings.push(format!(
                 "copying the offsets of {}",
-                kt_client::waits::list("group", &moved)
+                kt_client::wording::list("group", &moved)
             ));
         }
 
@@ -262,14 +262,14 @@ fn safe_moves(
         remarks.warnings.push(format!(
             "warning: group '{group}' is further ahead in {} of the target than in the source, and keeps its offsets; if it should read those \
              records again, delete its offsets in the target, and run this again",
-            waits::list("partition", &ahead)
+            wording::list("partition", &ahead)
         ));
     }
     if !held.is_empty() {
         remarks.gaps.push(format!(
             "group '{group}' has not read the target's own records in {}, so it stays before them, and will read copies again that \
              it has read in the source",
-            waits::list("partition", &held)
+            wording::list("partition", &held)
         ));
     }
     moves

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 
-use kt_client::waits;
+use kt_client::wording;
 
 use super::ledger::{Entry, Key, Ledger, NO_PRODUCER, Names, Pair, Position, Run};
 use super::relatives::{Direction, Relative};
@@ -211,7 +211,7 @@ impl History {
             ));
         }
         if !related.is_empty() {
-            let names = waits::list(
+            let names = wording::list(
                 "topic",
                 &Vec::from_iter(related.iter().map(|index| &copies[*index].name)),
             );

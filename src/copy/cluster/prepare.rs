@@ -9,7 +9,7 @@ use kt_client::admin::{
     ResourcePattern, ResourceType, TopicDescription,
 };
 use kt_client::producer::{self, Producer};
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_formats::wire::ErrorCode;
 use kt_ops::plan::acls::AddAcls;
 use kt_ops::plan::configs::AlterConfigs;
@@ -307,7 +307,7 @@ impl Prepared {
             acls.retain(|acl| !there.contains(acl));
         }
         if !foreign.is_empty() {
-            let keys = waits::list("config", &Vec::from_iter(foreign));
+            let keys = wording::list("config", &Vec::from_iter(foreign));
             tell(&format!("skipping the {keys}, which the target does not know"));
         }
         self.plans.push(created);

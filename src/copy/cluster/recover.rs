@@ -34,7 +34,7 @@ pub(super) async fn recover(
     }
     if !unknown.is_empty() {
         unknown.sort();
-        let partitions = kt_client::waits::list("partition", &unknown);
+        let partitions = kt_client::wording::list("partition", &unknown);
         tell(&format!(
             "warning: the last run had enable.idempotence=false, so its last records in {partitions} may be copied twice"
         ));

@@ -6,7 +6,7 @@ use kt_client::admin::{
     AclBinding, AclResourceType, Admin, ConfigEntry, ConfigSource, IsolationLevel, ListGroupsOptions, OffsetSpec,
     ResourceType, TopicDescription,
 };
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
@@ -168,7 +168,7 @@ pub(crate) async fn inventory(
     if !open.is_empty() {
         tell(&format!(
             "in {}, the records from an open transaction on are not committed yet",
-            waits::list("partition", &open)
+            wording::list("partition", &open)
         ));
     }
     for topic in &mut topics {

@@ -12,7 +12,7 @@ use std::fmt;
 
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
-use kt_client::waits;
+use kt_client::wording;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 
@@ -206,7 +206,7 @@ impl<'a> Comparison<'a> {
             if !blocked.is_empty() {
                 verdict.unknown.push(format!(
                     "records wait behind an open transaction in {} of the {name}; when it has ended, copy and verify again",
-                    waits::list("partition", &blocked)
+                    wording::list("partition", &blocked)
                 ));
             }
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::consumer::WorkGroup;
-use kt_client::waits;
+use kt_client::wording;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
@@ -325,7 +325,7 @@ impl Running<'_> {
                     tracing::info!(
                         "{}: topic {name} has the new {}",
                         self.place.flow,
-                        waits::list("partition", &new)
+                        wording::list("partition", &new)
                     );
                 }
             }

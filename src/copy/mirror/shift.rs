@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
 use kt_client::admin::Admin;
-use kt_client::consumer::{Assignment, Event, Follower, KnownTopic, Scope, Settings, Start};
+use kt_client::consumer::{Assignment, Consumer, Event, KnownTopic, Scope, Settings, Start};
 use kt_client::producer::{self, Identity, Producer};
-use kt_client::waits;
+use kt_client::wording;
 use kt_formats::TopicPartition;
 use kt_ops::records::{Chunk, Selection, Times};
 use tokio::sync::{Notify, Semaphore, mpsc};
@@ -132,7 +132,7 @@ impl<'a> Shift<'a> {
                 .map(|own| &own.partition),
         );
         if !skipped.is_empty() {
-            let partitions = waits::list("partition", &skipped);
+            let partitions = wording::list("partition", &skipped);
             tracing::warn!(
                 "{flow}: skipping the existing records of {partitions}: there is no position, \
                  and auto.offset.reset is latest"
@@ -209,10 +209,10 @@ impl<'a> Shift<'a> {
             id: topic.ids.source,
             partitions: topic.partitions,
         }));
-        let mut follower = Follower::assigned(Settings::new(&props), starts, Scope::Assigned, &known)?;
+        let mut consumer = Consumer::assigned(Settings::new(&props), starts, Scope::Assigned, &known)?;
         let mut detours = Detours::default();
         loop {
-            match follower.next().await? {
+            match consumer.next().await? {
                 Event::Records(chunk) => self.pass_on(chunk, &routes, &mut detours, room).await?,
                 // The next shift gets it, once the target has it, too.
                 Event::NewPartition(_) | Event::NewTopic(_) => {

@@ -7,7 +7,7 @@ use kt_client::admin::{
     AclBinding, AclOperation, AclPermission, AclResourceType, Admin, AlterConfigOp, ConfigEntry, ConfigResource,
     ConfigSource, Items, NewPartitions, NewTopic, PatternType, ResourceType, TopicDescription,
 };
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_formats::wire::ErrorCode;
 use kt_ops::identity::{Identity, Kinship};
 
@@ -67,7 +67,7 @@ pub(super) async fn list(flow: &Flow) -> Result<Vec<Listed>> {
             refused(format!(
                 "cluster {} does not respond: {}",
                 side.alias,
-                waits::obstacle(&e)
+                wording::obstacle(&e)
             ))
         })?;
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kt_client::admin::{Admin, DescribeClusterOptions};
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 
 use super::Flow;
 
@@ -54,7 +54,7 @@ pub(super) async fn watch(flow: &Flow, alias: &str, admin: &Admin) {
     loop {
         let away = pulse(admin).await.err().filter(ApiError::is_retriable);
         match (&away, was_away) {
-            (Some(e), false) => tracing::warn!("{flow}: waiting for cluster {alias}: {}", waits::obstacle(e)),
+            (Some(e), false) => tracing::warn!("{flow}: waiting for cluster {alias}: {}", wording::obstacle(e)),
             (None, true) => tracing::info!("{flow}: cluster {alias} responds again"),
             _ => {}
         }

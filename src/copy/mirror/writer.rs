@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use kt_client::fetch::Start;
 use kt_client::producer::Producer;
-use kt_client::waits;
+use kt_client::wording;
 use kt_formats::TopicPartition;
 
 use tokio::sync::{SemaphorePermit, mpsc};
@@ -232,7 +232,7 @@ impl<'a> Writer<'a> {
         }
         let partitions = || {
             let sorted = BTreeSet::from_iter(sent.values().map(|queued| &queued.to));
-            waits::list("partition", &Vec::from_iter(sorted))
+            wording::list("partition", &Vec::from_iter(sorted))
         };
         let mut end = Ok(());
         for outcome in trouble::patiently(self.flow, partitions, self.producer.flush()).await {

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use kt_client::admin::{Admin, IsolationLevel, OffsetAndMetadata, OffsetSpec};
-use kt_client::consumer::{Event, Follower, GroupSettings, Settings, Topics};
+use kt_client::consumer::{Consumer, Event, GroupSettings, Settings, Topics};
 use kt_client::producer::{Options, Outgoing, Producer};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
@@ -43,14 +43,14 @@ pub async fn commit(admin: &Admin) -> Result {
 
 /// Leaving a group blocks for as long as its coordinator is away, so a member does that on a thread of its own.
 struct Member {
-    follower: Option<Follower>,
+    consumer: Option<Consumer>,
     /// Dropped when it has left.
     presence: mpsc::Sender<()>,
 }
 
 impl Drop for Member {
     fn drop(&mut self) {
-        let leaving = (self.follower.take(), self.presence.clone());
+        let leaving = (self.consumer.take(), self.presence.clone());
         std::thread::spawn(move || drop(leaving));
     }
 }
@@ -67,7 +67,7 @@ pub fn join(props: &Properties, tasks: &mut JoinSet<()>) -> Result<mpsc::Receive
 
         let topics = [Topics::Named(topic.to_owned())];
         let mut member = Member {
-            follower: Some(Follower::in_group(
+            consumer: Some(Consumer::in_group(
                 Settings::new(&props),
                 &topics,
                 GroupSettings::default(),
@@ -85,17 +85,17 @@ pub fn join(props: &Properties, tasks: &mut JoinSet<()>) -> Result<mpsc::Receive
 }
 
 async fn consume(member: &mut Member, percent: i64) -> Result {
-    let Some(follower) = &mut member.follower else {
+    let Some(consumer) = &mut member.consumer else {
         return Ok(());
     };
     let mut starts: HashMap<TopicPartition, i64> = HashMap::new();
 
     loop {
-        match follower.next().await? {
+        match consumer.next().await? {
             Event::Assigned(_) => starts.clear(),
             Event::Records(chunk) => {
                 let start = *starts.entry(chunk.partition().clone()).or_insert(chunk.offsets().start);
-                if let Some(turn) = follower.turn() {
+                if let Some(turn) = consumer.turn() {
                     turn.set_position(chunk.partition(), start.max(chunk.offsets().end * percent / 100));
                 }
             }

@@ -50,7 +50,7 @@ pub enum LookupError {
 
 #[derive(Debug, thiserror::Error)]
 enum Obstacle {
-    #[error("{}", kt_client::waits::obstacle(.0))]
+    #[error("{}", kt_client::wording::obstacle(.0))]
     Failed(#[from] ApiError),
     #[error("this address leads to another cluster")]
     OtherCluster,

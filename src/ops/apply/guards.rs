@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kt_client::admin::{AclBinding, AclOperation, AclPermission, AclResourceType};
 use kt_client::props::Properties;
 use kt_client::security::{Credentials, Security};
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 
 use super::wanted::{Kind, Wanted};
 use super::{Fault, user_name};

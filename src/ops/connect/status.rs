@@ -86,7 +86,7 @@ impl Status {
         let first = self.failed().next()?;
         let tasks = Vec::from_iter(self.failed().filter_map(|instance| instance.task));
         let who = match first.task.is_some() && tasks.len() > 1 {
-            true => format!("tasks {}", kt_client::waits::brief(&tasks)),
+            true => format!("tasks {}", kt_client::wording::brief(&tasks)),
             false => first.name(),
         };
         Some(format!("{who}: {}", first.cause()?))

@@ -10,7 +10,7 @@ mod surroundings;
 use std::time::Duration;
 
 use kt_client::admin::Admin;
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::boxed;
 use kt_formats::check::Truth;

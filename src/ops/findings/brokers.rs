@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kt_client::waits::{self, brief, list};
+use kt_client::wording::{self, brief, list};
 use kt_formats::printable;
 
 use super::{Finding, Id, Snapshot, Subjects};
@@ -125,7 +125,7 @@ fn unreachable_brokers(status: &Status) -> Option<Finding> {
         // A shared address has a finding of its own.
         if at_its_address.count() <= 1 {
             ids.push(node.id);
-            reasons.push(format!("{} does not respond: {why}", waits::broker(node)));
+            reasons.push(format!("{} does not respond: {why}", wording::broker(node)));
         }
     }
     if ids.is_empty() {
@@ -327,7 +327,7 @@ pub(super) fn failed_checks(status: &Status) -> Vec<Finding> {
     }
 
     for (part, e) in status.unknown.iter().filter(|(part, e)| !is_harmless(part, e)) {
-        let what = format!("{part}: not fully known: {}", waits::obstacle(e));
+        let what = format!("{part}: not fully known: {}", wording::obstacle(e));
         all.push(
             Finding::new(Id::CheckFailed, what, Subjects::Cluster)
                 .advising("Try again when the cluster has recovered, or wait longer with --wait."),

@@ -21,7 +21,7 @@ use group::Cause;
 pub use group::{Sampling, revise_verdicts};
 pub(crate) use groups::may_be_stuck;
 pub use id::{Id, UnknownId};
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::{TopicPartition, printable};
 pub(crate) use partitions::coordinator_fault;
 use serde_json::{Value, json};

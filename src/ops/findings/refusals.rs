@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::printable;
 
 use super::{Finding, Id, Subjects};

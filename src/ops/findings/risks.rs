@@ -1,6 +1,6 @@
 //! What the next failure would break.
 
-use kt_client::waits::{brief, obstacle};
+use kt_client::wording::{brief, obstacle};
 use kt_formats::topic_name::{self, TRANSACTION_STATE};
 
 use super::partitions::set_min_isr;

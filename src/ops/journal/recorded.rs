@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_formats::boxed;
 
 use super::{Entry, Journal};

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::ops::{ControlFlow, Range};
 
 use kt_client::admin::{Admin, IsolationLevel, decode_subscription};
-use kt_client::consumer::{Assignment, Chunk, Event, Follower, KnownTopic, Settings, Start};
+use kt_client::consumer::{Assignment, Chunk, Consumer, Event, KnownTopic, Settings, Start};
 use kt_client::fetch::FetchSettings;
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
@@ -73,7 +73,7 @@ pub struct LogSource<'a> {
 
 #[derive(Debug, Default)]
 pub struct CommitLog {
-    follower: Option<Follower>,
+    consumer: Option<Consumer>,
     has_read: bool,
     positions: HashMap<i32, Read>,
     /// Whether the cluster places groups in another way than Kafka, as Redpanda does.
@@ -161,7 +161,7 @@ impl CommitLog {
                     is_from_start: next == start,
                     ..Read::default()
                 });
-                self.follower = None;
+                self.consumer = None;
             }
         }
 
@@ -173,8 +173,8 @@ impl CommitLog {
             .iter()
             .any(|(n, read)| end(*n).is_some_and(|end| read.next < end))
         {
-            let mut follower = match self.follower.take() {
-                Some(follower) => follower,
+            let mut consumer = match self.consumer.take() {
+                Some(consumer) => consumer,
                 None if is_first_round => self.follow(source, end)?,
                 None => {
                     // This one stays. A timeout of its lookups must not close the connections of later rounds.
@@ -182,10 +182,10 @@ impl CommitLog {
                     self.follow(LogSource { admin, ..source }, |_| None)?
                 }
             };
-            let event = tokio::time::timeout_at(deadline, follower.next()).await;
-            self.follower = Some(follower);
+            let event = tokio::time::timeout_at(deadline, consumer.next()).await;
+            self.consumer = Some(consumer);
             let Ok(event) = event else { break };
-            match event.inspect_err(|_| self.follower = None)? {
+            match event.inspect_err(|_| self.consumer = None)? {
                 Event::Records(chunk) => {
                     let read = self.positions.entry(chunk.partition().partition).or_default();
                     read.take(&chunk, &mut each)?;
@@ -203,12 +203,12 @@ impl CommitLog {
         }
 
         if is_first_round {
-            self.follower = None;
+            self.consumer = None;
         }
         Ok(())
     }
 
-    fn follow(&self, source: LogSource<'_>, end: impl Fn(i32) -> Option<i64>) -> Result<Follower, ApiError> {
+    fn follow(&self, source: LogSource<'_>, end: impl Fn(i32) -> Option<i64>) -> Result<Consumer, ApiError> {
         let start = |(number, read): (&i32, &Read)| Assignment {
             partition: TopicPartition::new(source.topic.name.clone(), *number),
             start: Start::Offset(read.next),
@@ -226,7 +226,7 @@ impl CommitLog {
             ..Settings::of(source.connect)
         };
 
-        Follower::with_admin(source.admin, settings, assignments, &[known])
+        Consumer::with_admin(source.admin, settings, assignments, &[known])
     }
 
     fn fetch_settings(&self) -> FetchSettings {

@@ -7,7 +7,7 @@ use kt_client::ApiError;
 use kt_client::admin::{
     Admin, GroupDescription, GroupListings, GroupState, GroupType, Items, StreamsGroupDescription, StreamsMember,
 };
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_formats::check::caught_up::GroupFacts;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed, join_all};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use kt_client::ApiError;
 use kt_client::admin::{AclOperation, Admin, DescribeClusterOptions};
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::boxed;
 use kt_formats::check::Truth;
 use kt_formats::topic_name::CLUSTER_METADATA;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, ListGroupsOptions, NodeInfo, OffsetSpec};
-use kt_client::waits::{brief, obstacle};
+use kt_client::wording::{brief, obstacle};
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed, join_all, topic_name};
 

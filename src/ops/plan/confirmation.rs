@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::IndexMap;
 use kt_client::ApiError;
-use kt_client::waits::{brief, obstacle};
+use kt_client::wording::{brief, obstacle};
 
 use super::{Change, Each, Edit, Plan, State, Thing};
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::admin::Admin;
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use parking_lot::Mutex;

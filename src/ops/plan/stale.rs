@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_client::waits::{brief, obstacle};
+use kt_client::wording::{brief, obstacle};
 
 use super::{Change, Edit, Outcome, Plan, State, Thing};
 use crate::identity::Identity;

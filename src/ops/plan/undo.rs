@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use indexmap::IndexMap;
 use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
 

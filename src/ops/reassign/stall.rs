@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
 use kt_client::admin::{Admin, ResourceType};
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::{TopicPartition, boxed};
 use tokio::time::{Instant, sleep};
 

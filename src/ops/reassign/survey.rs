@@ -7,7 +7,7 @@ use kt_client::admin::{
     Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, LogDirDescription, NodeInfo,
     PartitionReassignment, ResourceType,
 };
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
@@ -110,7 +110,7 @@ pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Sn
     for (id, dirs) in described {
         let unknown = |e: ApiError| {
             let why = if e.is_retriable() {
-                waits::obstacle(&e)
+                wording::obstacle(&e)
             } else {
                 e.text().to_owned()
             };

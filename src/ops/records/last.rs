@@ -4,7 +4,7 @@ use std::collections::{BinaryHeap, HashMap, VecDeque};
 use std::ops::ControlFlow;
 
 use kt_client::ApiError;
-use kt_client::consumer::Follower;
+use kt_client::consumer::Consumer;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 
@@ -38,7 +38,7 @@ impl Last {
     /// # Errors
     /// No thread can be started.
     #[doc(hidden)]
-    pub fn follower(&self) -> Result<Follower, ApiError> {
+    pub fn consumer(&self) -> Result<Consumer, ApiError> {
         self.partitions.follow(self.later(), false)
     }
 

@@ -1,5 +1,5 @@
 //! Reads records: a [`Range`] of partitions, offsets and times, or the [`last`] ones. A [`Selection`] decodes and filters
-//! them. To read on for ever, [`Partitions`] start the client's follower.
+//! them. To read on for ever, [`Partitions`] start the client's consumer.
 //!
 //! ```no_run
 //! # async fn demo(props: kt_client::props::Properties) -> Result<(), kt_client::ApiError> {

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::admin::{Admin, IsolationLevel, Items, OffsetSpec};
-use kt_client::consumer::{Assignment, Follower, KnownTopic, Scope, Settings, Start};
+use kt_client::consumer::{Assignment, Consumer, KnownTopic, Scope, Settings, Start};
 use kt_client::fetch::FetchSettings;
 use kt_client::props::Properties;
-use kt_client::{ApiError, ConnectConfig, waits};
+use kt_client::{ApiError, ConnectConfig, wording};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
@@ -55,7 +55,7 @@ pub struct Partitions {
     props: Properties,
     pub(super) all: Vec<TopicPartition>,
     topics: Vec<KnownTopic>,
-    /// What a follower reads besides `all`.
+    /// What a consumer reads besides `all`.
     scope: Scope,
     /// Those that had no leader at the start, and have not answered since.
     offline: HashSet<TopicPartition>,
@@ -169,18 +169,18 @@ impl Partitions {
         self.topics.first().map(|topic| topic.id).unwrap_or_default()
     }
 
-    /// Says what a follower reads besides its spans. By default, whatever the topics or the pattern get.
+    /// Says what a consumer reads besides its spans. By default, whatever the topics or the pattern get.
     #[doc(hidden)]
     pub fn set_scope(&mut self, scope: Scope) {
         self.scope = scope;
     }
 
-    /// Reads these offsets. With `has_end`, each span needs one. Without, the follower also reads what is new.
+    /// Reads these offsets. With `has_end`, each span needs one. Without, the consumer also reads what is new.
     ///
     /// # Errors
     /// No thread can be started.
     #[doc(hidden)]
-    pub fn follow(&self, spans: Vec<Span>, has_end: bool) -> Result<Follower, ApiError> {
+    pub fn follow(&self, spans: Vec<Span>, has_end: bool) -> Result<Consumer, ApiError> {
         // Whatever `auto.offset.reset` says: the records that still exist are wanted.
         let mut props = self.props.clone();
         props.set("auto.offset.reset", "earliest");
@@ -191,8 +191,8 @@ impl Partitions {
         };
         let (settings, assignments) = (Settings::new(&props), spans.into_iter().map(assignment).collect());
         match has_end {
-            true => Follower::of_range(settings, assignments, &self.topics, self.patience.silent),
-            false => Follower::assigned(settings, assignments, self.scope.clone(), &self.topics),
+            true => Consumer::of_range(settings, assignments, &self.topics, self.patience.silent),
+            false => Consumer::assigned(settings, assignments, self.scope.clone(), &self.topics),
         }
     }
 
@@ -231,7 +231,7 @@ impl Partitions {
             match found {
                 Ok(offset) => drop(offsets.insert(partition, offset)),
                 Err(e) if e.code == ErrorCode::REQUEST_TIMED_OUT => {
-                    self.left_out.entry(waits::obstacle(&e)).or_default().push(partition);
+                    self.left_out.entry(wording::obstacle(&e)).or_default().push(partition);
                 }
                 Err(e) => return Err(e),
             }
@@ -283,7 +283,7 @@ impl Partitions {
         let note = || {
             format!(
                 "an open transaction hides the records of {} until it ends",
-                waits::brief(&places)
+                wording::brief(&places)
             )
         };
         (!places.is_empty()).then(note)

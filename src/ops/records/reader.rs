@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use kt_client::ApiError;
 use kt_client::admin::OffsetSpec;
-use kt_client::consumer::{self, Assignment, Follower, Scope, Settings, Start};
+use kt_client::consumer::{self, Assignment, Consumer, Scope, Settings, Start};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
@@ -89,11 +89,11 @@ pub struct Span {
     pub end: Option<i64>,
 }
 
-/// Reads partitions side by side, each in the order of its offsets. It is a follower with the few events that a range can
+/// Reads partitions side by side, each in the order of its offsets. It is a consumer with the few events that a range can
 /// have.
 #[derive(Debug)]
 pub struct Reader {
-    pub(crate) follower: Follower,
+    pub(crate) consumer: Consumer,
     gaps: VecDeque<Gap>,
     times: Times,
 }
@@ -104,12 +104,12 @@ impl Reader {
         let assignments = starts
             .into_iter()
             .map(|(partition, start)| Assignment::new(partition, start));
-        Follower::assigned(Settings::new(props), assignments.collect(), Scope::Assigned, &[]).map(Self::of)
+        Consumer::assigned(Settings::new(props), assignments.collect(), Scope::Assigned, &[]).map(Self::of)
     }
 
-    pub(crate) fn of(follower: Follower) -> Self {
+    pub(crate) fn of(consumer: Consumer) -> Self {
         Self {
-            follower,
+            consumer,
             gaps: VecDeque::new(),
             times: Times::ALL,
         }
@@ -147,7 +147,7 @@ impl Reader {
             if let Some(gap) = self.gaps.pop_front() {
                 return Ok(Event::Missing(gap));
             }
-            match self.follower.next().await? {
+            match self.consumer.next().await? {
                 Followed::Records(mut chunk) => {
                     chunk.keep_times(self.times);
                     return Ok(Event::Records(chunk));
@@ -167,6 +167,6 @@ impl Reader {
 
     /// Ends reading, and returns what has not been reported of a range that has an end.
     pub fn give_up(&mut self, why: &str) -> Vec<Gap> {
-        self.gaps.drain(..).chain(self.follower.give_up(why)).collect()
+        self.gaps.drain(..).chain(self.consumer.give_up(why)).collect()
     }
 }

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use kt_client::ApiError;
-use kt_client::consumer::Follower;
+use kt_client::consumer::Consumer;
 use kt_client::props::Properties;
 
 use super::{Chunk, Record};
@@ -53,17 +53,17 @@ impl Delivery {
     }
 
     /// Gives the records of a chunk to a sink. A group's position moves past a record only after the sink has flushed it.
-    /// Stops early if the group rebalances: the follower then returns the rest again, or another member gets it.
+    /// Stops early if the group rebalances: the consumer then returns the rest again, or another member gets it.
     ///
     /// # Errors
     /// A batch is corrupt. The records before it have been delivered.
-    pub fn deliver(self, follower: &Follower, chunk: &Chunk, sink: &mut dyn Sink) -> Result<(), ApiError> {
-        if !follower.is_member() {
+    pub fn deliver(self, consumer: &Consumer, chunk: &Chunk, sink: &mut dyn Sink) -> Result<(), ApiError> {
+        if !consumer.is_member() {
             return chunk.visit(&mut |record| sink.take(record).flow()).map(drop);
         }
-        let Some(turn) = follower.turn() else { return Ok(()) };
+        let Some(turn) = consumer.turn() else { return Ok(()) };
         let settle = |sink: &mut dyn Sink, next: i64| {
-            let is_delivered = !follower.commits() || sink.flush();
+            let is_delivered = !consumer.commits() || sink.flush();
             if is_delivered {
                 turn.advance(chunk, next);
             }

@@ -1,7 +1,7 @@
 //! A member of a consumer group, with the events of a [`crate::records::Reader`].
 
 use kt_client::ApiError;
-use kt_client::consumer::{Follower, GroupSettings, Settings};
+use kt_client::consumer::{Consumer, GroupSettings, Settings};
 use kt_client::props::Properties;
 
 use crate::records::{Chunk, Delivery, Event, Reader, Sink, Topics};
@@ -19,7 +19,7 @@ impl Subscription {
             ..GroupSettings::default()
         };
         Ok(Self {
-            reader: Reader::of(Follower::in_group(Settings::new(props), &[topics], group)?),
+            reader: Reader::of(Consumer::in_group(Settings::new(props), &[topics], group)?),
             delivery: Delivery::new(props),
         })
     }
@@ -29,10 +29,10 @@ impl Subscription {
     }
 
     pub fn deliver(&mut self, chunk: &Chunk, sink: &mut dyn Sink) -> Result<(), ApiError> {
-        self.delivery.deliver(&self.reader.follower, chunk, sink)
+        self.delivery.deliver(&self.reader.consumer, chunk, sink)
     }
 
     pub fn close(self) -> Result<(), ApiError> {
-        self.reader.follower.close_at_exit()
+        self.reader.consumer.close_at_exit()
     }
 }

@@ -9,7 +9,7 @@ use std::fmt;
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions};
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_formats::check::Truth;
 use kt_formats::{TopicPartition, boxed};
 

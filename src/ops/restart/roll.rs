@@ -8,7 +8,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions, ElectionType, QuorumInfo};
 use kt_client::config::Address;
 use kt_client::net::route::is_plain_host;
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::MetadataResponse;
 use kt_formats::{TopicPartition, boxed};

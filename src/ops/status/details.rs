@@ -6,7 +6,7 @@ use kt_client::ApiError;
 use kt_client::admin::{
     AclResourceType, Admin, ConfigEntry, ConfigSource, Items, ListTransactionsOptions, ResourceType, TransactionListing,
 };
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::topic_name::{self, GROUP_METADATA};
 use kt_formats::wire::ErrorCode;
 

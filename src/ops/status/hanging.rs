@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, HashSet};
 use futures_util::future::{Either, select};
 use kt_client::ApiError;
 use kt_client::admin::{AclResourceType, Admin, IsolationLevel, ListTransactionsOptions, OffsetSpec, ProducerState};
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::TopicPartition;
 use kt_formats::topic_name::TRANSACTION_STATE;
 use kt_formats::wire::ErrorCode;

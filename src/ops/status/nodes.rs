@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use futures_util::TryFutureExt;
 use kt_client::admin::{Admin, DescribeClusterOptions, NodeInfo, TopicDescription};
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed, join_all};
 
@@ -81,7 +81,7 @@ pub async fn check_new_connections(admin: &Admin, status: &mut Status) {
     let attempts = brokers.cloned().map(|node| async move {
         // The broker has just responded, so a slow handshake is no outage.
         match tokio::time::timeout(limit, admin.try_new_connection(node.id)).await {
-            Ok(Err(e)) if !e.is_refusal() => Some((node, waits::obstacle(&e))),
+            Ok(Err(e)) if !e.is_refusal() => Some((node, wording::obstacle(&e))),
             Ok(_) | Err(_) => None,
         }
     });

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kt_client::ApiError;
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_formats::check::Truth;
 use kt_formats::{TopicPartition, printable};
 use serde_json::json;

@@ -8,7 +8,7 @@ use std::ops::{ControlFlow, Range};
 
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec, TopicDescription};
 use kt_client::props::Properties;
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use tokio::time::Instant;
@@ -48,7 +48,7 @@ pub async fn offsets(
             e.code,
             format!(
                 "partition {partition} does not report its offsets: {}",
-                waits::obstacle(&e)
+                wording::obstacle(&e)
             ),
         )
     };

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
-use kt_client::consumer::{Assignment, Event, Follower, KnownTopic, Pattern, Scope, Settings, Start, Times};
+use kt_client::consumer::{Assignment, Consumer, Event, KnownTopic, Pattern, Scope, Settings, Start, Times};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
@@ -162,7 +162,7 @@ impl Watch {
             Some(_) => Scope::Matching(Pattern::new(move |name| Ok(names.iter().any(|own| own == name)))),
             None => Scope::Topics,
         };
-        let mut follower = Follower::assigned(
+        let mut consumer = Consumer::assigned(
             self.settings.clone(),
             assignments,
             scope,
@@ -170,7 +170,7 @@ impl Watch {
         )?;
         while !is_decided(judge.state())
             && Instant::now() < deadline
-            && let Ok(event) = tokio::time::timeout_at(deadline, follower.next()).await
+            && let Ok(event) = tokio::time::timeout_at(deadline, consumer.next()).await
         {
             self.take(event?, judge)?;
         }
@@ -192,14 +192,14 @@ impl Watch {
             }
             assignments.push(self.assignment(extent.partition, Some(extent.offsets.end)));
         }
-        let mut follower = Follower::of_range(
+        let mut consumer = Consumer::of_range(
             self.settings.clone(),
             assignments,
             &Vec::from_iter(self.known.values().cloned()),
             self.admin.timeout(),
         )?;
         while judge.state() != State::HoldsForGood {
-            match follower.next().await? {
+            match consumer.next().await? {
                 Event::End => break,
                 event => self.take(event, judge)?,
             }

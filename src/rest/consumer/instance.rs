@@ -1,6 +1,6 @@
 //! One consumer instance: its partitions, its positions and its commits.
 //!
-//! A [`Follower`] reads ahead, and with a subscription takes part in the group, also between requests. A position moves only
+//! A [`Consumer`] reads ahead, and with a subscription takes part in the group, also between requests. A position moves only
 //! when records are put into an answer.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use kt_client::admin::{Admin, OffsetAndMetadata, OffsetSpec};
-use kt_client::consumer::{self, Assignment, Chunk, Event, Follower, GroupSettings, Pattern, Scope, Start, Topics};
+use kt_client::consumer::{self, Assignment, Chunk, Consumer, Event, GroupSettings, Pattern, Scope, Start, Topics};
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
@@ -72,7 +72,7 @@ pub struct Instance {
     commit_interval: Option<Duration>,
     committed: Instant,
     subscription: Option<Subscription>,
-    pub(super) follower: Option<Follower>,
+    pub(super) consumer: Option<Consumer>,
     /// An error of reading, for the next request for records.
     failure: Option<ApiError>,
     /// The assigned partitions, and where each goes on. `None` if there is neither a commit nor a rule.
@@ -103,7 +103,7 @@ impl Instance {
             admin,
             reading,
             subscription: None,
-            follower: None,
+            consumer: None,
             failure: None,
             positions: BTreeMap::new(),
             buffer: VecDeque::new(),
@@ -112,10 +112,10 @@ impl Instance {
 
     /// The topics of the subscription.
     pub fn topics(&self) -> Vec<String> {
-        match (&self.subscription, &self.follower) {
+        match (&self.subscription, &self.consumer) {
             (Some(Subscription::Named(names)), _) => names.clone(),
-            (Some(Subscription::Matching(..)), Some(follower)) => {
-                follower.topics().iter().map(|name| name.to_string()).collect()
+            (Some(Subscription::Matching(..)), Some(consumer)) => {
+                consumer.topics().iter().map(|name| name.to_string()).collect()
             }
             _ => Vec::new(),
         }
@@ -158,12 +158,12 @@ impl Instance {
         self.positions.clear();
         self.buffer.clear();
         self.failure = None;
-        let Some(follower) = self.follower.take() else {
+        let Some(consumer) = self.consumer.take() else {
             return Ok(());
         };
         // It blocks while the coordinator is away, and the runtime's own threads would hold up the end of the process.
         let (done, closed) = oneshot::channel();
-        let thread = std::thread::Builder::new().spawn(move || done.send(follower.close()));
+        let thread = std::thread::Builder::new().spawn(move || done.send(consumer.close()));
         thread.map_err(|e| Failure::new(500, e))?;
         Ok(closed.await.map_err(|e| Failure::new(500, e))??)
     }
@@ -198,7 +198,7 @@ impl Instance {
         let start =
             |(partition, start): (&TopicPartition, &Option<Start>)| Some(Assignment::new(partition.clone(), (*start)?));
         let starts = positions.iter().filter_map(start).collect();
-        self.follower = Some(Follower::assigned(self.reading.clone(), starts, Scope::Assigned, &[])?);
+        self.consumer = Some(Consumer::assigned(self.reading.clone(), starts, Scope::Assigned, &[])?);
         self.positions = positions;
         self.buffer.clear();
         self.failure = None;
@@ -230,16 +230,16 @@ impl Instance {
             return Err(Failure::new(WRONG_STATE, why));
         }
         let offsets = self.look_up(starts).await?;
-        let Some(follower) = &mut self.follower else {
+        let Some(consumer) = &mut self.consumer else {
             return Ok(());
         };
-        let turn = follower.turn().ok_or_else(rebalancing)?;
+        let turn = consumer.turn().ok_or_else(rebalancing)?;
         for (partition, offset) in &offsets {
             turn.set_position(partition, *offset);
         }
         drop(turn);
         for (partition, offset) in offsets {
-            follower.seek(&partition, offset);
+            consumer.seek(&partition, offset);
             self.buffer.retain(|chunk| *chunk.partition() != partition);
             self.positions.insert(partition, Some(Start::Offset(offset)));
         }
@@ -265,9 +265,9 @@ impl Instance {
 
     /// The positions, without those in a topic that has been created again.
     async fn current_offsets(&mut self) -> Result<Vec<(TopicPartition, OffsetAndMetadata)>> {
-        if let Some(follower) = self.follower.as_ref().filter(|_| !self.positions.is_empty()) {
+        if let Some(consumer) = self.consumer.as_ref().filter(|_| !self.positions.is_empty()) {
             // If the cluster is away, the commit fails, too.
-            let _ = tokio::time::timeout(self.admin.timeout(), follower.refresh()).await;
+            let _ = tokio::time::timeout(self.admin.timeout(), consumer.refresh()).await;
         }
         self.take_news().await?;
         let offset = |(partition, start): (&TopicPartition, &Option<Start>)| {
@@ -304,11 +304,11 @@ impl Instance {
 
     /// Does what is due: joins the group, and takes new assignments.
     pub async fn catch_up(&mut self) -> Result<()> {
-        if let (Some(subscription), None) = (&self.subscription, &self.follower) {
-            let follower = Follower::in_group(self.reading.clone(), &subscription.topics(), GroupSettings::default())?;
-            let follower = self.follower.insert(follower);
+        if let (Some(subscription), None) = (&self.subscription, &self.consumer) {
+            let consumer = Consumer::in_group(self.reading.clone(), &subscription.topics(), GroupSettings::default())?;
+            let consumer = self.consumer.insert(consumer);
             if let Subscription::Matching(..) = subscription
-                && let Ok(Err(e)) = tokio::time::timeout(self.admin.timeout(), follower.refresh()).await
+                && let Ok(Err(e)) = tokio::time::timeout(self.admin.timeout(), consumer.refresh()).await
             {
                 let _ = self.leave().await;
                 let is_undecided = !e.is_retriable() && !e.is_refusal() && !e.is_authentication();
@@ -322,16 +322,16 @@ impl Instance {
         self.take_news().await
     }
 
-    /// Takes what the follower has, without waiting.
+    /// Takes what the consumer has, without waiting.
     async fn take_news(&mut self) -> Result<()> {
-        while let Some(event) = self.follower.as_mut().and_then(Follower::try_next) {
+        while let Some(event) = self.consumer.as_mut().and_then(Consumer::try_next) {
             self.take(event).await?;
         }
         Ok(())
     }
 
     async fn take(&mut self, event: std::result::Result<Event, ApiError>) -> Result<()> {
-        let is_lost = self.subscription.is_some() && !self.follower.as_ref().is_some_and(Follower::is_member);
+        let is_lost = self.subscription.is_some() && !self.consumer.as_ref().is_some_and(Consumer::is_member);
         let group = &self.group;
         match event {
             Ok(Event::Records(chunk)) => self.buffer.push_back(chunk),
@@ -396,10 +396,10 @@ impl Instance {
         if let Some(e) = self.failure.take() {
             return Err(e.into());
         }
-        let Some(follower) = &mut self.follower else {
+        let Some(consumer) = &mut self.consumer else {
             return std::future::pending().await;
         };
-        let event = follower.next().await;
+        let event = consumer.next().await;
         self.take(event).await
     }
 }
@@ -420,10 +420,10 @@ impl Held {
             return self.commit_from_outside(offsets).await;
         }
         blocking(move || {
-            let Some(follower) = &self.follower else { return Ok(()) };
+            let Some(consumer) = &self.consumer else { return Ok(()) };
             // Otherwise, old positions could overwrite the commits of the partitions' next owner.
-            let _turn = follower.turn().ok_or_else(rebalancing)?;
-            Ok(follower.commit_with_metadata(&offsets)?)
+            let _turn = consumer.turn().ok_or_else(rebalancing)?;
+            Ok(consumer.commit_with_metadata(&offsets)?)
         })
         .await
     }

@@ -86,7 +86,7 @@ impl Answer {
     /// Takes records from the buffer, and moves the positions past them. Stops before a record that cannot be read.
     fn fill(&mut self, instance: &mut Instance) -> Result<()> {
         // Without a turn, the records may belong to another member by now.
-        let Some((follower, turn)) = instance.follower.as_ref().and_then(|own| Some((own, own.turn()?))) else {
+        let Some((consumer, turn)) = instance.consumer.as_ref().and_then(|own| Some((own, own.turn()?))) else {
             return Ok(());
         };
         while let Some(chunk) = instance.buffer.front_mut() {
@@ -108,7 +108,7 @@ impl Answer {
             }
             chunk.skip_to(next);
             turn.advance(chunk, next);
-            if follower.is_current(chunk) {
+            if consumer.is_current(chunk) {
                 instance
                     .positions
                     .insert(chunk.partition().clone(), Some(Start::Offset(next)));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kt_client::consumer::{Event, Follower, TopicChange};
+use kt_client::consumer::{Consumer, Event, TopicChange};
 use kt_ops::records::{Chunk, Partitions, Span};
 use uuid::Uuid;
 
@@ -22,7 +22,7 @@ pub enum Fed {
 }
 
 pub struct Feed {
-    follower: Follower,
+    consumer: Consumer,
     run: Arc<Run>,
     /// Nil before Kafka 2.8.
     pub topic_id: Uuid,
@@ -59,7 +59,7 @@ impl Feed {
             span.end = span.end.filter(|_| stops).map(|end| run.end(&span.partition, end));
         }
         Ok(Self {
-            follower: partitions.follow(spans, stops)?,
+            consumer: partitions.follow(spans, stops)?,
             run: run.clone(),
             topic_id: partitions.topic_id(),
             positions,
@@ -69,7 +69,7 @@ impl Feed {
 
     /// Notices new partitions, or a new topic, at once.
     pub async fn refresh(&self) -> Result {
-        Ok(self.follower.refresh().await?)
+        Ok(self.consumer.refresh().await?)
     }
 
     /// The next offset of each partition.
@@ -96,7 +96,7 @@ impl Feed {
             if let Some(fed) = self.try_next()? {
                 return Ok(fed);
             }
-            let event = self.follower.next().await?;
+            let event = self.consumer.next().await?;
             self.held = self.take(event)?;
         }
     }
@@ -113,7 +113,7 @@ impl Feed {
                     break;
                 }
                 None => {
-                    let Some(event) = self.follower.try_next() else { break };
+                    let Some(event) = self.consumer.try_next() else { break };
                     self.held = self.take(event?)?;
                 }
             }

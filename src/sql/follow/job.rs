@@ -14,7 +14,7 @@ use kt_client::admin::{Admin, OffsetAndMetadata};
 use kt_client::consumer::{Scope, WorkGroup};
 use kt_client::net::backoff::Backoff;
 use kt_client::producer::{Identity, Options, Outbox, Producer};
-use kt_client::waits;
+use kt_client::wording;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::records::{Chunk, Span};
@@ -288,7 +288,7 @@ impl Job {
             of.run.tell(&format!(
                 "topic {} has the new {}",
                 self.topic(),
-                waits::list("partition", &new)
+                wording::list("partition", &new)
             ));
         }
         let is_own = |n: i32| self.has_aggregates || own.contains(&n);

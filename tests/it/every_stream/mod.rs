@@ -101,7 +101,7 @@ fn a_new_partition_is_read_from_its_start() {
 }
 
 fn recreate(pipe: &mut Pipe) {
-    // The new topic grows past the old offsets before the follower can see that it is empty.
+    // The new topic grows past the old offsets before the consumer can see that it is empty.
     pipe.while_frozen(|pipe| {
         pipe.on_topic("kt topics delete $T && kt topics create $T --replica-assignment 1:2:3");
         if pipe.row.follows() {

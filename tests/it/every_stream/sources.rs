@@ -1,4 +1,4 @@
-//! Keeps a new follower or writer from staying out of the table.
+//! Keeps a new consumer or writer from staying out of the table.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -8,9 +8,9 @@ use crate::support::root;
 
 /// How code begins to follow a topic, or to write to one.
 const STARTS: [&str; 6] = [
-    "Follower::assigned(",
-    "Follower::in_group(",
-    "Follower::with_admin(",
+    "Consumer::assigned(",
+    "Consumer::in_group(",
+    "Consumer::with_admin(",
     "WorkGroup::join(",
     "partitions.follow(",
     "Producer::start(",
@@ -60,7 +60,7 @@ const WITHOUT_A_ROW: [(&str, &str); 14] = [
         "ops/lag/commits.rs",
         "it reads __consumer_offsets, which only brokers write",
     ),
-    ("ops/records/reader.rs", "it is a release's wrapper of the follower"),
+    ("ops/records/reader.rs", "it is a release's wrapper of the consumer"),
     (
         "schemas/registry/topic/claim.rs",
         "there is one _schemas in a cluster; see registry::cluster",
@@ -97,13 +97,13 @@ pub fn files_with(texts: &[&str]) -> BTreeSet<String> {
 }
 
 #[test]
-fn every_follower_and_writer_has_a_row() {
+fn every_consumer_and_writer_has_a_row() {
     let in_rows = ROWS.iter().flat_map(|row| row.files);
     let listed = in_rows.chain(WITHOUT_A_ROW.iter().map(|(file, _)| file));
     assert_eq!(files_with(&STARTS), listed.map(ToString::to_string).collect());
 }
 
 #[test]
-fn nothing_goes_around_the_follower_and_the_producer() {
+fn nothing_goes_around_the_consumer_and_the_producer() {
     assert_eq!(files_with(&DETOURS), BTreeSet::new());
 }

@@ -39,7 +39,7 @@ pub struct Row {
     /// Also that of its topics and its group.
     pub name: &'static str,
     pub role: Role,
-    /// Where it starts its follower or producer, below src/.
+    /// Where it starts its consumer or producer, below src/.
     pub files: &'static [&'static str],
     /// The process that runs all the time.
     pub command: &'static str,

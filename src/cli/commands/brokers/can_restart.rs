@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use clap::ArgGroup;
 use kt_client::admin::Admin;
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_formats::check::Truth;
 use kt_formats::{Backoff, TopicPartition};
 use kt_ops::restart::{self, Assessment, Obstacle, Outage};
@@ -174,7 +174,7 @@ pub(super) async fn await_safety(
                 _ => return Ok(assessment),
             },
             Err(restart::Error::Request(e)) if e.is_retriable() && !time_left.is_zero() => {
-                kt_client::waits::obstacle(&e)
+                kt_client::wording::obstacle(&e)
             }
             Err(restart::Error::Request(e)) => return Err(e.into()),
             Err(other) => return Err(CliError::failed(other.to_string())),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use clap::ArgGroup;
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::check::Truth;
 use kt_ops::diff::{self, Cluster, Comparison, Setting, Subject, Topics};
 use kt_ops::words::count;

@@ -47,7 +47,7 @@ impl Running {
         let failures = workers.await_running(names, limit)?;
         drop(spinner);
         edits::fail_with(failures, "'kt connect describe NAME --trace' shows more")?;
-        ui.print_err(&format!("RUNNING: {}", kt_client::waits::brief(names)))
+        ui.print_err(&format!("RUNNING: {}", kt_client::wording::brief(names)))
     }
 }
 

@@ -5,7 +5,7 @@ mod screen;
 
 use std::time::Duration;
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::check::Truth;
 use kt_ops::findings::{Sampling, revise_verdicts};
 use kt_ops::lag::{self, Group, Report, Tracker};

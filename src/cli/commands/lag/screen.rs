@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, VecDeque};
 
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_formats::printable;
 use kt_ops::lag::{Group, Report, Verdict};
 use ratatui::layout::Constraint::{Fill, Length};
@@ -93,7 +93,7 @@ impl Rounds for Screen {
                         ..Group::default()
                     }
                 });
-                Some(format!("the cluster does not respond: {}", waits::obstacle(&e)))
+                Some(format!("the cluster does not respond: {}", wording::obstacle(&e)))
             }
         };
         let remark = problem.unwrap_or_else(|| "q quits, the arrow keys scroll".to_owned());

@@ -6,7 +6,7 @@ use crate::args::time::short_duration;
 use crate::ui::table::{self, Shape};
 use crate::ui::{Format, count};
 use crate::{CliError, CliResult, Ui};
-use kt_client::waits::{self, brief};
+use kt_client::wording::{self, brief};
 use kt_formats::check::Truth;
 use kt_formats::printable;
 use kt_ops::findings::Finding;
@@ -110,7 +110,7 @@ pub fn write_text(out: &mut dyn Write, s: &Status, findings: &[Finding]) -> io::
         writeln!(out, "  {}", disk_text(disk))?;
     }
     if let Some(e) = &s.disks.error {
-        writeln!(out, "  not known: {}", waits::obstacle(e))?;
+        writeln!(out, "  not known: {}", wording::obstacle(e))?;
     }
     if !s.disks.topic_sizes.is_empty() {
         writeln!(out, "\nLargest topics")?;

@@ -1,6 +1,6 @@
 //! `kt status --watch` on a terminal.
 
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_formats::printable;
 use kt_ops::findings::Finding;
 use kt_ops::status::Status;
@@ -35,7 +35,7 @@ impl Rounds for Screen {
         match round {
             // Writing to memory cannot fail.
             Ok((status, findings)) => drop(report::write_text(&mut text, &status, &findings)),
-            Err(e) => text.extend(format!("! the cluster does not respond: {}", waits::obstacle(&e)).bytes()),
+            Err(e) => text.extend(format!("! the cluster does not respond: {}", wording::obstacle(&e)).bytes()),
         }
         let text = String::from_utf8_lossy(&text);
         self.lines = text.lines().map(|line| printable::line(line).into_owned()).collect();

@@ -10,7 +10,7 @@ use indexmap::IndexSet;
 use kt_client::admin::{
     AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, Admin, Items, Principal, ResourcePattern,
 };
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_java::hash::hash_map_order;
 use kt_java::output::Older;
 use kt_ops::plan;

@@ -5,7 +5,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kt_client::consumer::{Assignment, Chunk, Event, Follower};
+use kt_client::consumer::{Assignment, Chunk, Consumer, Event};
 use tokio::time::Instant;
 
 use super::backlog::Backlog;
@@ -100,14 +100,14 @@ impl<'a> Session<'a> {
 
     pub async fn run(mut self) -> Outcome {
         let end = match self.open().await {
-            Ok(mut follower) => {
-                if follower.commits() && self.source.reading.behavior.commits_exactly {
-                    self.unread = Unread::watch(&follower);
+            Ok(mut consumer) => {
+                if consumer.commits() && self.source.reading.behavior.commits_exactly {
+                    self.unread = Unread::watch(&consumer);
                 }
 
-                let end = self.receive_all(&mut follower).await;
-                self.give_back_unread(&follower, &end).await;
-                self.leave_group(follower, end)
+                let end = self.receive_all(&mut consumer).await;
+                self.give_back_unread(&consumer, &end).await;
+                self.leave_group(consumer, end)
             }
             Err(end) => end,
         };
@@ -119,7 +119,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    async fn give_back_unread(&mut self, follower: &Follower, end: &End) {
+    async fn give_back_unread(&mut self, consumer: &Consumer, end: &End) {
         let Some(unread) = self.unread.take() else { return };
         let is_signalled = || self.signal.as_ref().is_some_and(ShutdownSignal::is_requested);
         shutdown::report_progress(|| "the group will get the records after its last commit again".to_owned());
@@ -144,18 +144,18 @@ impl<'a> Session<'a> {
                 count(unread.count(), "record")
             ),
             Reader::Closed if !is_signalled() && self.max.is_none() => {
-                unread.give_back(follower)
+                unread.give_back(consumer)
                     + "; a reader such as head takes more than it prints, and -n N takes exactly N"
             }
-            Reader::Stalled | Reader::Closed => unread.give_back(follower),
+            Reader::Stalled | Reader::Closed => unread.give_back(consumer),
         };
 
         // Stderr may be the same pipe.
         let _ = self.ui.warn(&note);
     }
 
-    fn leave_group(&mut self, follower: Follower, end: End) -> End {
-        if !follower.is_member() {
+    fn leave_group(&mut self, consumer: Consumer, end: End) -> End {
+        if !consumer.is_member() {
             return end;
         }
 
@@ -164,7 +164,7 @@ impl<'a> Session<'a> {
         let read = self.read;
         shutdown::report_progress(move || format!("{read} records were read, but their offsets may not be committed"));
 
-        match (follower.close_at_exit(), end) {
+        match (consumer.close_at_exit(), end) {
             (Err(e), End::Done | End::TimedOut) if self.source.reading.behavior.commits_exactly => {
                 End::Fatal(CliError::failed(format!(
                     "the offsets were not committed, so the group will get these records again: {}",
@@ -175,7 +175,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    async fn open(&mut self) -> Result<Follower, End> {
+    async fn open(&mut self) -> Result<Consumer, End> {
         let source = self.source;
 
         // Only members of a group use librdkafka, but this also checks the properties as Java does.
@@ -190,7 +190,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    async fn open_live(&mut self, topics: &[Topics], start: Start) -> Result<Follower, End> {
+    async fn open_live(&mut self, topics: &[Topics], start: Start) -> Result<Consumer, End> {
         let source = self.source;
 
         if let [Topics::Named(topic)] = topics
@@ -200,7 +200,7 @@ impl<'a> Session<'a> {
             return Err(terminate(self.ui, &e));
         }
 
-        source.follower(topics, start).map_err(|e| self.unknown(&e))
+        source.consumer(topics, start).map_err(|e| self.unknown(&e))
     }
 
     async fn open_range(
@@ -208,7 +208,7 @@ impl<'a> Session<'a> {
         topics: &[Topics],
         range: Range,
         until_offset: Option<i64>,
-    ) -> Result<Follower, End> {
+    ) -> Result<Consumer, End> {
         let (partitions, mut spans) = self.find_spans(topics, range).await?;
 
         if let Some(until) = until_offset {
@@ -219,7 +219,7 @@ impl<'a> Session<'a> {
         partitions.follow(spans, range.stop_at_end).map_err(failed)
     }
 
-    async fn open_backlog(&mut self, topics: &[Topics]) -> Result<Follower, End> {
+    async fn open_backlog(&mut self, topics: &[Topics]) -> Result<Consumer, End> {
         let (_, spans) = self.find_spans(topics, Range::ALL).await?;
         self.backlog = Some(Backlog::new(spans));
 
@@ -239,8 +239,8 @@ impl<'a> Session<'a> {
         Ok((partitions, spans))
     }
 
-    /// Returns a follower for the records after the last ones, or the end if none are wanted.
-    async fn print_last(&mut self, topics: &[Topics], count: usize, follows: bool) -> Result<Follower, End> {
+    /// Returns a consumer for the records after the last ones, or the end if none are wanted.
+    async fn print_last(&mut self, topics: &[Topics], count: usize, follows: bool) -> Result<Consumer, End> {
         let partitions = self.find_partitions(topics).await?;
         let search = last::find(partitions, count, &self.printer.selection);
         let found = self
@@ -264,7 +264,7 @@ impl<'a> Session<'a> {
         if !follows {
             return Err(End::Done);
         }
-        found.follower().map_err(failed)
+        found.consumer().map_err(failed)
     }
 
     async fn find_partitions(&mut self, topics: &[Topics]) -> Result<Partitions, End> {
@@ -288,7 +288,7 @@ impl<'a> Session<'a> {
         Ok(self.signal.insert(ShutdownSignal::listen()?).clone())
     }
 
-    async fn receive_all(&mut self, follower: &mut Follower) -> End {
+    async fn receive_all(&mut self, consumer: &mut Consumer) -> End {
         let mut signal = match self.listen() {
             Ok(signal) => signal,
             Err(e) => return End::Fatal(e),
@@ -309,16 +309,16 @@ impl<'a> Session<'a> {
         };
 
         while !self.is_complete() {
-            if let Some(end) = self.end_of_backlog(follower) {
+            if let Some(end) = self.end_of_backlog(consumer) {
                 return end;
             }
 
             progress.set(self.read);
-            let give_up = self.timeout(follower).map(|t| last + t);
+            let give_up = self.timeout(consumer).map(|t| last + t);
             let event = tokio::select! {
                 biased;
                 signal = &mut stopped => return End::Fatal(signal),
-                event = follower.next() => Some(event),
+                event = consumer.next() => Some(event),
                 () = &mut closed => return End::Fatal(io::Error::from(io::ErrorKind::BrokenPipe).into()),
                 idle = idle_until(self.ui, give_up) => match idle {
                     Ok(()) => None,
@@ -326,7 +326,7 @@ impl<'a> Session<'a> {
                 },
             };
             let handled = match event {
-                None => return self.time_out(follower),
+                None => return self.time_out(consumer),
                 Some(Ok(Event::End)) => break,
                 Some(Ok(Event::Gap(gap))) => {
                     self.end = self.report(&gap).err().map(End::Fatal);
@@ -354,7 +354,7 @@ impl<'a> Session<'a> {
                     }
 
                     chunk.keep_times(times);
-                    let delivered = delivery.deliver(follower, &chunk, self);
+                    let delivered = delivery.deliver(consumer, &chunk, self);
                     if !chunk.is_empty() {
                         last = Instant::now();
                     }
@@ -395,12 +395,12 @@ impl<'a> Session<'a> {
         is_wanted
     }
 
-    fn end_of_backlog(&mut self, follower: &Follower) -> Option<End> {
+    fn end_of_backlog(&mut self, consumer: &Consumer) -> Option<End> {
         // A rebalance may have cut the last chunk short.
         let backlog = self
             .backlog
             .as_ref()
-            .filter(|backlog| backlog.is_drained() && follower.turn().is_some())?;
+            .filter(|backlog| backlog.is_drained() && consumer.turn().is_some())?;
 
         let others = backlog.of_others();
         let note = (others > 0).then(|| {
@@ -412,27 +412,27 @@ impl<'a> Session<'a> {
         Some(self.note(note).err().unwrap_or(End::Done))
     }
 
-    fn lacks_assignment(&self, follower: &Follower) -> bool {
-        self.source.reading.behavior.awaits_assignment && follower.is_member() && !self.has_partitions
+    fn lacks_assignment(&self, consumer: &Consumer) -> bool {
+        self.source.reading.behavior.awaits_assignment && consumer.is_member() && !self.has_partitions
     }
 
-    fn timeout(&self, follower: &Follower) -> Option<Duration> {
+    fn timeout(&self, consumer: &Consumer) -> Option<Duration> {
         let timeout = self
             .source
             .reading
             .timeout
             .or(self.backlog.as_ref().map(|_| BACKLOG_TIMEOUT))?;
 
-        Some(if self.lacks_assignment(follower) {
+        Some(if self.lacks_assignment(consumer) {
             timeout.max(self.source.patience.silent)
         } else {
             timeout
         })
     }
 
-    fn time_out(&mut self, follower: &mut Follower) -> End {
+    fn time_out(&mut self, consumer: &mut Consumer) -> End {
         // A pattern may match no topic.
-        if self.lacks_assignment(follower) && !follower.topics().is_empty() {
+        if self.lacks_assignment(consumer) && !consumer.topics().is_empty() {
             return End::Fatal(CliError::failed(
                 "the group has assigned no partitions in time: it is still rebalancing, or other members have them all; \
                  --wait 60s waits longer",
@@ -443,7 +443,7 @@ impl<'a> Session<'a> {
             return End::TimedOut;
         }
 
-        let gaps = follower.give_up("no record came within --timeout-ms");
+        let gaps = consumer.give_up("no record came within --timeout-ms");
         let reported = gaps.iter().try_for_each(|gap| self.report(gap));
         reported.map_or_else(End::Fatal, |()| timed_out(self.ui))
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kt_client::admin::Admin;
-use kt_client::consumer::{self, Assignment, Follower, GroupSettings, Scope, Settings};
+use kt_client::consumer::{self, Assignment, Consumer, GroupSettings, Scope, Settings};
 use kt_client::produce::wait_on_metadata;
 use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig};
@@ -65,7 +65,7 @@ impl Source {
     ///
     /// # Errors
     /// Kafka's `ConfigException`.
-    pub fn follower(&self, topics: &[Topics], start: Start) -> Result<Follower, ApiError> {
+    pub fn consumer(&self, topics: &[Topics], start: Start) -> Result<Consumer, ApiError> {
         let settings = Settings::new(&self.client.props).with_policy(self.reading.behavior.policy);
 
         let ([Topics::Named(topic)], &[partition]) = (topics, &self.reading.partitions[..]) else {
@@ -73,7 +73,7 @@ impl Source {
                 is_private: self.client.is_new_group,
                 ..GroupSettings::default()
             };
-            return Follower::in_group(settings, topics, group);
+            return Consumer::in_group(settings, topics, group);
         };
 
         let start = match start {
@@ -82,7 +82,7 @@ impl Source {
             Start::Offset(n) => consumer::Start::Offset(n),
         };
         let assignment = Assignment::new(TopicPartition::new(topic.as_str(), partition), start);
-        Follower::assigned(settings, vec![assignment], Scope::Assigned, &[])
+        Consumer::assigned(settings, vec![assignment], Scope::Assigned, &[])
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use kt_client::consumer::{Assignment, Follower, Unprocessed};
+use kt_client::consumer::{Assignment, Consumer, Unprocessed};
 use kt_formats::TopicPartition;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::{Instant, sleep};
@@ -39,11 +39,11 @@ struct Printed {
 
 impl Unread {
     /// `None` if the system does not tell.
-    pub fn watch(follower: &Follower) -> Option<Arc<Self>> {
+    pub fn watch(consumer: &Consumer) -> Option<Arc<Self>> {
         stdout::taken_bytes()?;
 
         let unread = Arc::new(Self::default());
-        follower.hold_back(unread.clone());
+        consumer.hold_back(unread.clone());
         Some(unread)
     }
 
@@ -94,9 +94,9 @@ impl Unread {
     }
 
     /// Moves the group back to the first unread record of each partition. Returns what to tell the user.
-    pub fn give_back(&self, follower: &Follower) -> String {
+    pub fn give_back(&self, consumer: &Consumer) -> String {
         let taken = count(self.refreshed().taken, "record");
-        let Some(turn) = follower.turn() else {
+        let Some(turn) = consumer.turn() else {
             return format!(
                 "the reader stopped after {taken}, during a rebalance; the group may have committed later ones too"
             );

@@ -4,7 +4,7 @@ use std::io;
 
 use kt_client::producer::record::{FailedRecord, Receipt};
 use kt_client::props::Properties;
-use kt_client::{ApiError, waits};
+use kt_client::{ApiError, wording};
 use kt_lines::producer::{Reporter, Sender};
 
 use super::Behavior;
@@ -87,7 +87,7 @@ pub(super) fn print_summary(ui: &mut Ui, sender: &Sender) -> CliResult {
     let verb = if sender.failures.has_unknown() { "may be" } else { "are" };
     ui.note(&format!(
         "records {verb} missing in {}",
-        waits::list("partition", &partitions)
+        wording::list("partition", &partitions)
     ))
 }
 

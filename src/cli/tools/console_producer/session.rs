@@ -11,7 +11,7 @@ use kt_client::backlog::Backlog;
 use kt_client::produce::Producer;
 use kt_client::producer::arrivals::Arrivals;
 use kt_client::props::Properties;
-use kt_client::waits;
+use kt_client::wording;
 use kt_formats::wire::ErrorCode;
 use kt_lines::producer::{Blocks, Error, FailedLines, Interrupt, Parser, Sender, Splitting};
 
@@ -390,7 +390,7 @@ impl Session<'_> {
             ui.print_err(&format!(
                 "records in {} are out of order: their batches were too large for the topic and had to be sent again; set \
                  batch.size below the topic's max.message.bytes",
-                waits::list("partition", &reordered)
+                wording::list("partition", &reordered)
             ))?;
         }
 

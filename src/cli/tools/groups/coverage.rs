@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_ops::lag::Sight;

@@ -4,7 +4,7 @@
 //! times out.
 
 use kt_client::admin::{Admin, GroupDescription, MemberDescription};
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_ops::plan::Plans;
 use kt_ops::plan::actions::RemoveMember;
 use kt_ops::words::shell_word;

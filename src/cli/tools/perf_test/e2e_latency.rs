@@ -8,9 +8,10 @@ use std::time::{Duration, Instant};
 
 use kt_client::acked::AckedProducer;
 use kt_client::admin::{Admin, NewTopic};
+use kt_client::diagnostics::dependencies;
 use kt_client::produce::max_block;
 use kt_client::props::Properties;
-use kt_client::{Bootstrap, ConnectConfig, librdkafka, needs};
+use kt_client::{Bootstrap, ConnectConfig, librdkafka};
 use kt_formats::wire::ErrorCode;
 use kt_java::number::java_double;
 use kt_perf::display;
@@ -77,7 +78,7 @@ async fn measure(ui: &mut Ui, target: &Target, props: &Properties, request: &Lat
     let mut setup = Setup::find(request.judging.needs_setup(ui), Library::Librdkafka, props, topics).await;
     add_settings(&mut setup, test, &request.acks);
 
-    needs::add_writes(&producer_props, &test.topic);
+    dependencies::add_writes(&producer_props, &test.topic);
     let live = Live::start(ui, prints_kafkas_lines(ui) && ui.out_is_terminal());
     let mut clients = Clients::new((producer, reports), producer_props, &connect, starts, live.host.clone())?;
 

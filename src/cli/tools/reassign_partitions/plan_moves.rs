@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use kt_client::admin::Admin;
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_ops::reassign::mover::{self, Options, Pace};
 use kt_ops::reassign::planner::direct::{self, Replacement};
 use kt_ops::reassign::planner::{self, Goal, Move, Refusal};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kt_client::admin::Admin;
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_ops::identity::Identity;
 use kt_ops::plan::topics::DeleteTopic;
 use kt_ops::plan::{Plan, losses};

@@ -70,7 +70,7 @@ impl Source {
         for cursor in self.cursors.iter().filter(|cursor| cursor.trust == Trust::Doubted) {
             let (offset, bytes) = match self.mark(cursor) {
                 Some(mark) => (mark.offset, mark.batch_bytes.max(CHECK_BYTES)),
-                // A follower may wait for long before it reads its first record, so it takes an earlier one as its mark.
+                // A consumer may wait for long before it reads its first record, so it takes an earlier one as its mark.
                 None if cursor.end.is_none() && cursor.offset > 0 => (cursor.offset - 1, CHECK_BYTES),
                 None => continue,
             };

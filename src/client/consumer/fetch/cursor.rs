@@ -11,8 +11,8 @@ use super::data::NO_EPOCH;
 use super::position::Start;
 use crate::consumer::catalog::Incarnation;
 use crate::consumer::ledger::Position;
+use crate::diagnostics::pending_calls::Wait;
 use crate::net::backoff::Backoff;
-use crate::waits::Wait;
 
 /// An offset that has to be looked up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

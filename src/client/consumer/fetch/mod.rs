@@ -40,7 +40,7 @@ mod validation;
 
 use std::collections::HashMap;
 
-use super::{Assignment, Event, Follower, Policy, Scope, Settings};
+use super::{Assignment, Consumer, Event, Policy, Scope, Settings};
 use crate::admin::IsolationLevel;
 use crate::config::ConnectConfig;
 use crate::error::ApiError;
@@ -146,7 +146,7 @@ impl FetchStatistics {
 /// Reads partitions until it is dropped. It behaves as Java's consumer does, and says nothing about what happens to topics.
 #[derive(Debug)]
 pub struct Fetcher {
-    follower: Follower,
+    consumer: Consumer,
     has_failed: bool,
 }
 
@@ -186,14 +186,14 @@ impl Fetcher {
         };
         let assignments = partitions.into_iter().map(assignment).collect();
         Ok(Fetcher {
-            follower: Follower::assigned(settings, assignments, Scope::Assigned, &[])?,
+            consumer: Consumer::assigned(settings, assignments, Scope::Assigned, &[])?,
             has_failed: false,
         })
     }
 
     /// Returns the statistics so far.
     pub fn statistics(&self) -> FetchStatistics {
-        self.follower.statistics()
+        self.consumer.statistics()
     }
 
     /// Waits for the next records of any partition. Returns `None` after an error. Cancel safe.
@@ -214,7 +214,7 @@ impl Fetcher {
     /// move: at the start, after a reset, and after a truncation. So a caller sees every offset that is skipped.
     pub async fn next_step(&mut self) -> Option<Result<Fetched, ApiError>> {
         while !self.has_failed {
-            match self.follower.next().await {
+            match self.consumer.next().await {
                 Ok(Event::Records(chunk)) => return Some(Ok(chunk.fetched)),
                 Ok(_) => {}
                 Err(e) => {

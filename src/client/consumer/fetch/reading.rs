@@ -18,12 +18,12 @@ use crate::admin::Admin;
 use crate::consumer::background::{Message, Shared};
 use crate::consumer::ledger::Position;
 use crate::consumer::settings::Policy;
+use crate::diagnostics::dependencies::{self, Need};
+use crate::diagnostics::pending_calls::Wait;
 use crate::error::ApiError;
-use crate::needs::{self, Need};
 use crate::net::metadata::{Answer, Metadata, is_other_topic};
 use crate::net::thread::Task;
 use crate::offset_reset::OffsetReset;
-use crate::waits::Wait;
 
 /// Fetches from some positions on, until it is dropped or fails.
 #[derive(Debug)]
@@ -54,7 +54,7 @@ pub(super) struct Context {
 enum Route {
     Broker(i32),
     Waiting,
-    /// Its topic has another life by now, and the follower has been told.
+    /// Its topic has another life by now, and the consumer has been told.
     Outdated,
 }
 
@@ -82,7 +82,7 @@ impl Reading {
 async fn note_needs(shared: &Shared, positions: &BTreeMap<TopicPartition, Position>) {
     let observer = shared.settings.connect.props.observer();
     if positions.values().all(|position| position.end.is_some()) {
-        tokio::time::sleep(needs::DELAY + observer.time_to_connect()).await;
+        tokio::time::sleep(dependencies::DELAY + observer.time_to_connect()).await;
     }
 
     let needs = positions.keys().cloned().map(Need::Partition);
@@ -273,7 +273,7 @@ impl Context {
         }
     }
 
-    /// Tells the follower where a cursor goes on, so that it sees every offset that is skipped.
+    /// Tells the consumer where a cursor goes on, so that it sees every offset that is skipped.
     pub fn tell_position(&self, cursor: &Cursor) {
         let position = Fetched::position(cursor.partition.clone(), cursor.topic_id, cursor.offset);
         self.shared.send(Message::Read(self.number, Ok(position)));

@@ -22,11 +22,11 @@ use super::request::{Answers, FIRST_WITH_FETCHED_EPOCH, FIRST_WITH_IDS, FIRST_WI
 use super::size::FetchSize;
 use super::{FetchSettings, corrupt, validation};
 use crate::admin::IsolationLevel;
+use crate::diagnostics::pending_calls::Wait;
 use crate::error::ApiError;
 use crate::net::conn::{ApiRange, Conn};
 use crate::net::metadata::refusal;
 use crate::net::router::Reuse;
-use crate::waits::Wait;
 
 /// How long to read from a preferred replica before the leader chooses again (`metadata.max.age.ms` by default).
 const REPLICA_LEASE: Duration = Duration::from_secs(300);

@@ -117,7 +117,7 @@ fn a_log_that_shrinks_is_read_to_its_new_end() {
 }
 
 #[test]
-fn a_follower_without_an_end_goes_on() {
+fn a_consumer_without_an_end_goes_on() {
     let mut f = Fixture::new(Coverage::Topics, Policy::SkipNothing);
     assert_eq!(f.enter(3..5), Some(None));
     assert_eq!(

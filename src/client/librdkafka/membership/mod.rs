@@ -26,9 +26,9 @@ use crate::consumer::fetch::{FetchSettings, Fetcher, Start};
 use crate::consumer::{GroupSettings, Policy, Unprocessed};
 use crate::error::ApiError;
 
+use crate::diagnostics::dependencies::Need;
 use crate::librdkafka::produce::to_api_error;
 use crate::librdkafka::{self, Callbacks};
-use crate::needs::Need;
 use crate::props::Properties;
 use crate::too_old;
 use kt_formats::TopicPartition;
@@ -76,8 +76,8 @@ pub(crate) struct Rules {
     pub fallback: Option<Start>,
     pub policy: Policy,
     pub group: GroupSettings,
-    /// The follower that reads for it, and knows which topics have been created again.
-    pub follower: Option<Arc<Shared>>,
+    /// The consumer that reads for it, and knows which topics have been created again.
+    pub consumer: Option<Arc<Shared>>,
 }
 
 /// Lets rebalances and the reader take turns, as they do in Java, where both happen in `poll`.
@@ -182,7 +182,7 @@ impl Member {
             fallback,
             policy: Policy::AsKafka,
             group: GroupSettings::default(),
-            follower: None,
+            consumer: None,
         };
         Self::join_with(props, topics, rules)
     }

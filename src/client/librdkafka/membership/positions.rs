@@ -1,6 +1,6 @@
 //! How far a member's reader has come, and its commits.
 //!
-//! A coordinator stores offsets by the names of topics. So before each commit, the member has its follower look at them,
+//! A coordinator stores offsets by the names of topics. So before each commit, the member has its consumer look at them,
 //! and leaves out the positions in a topic that has been deleted or created again.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -103,32 +103,32 @@ impl Positions {
     /// Whether a partition is to be read from its start, whatever `auto.offset.reset` says. A commit of this member that
     /// was meant for an earlier topic does not count. It can have slipped through before Kafka 2.8.
     pub fn is_unread(&self, partition: &TopicPartition, committed: Option<i64>) -> bool {
-        let Some(follower) = &self.rules.follower else {
+        let Some(consumer) = &self.rules.consumer else {
             return false;
         };
         let own = self.committed.lock().get(partition).copied();
         let is_stale = own.is_some_and(|own| Some(own.offset) == committed && !self.is_alive(partition, own));
-        let is_new = follower.catalog().is_new(partition);
+        let is_new = consumer.catalog().is_new(partition);
         self.rules.policy == Policy::SkipNothing && is_new && (committed.is_none() || is_stale)
     }
 
     pub fn incarnation(&self, partition: &TopicPartition) -> Incarnation {
-        match &self.rules.follower {
-            Some(follower) => follower.catalog().incarnation(&partition.topic),
+        match &self.rules.consumer {
+            Some(consumer) => consumer.catalog().incarnation(&partition.topic),
             None => Incarnation::default(),
         }
     }
 
     fn is_alive(&self, partition: &TopicPartition, position: Position) -> bool {
-        let follower = self.rules.follower.as_ref();
-        follower.is_none_or(|follower| follower.catalog().is_alive(&partition.topic, position.incarnation))
+        let consumer = self.rules.consumer.as_ref();
+        consumer.is_none_or(|consumer| consumer.catalog().is_alive(&partition.topic, position.incarnation))
     }
 
-    /// Blocks until the follower has looked at the topics of these partitions.
+    /// Blocks until the consumer has looked at the topics of these partitions.
     pub fn look_at<'a>(&self, partitions: impl Iterator<Item = &'a TopicPartition>) {
         let names = BTreeSet::from_iter(partitions.map(|partition| partition.topic.clone()));
-        if let Some(follower) = self.rules.follower.as_ref().filter(|_| !names.is_empty()) {
-            follower.look_up_blocking(Vec::from_iter(names), LOOKUP_TIMEOUT);
+        if let Some(consumer) = self.rules.consumer.as_ref().filter(|_| !names.is_empty()) {
+            consumer.look_up_blocking(Vec::from_iter(names), LOOKUP_TIMEOUT);
         }
     }
 

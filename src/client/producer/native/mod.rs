@@ -28,11 +28,12 @@ use super::statistics::{Obstacles, Statistics};
 use super::topic_wait::await_topic;
 use super::{Identity, Options, Producer, record, record_size};
 use crate::admin::Admin;
+use crate::diagnostics::dependencies;
 use crate::error::ApiError;
 use crate::net::metadata::Topic;
 use crate::net::thread::RuntimeThread;
 use crate::props::Properties;
-use crate::{ConnectConfig, allocator, config_def, needs};
+use crate::{ConnectConfig, allocator, config_def};
 
 /// What a record takes in a batch besides its key, value and headers: its length, attributes, time and offset.
 const TYPICAL_RECORD_OVERHEAD: usize = 6;
@@ -106,7 +107,7 @@ impl NativeProducer {
         props.set("max.request.size", settings.limits.max_request_size().to_string());
         props.set("metadata.max.age.ms", settings.metadata_max_age.as_millis().to_string());
         props.set_default("transaction.timeout.ms", "60000");
-        needs::add_writes(&props, topic);
+        dependencies::add_writes(&props, topic);
 
         let admin = Admin::connect(&ConnectConfig::of_client(&props)).await?;
         await_topic(&admin.with_timeout(settings.max_block), topic).await?;

@@ -27,10 +27,11 @@ use super::backlog::Backlog;
 use super::record::{self, Failure, KAFKAS_BATCH_BYTES, KeyAndValue, OutgoingRecord, Receipt};
 use super::topic_wait::await_topic;
 use super::{Destination, Options, Outcome, Producer, Progress, record_size};
+use crate::ConnectConfig;
 use crate::admin::Admin;
+use crate::diagnostics::dependencies;
 use crate::error::ApiError;
 use crate::net::metadata::{Prefetch, Topic, is_other_topic};
-use crate::{ConnectConfig, needs};
 
 type Header = (Vec<u8>, Option<Vec<u8>>);
 
@@ -153,7 +154,7 @@ impl Stream {
             delivery_timeout,
             ..
         } = &self.settings;
-        needs::add_writes(props, &self.topic);
+        dependencies::add_writes(props, &self.topic);
         props.observer().prefetch(Prefetch::Producer {
             topic: self.topic.clone(),
             is_idempotent: self.settings.is_idempotent,

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_ops::records::path::Part;
 use kt_ops::records::{Event, Partitions, Patience, Reader, Received, Selection, Times, scan};
 use kt_ops::words::count;

@@ -154,7 +154,7 @@ async fn tail(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sen
     update.notes.extend(opened.gaps.iter().map(ToString::to_string));
     opened.spans.iter_mut().for_each(|span| span.end = None);
     update.notes.extend(opened.note.take());
-    let mut follower = opened.partitions.follow(opened.spans.clone(), false)?;
+    let mut consumer = opened.partitions.follow(opened.spans.clone(), false)?;
     let mut topic_id = opened.partitions.topic_id();
     let mut due = Instant::now();
     loop {
@@ -168,7 +168,7 @@ async fn tail(visit: &Visit, query: &Query, update: &mut Update, out: &mpsc::Sen
             send(out, update).await;
             due = Instant::now() + INTERVAL;
         }
-        let Ok(event) = timeout_at(due, follower.next()).await else {
+        let Ok(event) = timeout_at(due, consumer.next()).await else {
             continue;
         };
         match event? {

@@ -134,7 +134,7 @@ pub async fn moves(admin: &Admin, factors: &Factors) -> Result<Vec<Move>, ApiErr
         let proposal = planner::plan_excluding(&snapshot, &Goal::ReplicationFactor(*factor), &is_chosen, &cordoned)
             .map_err(|refusal| {
                 let topics = Vec::from_iter(factors.keys().filter(|topic| is_chosen(topic)));
-                ApiError::kafka(format!("{}: {refusal}", kt_client::waits::brief(&topics)))
+                ApiError::kafka(format!("{}: {refusal}", kt_client::wording::brief(&topics)))
             })?;
         for m in &proposal.moves {
             if let Ok(n) = snapshot

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use kt_client::ApiError;
 use kt_client::admin::{ConfigResource, DescribeConfigsOptions, NewPartitions, ResourceType};
-use kt_client::waits::{brief, list};
+use kt_client::wording::{brief, list};
 
 use super::Finder;
 use crate::apply::wanted::Kind;

@@ -7,7 +7,7 @@ use kt_client::admin::{
     AclBinding, AclResourceType, PatternType, QuotaAlteration, QuotaEntity, ResourcePattern, ScramAlteration,
     ScramMechanism,
 };
-use kt_client::waits::{brief, list};
+use kt_client::wording::{brief, list};
 
 use super::Finder;
 use crate::apply::guards::user_of;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::TopicPartition;
 use kt_formats::topic_name::GROUP_METADATA;
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::TopicPartition;
 
 use super::{Cause, Diagnosis, Evidence, OtherCause, Progress, skip};

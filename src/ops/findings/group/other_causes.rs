@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use kt_client::ApiError;
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::TopicPartition;
 use kt_formats::topic_name::{self, GROUP_METADATA, TRANSACTION_STATE};
 

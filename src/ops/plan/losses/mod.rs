@@ -8,7 +8,7 @@ mod wording;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::admin::Admin;
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_formats::boxed;
 use serde::{Deserialize, Serialize};
 

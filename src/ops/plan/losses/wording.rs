@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use kt_client::waits::list;
+use kt_client::wording::list;
 use kt_formats::printable;
 
 use super::{Cause, Loss};

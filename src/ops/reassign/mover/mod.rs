@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 use kt_formats::boxed;
 
 use self::step::{Step, Task};

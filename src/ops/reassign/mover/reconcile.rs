@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
 
 use kt_client::ApiError;
-use kt_client::waits::obstacle;
+use kt_client::wording::obstacle;
 use kt_formats::boxed;
 use kt_formats::check::Truth;
 use tokio::time::{Instant, sleep};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use kt_client::waits::{brief, list};
+use kt_client::wording::{brief, list};
 use kt_formats::TopicPartition;
 use kt_formats::topic_name::CLUSTER_METADATA;
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 
 use super::{Move, Proposal, Refusal, refuse_excluded};
 use crate::reassign::snapshot::{Broker, Partition, Snapshot};

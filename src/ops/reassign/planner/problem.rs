@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
 
-use kt_client::waits::brief;
+use kt_client::wording::brief;
 
 use super::super::snapshot::{Broker, Partition, Snapshot};
 use super::racks::{Racks, Share};

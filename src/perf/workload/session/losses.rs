@@ -5,7 +5,7 @@
 //! compaction leave offsets without records, whereas a truncation gives its offsets to later records.
 
 use kt_client::ApiError;
-use kt_client::consumer::{Assignment, Cause, Event, Follower, Gap, Settings, Start};
+use kt_client::consumer::{Assignment, Cause, Consumer, Event, Gap, Settings, Start};
 use kt_formats::TopicPartition;
 
 use super::{STALL_TIMEOUT, Session};
@@ -89,10 +89,10 @@ impl Session<'_> {
             test.workload.layout.producers,
             AUDIT_BYTES,
         );
-        let mut follower = self.follow(assignments).map_err(Error::Client)?;
+        let mut consumer = self.follow(assignments).map_err(Error::Client)?;
 
         loop {
-            let Some(event) = self.unless_stalled(follower.next()).await else {
+            let Some(event) = self.unless_stalled(consumer.next()).await else {
                 return Err(Error::failed("the cluster does not respond"));
             };
             let chunk = match event.map_err(Error::Client)? {
@@ -115,14 +115,14 @@ impl Session<'_> {
         }
     }
 
-    fn follow(&self, assignments: Vec<Assignment>) -> Result<Follower, ApiError> {
+    fn follow(&self, assignments: Vec<Assignment>) -> Result<Consumer, ApiError> {
         let mut props = self.test.props.consumer.clone();
         props.set("isolation.level", "read_uncommitted");
         props.set("auto.offset.reset", "earliest");
         props.set("allow.auto.create.topics", "false");
         props.remove("group.id");
 
-        Follower::of_range(Settings::new(&props), assignments, &[], STALL_TIMEOUT)
+        Consumer::of_range(Settings::new(&props), assignments, &[], STALL_TIMEOUT)
     }
 }
 

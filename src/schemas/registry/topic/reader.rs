@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
-use kt_client::consumer::{Assignment, Chunk, Event, Follower, Scope, Settings, Start};
+use kt_client::consumer::{Assignment, Chunk, Consumer, Event, Scope, Settings, Start};
 use kt_client::fetch::FetchSettings;
 use kt_client::{ApiError, ConnectConfig};
 
@@ -38,14 +38,14 @@ async fn read(shared: &Shared, connect: &ConnectConfig, admin: &Admin) -> Result
         ..Settings::of(connect)
     };
     let start = vec![Assignment::new(partition(), Start::Earliest)];
-    let mut follower = Follower::assigned(settings, start, Scope::Assigned, &[])?;
+    let mut consumer = Consumer::assigned(settings, start, Scope::Assigned, &[])?;
     let mut fresh = Loaded {
         state: State::new(shared.initial_level, shared.cache.clone()),
         ..Loaded::default()
     };
     let end = end_offset(admin).await?;
     while fresh.end < end {
-        let Some(chunk) = next(&mut follower).await? else {
+        let Some(chunk) = next(&mut consumer).await? else {
             return Ok(());
         };
         fresh.apply(&chunk)?;
@@ -53,7 +53,7 @@ async fn read(shared: &Shared, connect: &ConnectConfig, admin: &Admin) -> Result
     let end = fresh.end;
     *shared.loaded.write() = fresh;
     shared.end.send_replace(end);
-    while let Some(chunk) = next(&mut follower).await? {
+    while let Some(chunk) = next(&mut consumer).await? {
         let end = {
             let mut loaded = shared.loaded.write();
             loaded.apply(&chunk)?;
@@ -65,9 +65,9 @@ async fn read(shared: &Shared, connect: &ConnectConfig, admin: &Admin) -> Result
 }
 
 /// `None` if the topic has to be read again.
-async fn next(follower: &mut Follower) -> Result<Option<Chunk>, ApiError> {
+async fn next(consumer: &mut Consumer) -> Result<Option<Chunk>, ApiError> {
     loop {
-        match follower.next().await? {
+        match consumer.next().await? {
             Event::Records(chunk) => return Ok(Some(chunk)),
             Event::Recreated(_) => {
                 tracing::warn!("topic {TOPIC} was deleted and created again; the registry has only what is in it now");

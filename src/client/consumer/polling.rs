@@ -1,4 +1,4 @@
-//! The caller's side of a follower: it takes the news of the thread and of the group, and returns events.
+//! The caller's side of a consumer: it takes the news of the thread and of the group, and returns events.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -27,7 +27,7 @@ const SILENCE: Duration = Duration::from_secs(1);
 
 /// Reads partitions side by side, each in the order of its offsets.
 #[derive(Debug)]
-pub struct Follower {
+pub struct Consumer {
     /// It asks the thread until it has left its group, so it is dropped first.
     #[cfg(feature = "librdkafka")]
     pub(super) member: Option<crate::librdkafka::membership::Member>,
@@ -57,7 +57,7 @@ enum Waiting {
     ForEnds(Task<Items<TopicPartition, i64>>),
 }
 
-impl Follower {
+impl Consumer {
     /// Reads partitions for ever, and waits for those that are unknown or offline. `known` are their topics as they were when
     /// the offsets were chosen, and with a pattern all that matched. Without them, the first answer of the cluster counts.
     ///
@@ -75,13 +75,13 @@ impl Follower {
             Scope::Matching(pattern) => (Coverage::Pattern, Some(pattern)),
         };
         let catalog = Catalog::new(known, pattern.is_some());
-        let mut follower = Self::new(Background::start(settings, catalog, pattern)?, coverage);
-        follower.watch = Some(follower.background.watch(false));
-        follower.begin(assignments);
-        Ok(follower)
+        let mut consumer = Self::new(Background::start(settings, catalog, pattern)?, coverage);
+        consumer.watch = Some(consumer.background.watch(false));
+        consumer.begin(assignments);
+        Ok(consumer)
     }
 
-    /// Like [`Follower::assigned`] with [`Scope::Assigned`], but it starts with the leaders that `admin` has cached.
+    /// Like [`Consumer::assigned`] with [`Scope::Assigned`], but it starts with the leaders that `admin` has cached.
     ///
     /// # Errors
     /// No thread can be started.
@@ -92,11 +92,11 @@ impl Follower {
         assignments: Vec<Assignment>,
         known: &[KnownTopic],
     ) -> Result<Self, ApiError> {
-        let mut follower = Self::assigned(settings, Vec::new(), Scope::Assigned, known)?;
+        let mut consumer = Self::assigned(settings, Vec::new(), Scope::Assigned, known)?;
 
-        follower.background.shared.use_admin(admin);
-        follower.begin(assignments);
-        Ok(follower)
+        consumer.background.shared.use_admin(admin);
+        consumer.begin(assignments);
+        Ok(consumer)
     }
 
     /// Reads partitions up to their ends, which each must have. What cannot come any more is a [`Gap`], and so is what a
@@ -115,14 +115,14 @@ impl Follower {
             let _timers = background.shared.runtime.enter();
             Box::pin(tokio::time::sleep(SILENCE))
         };
-        let mut follower = Self::new(background, Coverage::Range);
-        follower.end_check = Some(EndCheck {
+        let mut consumer = Self::new(background, Coverage::Range);
+        consumer.end_check = Some(EndCheck {
             patience,
             state: Waiting::No,
             silence,
         });
-        follower.begin(assignments);
-        Ok(follower)
+        consumer.begin(assignments);
+        Ok(consumer)
     }
 
     pub(super) fn new(background: Background, coverage: Coverage) -> Self {
@@ -174,7 +174,7 @@ impl Follower {
         poll_fn(|context| self.poll_next(context)).await
     }
 
-    /// Like [`Follower::next`], but does not wait, and does not start reading again.
+    /// Like [`Consumer::next`], but does not wait, and does not start reading again.
     pub fn try_next(&mut self) -> Option<Result<Event, ApiError>> {
         match self.poll_event(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(event) => Some(event),
@@ -204,7 +204,7 @@ impl Follower {
             if let Poll::Ready(event) = self.poll_group(context) {
                 return Poll::Ready(event);
             }
-            // The thread's sender lives as long as the follower.
+            // The thread's sender lives as long as the consumer.
             if let Some(message) = ready!(self.background.messages.poll_recv(context)) {
                 self.take(message)?;
             }

@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
-use super::admin::{Admin, IsolationLevel, OffsetSpec};
-use super::waits;
+use crate::admin::{Admin, IsolationLevel, OffsetSpec};
 use crate::net::reach::Observer;
+use crate::wording;
 
 impl Observer {
     /// Returns a sentence for each incomplete list since the last call.
@@ -19,7 +19,7 @@ impl Observer {
     /// Notes that a list of `what` lacks those in these partitions, if there are any.
     pub(crate) fn note_gap(&self, offline: &[TopicPartition], what: &str) {
         if !offline.is_empty() {
-            let partitions = waits::list("partition", offline);
+            let partitions = wording::list("partition", offline);
             let gap = format!("skipping {partitions}: the {what} in them are offline");
             self.0.gaps.lock().insert(gap);
         }

@@ -1,7 +1,7 @@
 //! The parts of a cluster that its producers and consumers depend on.
 //!
 //! Those clients retry without a word, and librdkafka does not tell what it waits for. So [`keep_checking`] makes Admin
-//! calls that need the same leaders and coordinators, and whose waits show up in [`crate::waits`].
+//! calls that need the same leaders and coordinators, and whose waits show up in [`super::pending_calls`].
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,13 +10,14 @@ use futures_util::future::join_all;
 use kt_formats::TopicPartition;
 use tokio::time::{Instant, sleep};
 
-use super::admin::{
+use crate::admin::{
     Admin, ConfigResource, DescribeConfigsOptions, IsolationLevel, OffsetSpec, ResourceType, TopicDescription,
 };
-use super::props::Properties;
-use super::waits::{self, Wait};
+use crate::diagnostics::pending_calls::Wait;
 use crate::net::probe::Servers;
 use crate::net::reach::Observer;
+use crate::props::Properties;
+use crate::wording;
 
 /// How long after a new need it is checked. Most commands end sooner.
 pub(crate) const DELAY: Duration = Duration::from_secs(1);
@@ -134,7 +135,7 @@ async fn check_min_isr(admin: &Admin, topic: &TopicDescription) {
     if !refusing.is_empty() {
         let wait = Wait::begin(admin.observer());
         let why = || format!("fewer than {min} replicas are in sync (min.insync.replicas)");
-        wait.set(|| waits::list("partition", &refusing), why);
+        wait.set(|| wording::list("partition", &refusing), why);
         sleep(admin.timeout()).await;
     }
 }

@@ -1,0 +1,21 @@
+//! What a client finds out for the user besides its results: why a call is slow, and what a result lacks.
+//!
+//! The clients never print. They report to the [`Observer`](crate::reach::Observer) in their properties, and a command
+//! decides what to show.
+//!
+//! | module | answers |
+//! | --- | --- |
+//! | [`pending_calls`] | Which broker, partition or coordinator is an Admin call waiting for? |
+//! | [`dependencies`] | The same for producers and consumers, which retry silently. |
+//! | [`incomplete_listings`] | Does a list of groups or transactions lack those in an offline partition? |
+//! | [`too_old`] | Which Kafka release does a refused request need? |
+//! | [`request_log`] | Which requests were sent, for `kt -v`? |
+//! | [`prompts`] | What has a helper program printed while it authenticates? |
+
+pub mod dependencies;
+pub mod incomplete_listings;
+pub mod pending_calls;
+pub mod prompts;
+pub mod request_log;
+pub mod too_old;
+pub mod wording;
