@@ -270,7 +270,7 @@ impl Seen {
 
 /// Returns `None` if there are none, but ACLs may hide some from the console's principal.
 pub fn visible_groups(report: &Report) -> Option<&[Group]> {
-    let may_all_be_hidden = report.groups.is_empty() && report.sight.lacks_groups;
+    let may_all_be_hidden = report.groups.is_empty() && report.visibility.lacks_groups;
     (!may_all_be_hidden).then_some(&report.groups)
 }
 
@@ -329,7 +329,7 @@ fn offline_partitions_and_hidden_groups_are_not_zero() {
             topics: vec![topic],
             ..Report::default()
         };
-        report.sight.lacks_groups = true;
+        report.visibility.lacks_groups = true;
 
         assert_eq!(
             seen.take(report, Instant::now()),

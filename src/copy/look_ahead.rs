@@ -36,7 +36,7 @@ impl Job {
     /// # Errors
     /// Those that the copy would end with.
     #[doc(hidden)]
-    pub fn rehearse<'a>(
+    pub fn dry_run<'a>(
         self,
         carrier: Option<&'a dyn Carrier>,
         tell: &'a dyn Fn(&str),
@@ -65,7 +65,7 @@ impl Job {
                 }
             }
             if let Prepared::Cluster(target) = target {
-                let remarks = target.rehearse_groups(&task).await?;
+                let remarks = target.dry_run_groups(&task).await?;
                 remarks.warnings.iter().for_each(|line| tell(line));
                 gaps.extend(remarks.gaps.into_iter().map(Shortfall::Groups));
             }

@@ -11,7 +11,7 @@ use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::record::{Batch, Record};
-use kt_ops::records::{self, Chunk, Gap, Partitions, Patience, Selection, Span};
+use kt_ops::records::{self, Chunk, Gap, LeaderTimeouts, Partitions, Selection, Span};
 use uuid::Uuid;
 
 use crate::backup::{self, Backup, Damage};
@@ -137,7 +137,7 @@ impl Cluster {
         );
         let consumer = match scope {
             Some(scope) => Consumer::assigned(settings, assignments, scope, &known)?,
-            None => Consumer::of_range(settings, assignments, &known, Patience::default().silent)?,
+            None => Consumer::of_range(settings, assignments, &known, LeaderTimeouts::default().silent)?,
         };
         Ok(Stream::Cluster(Box::new(consumer)))
     }
@@ -265,7 +265,7 @@ impl Source {
                 let mut starts: HashMap<_, _> = ends().collect();
                 for topic in topics {
                     let (props, names) = (c.consumer(COMMITTED), std::slice::from_ref(&topic.name));
-                    let partitions = Partitions::of_topics(&props, names, Patience::default()).await?;
+                    let partitions = Partitions::of_topics(&props, names, LeaderTimeouts::default()).await?;
                     let last = records::last::find(partitions, count, selection).await?;
                     if let Some(gap) = last.gaps.first() {
                         return Err(refused(format!("the last records cannot be found: {gap}")));

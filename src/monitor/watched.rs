@@ -9,7 +9,7 @@ use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, wording};
 use kt_ops::broker_load::{self, BrokerLoad};
 use kt_ops::findings::{self, Finding, Ignored, Snapshot};
-use kt_ops::lag::{self, Policy, Report, Rules, Sight, Tracker};
+use kt_ops::lag::{self, Policy, Report, Rules, Tracker, Visibility};
 use kt_ops::status::{self, Status};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
@@ -176,7 +176,7 @@ impl Watched {
     }
 
     async fn follow_lag(&self, mut tracker: Tracker, mut alerts: Alerts) {
-        let (mut ticks, mut sight) = (ticks(self.interval), Sight::default());
+        let (mut ticks, mut visibility) = (ticks(self.interval), Visibility::default());
         let mut told = (false, Vec::new());
         loop {
             ticks.tick().await;
@@ -194,8 +194,8 @@ impl Watched {
                 }
             };
             alerts.update(Ok(&report));
-            if std::mem::replace(&mut sight, report.sight) != report.sight
-                && let Some(caveat) = sight.caveat()
+            if std::mem::replace(&mut visibility, report.visibility) != report.visibility
+                && let Some(caveat) = visibility.caveat()
             {
                 tracing::warn!("cluster {}: {caveat}", self.name);
             }

@@ -3,7 +3,7 @@
 //! - [`plan`] changes a cluster, [`journal`] notes that, [`reassign`] plans and makes moves, and [`apply`] compares a
 //!   cluster with files.
 //! - [`records`] reads ranges and the last records, searches, decodes and filters.
-//! - [`status`], [`health`], [`lag`] and [`groups`] find out how a cluster is, and [`patience`] waits for one.
+//! - [`status`], [`health`], [`lag`] and [`groups`] find out how a cluster is, and [`connect_deadline`] waits for one.
 //! - [`connect`] manages the workers of Kafka Connect.
 //! - [`rows`] has the JSON that commands and the console share, and [`storage`] the compacted topics of the services.
 #![warn(unused_crate_dependencies)]
@@ -17,6 +17,7 @@ pub mod broker_load;
 #[doc(hidden)]
 pub mod configs;
 pub mod connect;
+pub mod connect_deadline;
 #[doc(hidden)]
 pub mod diff;
 #[doc(hidden)]
@@ -30,7 +31,6 @@ pub mod identity;
 pub mod journal;
 pub mod jq;
 pub mod lag;
-pub mod patience;
 pub mod plan;
 pub mod reassign;
 pub mod records;
@@ -47,6 +47,10 @@ pub mod subjects;
 pub mod time;
 pub mod topics;
 pub mod words;
+
+/// The name that releases had for [`connect_deadline`].
+#[doc(hidden)]
+pub use connect_deadline as patience;
 
 /// Says whether a name is meant.
 pub type Names = Box<dyn Fn(&str) -> bool + Send + Sync>;

@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
-use kt_ops::records::{Chunk, Event, Partitions, Patience, Reader, Record, Span, Times, scan};
+use kt_ops::records::{Chunk, Event, LeaderTimeouts, Partitions, Reader, Record, Span, Times, scan};
 use uuid::Uuid;
 
 use crate::{Error, Result};
@@ -20,7 +20,7 @@ pub struct Source {
     pub topic: String,
     pub partition: Option<i32>,
     pub times: Times,
-    pub patience: Patience,
+    pub patience: LeaderTimeouts,
 }
 
 /// A clone reads the same offsets of the same topic, or tells why it cannot.

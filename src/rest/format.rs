@@ -95,7 +95,7 @@ impl fmt::Display for Part {
 
 /// Which schema to write with.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Wanted {
+pub struct RequestedSchema {
     /// `None` leaves that to the registry.
     pub format: Option<Format>,
     pub subject: Subject,

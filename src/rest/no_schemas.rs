@@ -6,7 +6,7 @@ use kt_client::ApiError;
 use kt_client::props::Properties;
 
 use crate::failure::{Failure, INVALID_SCHEMA, Result};
-use crate::format::{Part, Registered, Wanted};
+use crate::format::{Part, Registered, RequestedSchema};
 
 #[derive(Debug, Clone)]
 pub struct Schemas;
@@ -33,7 +33,7 @@ impl Schemas {
         lacking()
     }
 
-    pub async fn writer(&self, _: Wanted) -> Result<Arc<Writer>> {
+    pub async fn writer(&self, _: RequestedSchema) -> Result<Arc<Writer>> {
         lacking()
     }
 

@@ -14,7 +14,7 @@ use kt_schemas::{Schema, SchemaType};
 use parking_lot::Mutex;
 
 use crate::failure::{Failure, INVALID_SCHEMA, Result, UNFIT_DATA, blocking};
-use crate::format::{Format, Part, Registered, Source, Subject, Wanted};
+use crate::format::{Format, Part, Registered, RequestedSchema, Source, Subject};
 
 /// The registry refused a schema, or did not answer.
 const REGISTRY: u32 = 40801;
@@ -33,7 +33,7 @@ pub struct Schemas {
 
 #[derive(Debug, Default)]
 struct Known {
-    writers: HashMap<Wanted, (Arc<Writer>, Instant)>,
+    writers: HashMap<RequestedSchema, (Arc<Writer>, Instant)>,
     weight: usize,
 }
 
@@ -81,7 +81,7 @@ impl Schemas {
         self.client().map(drop)
     }
 
-    pub async fn writer(&self, wanted: Wanted) -> Result<Arc<Writer>> {
+    pub async fn writer(&self, wanted: RequestedSchema) -> Result<Arc<Writer>> {
         if let Some((writer, since)) = self.known.lock().writers.get(&wanted)
             && (wanted.schema != Source::Latest || since.elapsed() < LATEST_TIME)
         {
@@ -144,7 +144,7 @@ fn check_format(schema: &Schema, wanted: Format) -> Result<()> {
 }
 
 /// Asks the registry. Also returns the writer's weight.
-fn find(client: &Client, wanted: &Wanted) -> Result<(Writer, usize)> {
+fn find(client: &Client, wanted: &RequestedSchema) -> Result<(Writer, usize)> {
     let invalid = |why: &dyn std::fmt::Display| Failure::new(INVALID_SCHEMA, format!("Invalid schema: {why}"));
     let missing = |e| failure("looking up", &e);
     let named = match &wanted.subject {

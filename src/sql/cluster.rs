@@ -6,7 +6,7 @@ use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_ops::records::path::Part;
-use kt_ops::records::{Decoder, Partitions, Patience, Span, Times, scan};
+use kt_ops::records::{Decoder, LeaderTimeouts, Partitions, Span, Times, scan};
 use kt_schemas::client::Client;
 use tokio::sync::OnceCell;
 
@@ -120,7 +120,8 @@ impl Cluster {
                 "there is no topic {topic} that you are allowed to read"
             )));
         }
-        let mut partitions = Partitions::with(self.admin().await?, &self.props, topic, Patience::default()).await?;
+        let mut partitions =
+            Partitions::with(self.admin().await?, &self.props, topic, LeaderTimeouts::default()).await?;
         partitions.retain(is_wanted);
         let (spans, gaps) = scan::extents(
             &mut partitions,

@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 
 use kt_client::admin::ResourceType;
 use kt_ops::journal::{Draft, Journal, Origin};
-use kt_ops::plan::{Change, ConnectorPart, Gate, Outcome, Thing};
+use kt_ops::plan::{Change, ConnectorPart, Gate, Outcome, Resource};
 use parking_lot::Mutex;
 
 use super::Access;
@@ -95,7 +95,7 @@ impl Changes {
     }
 
     /// How this command's change of a thing has ended.
-    pub fn receipt(&self, thing: &Thing) -> Receipt {
+    pub fn receipt(&self, thing: &Resource) -> Receipt {
         let gates = self.gates.lock();
         let has_read_back = gates.iter().find(|(_, gate)| gate.is_confirmed(thing).is_some());
 
@@ -127,16 +127,16 @@ impl Changes {
     pub fn note_rehearsed(&mut self, outcomes: &[Outcome]) {
         self.rehearsed
             .extend(outcomes.iter().filter_map(|outcome| match &outcome.edit.thing {
-                Thing::Topic { topic: name }
-                | Thing::Partitions { topic: name }
-                | Thing::Credential { user: name, .. }
-                | Thing::Offset { group: name, .. }
-                | Thing::Connector {
+                Resource::Topic { topic: name }
+                | Resource::Partitions { topic: name }
+                | Resource::Credential { user: name, .. }
+                | Resource::Offset { group: name, .. }
+                | Resource::Connector {
                     connector: name,
                     part: ConnectorPart::Whole | ConnectorPart::Target,
                     ..
                 } => Some(name.clone()),
-                Thing::Other { what, name } if what == "schema" => Some(name.clone()),
+                Resource::Other { what, name } if what == "schema" => Some(name.clone()),
                 _ => None,
             }));
     }
@@ -189,7 +189,7 @@ impl Ui {
             return end;
         };
         self.unmute();
-        let mut outcomes = gate.take_rehearsed();
+        let mut outcomes = gate.take_dry_run_outcomes();
         // The tool knows which errors mean that all is well, as with `--if-not-exists`.
         outcomes.retain(|outcome| end.is_err() || outcome.error.is_none());
         if end.is_ok() || !outcomes.is_empty() {
@@ -214,6 +214,6 @@ impl Ui {
     }
 }
 
-fn is_broker_config(thing: &Thing) -> bool {
-    matches!(thing, Thing::Config { resource, .. } if resource.resource_type == ResourceType::Broker)
+fn is_broker_config(thing: &Resource) -> bool {
+    matches!(thing, Resource::Config { resource, .. } if resource.resource_type == ResourceType::Broker)
 }

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use tokio::sync::Notify;
 
-use super::patience::AfterGivingUp;
+use super::connect_deadline::AfterGivingUp;
 use super::{Access, ConnectionOptions, Target, servers_of};
 use crate::args::opts;
 use crate::cluster::contexts_file::Contexts;
-use crate::cluster::{kcat, patience, properties_file, protection, route};
+use crate::cluster::{connect_deadline, kcat, properties_file, protection, route};
 use crate::process::shutdown;
 use crate::ui::edits;
 use crate::{CliError, CliResult, Rules, Ui};
@@ -264,7 +264,7 @@ impl Choice {
 
         let rules = ui.rules();
         if rules.limits_waits {
-            let limit = patience::limit(&ui.common, self.props())?;
+            let limit = connect_deadline::limit(&ui.common, self.props())?;
             let limit = (!self.waits_by_itself).then_some(limit);
             ui.clusters.add(&mut self.connect, limit, self.after_giving_up.clone());
             shutdown::report_progress(|| "nothing was changed".to_owned());

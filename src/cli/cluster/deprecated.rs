@@ -2,13 +2,13 @@
 
 use super::{Access, Choice, ConnectionOptions, ServerArgs, Target};
 use crate::args::opts::{self, Parsed};
-use crate::cluster::patience::{self, AfterGivingUp};
+use crate::cluster::connect_deadline::{self, AfterGivingUp};
 use crate::cluster::protection;
 use crate::{CliResult, Ui};
 
 fn unprotected(ui: &Ui, choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {
     if let Some(options) = wait_in.filter(|_| ui.rules().limits_waits) {
-        let limit = patience::limit(options, choice.props())?;
+        let limit = connect_deadline::limit(options, choice.props())?;
         ui.clusters
             .add(&mut choice.connect_config().clone(), Some(limit), AfterGivingUp::Exit);
     }

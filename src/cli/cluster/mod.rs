@@ -7,11 +7,11 @@
 pub mod changes;
 mod choice;
 mod client_log;
+pub mod connect_deadline;
 pub mod contexts_file;
 mod deprecated;
 pub(crate) mod kcat;
 pub(crate) mod opened;
-pub mod patience;
 pub mod properties_file;
 pub mod protection;
 pub(crate) mod route;
@@ -37,6 +37,9 @@ pub use choice::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, Choice, DEFAULT_BOOTSTRAP_
 pub use client_log::{
     log_client_error, log_failed_login, log_invalid_topic, log_producer_error, report_request, warn_unused,
 };
+/// The name that releases had for [`connect_deadline`].
+#[doc(hidden)]
+pub use connect_deadline as patience;
 
 /// How long `kt TOOL` waits for a topic that the cluster does not know.
 const UNKNOWN_TOPIC_LIMIT: Duration = Duration::from_secs(1);

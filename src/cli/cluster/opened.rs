@@ -9,7 +9,7 @@ use kt_client::{AdminError, ConnectConfig};
 use parking_lot::Mutex;
 
 use super::ServerArgs;
-use super::patience::{self, AfterGivingUp, Watching};
+use super::connect_deadline::{self, AfterGivingUp, Watching};
 
 /// Nobody waits for them any more once this is dropped.
 #[derive(Debug, Default)]
@@ -65,7 +65,7 @@ impl Opened {
             Some((known, _)) => connect.clone_from(known),
             None => all.push((
                 connect.clone(),
-                limit.and_then(|limit| patience::start(&connect.props.observer(), limit, after)),
+                limit.and_then(|limit| connect_deadline::start(&connect.props.observer(), limit, after)),
             )),
         }
     }

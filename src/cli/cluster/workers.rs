@@ -10,7 +10,7 @@ use kt_ops::plan::stages::Stage;
 use kt_ops::plan::{Gate, Outcome};
 
 use super::contexts_file::{Context, Contexts};
-use super::{Choice, patience, properties_file};
+use super::{Choice, connect_deadline, properties_file};
 use crate::process::shutdown;
 use crate::ui::progress;
 use crate::ui::terminal::shell_word;
@@ -113,7 +113,7 @@ impl Connect {
         };
         props.set(URL, url);
         let workers = Workers::from_properties(&props)?
-            .waiting(patience::given(&ui.common)?)
+            .waiting(connect_deadline::given(&ui.common)?)
             .telling(progress::tell);
         origin.servers = workers.urls();
         Ok(Self {

@@ -8,7 +8,7 @@ use kt_client::props::Properties;
 use kt_client::{Bootstrap, ConnectConfig};
 use kt_node_setup::zookeeper::find_brokers;
 
-use super::patience;
+use super::connect_deadline;
 use crate::process::runtime;
 use crate::{CliError, CliResult, Ui};
 
@@ -45,7 +45,7 @@ pub(super) fn look_up(ui: &Ui, connect: &mut ConnectConfig) -> CliResult {
 /// How long to wait for a ZooKeeper that does not respond.
 pub(crate) fn patience(ui: &Ui, props: &Properties) -> CliResult<Duration> {
     if ui.rules().limits_waits {
-        patience::limit(&ui.common, props)
+        connect_deadline::limit(&ui.common, props)
     } else {
         Ok(SCRIPT_PATIENCE)
     }

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use crate::args::time::parse_duration;
 use crate::args::tool::Purpose;
-use crate::cluster::patience::{self, MAX_LIMIT};
+use crate::cluster::connect_deadline::{self, MAX_LIMIT};
 use crate::cluster::{Access, ServerArgs, Target};
 use crate::commands::definition::{self, Command, Standalone};
 use crate::process::shutdown::{self, ShutdownSignal};
@@ -86,7 +86,7 @@ pub static READY: Shape = Shape {
 pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let started = Instant::now();
     let choice = args.server.choose(ui)?.observing();
-    let deadline = started + patience::given(&ui.common)?.unwrap_or(args.timeout.min(MAX_LIMIT));
+    let deadline = started + connect_deadline::given(&ui.common)?.unwrap_or(args.timeout.min(MAX_LIMIT));
     let failed = |why: &str| {
         let seconds = started.elapsed().as_secs_f64();
         CliError::failed(format!("not ready after {seconds:.1} s: {why}"))
@@ -149,7 +149,7 @@ async fn wait_for_brokers(
                 format!(
                     "{}; {}",
                     finding.lines().join("; "),
-                    kt_ops::patience::way_to_brokers(server, view)
+                    kt_ops::connect_deadline::way_to_brokers(server, view)
                 )
             }
             _ => finding.lines().join("; "),

@@ -8,7 +8,7 @@ use kt_ops::identity::{Identity, Kinship};
 use kt_ops::journal::{Entry, Journal, Recorded, Status};
 use kt_ops::plan::stages::{self, Stage};
 use kt_ops::plan::undo::Undo;
-use kt_ops::plan::{Edit, Gate, Outcome, Thing, losses};
+use kt_ops::plan::{Edit, Gate, Outcome, Resource, losses};
 use kt_ops::reassign::course::Course;
 use kt_ops::reassign::mover::{self, Pace};
 use kt_ops::reassign::survey;
@@ -234,7 +234,7 @@ fn has_only_connectors(entry: &Entry) -> bool {
     entry
         .edits
         .iter()
-        .all(|edit| matches!(edit.thing, Thing::Connector { .. }))
+        .all(|edit| matches!(edit.thing, Resource::Connector { .. }))
 }
 
 /// The way back for each Connect cluster in the entry. `is_given` says whether the user has named a cluster.
@@ -326,7 +326,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         (undo, unchecked) = ui
             .waiting("reading the current state", Undo::of(reader, &journal, &recorded))
             .await?;
-        planned.extend(undo.plans.rehearse(reader).await);
+        planned.extend(undo.plans.dry_run(reader).await);
         course = Course::of(reader, survey::moves_to(reader, &undo.moves).await?).await?;
     } else {
         undo.lost = entry.edits.iter().filter_map(Edit::loss).collect();

@@ -70,7 +70,7 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
             ui.reset();
             args.server.hand_down(words, &mut ui.common);
             let end = match args.dry_run {
-                true => rehearse(ui, &trials, &format!("{name}, line {line}"), words),
+                true => dry_run(ui, &trials, &format!("{name}, line {line}"), words),
                 false => line::run(ui, words),
             };
             let Err(e) = end else {
@@ -135,7 +135,7 @@ fn check(trials: &Arc<Pool>, commands: &[Numbered<Vec<String>>]) -> Result<(), N
 }
 
 /// The dry run of a line, as far as it has one.
-fn rehearse(ui: &mut Ui, trials: &Arc<Pool>, place: &str, words: &[String]) -> CliResult {
+fn dry_run(ui: &mut Ui, trials: &Arc<Pool>, place: &str, words: &[String]) -> CliResult {
     let mut dry = words.to_vec();
     dry.extend((!words.iter().any(|word| word == "--dry-run")).then(|| "--dry-run".to_owned()));
     let is_managing = manages_cluster(words);

@@ -6,7 +6,7 @@ use kt_client::net::metadata::Prefetch;
 use kt_client::props::Properties;
 use kt_formats::wire::ErrorCode;
 use kt_lines::format::{Formats, Setup, Unspecified};
-use kt_ops::records::{Filter, Patience, Selection, Times};
+use kt_ops::records::{Filter, LeaderTimeouts, Selection, Times};
 use kt_pipeline::Source;
 
 use super::formats;
@@ -88,10 +88,10 @@ pub fn selection(ui: &Ui, formats: &Formats, client: &Properties) -> CliResult<S
 }
 
 /// How long to wait for partitions that do not deliver their records.
-pub fn patience(ui: &Ui, props: &Properties) -> CliResult<Patience> {
-    Ok(Patience {
-        silent: cluster::patience::limit(&ui.common, props)?,
-        offline: cluster::patience::given(&ui.common)?.unwrap_or(Patience::default().offline),
+pub fn patience(ui: &Ui, props: &Properties) -> CliResult<LeaderTimeouts> {
+    Ok(LeaderTimeouts {
+        silent: cluster::connect_deadline::limit(&ui.common, props)?,
+        offline: cluster::connect_deadline::given(&ui.common)?.unwrap_or(LeaderTimeouts::default().offline),
     })
 }
 

@@ -171,7 +171,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
 async fn list(ui: &mut Ui, config: &Config) -> CliResult {
     let mut sheet = Sheet::new(&LISTED);
     for flow in config.flows.iter().filter(|flow| flow.is_enabled) {
-        for topic in mirror::rehearse(flow).await.map_err(|e| CliError::failed(e.text()))? {
+        for topic in mirror::dry_run(flow).await.map_err(|e| CliError::failed(e.text()))? {
             sheet.push(vec![
                 json!(flow.to_string()),
                 json!(topic.name),

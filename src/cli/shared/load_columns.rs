@@ -7,7 +7,7 @@ use kt_ops::broker_load::{self, Load};
 use kt_ops::words::size;
 use serde_json::{Value, json};
 
-use crate::cluster::patience;
+use crate::cluster::connect_deadline;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliResult, Ui};
@@ -53,7 +53,7 @@ pub async fn add(ui: &mut Ui, admin: &Admin, props: &Properties, ids: &[i32], sh
 
     let mut nodes = admin.describe_cluster(Default::default()).await?.nodes;
     nodes.retain(|node| ids.contains(&node.id));
-    let timeout = patience::given(&ui.common)?;
+    let timeout = connect_deadline::given(&ui.common)?;
     let loads = broker_load::read(props, &nodes, timeout).await;
 
     for entry in &loads {

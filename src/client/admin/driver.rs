@@ -281,7 +281,7 @@ impl Admin {
         }
 
         let topics = unique(&keys.iter().map(|tp| tp.topic.clone()).collect::<Vec<_>>());
-        let make = |version| metadata::Wanted::Named(&topics).request(version);
+        let make = |version| metadata::TopicScope::Named(&topics).request(version);
         let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
         self.update_cache(&answer);
 

@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::versions::OrTooOld;
 use super::*;
-use crate::net::metadata::{Leader, Prefetch, Wanted};
+use crate::net::metadata::{Leader, Prefetch, TopicScope};
 
 /// Kafka: `TopicListing`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,7 +76,7 @@ impl Admin {
         let answer = match self.router.cache().take_prefetched(&Prefetch::AllTopics) {
             Some(prefetched) if self.any_connection().await.is_ok() => prefetched,
             _ => {
-                let make = |version| Wanted::All.request(version);
+                let make = |version| TopicScope::All.request(version);
                 self.request("listTopics", Target::Any, make, |_| Verdict::Done).await?
             }
         };
@@ -110,7 +110,7 @@ impl Admin {
         let has_internal = names.iter().any(|name| kt_formats::topic_name::is_internal(name));
         let make = |version| {
             if has_internal || version < FIRST_WITHOUT_AUTO_CREATION {
-                return Wanted::All.request(version);
+                return TopicScope::All.request(version);
             }
 
             let topics = names

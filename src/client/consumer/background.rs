@@ -16,7 +16,7 @@ use super::topics::{self, Pattern};
 use crate::admin::Admin;
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
-use crate::net::metadata::{Answer, Metadata, Topic, Wanted};
+use crate::net::metadata::{Answer, Metadata, Topic, TopicScope};
 use crate::net::router::{Target, Verdict};
 use crate::net::thread::{RuntimeThread, Task};
 
@@ -153,7 +153,7 @@ impl Shared {
         let other = Target::Node(admin.router.other_broker()?);
 
         let names = self.catalog().names();
-        let make = |version| Wanted::Named(&names).request(version);
+        let make = |version| TopicScope::Named(&names).request(version);
         let response = admin.request("metadata", other, make, |_| Verdict::Done).await.ok()?;
 
         let catalog = self.catalog();
@@ -191,7 +191,7 @@ impl Shared {
         if names.is_empty() {
             return Ok(Metadata::default());
         }
-        let metadata = Metadata::fetch(self.admin().await?, Wanted::Named(names)).await?;
+        let metadata = Metadata::fetch(self.admin().await?, TopicScope::Named(names)).await?;
         let mut catalog = self.catalog();
         for (name, answer) in &metadata.topics {
             self.enter(&mut catalog, name, answer);
@@ -213,7 +213,7 @@ impl Shared {
     async fn list(&self, pattern: &Pattern) -> Result<Metadata, ApiError> {
         // A topic that is entered while the answer is under way is not missing from it.
         let known = self.catalog().names();
-        let metadata = Metadata::fetch(self.admin().await?, Wanted::All).await?;
+        let metadata = Metadata::fetch(self.admin().await?, TopicScope::All).await?;
         let with_internal = topics::includes_internal(&self.settings.connect.props);
         let mut answers = Vec::new();
         for (name, answer) in &metadata.topics {

@@ -60,25 +60,25 @@ pub(crate) enum Answer {
 
 /// Which topics to look up.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Wanted<'a> {
+pub(crate) enum TopicScope<'a> {
     All,
     Named(&'a [Arc<str>]),
     /// Brokers with `auto.create.topics.enable` create those that are missing.
     NamedOrNew(&'a [Arc<str>]),
 }
 
-impl Wanted<'_> {
+impl TopicScope<'_> {
     pub fn request(self, version: i16) -> MetadataRequest {
         let topic = |name: &Arc<str>| {
             let name = TopicName(StrBytes::from_string(name.to_string()));
             MetadataRequestTopic::default().with_name(Some(name))
         };
         let topics = match self {
-            Wanted::All => None,
-            Wanted::Named(names) | Wanted::NamedOrNew(names) => Some(names.iter().map(topic).collect()),
+            TopicScope::All => None,
+            TopicScope::Named(names) | TopicScope::NamedOrNew(names) => Some(names.iter().map(topic).collect()),
         };
 
-        let forbids_creation = matches!(self, Wanted::Named(_)) && version >= FIRST_WITH_CREATION_FLAG;
+        let forbids_creation = matches!(self, TopicScope::Named(_)) && version >= FIRST_WITH_CREATION_FLAG;
         MetadataRequest::default()
             .with_topics(topics)
             .with_allow_auto_topic_creation(!forbids_creation)
@@ -99,11 +99,11 @@ pub enum Prefetch {
 }
 
 impl Prefetch {
-    pub(super) fn wanted(&self) -> Wanted<'_> {
+    pub(super) fn wanted(&self) -> TopicScope<'_> {
         match self {
-            Self::AllTopics => Wanted::All,
-            Self::Topic(topic) => Wanted::Named(std::slice::from_ref(topic)),
-            Self::Producer { topic, .. } => Wanted::NamedOrNew(std::slice::from_ref(topic)),
+            Self::AllTopics => TopicScope::All,
+            Self::Topic(topic) => TopicScope::Named(std::slice::from_ref(topic)),
+            Self::Producer { topic, .. } => TopicScope::NamedOrNew(std::slice::from_ref(topic)),
         }
     }
 }
@@ -126,7 +126,7 @@ impl Metadata {
         })
     }
 
-    pub async fn fetch(admin: &Admin, wanted: Wanted<'_>) -> Result<Self, ApiError> {
+    pub async fn fetch(admin: &Admin, wanted: TopicScope<'_>) -> Result<Self, ApiError> {
         let make = |version| wanted.request(version);
         let response = admin.request("metadata", Target::Any, make, judge).await?;
         admin.update_cache(&response);

@@ -9,7 +9,7 @@ use kt_formats::wire::messages::{DescribeClusterRequest, MetadataRequest, Metada
 use crate::config::Address;
 use crate::error::ApiError;
 use crate::net::conn::{ApiRange, Conn, Timeouts};
-use crate::net::metadata::Wanted;
+use crate::net::metadata::TopicScope;
 use crate::too_old;
 
 /// A broker or controller (Kafka: `org.apache.kafka.common.Node`).
@@ -83,7 +83,7 @@ impl View {
         }
 
         let version = conn.version_of::<MetadataRequest>()?;
-        let request = Wanted::NamedOrNew(&[]).request(version);
+        let request = TopicScope::NamedOrNew(&[]).request(version);
         Ok(Self::of(&conn.call_within(&request, version, timeouts).await?))
     }
 

@@ -13,7 +13,7 @@ use super::Error;
 use super::settings::{flag, millis};
 use crate::admin::Admin;
 use crate::error::ApiError;
-use crate::net::metadata::{Answer, Metadata, Topic, Wanted};
+use crate::net::metadata::{Answer, Metadata, Topic, TopicScope};
 
 /// For how long writes go on without seeing new partitions, unless `metadata.max.age.ms` says so.
 const MAX_AGE: Duration = Duration::from_secs(2);
@@ -102,9 +102,9 @@ impl Destinations {
 
     pub(super) async fn look_up(&self, names: &[Arc<str>], creates: bool) -> Result<Metadata, ApiError> {
         let wanted = if creates {
-            Wanted::NamedOrNew(names)
+            TopicScope::NamedOrNew(names)
         } else {
-            Wanted::Named(names)
+            TopicScope::Named(names)
         };
         Metadata::fetch(&self.0.admin, wanted).await
     }

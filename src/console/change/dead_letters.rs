@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 
 use kt_client::ApiError;
-use kt_ops::plan::{Edit, Gate, Outcome, State, Thing};
+use kt_ops::plan::{Edit, Gate, Outcome, Resource, State};
 use kt_pipeline::dead_letters::Survey;
 use maud::html;
 
@@ -56,7 +56,7 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
     }
     let edit = (!due.is_empty()).then(|| {
         Edit::new(
-            Thing::other("dead letters", topic),
+            Resource::other("dead letters", topic),
             Some(State::Is("waiting".into())),
             replayed(due),
         )

@@ -1,6 +1,6 @@
 //! Keys and values of the produce form. A topic with a schema gets plain text only if that is asked for.
 
-use kt_ops::records::{Partitions, Patience, Received, Selection, last};
+use kt_ops::records::{LeaderTimeouts, Partitions, Received, Selection, last};
 use maud::{Markup, html};
 
 use crate::cluster::QUESTION_LIMIT;
@@ -64,9 +64,9 @@ pub async fn encode(visit: &Visit, topic: &str, part: &str, text: Option<&str>) 
 
 /// `None` if the topic cannot be read.
 async fn names_schemas(visit: &Visit, topic: &str) -> Option<bool> {
-    let patience = Patience {
+    let patience = LeaderTimeouts {
         silent: QUESTION_LIMIT,
-        ..Patience::default()
+        ..LeaderTimeouts::default()
     };
     let partitions = Partitions::with(
         &visit.cluster.admin().await.ok()?,

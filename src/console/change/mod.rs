@@ -145,7 +145,7 @@ fn refusals(outcomes: &[Outcome]) -> Vec<String> {
 pub async fn propose(visit: &Visit, page: &str) -> Result<Page, Failure> {
     let rehearsed = async {
         let mut proposal = proposal(visit, page).await?;
-        let outcomes = proposal.work.rehearse(visit).await?;
+        let outcomes = proposal.work.dry_run(visit).await?;
         match refusals(&outcomes).first() {
             Some(why) => Err(Failure::invalid(format!(
                 "The cluster rejected this change in a dry run, so nothing was changed.\n{why}"

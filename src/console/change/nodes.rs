@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kt_ops::plan::{Edit, Gate, Outcome, State, Thing};
+use kt_ops::plan::{Edit, Gate, Outcome, Resource, State};
 use kt_ops::words::count;
 use maud::html;
 
@@ -53,7 +53,7 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
     let node = node.ok_or_else(|| Failure::missing("There is no such node."))?;
     let (id, command) = (node.node, format!("{verb} {}", node.node));
     let edit = Edit::new(
-        Thing::other("node", id),
+        Resource::other("node", id),
         Some(State::of(Some(node.state()))),
         State::of(Some(after)),
     );

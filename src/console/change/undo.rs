@@ -4,7 +4,7 @@ use kt_client::rest::share_a_server;
 use kt_client::wording::brief;
 use kt_ops::connect;
 use kt_ops::journal::Status;
-use kt_ops::plan::Thing;
+use kt_ops::plan::Resource;
 use kt_ops::plan::undo::Undo;
 use kt_ops::reassign::course::Course;
 use kt_ops::reassign::survey;
@@ -28,7 +28,7 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
     if entry
         .edits
         .iter()
-        .all(|edit| matches!(edit.thing, Thing::Connector { .. }))
+        .all(|edit| matches!(edit.thing, Resource::Connector { .. }))
     {
         unchecked.clear();
     }

@@ -78,7 +78,7 @@ impl Work {
     }
 
     /// What would change, and what the cluster would refuse.
-    pub async fn rehearse(&mut self, visit: &Visit) -> Result<Vec<Outcome>, Failure> {
+    pub async fn dry_run(&mut self, visit: &Visit) -> Result<Vec<Outcome>, Failure> {
         let planned = |edit: Edit| Outcome { edit, error: None };
         let mut all = Vec::new();
         if let Some((workers, steps)) = &self.connectors {
@@ -93,7 +93,7 @@ impl Work {
         if let Some(plans) = &mut self.plans {
             let admin = visit.cluster.admin().await?;
             plans.read(&admin).await;
-            all.extend(plans.rehearse(&admin).await);
+            all.extend(plans.dry_run(&admin).await);
             self.losses = losses::of(&admin, &plans.edits()).await;
         }
         all.extend(self.course.edits().into_iter().map(planned));

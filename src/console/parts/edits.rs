@@ -1,7 +1,7 @@
 //! Changes as a table of before and after.
 
 use kt_ops::plan::wording::{action, shown};
-use kt_ops::plan::{Edit, Outcome, State, Thing};
+use kt_ops::plan::{Edit, Outcome, Resource, State};
 use maud::{Markup, html};
 
 use super::{Tone, amount, badge, configs, digits, table};
@@ -9,12 +9,12 @@ use super::{Tone, amount, badge, configs, digits, table};
 /// A plan may have a row for each partition of a cluster.
 const MAX_ROWS: usize = 1000;
 
-fn state(thing: &Thing, state: &State) -> Markup {
+fn state(thing: &Resource, state: &State) -> Markup {
     html! {
         @match shown(thing, state).filter(|_| *state != State::Unknown) {
             Some(text) => {
                 code { (text) }
-                @if let Thing::Config { key, .. } = thing {
+                @if let Resource::Config { key, .. } = thing {
                     @if let Some(meaning) = configs::readable(key, &text) { " " span.dim { "(" (meaning) ")" } }
                 }
             }
@@ -25,7 +25,8 @@ fn state(thing: &Thing, state: &State) -> Markup {
 
 /// What a new offset means for the group.
 fn effect(edit: &Edit) -> Option<String> {
-    let (Thing::Offset { .. }, State::Is(before), State::Is(after)) = (&edit.thing, &edit.before, &edit.after) else {
+    let (Resource::Offset { .. }, State::Is(before), State::Is(after)) = (&edit.thing, &edit.before, &edit.after)
+    else {
         return None;
     };
     Some(match after.as_i64()?.saturating_sub(before.as_i64()?) {

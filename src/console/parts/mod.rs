@@ -10,7 +10,7 @@ pub mod json;
 pub mod list;
 pub mod replicas;
 
-use kt_ops::lag::{Sight, Verdict};
+use kt_ops::lag::{Verdict, Visibility};
 use kt_ops::time::short_duration;
 use maud::{Markup, Render, html};
 
@@ -187,7 +187,7 @@ pub fn caveats(seen: &Seen) -> Markup {
                 (notice(Tone::Warn, format!("These figures may be out of date: {why}")))
             }
             @for gap in seen.report.iter().flat_map(|report| &report.gaps) { (notice(Tone::Warn, gap)) }
-            @if let Some(caveat) = seen.report.as_ref().and_then(|report| hidden_by_acls(report.sight)) {
+            @if let Some(caveat) = seen.report.as_ref().and_then(|report| hidden_by_acls(report.visibility)) {
                 (notice(Tone::Plain, caveat))
             }
         }
@@ -195,8 +195,8 @@ pub fn caveats(seen: &Seen) -> Markup {
 }
 
 /// The commands speak of "this user". A visitor would take that for their own account, and not for the console's.
-fn hidden_by_acls(sight: Sight) -> Option<&'static str> {
-    match (sight.lacks_topics, sight.lacks_groups) {
+fn hidden_by_acls(visibility: Visibility) -> Option<&'static str> {
+    match (visibility.lacks_topics, visibility.lacks_groups) {
         (false, false) => None,
         (true, false) => Some(
             "Note that the console's Kafka principal is not allowed to describe all topics, \

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kt_ops::records::{Patience, Selection, Times};
+use kt_ops::records::{LeaderTimeouts, Selection, Times};
 use kt_pipeline::analyze::unused::{self, Unused};
 use kt_pipeline::analyze::{self, Analysis};
 use kt_pipeline::{Pass, Source};
@@ -35,9 +35,9 @@ pub async fn source(visit: &Visit) -> Result<Source, Failure> {
             from: visit.params.time_ms("from")?,
             until: None,
         },
-        patience: Patience {
+        patience: LeaderTimeouts {
             silent: QUESTION_LIMIT,
-            ..Patience::default()
+            ..LeaderTimeouts::default()
         },
     })
 }

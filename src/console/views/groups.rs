@@ -63,7 +63,7 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
         }
     };
     let nothing = match seen.whole() {
-        Some(report) if report.sight.lacks_groups => parts::empty(
+        Some(report) if report.visibility.lacks_groups => parts::empty(
             "No visible groups",
             "The console's Kafka principal needs the Describe permission on a group to list it.",
         ),

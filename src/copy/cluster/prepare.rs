@@ -315,7 +315,7 @@ impl Prepared {
         self.plans.push(altered);
         self.plans.push(AddAcls::all(acls));
         self.plans.read(admin).await;
-        refusal(&self.plans.rehearse(admin).await)
+        refusal(&self.plans.dry_run(admin).await)
     }
 
     pub fn edits(&self) -> Vec<Edit> {
@@ -329,7 +329,7 @@ impl Prepared {
     }
 
     /// Tries the groups as if all records had arrived.
-    pub async fn rehearse_groups(mut self, task: &Task) -> Result<Remarks> {
+    pub async fn dry_run_groups(mut self, task: &Task) -> Result<Remarks> {
         let ranges = &task.work.ranges;
         let partitions = ranges.iter().map(|range| range.partition);
         let mut translation = Translation::new(&mut self.history, &task.topics, &task.facts, partitions)?;

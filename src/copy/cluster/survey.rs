@@ -11,7 +11,7 @@ use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
 pub(crate) use kt_ops::configs::{configs, setting};
-use kt_ops::lag::Sight;
+use kt_ops::lag::Visibility;
 pub(crate) use kt_ops::storage::{describe_new, offsets};
 
 use crate::error::{Error, Result, refused};
@@ -272,7 +272,7 @@ pub(crate) async fn hidden_groups(source: &Source, topics: &[Topic]) -> Result<O
         return Ok(None);
     }
 
-    match Sight::lists_all_groups(admin).await {
+    match Visibility::lists_all_groups(admin).await {
         Truth::Yes => Ok(None),
         Truth::No => Ok(Some(
             "the source may have groups that this user is not allowed to describe; grant Describe on all groups",

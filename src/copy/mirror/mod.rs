@@ -92,6 +92,10 @@ pub async fn run(config: &Config, stop: impl Future<Output = ()>) -> Result {
 /// # Errors
 /// A cluster does not answer, or refuses.
 #[boxed(?Send)]
-pub async fn rehearse(flow: &Flow) -> Result<Vec<Listed>> {
+pub async fn dry_run(flow: &Flow) -> Result<Vec<Listed>> {
     survey::list(flow).await.map_err(|e| flow.blame(&e))
 }
+
+/// The name that releases had for [`dry_run`].
+#[doc(hidden)]
+pub use dry_run as rehearse;

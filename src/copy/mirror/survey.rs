@@ -74,10 +74,10 @@ pub(super) async fn list(flow: &Flow) -> Result<Vec<Listed>> {
     let mut survey = Survey::new(flow, &source, &target);
     let names = survey.names().await?;
     let pairs = survey.pairs(&names).await?;
-    if !flow.offsets.topic().rehearse(&target).await? {
+    if !flow.offsets.topic().dry_run(&target).await? {
         flow.offsets.check_compaction(&target).await?;
     }
-    survey.rehearse(&pairs).await?;
+    survey.dry_run(&pairs).await?;
     Warnings::default().set(flow, survey.problems);
     let listed = |(topic, remote): Pair| Listed {
         partitions: topic.partitions.len(),
@@ -179,7 +179,7 @@ impl<'a> Survey<'a> {
     }
 
     /// Fails like a first round that can make no topic ready.
-    async fn rehearse(&mut self, pairs: &[Pair]) -> Result {
+    async fn dry_run(&mut self, pairs: &[Pair]) -> Result {
         let missing = pairs.iter().filter(|(_, remote)| remote.is_none());
         let missing = Vec::from_iter(missing.map(|(topic, _)| NewTopic {
             name: self.flow.names.remote(&topic.name),

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use kt_ops::plan::{Edit, Gate, State, Thing};
+use kt_ops::plan::{Edit, Gate, Resource, State};
 use kt_schemas::client::{Client, ClientError, Reference, SchemaText, Setting, Version};
 use kt_schemas::{Dependency, Direction};
 
@@ -174,7 +174,7 @@ impl<'a> Registrar<'a> {
             version => format!("version {version} of {} in the source", schema.subject),
         };
         let edit = Edit::new(
-            Thing::other("schema", &subject),
+            Resource::other("schema", &subject),
             Some(State::Absent),
             State::Is(what.into()),
         );
@@ -191,7 +191,7 @@ impl<'a> Registrar<'a> {
                     edit,
                 )
                 .map(Some),
-            None => self.rehearse(subject, &catalog.schemas, index).map(|()| None),
+            None => self.dry_run(subject, &catalog.schemas, index).map(|()| None),
         }
     }
 
@@ -263,7 +263,7 @@ impl<'a> Registrar<'a> {
         }
     }
 
-    fn rehearse(&mut self, subject: String, all: &[Schema], index: usize) -> Result {
+    fn dry_run(&mut self, subject: String, all: &[Schema], index: usize) -> Result {
         if let Ok(mode) = self.registry.setting(Setting::Mode, Some(&subject))
             && (mode.starts_with("READONLY") || mode == "IMPORT")
         {

@@ -9,13 +9,13 @@ use kt_client::admin::{
 use kt_formats::boxed;
 use serde_json::{Map, Value, json};
 
-use super::wanted::QUOTAS;
+use super::desired_state::QUOTAS;
 use super::{Scope, or_none};
 use crate::plan::acls::all_acls;
 use crate::plan::quotas::all_quotas;
 use crate::plan::scram::all_credentials;
 use crate::plan::topics::{Definition, definitions};
-use crate::plan::{Thing, throttles};
+use crate::plan::{Resource, throttles};
 
 const STRIMZI: &str = "kafka.strimzi.io/v1";
 const JIKKOU: &str = "kafka.jikkou.io/v1";
@@ -244,7 +244,7 @@ fn quota_fields(
         .iter()
         .filter(|(key, _)| !fields.iter().any(|(_, known)| known == key))
     {
-        let thing = Thing::Quota {
+        let thing = Resource::Quota {
             entity: entity.clone(),
             key: key.clone(),
         };

@@ -7,10 +7,10 @@ use kt_client::props::Properties;
 use kt_client::security::{Credentials, Security};
 use kt_client::wording::brief;
 
-use super::wanted::{Kind, Wanted};
+use super::desired_state::{DesiredState, Kind};
 use super::{Fault, user_name};
 use crate::Names;
-use crate::plan::{ConnectorPart, Edit, State, Thing};
+use crate::plan::{ConnectorPart, Edit, Resource, State};
 
 #[derive(Default)]
 pub struct Guards {
@@ -46,18 +46,18 @@ pub fn login_of(props: &Properties) -> Option<String> {
 }
 
 /// The name by which a scope would choose a thing that is deleted whole. `None` for a part of something that stays.
-fn pruned_name(thing: &Thing) -> Option<&str> {
+fn pruned_name(thing: &Resource) -> Option<&str> {
     match thing {
-        Thing::Topic { topic } => Some(topic),
-        Thing::Acl { acl } => Some(user_of(acl)),
-        Thing::Quota { entity, .. } => entity.name("user").flatten(),
-        Thing::Credential { user, .. } => Some(user),
-        Thing::Connector {
+        Resource::Topic { topic } => Some(topic),
+        Resource::Acl { acl } => Some(user_of(acl)),
+        Resource::Quota { entity, .. } => entity.name("user").flatten(),
+        Resource::Credential { user, .. } => Some(user),
+        Resource::Connector {
             connector,
             part: ConnectorPart::Whole,
             ..
         } => Some(connector),
-        Thing::Other { name, .. } => Some(name),
+        Resource::Other { name, .. } => Some(name),
         _ => None,
     }
 }
@@ -101,11 +101,11 @@ impl Guards {
     }
 
     /// Refuses to delete or reset what may be missing only because a file was not understood, or is not there.
-    pub fn objections(&self, wanted: &Wanted, edits: &[Edit]) -> Vec<Fault> {
-        let mut removed: BTreeMap<Kind, Vec<&Thing>> = BTreeMap::new();
+    pub fn objections(&self, wanted: &DesiredState, edits: &[Edit]) -> Vec<Fault> {
+        let mut removed: BTreeMap<Kind, Vec<&Resource>> = BTreeMap::new();
         let is_removal = |edit: &&Edit| edit.after == State::Absent && edit.is_change();
         for Edit { thing, .. } in edits.iter().filter(is_removal) {
-            if !matches!(thing, Thing::Records { .. }) {
+            if !matches!(thing, Resource::Records { .. }) {
                 removed.entry(Kind::of(thing)).or_default().push(thing);
             }
         }

@@ -1,6 +1,7 @@
 //! Topics, users, schemas and connectors as files: `files` reads what is wanted, `drift` finds how a cluster differs from that, and
 //! `export` writes the files for a cluster. `guards` says what must not be deleted, and `saved` is a plan as a file.
 
+pub mod desired_state;
 pub mod drift;
 pub mod export;
 pub mod files;
@@ -12,9 +13,11 @@ pub mod saved;
 pub mod schemas;
 #[doc(hidden)]
 pub mod state_topics;
-pub mod wanted;
 #[doc(hidden)]
 pub mod work;
+
+#[doc(hidden)]
+pub use crate::released::names::wanted;
 
 use std::fmt;
 use std::path::Path;

@@ -7,10 +7,10 @@ use kt_schemas::client::{Client, ClientError, Reference, SchemaText, Setting, Ve
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::wanted::{Subject, VERSION_ANNOTATION, Wanted};
+use super::desired_state::{DesiredState, Subject, VERSION_ANNOTATION};
 use super::{Fault, Place};
 use crate::Names;
-use crate::plan::{Edit, State, Thing, stale};
+use crate::plan::{Edit, Resource, State, stale};
 
 /// A change of a subject.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -98,7 +98,7 @@ impl Step {
     fn set_level(subject: &str, before: State, level: &str) -> Self {
         Self {
             edit: Edit::new(
-                Thing::other("compatibility", subject),
+                Resource::other("compatibility", subject),
                 Some(before),
                 State::Is(level.into()),
             ),
@@ -134,7 +134,7 @@ pub fn registration(
 ) -> Result<Option<Edit>, ClientError> {
     let Some(latest) = ClientError::if_found(registry.version(subject, "latest"))? else {
         return Ok(Some(Edit::new(
-            Thing::other("schema", subject),
+            Resource::other("schema", subject),
             Some(State::Absent),
             State::Is("a first version".into()),
         )));
@@ -144,7 +144,7 @@ pub fn registration(
         Err(e @ (ClientError::Unreachable { .. } | ClientError::Credentials { .. })) => Err(e),
         // It may also refer to a version that is still to come.
         Err(_) => Ok(Some(Edit::new(
-            Thing::other("schema", subject),
+            Resource::other("schema", subject),
             Some(version_state(Some(latest.version))),
             State::Is("a new version".into()),
         ))),
@@ -155,7 +155,11 @@ pub fn registration(
 ///
 /// # Errors
 /// The registry does not answer.
-pub fn find(registry: &Client, wanted: &Wanted, prune: Option<&Names>) -> Result<(Vec<Step>, Vec<Fault>), ClientError> {
+pub fn find(
+    registry: &Client,
+    wanted: &DesiredState,
+    prune: Option<&Names>,
+) -> Result<(Vec<Step>, Vec<Fault>), ClientError> {
     let mut finder = Finder {
         registry,
         steps: Vec::new(),
@@ -212,7 +216,7 @@ pub fn find(registry: &Client, wanted: &Wanted, prune: Option<&Names>) -> Result
         unwanted.retain(|latest| is_in_scope(&latest.subject) && !is_kept(&latest.subject));
         steps.extend(referring_first(unwanted).into_iter().map(|latest| Step {
             edit: Edit::new(
-                Thing::other("schema", &latest.subject),
+                Resource::other("schema", &latest.subject),
                 Some(version_state(Some(latest.version))),
                 State::Absent,
             ),
@@ -260,7 +264,7 @@ fn referring_first(mut all: Vec<Version>) -> Vec<Version> {
 /// # Errors
 /// The registry does not answer.
 #[doc(hidden)]
-pub fn overtaken(registry: &Client, wanted: &Wanted, steps: &[Step]) -> Result<Vec<String>, ClientError> {
+pub fn overtaken(registry: &Client, wanted: &DesiredState, steps: &[Step]) -> Result<Vec<String>, ClientError> {
     let registered = steps
         .iter()
         .filter(|step| matches!(step.action, Action::Register { .. }));
@@ -342,13 +346,13 @@ struct Finder<'a> {
 }
 
 impl Finder<'_> {
-    fn last_step(&self, thing: &Thing) -> Option<&Step> {
+    fn last_step(&self, thing: &Resource) -> Option<&Step> {
         self.steps.iter().rfind(|step| step.edit.thing == *thing)
     }
 
     fn set_level(&mut self, name: &str, wanted: Option<&str>) -> Result<(), ClientError> {
         let Some(wanted) = wanted else { return Ok(()) };
-        let before = match self.last_step(&Thing::other("compatibility", name)) {
+        let before = match self.last_step(&Resource::other("compatibility", name)) {
             Some(earlier) => earlier.edit.after.clone(),
             None => level(self.registry, name)?,
         };

@@ -6,7 +6,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, Ahead, IsolationLevel, ListGroupsOptions};
 use kt_formats::TopicPartition;
 
-use crate::lag::Sight;
+use crate::lag::Visibility;
 use crate::plan::topics::definitions;
 
 const CONNECT: &str = "Kafka Connect";
@@ -47,7 +47,7 @@ pub async fn among(admin: &Admin, names: &[String]) -> Result<BTreeMap<String, &
         return Ok(BTreeMap::new());
     }
     let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
-    let may_lack_groups = !listed.errors.is_empty() || Sight::of(admin).await?.lacks_groups;
+    let may_lack_groups = !listed.errors.is_empty() || Visibility::of(admin).await?.lacks_groups;
     let groups = BTreeSet::from_iter(listed.groups.iter().map(|group| group.group_id.as_str()));
     let mut found = BTreeMap::new();
     for name in names

@@ -4,13 +4,13 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, NewPartitions, ScramAlteration, ScramMechanism};
 use kt_formats::boxed;
 
+use super::desired_state::DesiredState;
 use super::drift::{self, Drift, Factors};
-use super::wanted::Wanted;
 use crate::identity::Identity;
 use crate::plan::scram::AlterCredentials;
 use crate::plan::topics::AddPartitions;
 use crate::plan::ways::{Ways, value};
-use crate::plan::{Edit, Outcome, Plans, State, Thing};
+use crate::plan::{Edit, Outcome, Plans, Resource, State};
 use crate::reassign::course::Course;
 use crate::reassign::planner::Move;
 use crate::reassign::survey;
@@ -53,21 +53,21 @@ impl Work {
     /// # Errors
     /// The cluster does not answer, or the files lack a secret.
     #[boxed]
-    pub async fn of_edits(admin: &Admin, edits: &[Edit], files: &Wanted) -> Result<Self, ApiError> {
+    pub async fn of_edits(admin: &Admin, edits: &[Edit], files: &DesiredState) -> Result<Self, ApiError> {
         let (mut ways, mut grown) = (Ways::default(), Vec::new());
         for Edit { thing, after, .. } in edits {
             match (thing, after) {
-                (Thing::Partitions { topic }, _) => grown.extend(value(after).map(|total_count| AddPartitions {
+                (Resource::Partitions { topic }, _) => grown.extend(value(after).map(|total_count| AddPartitions {
                     topic: topic.clone(),
                     partitions: NewPartitions {
                         total_count,
                         assignments: None,
                     },
                 })),
-                (Thing::Credential { user, mechanism }, State::Secret) => {
+                (Resource::Credential { user, mechanism }, State::Secret) => {
                     ways.credentials.push(password(user, mechanism, files)?);
                 }
-                (Thing::Config { resource, key }, State::Secret) => {
+                (Resource::Config { resource, key }, State::Secret) => {
                     let found = files
                         .topics
                         .get(&resource.name)
@@ -106,9 +106,9 @@ impl Work {
 
     /// What would change, and what the cluster would refuse.
     #[boxed]
-    pub async fn rehearse(&self, admin: &Admin) -> Vec<Outcome> {
-        let mut all = self.plans.rehearse(admin).await;
-        all.extend(self.growth.rehearse(admin).await);
+    pub async fn dry_run(&self, admin: &Admin) -> Vec<Outcome> {
+        let mut all = self.plans.dry_run(admin).await;
+        all.extend(self.growth.dry_run(admin).await);
         let moves = [self.rising.edits(), self.falling.edits()].concat();
         all.extend(moves.into_iter().map(|edit| Outcome { edit, error: None }));
         all
@@ -145,7 +145,7 @@ impl Work {
     }
 }
 
-fn password(user: &str, mechanism: &str, files: &Wanted) -> Result<AlterCredentials, ApiError> {
+fn password(user: &str, mechanism: &str, files: &DesiredState) -> Result<AlterCredentials, ApiError> {
     let lacking = |how: &str| {
         ApiError::kafka(format!(
             "user {user} needs a password, and a saved plan contains no secrets; {how}"

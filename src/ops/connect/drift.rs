@@ -5,16 +5,16 @@ use indexmap::IndexMap;
 use super::{Definition, Error, Step, Target, Workers};
 use crate::Names;
 use crate::apply::Fault;
+use crate::apply::desired_state::DesiredState;
 use crate::apply::saved::needs_secret;
-use crate::apply::wanted::Wanted;
 use crate::plan::ways::value;
-use crate::plan::{ConnectorPart, Edit, Thing};
+use crate::plan::{ConnectorPart, Edit, Resource};
 
 /// The steps, and the configs that the workers would refuse. Only reads.
 ///
 /// # Errors
 /// The workers do not answer.
-pub fn find(workers: &Workers, wanted: &Wanted, prune: Option<&Names>) -> Result<(Vec<Step>, Vec<Fault>), Error> {
+pub fn find(workers: &Workers, wanted: &DesiredState, prune: Option<&Names>) -> Result<(Vec<Step>, Vec<Fault>), Error> {
     let (mut steps, mut faults) = (Vec::new(), Vec::new());
     let names = workers.names()?;
     for (name, (place, spec)) in &wanted.connectors {
@@ -46,10 +46,10 @@ pub fn find(workers: &Workers, wanted: &Wanted, prune: Option<&Names>) -> Result
 /// # Errors
 /// The workers do not answer, or the files lack a secret.
 #[doc(hidden)]
-pub fn of_edits(workers: &Workers, edits: &[Edit], files: &Wanted) -> Result<Vec<Step>, Error> {
+pub fn of_edits(workers: &Workers, edits: &[Edit], files: &DesiredState) -> Result<Vec<Step>, Error> {
     let mut by_name: IndexMap<&str, Vec<(&ConnectorPart, &Edit)>> = IndexMap::new();
     for edit in edits {
-        if let Thing::Connector { connector, part, .. } = &edit.thing {
+        if let Resource::Connector { connector, part, .. } = &edit.thing {
             by_name.entry(connector).or_default().push((part, edit));
         }
     }

@@ -10,7 +10,7 @@ use super::plugins::with_name;
 use super::secrets::Secrets;
 use super::status::{Instance, Status};
 use super::{Definition, Error, ErrorKind, Target, Workers, if_found, path};
-use crate::plan::{ConnectorPart, Edit, Gate, Outcome, State, Thing, stale};
+use crate::plan::{ConnectorPart, Edit, Gate, Outcome, Resource, State, stale};
 
 /// What is restarted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ impl Workers {
     fn edit(&self, name: &str, part: ConnectorPart, before: State, after: State) -> Edit {
         let (workers, connector) = (self.urls(), name.to_owned());
         Edit {
-            thing: Thing::Connector {
+            thing: Resource::Connector {
                 workers,
                 connector,
                 part,
@@ -283,7 +283,7 @@ impl Step {
         let is_target = |edit: &Edit| {
             matches!(
                 edit.thing,
-                Thing::Connector {
+                Resource::Connector {
                     part: ConnectorPart::Target,
                     ..
                 }
@@ -366,7 +366,7 @@ impl Step {
                 {
                     // Workers before 3.0 ignore the query, and have restarted only the connector.
                     for edit in &self.edits {
-                        if let Thing::Connector {
+                        if let Resource::Connector {
                             part: ConnectorPart::Run(Some(task)),
                             ..
                         } = edit.thing

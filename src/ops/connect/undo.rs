@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::offsets::Offset;
 use super::step::config_state;
 use super::{Config, Definition, Error, Step, Target, Workers};
-use crate::plan::{ConnectorPart, Edit, State, Thing};
+use crate::plan::{ConnectorPart, Edit, Resource, State};
 
 #[derive(Debug, Default)]
 pub struct Undo {
@@ -21,7 +21,7 @@ pub struct Undo {
 /// The URLs of the workers that edits were made at, once for each Connect cluster.
 pub fn places(edits: &[Edit]) -> Vec<&str> {
     let urls = edits.iter().filter_map(|edit| match &edit.thing {
-        Thing::Connector { workers, .. } => Some(workers.as_str()),
+        Resource::Connector { workers, .. } => Some(workers.as_str()),
         _ => None,
     });
     indexmap::IndexSet::<_>::from_iter(urls).into_iter().collect()
@@ -37,7 +37,7 @@ impl Undo {
     pub fn plan(workers: &Workers, place: &str, edits: &[Edit]) -> Result<Self, Error> {
         let mut by_name: IndexMap<&str, Parts<'_>> = IndexMap::new();
         for edit in edits.iter().rev() {
-            if let Thing::Connector {
+            if let Resource::Connector {
                 workers,
                 connector,
                 part,

@@ -9,7 +9,7 @@ use kt_formats::wire::ErrorCode;
 
 use super::{Kind, Settings, distinct};
 use crate::configs::{configs, setting};
-use crate::plan::Thing;
+use crate::plan::Resource;
 use crate::plan::acls::all_acls;
 use crate::plan::quotas::all_quotas;
 
@@ -148,7 +148,7 @@ async fn acls(admin: &Admin) -> Result<Settings, ApiError> {
         if acls.is_some() { "enabled" } else { "disabled" },
     );
     for acl in acls.into_iter().flatten() {
-        let thing = Thing::Acl { acl };
+        let thing = Resource::Acl { acl };
         settings.add(Kind::Acl, &thing.owner(), &thing.key().unwrap_or_default(), "exists");
     }
     Ok(settings)
@@ -160,7 +160,7 @@ async fn quotas(admin: &Admin) -> Result<Settings, ApiError> {
     for (mut entity, values) in all_quotas(admin).await? {
         entity.0.sort();
         for (key, value) in values {
-            let thing = Thing::Quota {
+            let thing = Resource::Quota {
                 entity: entity.clone(),
                 key: key.clone(),
             };

@@ -194,7 +194,7 @@ impl<'a> Watcher<'a> {
         let observation = &mut evidence.observation;
         observation
             .other_causes
-            .extend(unchecked_writes(&at_end, report.sight, self.ignored));
+            .extend(unchecked_writes(&at_end, report.visibility, self.ignored));
 
         if let Some(fault) = coordinator_fault(&at_end, self.name) {
             observation.coordinator_fault = Some(fault);
@@ -262,7 +262,7 @@ impl<'a> Watcher<'a> {
             }
         }
 
-        if after.sight.lacks_topics && group.members.is_empty() {
+        if after.visibility.lacks_topics && group.members.is_empty() {
             let gap = "the group may have offsets in topics that this user is not allowed to describe";
             observation.gaps.push(gap.to_owned());
         }

@@ -62,7 +62,7 @@ async fn denies_by_default(admin: &Admin, broker: i32) -> bool {
 pub(super) async fn refused_requests(props: &Properties, report: &Report) -> Vec<OtherCause> {
     let loads = broker_load::read(props, &report.brokers, None).await;
 
-    let may_read_all = !report.sight.lacks_topics && !report.is_sampled;
+    let may_read_all = !report.visibility.lacks_topics && !report.is_sampled;
     let recent = refusals::recent(&loads, may_read_all);
     let mut causes: Vec<_> = recent.into_iter().map(OtherCause::RefusedRequests).collect();
 

@@ -28,7 +28,7 @@ use serde_json::{Value, json};
 
 use crate::Names;
 use crate::broker_load::BrokerLoad;
-use crate::lag::{Group, Report, Sight};
+use crate::lag::{Group, Report, Visibility};
 use crate::status::Status;
 
 /// The evidence.
@@ -38,7 +38,7 @@ pub struct Snapshot<'a> {
     pub groups: &'a [Group],
     /// When the groups were read.
     pub now_ms: i64,
-    pub sight: Sight,
+    pub visibility: Visibility,
     pub lacks_commit_history: bool,
     pub loads: &'a [BrokerLoad],
 }
@@ -49,7 +49,7 @@ impl<'a> Snapshot<'a> {
             status,
             groups: &status.lags,
             now_ms: status.evidence.groups_time_ms,
-            sight: status.sight,
+            visibility: status.visibility,
             lacks_commit_history: status.evidence.lacks_commit_history,
             loads: &status.evidence.loads,
         }
@@ -61,7 +61,7 @@ impl<'a> Snapshot<'a> {
         Snapshot {
             groups: &report.groups,
             now_ms: report.time_ms,
-            sight: report.sight,
+            visibility: report.visibility,
             lacks_commit_history: report.is_sampled,
             ..self
         }

@@ -9,7 +9,7 @@ use kt_formats::boxed;
 
 use super::{Entry, Journal};
 use crate::identity::{Identity, Kinship};
-use crate::plan::{Edit, State, Thing, stale};
+use crate::plan::{Edit, Resource, State, stale};
 
 /// An entry, with what its command has seen.
 #[derive(Clone, Debug)]
@@ -62,7 +62,7 @@ impl Recorded {
     /// The topics that it has created or deleted.
     fn topics(&self, are_deleted: bool) -> impl Iterator<Item = &String> {
         self.entry.edits.iter().filter_map(move |edit| match &edit.thing {
-            Thing::Topic { topic } if (edit.after == State::Absent) == are_deleted => Some(topic),
+            Resource::Topic { topic } if (edit.after == State::Absent) == are_deleted => Some(topic),
             _ => None,
         })
     }

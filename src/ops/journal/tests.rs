@@ -1,8 +1,8 @@
 use super::*;
-use crate::plan::{State, Thing};
+use crate::plan::{Resource, State};
 
 fn edit(topic: &str, before: i32, after: i32) -> Edit {
-    let thing = Thing::Replicas {
+    let thing = Resource::Replicas {
         topic: topic.to_owned(),
         partition: 0,
     };

@@ -13,8 +13,8 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed, join_all};
 
 use super::report::{NOT_COMMITTED, SHARE};
-use super::sight::hidden_topics;
 use super::survey::why;
+use super::visibility::hidden_topics;
 use super::{Cause, Findings, Group, Member, PartitionLag, Policy, Report};
 
 /// The names of groups, each with its type if a broker has listed that.

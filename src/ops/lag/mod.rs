@@ -13,13 +13,13 @@ mod history;
 mod judge;
 mod policy;
 mod report;
-mod sight;
 #[doc(hidden)]
 pub mod standalone;
 mod survey;
 mod tracker;
 mod trend;
 mod verdict;
+mod visibility;
 
 pub use ages::record_ages;
 #[doc(hidden)]
@@ -32,12 +32,12 @@ pub use groups::group_facts;
 #[doc(hidden)]
 pub use policy::{PerGroup, Policy};
 pub use report::{Group, Member, Partition, PartitionLag, Report, Topic};
-#[doc(hidden)]
-pub use sight::Sight;
-pub(crate) use sight::{UNLIKELY_NAME, allows, hidden_topics, sees_topics_on};
 pub use survey::metadata;
 #[doc(hidden)]
 pub use survey::of_topics;
 pub(crate) use survey::why;
 pub use tracker::{Options, Tracker};
 pub use verdict::{Commit, Rules, Verdict};
+pub(crate) use visibility::{UNLIKELY_NAME, allows, hidden_topics, sees_topics_on};
+#[doc(hidden)]
+pub use visibility::{Visibility, Visibility as Sight};

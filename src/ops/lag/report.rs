@@ -7,7 +7,7 @@ use kt_client::admin::NodeInfo;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 
-use super::{Cause, Commit, Findings, Sight, Verdict};
+use super::{Cause, Commit, Findings, Verdict, Visibility};
 
 /// Stands for the offset where there is none, as in Kafka's protocol.
 pub(super) const NOT_COMMITTED: i64 = -1;
@@ -32,7 +32,7 @@ pub struct Report {
     #[doc(hidden)]
     pub failure: Option<ApiError>,
     #[doc(hidden)]
-    pub sight: Sight,
+    pub visibility: Visibility,
     /// Whether a group is behind of which it takes another round to tell whether it moves.
     #[doc(hidden)]
     pub needs_sample: bool,
@@ -119,7 +119,7 @@ impl Report {
     /// Whether no group is missing, and each has told what it reads.
     #[doc(hidden)]
     pub fn knows_all_groups(&self) -> bool {
-        !self.sight.lacks_groups && self.failure.is_none() && self.groups.iter().all(|group| group.state.is_some())
+        !self.visibility.lacks_groups && self.failure.is_none() && self.groups.iter().all(|group| group.state.is_some())
     }
 
     pub(super) fn partition_mut(&mut self, tp: &TopicPartition) -> Option<&mut Partition> {

@@ -9,7 +9,7 @@ use kt_client::wording::{brief, obstacle};
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed, join_all, topic_name};
 
-use super::{Partition, Policy, Report, Sight, Topic, groups};
+use super::{Partition, Policy, Report, Topic, Visibility, groups};
 use crate::health::lookups_at_once;
 use crate::identity::{self, Identity};
 
@@ -28,7 +28,7 @@ pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report
 
     let (mut report, _) = with_topics(admin, Some(&topics)).await?;
 
-    report.sight = Sight::of(admin).await?;
+    report.visibility = Visibility::of(admin).await?;
     let chosen = report.topics.iter().filter(|topic| topics.contains(&*topic.name));
     let wanted: HashSet<TopicPartition> = chosen.flat_map(Topic::topic_partitions).collect();
     let policy = Policy {

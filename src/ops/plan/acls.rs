@@ -10,7 +10,7 @@ use kt_client::admin::{
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, MANY, MAX_RECORDS, State, Thing, by_present, from_all, in_requests, one_by_one};
+use super::{Change, Each, Edit, MANY, MAX_RECORDS, Resource, State, by_present, from_all, in_requests, one_by_one};
 
 /// Adds entries to one resource pattern.
 #[derive(Clone, Debug)]
@@ -130,11 +130,11 @@ pub fn covers(pattern: &ResourcePattern, resource_type: AclResourceType, name: &
         }
 }
 
-fn refused<'a>(items: impl IntoIterator<Item = &'a (AclBinding, Result<(), ApiError>)>) -> Vec<(Thing, ApiError)> {
+fn refused<'a>(items: impl IntoIterator<Item = &'a (AclBinding, Result<(), ApiError>)>) -> Vec<(Resource, ApiError)> {
     let failed = items
         .into_iter()
         .filter_map(|(acl, done)| Some((acl, done.clone().err()?)));
-    failed.map(|(acl, e)| (Thing::Acl { acl: acl.clone() }, e)).collect()
+    failed.map(|(acl, e)| (Resource::Acl { acl: acl.clone() }, e)).collect()
 }
 
 /// Kafka's `AclEntry.supportedOperations`, and `All`. Kafka prints them in an order that varies between JVMs.
@@ -197,7 +197,7 @@ impl Change for AddAcls {
         done
     }
 
-    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
+    async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
         by_present(changes, present, |change, _| {
             Ok(change.bindings().map(|acl| (acl, Ok(()))).collect())
         })
@@ -206,12 +206,12 @@ impl Change for AddAcls {
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
         let edit = |acl: AclBinding| {
             let before = present.map(|present| State::there_if(present.contains(&acl)));
-            Edit::new(Thing::Acl { acl }, before, State::there_if(true))
+            Edit::new(Resource::Acl { acl }, before, State::there_if(true))
         };
         self.bindings().map(edit).collect()
     }
 
-    fn refusals(&self, done: &Self::Done) -> Vec<(Thing, ApiError)> {
+    fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
         refused(done)
     }
 }
@@ -241,7 +241,7 @@ impl Change for RemoveAcls {
         one_by_one(changes, |change| admin.delete_acls(&change.0)).await
     }
 
-    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
+    async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
         by_present(changes, present, |_, found| {
             Ok(vec![Ok(found.iter().map(|acl| (acl.clone(), Ok(()))).collect())])
         })
@@ -250,11 +250,11 @@ impl Change for RemoveAcls {
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
         let edit = |acl: AclBinding| {
             let before = present.map(|present| State::there_if(present.contains(&acl)));
-            Edit::new(Thing::Acl { acl }, before, State::Absent)
+            Edit::new(Resource::Acl { acl }, before, State::Absent)
         };
         match self.named().or_else(|| Some(present?.iter().cloned().collect())) {
             Some(acls) => acls.into_iter().map(edit).collect(),
-            None => vec![Edit::new(Thing::other("acl", "all that match"), None, State::Absent)],
+            None => vec![Edit::new(Resource::other("acl", "all that match"), None, State::Absent)],
         }
     }
 
@@ -274,7 +274,7 @@ impl Change for RemoveAcls {
         }
     }
 
-    fn refusals(&self, done: &Self::Done) -> Vec<(Thing, ApiError)> {
+    fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
         let mut all = refused(done.iter().flatten().flatten());
         for (edit, done) in self.edits(None).into_iter().zip(done) {
             all.extend(done.as_ref().err().map(|e| (edit.thing, e.clone())));

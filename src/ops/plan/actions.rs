@@ -7,7 +7,7 @@ use kt_client::admin::{
 };
 use uuid::Uuid;
 
-use super::{Change, Each, Edit, State, Thing, one_by_one};
+use super::{Change, Each, Edit, Resource, State, one_by_one};
 
 /// A change that takes one request.
 pub trait Action: Clone + std::fmt::Debug + Send + Sync {
@@ -19,7 +19,7 @@ pub trait Action: Clone + std::fmt::Debug + Send + Sync {
     fn placeholder() -> Self::Answer;
 
     /// What it touches, and a word for what becomes of that.
-    fn effect(&self) -> (Thing, &'static str);
+    fn effect(&self) -> (Resource, &'static str);
 }
 
 impl<A: Action> Change for A {
@@ -34,7 +34,7 @@ impl<A: Action> Change for A {
         one_by_one(changes, |change| change.act(admin)).await
     }
 
-    async fn rehearse(_: &Admin, changes: &[Self], _: &[Result<(), ApiError>]) -> Each<A::Answer> {
+    async fn dry_run(_: &Admin, changes: &[Self], _: &[Result<(), ApiError>]) -> Each<A::Answer> {
         changes.iter().map(|_| Ok(A::placeholder())).collect()
     }
 
@@ -68,12 +68,12 @@ impl Action for CreateDelegationTokenOptions {
         }
     }
 
-    fn effect(&self) -> (Thing, &'static str) {
+    fn effect(&self) -> (Resource, &'static str) {
         let owner = self
             .owner
             .as_ref()
             .map_or_else(|| "this user".to_owned(), ToString::to_string);
-        (Thing::other("token", format!("of {owner}")), "created")
+        (Resource::other("token", format!("of {owner}")), "created")
     }
 }
 
@@ -107,9 +107,9 @@ impl Action for SetTokenExpiry {
         0
     }
 
-    fn effect(&self) -> (Thing, &'static str) {
+    fn effect(&self) -> (Resource, &'static str) {
         let effect = if self.renews { "renewed" } else { "expired" };
-        (Thing::other("token", "with the given HMAC"), effect)
+        (Resource::other("token", "with the given HMAC"), effect)
     }
 }
 
@@ -159,17 +159,17 @@ impl Action for Intervention {
 
     fn placeholder() {}
 
-    fn effect(&self) -> (Thing, &'static str) {
+    fn effect(&self) -> (Resource, &'static str) {
         match self {
             Self::AbortTransaction(t) => {
                 let name = format!("of producer {} in {}", t.producer_id, t.partition);
-                (Thing::other("transaction", name), "aborted")
+                (Resource::other("transaction", name), "aborted")
             }
-            Self::FenceProducer(id) => (Thing::other("transaction", id), "aborted"),
-            Self::RemoveMembers { group, .. } => (Thing::other("members of group", group), "removed"),
-            Self::UnregisterBroker(id) => (Thing::other("broker", id), "unregistered"),
-            Self::AddController { id, .. } => (Thing::other("controller", id), "added"),
-            Self::RemoveController { id, .. } => (Thing::other("controller", id), "removed"),
+            Self::FenceProducer(id) => (Resource::other("transaction", id), "aborted"),
+            Self::RemoveMembers { group, .. } => (Resource::other("members of group", group), "removed"),
+            Self::UnregisterBroker(id) => (Resource::other("broker", id), "unregistered"),
+            Self::AddController { id, .. } => (Resource::other("controller", id), "added"),
+            Self::RemoveController { id, .. } => (Resource::other("controller", id), "removed"),
         }
     }
 }
@@ -188,8 +188,8 @@ impl Action for UnregisterController {
 
     fn placeholder() {}
 
-    fn effect(&self) -> (Thing, &'static str) {
-        (Thing::other("controller", self.0), "unregistered")
+    fn effect(&self) -> (Resource, &'static str) {
+        (Resource::other("controller", self.0), "unregistered")
     }
 }
 
@@ -216,11 +216,11 @@ impl Action for RemoveMember {
 
     fn placeholder() {}
 
-    fn effect(&self) -> (Thing, &'static str) {
+    fn effect(&self) -> (Resource, &'static str) {
         let id = self.member.group_instance_id.as_ref().unwrap_or(&self.member.member_id);
 
         (
-            Thing::other("member", format!("{id} of group {}", self.group)),
+            Resource::other("member", format!("{id} of group {}", self.group)),
             "removed",
         )
     }

@@ -8,7 +8,7 @@ use kt_client::admin::{
 use serde_json::Value;
 
 use super::config_validation::describe_any_broker;
-use super::{Change, Each, Edit, State, Thing, in_requests, results, throttles};
+use super::{Change, Each, Edit, Resource, State, in_requests, results, throttles};
 
 #[derive(Clone, Debug)]
 pub struct AlterConfigs {
@@ -147,7 +147,7 @@ pub(super) async fn not_in_effect(admin: &Admin, edits: Vec<Edit>) -> Result<Vec
     let mut unmet = Vec::new();
 
     for edit in edits {
-        let (Thing::Config { resource, key }, State::Is(Value::String(value))) = (&edit.thing, &edit.after) else {
+        let (Resource::Config { resource, key }, State::Is(Value::String(value))) = (&edit.thing, &edit.after) else {
             unmet.push(edit);
             continue;
         };
@@ -200,7 +200,7 @@ impl Change for AlterConfigs {
         Self::alter(admin, changes, false).await
     }
 
-    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<Self::Present, ApiError>]) -> Each<()> {
+    async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Self::Present, ApiError>]) -> Each<()> {
         super::config_validation::validate(admin, changes).await
     }
 
@@ -221,7 +221,7 @@ impl Change for AlterConfigs {
                 OpType::Append | OpType::Subtract => State::Unknown,
             };
             let (resource, key) = (self.resource.clone(), op.name.clone());
-            Edit::new(Thing::Config { resource, key }, before, after)
+            Edit::new(Resource::Config { resource, key }, before, after)
         };
         self.ops.iter().enumerate().map(edit).collect()
     }

@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 use kt_client::ApiError;
 use kt_client::wording::{brief, obstacle};
 
-use super::{Change, Each, Edit, Plan, State, Thing};
+use super::{Change, Each, Edit, Plan, Resource, State};
 
 /// What reading a change back has shown.
 #[derive(Clone, Debug)]
@@ -63,8 +63,8 @@ fn describe(edit: &Edit) -> String {
     } = edit;
 
     match (thing, requested) {
-        (Thing::Topic { .. }, State::Absent) => format!("{thing} exists (a client may have created it again)"),
-        (Thing::Offset { .. }, _) => {
+        (Resource::Topic { .. }, State::Absent) => format!("{thing} exists (a client may have created it again)"),
+        (Resource::Offset { .. }, _) => {
             format!("{thing} is {shown}, not {requested} (a consumer may still be committing)")
         }
         _ if *shown == State::Absent => format!("{thing} is absent"),
@@ -92,7 +92,7 @@ pub(super) fn tolerate_dropped_configs(confirmations: &mut Confirmations) {
 /// A config that the cluster has would show at least its default.
 fn dropped_config(edit: &Edit) -> Option<String> {
     match (&edit.thing, &edit.before) {
-        (Thing::Config { key, .. }, State::Absent) if edit.thing.within_topic().is_some() => Some(key.clone()),
+        (Resource::Config { key, .. }, State::Absent) if edit.thing.within_topic().is_some() => Some(key.clone()),
         _ => None,
     }
 }
@@ -109,9 +109,9 @@ pub(super) fn fail_mismatches<T>(answers: &mut [Result<T, ApiError>], confirmati
 /// The confirmations of all plans of a command, for its output.
 #[derive(Default)]
 pub(super) struct ConfirmationLog {
-    holds: HashMap<Thing, bool>,
+    holds: HashMap<Resource, bool>,
     /// Of the changes that the caller has got as successes.
-    unreported: IndexMap<Thing, Confirmation>,
+    unreported: IndexMap<Resource, Confirmation>,
     /// A consumer may overwrite their offsets at any time.
     pub contested_groups: HashSet<String>,
 }
@@ -136,8 +136,8 @@ impl ConfirmationLog {
         }
     }
 
-    pub fn holds(&self, thing: &Thing) -> Option<bool> {
-        let is_contested = matches!(thing, Thing::Offset { group, .. } if self.contested_groups.contains(group));
+    pub fn holds(&self, thing: &Resource) -> Option<bool> {
+        let is_contested = matches!(thing, Resource::Offset { group, .. } if self.contested_groups.contains(group));
 
         self.holds.get(thing).map(|holds| *holds && !is_contested)
     }
@@ -145,7 +145,7 @@ impl ConfirmationLog {
     /// Changes with the same reason share a warning.
     pub fn into_warnings(self) -> Vec<String> {
         let mut warnings = Vec::new();
-        let mut by_reason = IndexMap::<String, Vec<Thing>>::new();
+        let mut by_reason = IndexMap::<String, Vec<Resource>>::new();
 
         for (thing, confirmation) in self.unreported {
             match confirmation {

@@ -14,7 +14,7 @@ use crate::groups::Kind;
 /// The smallest part of a cluster that can change by itself.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub enum Thing {
+pub enum Resource {
     /// Its state is a [`super::topics::Definition`].
     Topic {
         topic: String,
@@ -80,7 +80,7 @@ pub enum ConnectorPart {
     Run(Option<u32>),
 }
 
-impl Thing {
+impl Resource {
     pub fn other(what: &str, name: impl ToString) -> Self {
         Self::Other {
             what: what.to_owned(),
@@ -193,7 +193,7 @@ impl Thing {
 }
 
 /// `config retention.ms of topic orders`
-impl fmt::Display for Thing {
+impl fmt::Display for Resource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (kind, owner) = (self.kind(), self.owner());
         match (self, self.key()) {
@@ -258,14 +258,14 @@ impl fmt::Display for State {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Edit {
-    pub thing: Thing,
+    pub thing: Resource,
     pub before: State,
     pub after: State,
 }
 
 impl Edit {
     /// `before` is `None` if it could not be read.
-    pub fn new(thing: Thing, before: Option<State>, after: State) -> Self {
+    pub fn new(thing: Resource, before: Option<State>, after: State) -> Self {
         let before = before.unwrap_or(State::Unknown);
         Self { thing, before, after }
     }
@@ -274,7 +274,7 @@ impl Edit {
     pub fn is_change(&self) -> bool {
         match (&self.thing, &self.before, &self.after) {
             // Only its plugin knows whether 1.0 means 1.
-            (Thing::Connector { .. }, State::Is(before), State::Is(after)) => before != after,
+            (Resource::Connector { .. }, State::Is(before), State::Is(after)) => before != after,
             _ => !self.before.equals(&self.after),
         }
     }
@@ -291,12 +291,12 @@ impl Edit {
         };
         match &self.thing {
             _ if !self.is_change() => None,
-            Thing::Records { partition: None, .. } => Some(format!("the records and committed offsets of {owner}")),
-            Thing::Records { .. } => Some(format!("the deleted records of {owner}")),
+            Resource::Records { partition: None, .. } => Some(format!("the records and committed offsets of {owner}")),
+            Resource::Records { .. } => Some(format!("the deleted records of {owner}")),
             // Kafka refuses a smaller number.
-            Thing::Partitions { .. } if number(&self.before) > number(&self.after) => None,
-            Thing::Partitions { .. } => Some(format!("the smaller number of partitions of {owner}")),
-            thing @ Thing::Connector { part, .. } if format!("{thing} {}", self.before).contains(HIDDEN) => {
+            Resource::Partitions { .. } if number(&self.before) > number(&self.after) => None,
+            Resource::Partitions { .. } => Some(format!("the smaller number of partitions of {owner}")),
+            thing @ Resource::Connector { part, .. } if format!("{thing} {}", self.before).contains(HIDDEN) => {
                 Some(match part {
                     ConnectorPart::Whole => format!("{thing}, whose config has secrets"),
                     _ => format!("the old {thing}"),
@@ -311,18 +311,18 @@ impl Edit {
     pub fn loss(&self) -> Option<String> {
         let thing = &self.thing;
         self.destroys().or_else(|| match (thing, &self.before, &self.after) {
-            (Thing::Other { .. }, ..) => Some(thing.to_string()),
+            (Resource::Other { .. }, ..) => Some(thing.to_string()),
             (
-                Thing::Connector {
+                Resource::Connector {
                     part: ConnectorPart::Run(_),
                     ..
                 },
                 ..,
             ) => Some(format!("{thing} as it was before the restart")),
             (_, State::Unknown, _) | (.., State::Unknown) => Some(format!("{thing}, which could not be read")),
-            (Thing::Topic { .. }, State::Is(_), State::Is(_)) => Some(format!("the earlier {thing}")),
+            (Resource::Topic { .. }, State::Is(_), State::Is(_)) => Some(format!("the earlier {thing}")),
             (
-                Thing::Offset {
+                Resource::Offset {
                     group_kind: Kind::Share,
                     ..
                 },

@@ -4,7 +4,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, UpgradeType};
 use kt_formats::boxed;
 
-use super::{Change, Each, Edit, State, Thing, from_all, results_of_request};
+use super::{Change, Each, Edit, Resource, State, from_all, results_of_request};
 
 #[derive(Clone, Debug)]
 pub struct SetFeature {
@@ -43,14 +43,14 @@ impl Change for SetFeature {
         Self::update(admin, changes, false).await
     }
 
-    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<i16, ApiError>]) -> Each<()> {
+    async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<i16, ApiError>]) -> Each<()> {
         Self::validate(admin, changes).await
     }
 
     fn edits(&self, level: Option<&i16>) -> Vec<Edit> {
         let state = |level: &i16| State::Is((*level).into());
         vec![Edit::new(
-            Thing::other("feature", &self.feature),
+            Resource::other("feature", &self.feature),
             level.map(state),
             state(&self.level),
         )]

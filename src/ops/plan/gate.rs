@@ -15,7 +15,7 @@ use super::confirmation::{self, ConfirmationLog};
 use super::losses::{self, Loss};
 use super::propagation;
 use super::review::Review;
-use super::{Change, Each, Edit, Outcome, Plan, State, Thing};
+use super::{Change, Each, Edit, Outcome, Plan, Resource, State};
 use crate::identity::Identity;
 use crate::journal::Draft;
 
@@ -144,7 +144,7 @@ impl Gate {
     }
 
     /// What the plans of a dry run would have done.
-    pub fn take_rehearsed(&self) -> Vec<Outcome> {
+    pub fn take_dry_run_outcomes(&self) -> Vec<Outcome> {
         match &self.mode {
             Mode::DryRun(seen) => std::mem::take(&mut seen.lock().outcomes),
             Mode::Journal(..) | Mode::WithoutJournal | Mode::Script => Vec::new(),
@@ -162,7 +162,7 @@ impl Gate {
 
     /// Whether the cluster was seen to have the last change of a thing. `None` if no such change was read back.
     #[doc(hidden)]
-    pub fn is_confirmed(&self, thing: &Thing) -> Option<bool> {
+    pub fn is_confirmed(&self, thing: &Resource) -> Option<bool> {
         self.confirmations.lock().holds(thing)
     }
 
@@ -212,7 +212,7 @@ impl Gate {
         // Finding landmarks reads all topics. A topic that outlasts the change identifies the cluster as well.
         let deletes_topic = edits
             .iter()
-            .any(|edit| matches!((&edit.thing, &edit.after), (Thing::Topic { .. }, State::Absent)));
+            .any(|edit| matches!((&edit.thing, &edit.after), (Resource::Topic { .. }, State::Absent)));
         if deletes_topic || (seen.topics.is_empty() && !draft.lock().is_identified()) {
             seen = seen.with_landmarks(admin).await;
         }
@@ -283,7 +283,7 @@ impl Gate {
             false => Cow::Borrowed(plan),
         };
         if let Mode::DryRun(seen) = &self.mode {
-            let mut done = C::rehearse(admin, &plan.changes, &plan.present).await;
+            let mut done = C::dry_run(admin, &plan.changes, &plan.present).await;
             super::permissions::refuse_forbidden(&reader, &plan, &mut done).await;
 
             let mut outcomes = plan.outcomes(&done);
@@ -396,7 +396,7 @@ fn was_bound_to_fail(edit: &Edit) -> bool {
     let creates_existing_topic = matches!(
         edit,
         Edit {
-            thing: Thing::Topic { .. },
+            thing: Resource::Topic { .. },
             before: State::Is(_),
             after: State::Is(_)
         }

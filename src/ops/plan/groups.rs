@@ -7,7 +7,7 @@ use kt_client::admin::{Admin, GroupState, Items, OffsetAndMetadata};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, State, Thing, by_present, results, side_by_side};
+use super::{Change, Each, Edit, Resource, State, by_present, results, side_by_side};
 use crate::groups::{Committed, Kind, committed, states};
 
 /// Sets where a group without members goes on.
@@ -38,8 +38,8 @@ pub struct DeleteGroup {
     pub group: String,
 }
 
-fn thing(kind: Kind, group: &str, tp: &TopicPartition) -> Thing {
-    Thing::Offset {
+fn thing(kind: Kind, group: &str, tp: &TopicPartition) -> Resource {
+    Resource::Offset {
         group_kind: kind,
         group: group.to_owned(),
         topic: tp.topic.to_string(),
@@ -56,7 +56,11 @@ fn edit(kind: Kind, group: &str, tp: &TopicPartition, present: Option<&Committed
 /// The deletion of those offsets of a group that `is_deleted` chooses.
 fn deletions(kind: Kind, group: &str, present: Option<&Committed>, is_deleted: impl Fn(&str) -> bool) -> Vec<Edit> {
     let Some(committed) = present else {
-        return vec![Edit::new(Thing::other("offsets of group", group), None, State::Absent)];
+        return vec![Edit::new(
+            Resource::other("offsets of group", group),
+            None,
+            State::Absent,
+        )];
     };
     let partitions: BTreeSet<_> = committed.keys().filter(|tp| is_deleted(&tp.topic)).collect();
     partitions
@@ -65,7 +69,7 @@ fn deletions(kind: Kind, group: &str, present: Option<&Committed>, is_deleted: i
         .collect()
 }
 
-fn refused(kind: Kind, group: &str, done: &Items<TopicPartition, ()>) -> Vec<(Thing, ApiError)> {
+fn refused(kind: Kind, group: &str, done: &Items<TopicPartition, ()>) -> Vec<(Resource, ApiError)> {
     let failed = done.iter().filter_map(|(tp, done)| Some((tp, done.clone().err()?)));
     failed.map(|(tp, e)| (thing(kind, group, tp), e)).collect()
 }
@@ -107,7 +111,7 @@ impl Change for SetOffsets {
         .await
     }
 
-    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
+    async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
         side_by_side(changes, |change| async {
             check_idle(admin, change.kind, &change.group).await?;
             Ok(change.offsets.iter().map(|(tp, _)| (tp.clone(), Ok(()))).collect())
@@ -122,7 +126,7 @@ impl Change for SetOffsets {
             .collect()
     }
 
-    fn refusals(&self, done: &Self::Done) -> Vec<(Thing, ApiError)> {
+    fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
         refused(self.kind, &self.group, done)
     }
 }
@@ -184,15 +188,15 @@ impl Change for SetOffsetsKeepingMetadata {
         side_by_side(changes, |change| change.commit(admin)).await
     }
 
-    async fn rehearse(admin: &Admin, changes: &[Self], present: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
-        SetOffsets::rehearse(admin, &Self::plain(changes), present).await
+    async fn dry_run(admin: &Admin, changes: &[Self], present: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
+        SetOffsets::dry_run(admin, &Self::plain(changes), present).await
     }
 
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
         self.change.edits(present)
     }
 
-    fn refusals(&self, done: &Self::Done) -> Vec<(Thing, ApiError)> {
+    fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
         self.change.refusals(done)
     }
 }
@@ -209,7 +213,7 @@ impl Change for DeleteOffsets {
         side_by_side(changes, |c| admin.delete_group_offsets(&c.group, &c.partitions)).await
     }
 
-    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
+    async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
         by_present(changes, present, |change, _| {
             Ok(change.partitions.iter().map(|tp| (tp.clone(), Ok(()))).collect())
         })
@@ -222,7 +226,7 @@ impl Change for DeleteOffsets {
             .collect()
     }
 
-    fn refusals(&self, done: &Self::Done) -> Vec<(Thing, ApiError)> {
+    fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
         refused(Kind::Consumer, &self.group, done)
     }
 }
@@ -239,7 +243,7 @@ impl Change for DeleteShareOffsets {
         side_by_side(changes, |c| admin.delete_share_group_offsets(&c.group, &c.topics)).await
     }
 
-    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
+    async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
         side_by_side(changes, |change| async {
             check_idle(admin, Kind::Share, &change.group).await?;
             Ok(change.topics.iter().map(|topic| (topic.clone(), Ok(()))).collect())
@@ -274,7 +278,7 @@ impl Change for DeleteGroup {
         done
     }
 
-    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<()> {
+    async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<()> {
         side_by_side(changes, |change| async {
             let exists = check_idle(admin, change.kind, &change.group).await?;
             exists.then_some(()).ok_or_else(|| ErrorCode::GROUP_ID_NOT_FOUND.into())
@@ -301,7 +305,7 @@ impl Change for DeleteGroup {
         let mut edits = deletions(self.kind, &self.group, present, |_| true);
         if edits.is_empty() {
             let there = Some(State::there_if(true));
-            edits.push(Edit::new(Thing::other("group", &self.group), there, State::Absent));
+            edits.push(Edit::new(Resource::other("group", &self.group), there, State::Absent));
         }
         edits
     }

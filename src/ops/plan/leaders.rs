@@ -7,7 +7,7 @@ use kt_client::admin::{Admin, ElectionType, Items};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, State, Thing, by_present, one_by_one};
+use super::{Change, Each, Edit, Resource, State, by_present, one_by_one};
 
 #[derive(Clone, Debug)]
 pub struct ElectLeaders {
@@ -72,7 +72,7 @@ impl Change for ElectLeaders {
         one_by_one(changes, |c| admin.elect_leaders(c.election, c.partitions.as_deref())).await
     }
 
-    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
+    async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
         let result = |c: &Candidate| match c.is_possible {
             true => (c.partition.clone(), Ok(())),
             false => (
@@ -88,16 +88,20 @@ impl Change for ElectLeaders {
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
         let edit = |c: &Candidate| {
             let after = c.successor.map_or(State::Unknown, |id| State::Is(id.into()));
-            Edit::new(Thing::other("leader", &c.partition), Some(State::of(c.leader)), after)
+            Edit::new(
+                Resource::other("leader", &c.partition),
+                Some(State::of(c.leader)),
+                after,
+            )
         };
         match present {
             Some(candidates) => candidates.iter().map(edit).collect(),
-            None => vec![Edit::new(Thing::other("leader", "election"), None, State::Unknown)],
+            None => vec![Edit::new(Resource::other("leader", "election"), None, State::Unknown)],
         }
     }
 
-    fn refusals(&self, done: &Self::Done) -> Vec<(Thing, ApiError)> {
+    fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
         let failed = done.iter().filter_map(|(tp, done)| Some((tp, done.clone().err()?)));
-        failed.map(|(tp, e)| (Thing::other("leader", tp), e)).collect()
+        failed.map(|(tp, e)| (Resource::other("leader", tp), e)).collect()
     }
 }

@@ -50,7 +50,7 @@ impl<C: Change> AnyPlan for Plan<C> {
         async move {
             let plan = self.without_idle_changes();
             let done = match is_rehearsal && !plan.changes.is_empty() {
-                true => C::rehearse(admin, &plan.changes, &plan.present).await,
+                true => C::dry_run(admin, &plan.changes, &plan.present).await,
                 false => plan.answers(admin).await,
             };
             let mut outcomes = plan.outcomes(&done);
@@ -99,7 +99,7 @@ impl Plans {
 
     /// What would change, and what the cluster would refuse. Call [`Plans::read`] first.
     #[boxed]
-    pub async fn rehearse(&self, admin: &Admin) -> Vec<Outcome> {
+    pub async fn dry_run(&self, admin: &Admin) -> Vec<Outcome> {
         let all = join_all(self.0.iter().map(|plan| plan.run(admin, true))).await;
         all.into_iter().flatten().collect()
     }

@@ -57,7 +57,10 @@ use uuid::Uuid;
 
 use crate::identity::Identity;
 
-pub use edit::{ConnectorPart, Edit, Outcome, State, Thing};
+/// The name that releases had for [`Resource`].
+#[doc(hidden)]
+pub use edit::Resource as Thing;
+pub use edit::{ConnectorPart, Edit, Outcome, Resource, State};
 pub use gate::Gate;
 #[doc(hidden)]
 pub use gate::Notice;
@@ -85,17 +88,29 @@ pub trait Change: Clone + Debug + Send + Sync {
     fn send(admin: &Admin, changes: &[Self]) -> impl Future<Output = Each<Self::Done>> + Send;
 
     /// What [`Change::send`] would answer, as far as that can be known. Changes nothing.
+    fn dry_run(
+        admin: &Admin,
+        changes: &[Self],
+        present: &[Result<Self::Present, ApiError>],
+    ) -> impl Future<Output = Each<Self::Done>> + Send {
+        Self::rehearse(admin, changes, present)
+    }
+
+    /// The name that releases had for [`Change::dry_run`]. Implement one of the two.
+    #[doc(hidden)]
     fn rehearse(
         admin: &Admin,
         changes: &[Self],
         present: &[Result<Self::Present, ApiError>],
-    ) -> impl Future<Output = Each<Self::Done>> + Send;
+    ) -> impl Future<Output = Each<Self::Done>> + Send {
+        Self::dry_run(admin, changes, present)
+    }
 
     /// Each thing that it touches, before and after. `present` is `None` if it could not be read.
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit>;
 
     /// The things that the cluster has refused within its answer.
-    fn refusals(&self, _done: &Self::Done) -> Vec<(Thing, ApiError)> {
+    fn refusals(&self, _done: &Self::Done) -> Vec<(Resource, ApiError)> {
         Vec::new()
     }
 

@@ -7,7 +7,7 @@ use kt_client::admin::{AclOperation, Admin, DescribeClusterOptions};
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, Plan, State, Thing};
+use super::{Change, Each, Edit, Plan, Resource, State};
 use crate::lag::allows;
 
 /// Turns the results of the deletions that the cluster would refuse into errors.
@@ -34,7 +34,7 @@ pub(super) async fn refuse_forbidden<C: Change>(admin: &Admin, plan: &Plan<C>, r
 
 fn deletes_from(edit: &Edit) -> Option<&String> {
     match (&edit.thing, &edit.after) {
-        (Thing::Records { topic, .. }, _) | (Thing::Topic { topic }, State::Absent) => Some(topic),
+        (Resource::Records { topic, .. }, _) | (Resource::Topic { topic }, State::Absent) => Some(topic),
         _ => None,
     }
 }
@@ -55,7 +55,7 @@ async fn forbidden_topics(admin: &Admin, edits: &[Edit]) -> BTreeSet<String> {
         }
     }
 
-    let deletes_topics = edits.iter().any(|edit| matches!(edit.thing, Thing::Topic { .. }));
+    let deletes_topics = edits.iter().any(|edit| matches!(edit.thing, Resource::Topic { .. }));
     if deletes_topics && !forbidden.is_empty() && may_have_all_on_cluster(admin).await {
         forbidden.clear();
     }

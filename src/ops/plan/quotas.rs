@@ -6,7 +6,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, QuotaAlteration, QuotaEntity, QuotaFilter, QuotaMatch};
 use serde_json::Value;
 
-use super::{Change, Each, Edit, MANY, State, Thing, from_all, in_requests, one_by_one, results_of_request};
+use super::{Change, Each, Edit, MANY, Resource, State, from_all, in_requests, one_by_one, results_of_request};
 
 fn filters(entity: &QuotaEntity) -> Vec<QuotaFilter> {
     let filter = |(entity_type, name): &(String, Option<String>)| QuotaFilter {
@@ -74,7 +74,7 @@ impl Change for QuotaAlteration {
         alter(admin, changes, false).await
     }
 
-    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<Self::Present, ApiError>]) -> Each<()> {
+    async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Self::Present, ApiError>]) -> Each<()> {
         alter(admin, changes, true).await
     }
 
@@ -82,7 +82,7 @@ impl Change for QuotaAlteration {
         let edit = |(key, quota): &(String, Option<f64>)| {
             let before = present.map(|all| state(all.iter().find(|(name, _)| name == key).map(|(_, old)| *old)));
             let (entity, key) = (sorted(self.entity.clone()), key.clone());
-            Edit::new(Thing::Quota { entity, key }, before, state(*quota))
+            Edit::new(Resource::Quota { entity, key }, before, state(*quota))
         };
         self.ops.iter().map(edit).collect()
     }

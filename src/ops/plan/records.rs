@@ -7,7 +7,7 @@ use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
 
-use super::{Change, Each, Edit, State, Thing, by_present, results};
+use super::{Change, Each, Edit, Resource, State, by_present, results};
 
 #[derive(Clone, Debug)]
 pub struct DeleteRecords {
@@ -83,7 +83,7 @@ impl Change for DeleteRecords {
         results(admin.delete_records(&all).await)
     }
 
-    async fn rehearse(admin: &Admin, changes: &[Self], present: &[Result<Extent, ApiError>]) -> Each<i64> {
+    async fn dry_run(admin: &Admin, changes: &[Self], present: &[Result<Extent, ApiError>]) -> Each<i64> {
         if admin.supports(ApiKey::DeleteRecords).await == Ok(false) {
             let error = ApiError::with_text(
                 ErrorCode::UNSUPPORTED_VERSION,
@@ -100,6 +100,6 @@ impl Change for DeleteRecords {
         let start = present.and_then(|present| self.new_start(present).ok());
         let before = present.map(|present| State::Is(present.start.into()));
         let after = start.map_or(State::Unknown, |start| State::Is(start.into()));
-        vec![Edit::new(Thing::Records { topic, partition }, before, after)]
+        vec![Edit::new(Resource::Records { topic, partition }, before, after)]
     }
 }

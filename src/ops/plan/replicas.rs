@@ -8,7 +8,7 @@ use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, State, Thing, by_present, in_requests, results, results_of_request};
+use super::{Change, Each, Edit, Resource, State, by_present, in_requests, results, results_of_request};
 
 /// The brokers of each partition, the preferred leader first.
 pub type Assignment = BTreeMap<TopicPartition, Vec<i32>>;
@@ -144,7 +144,7 @@ impl Change for Reassign {
         done
     }
 
-    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Placement, ApiError>]) -> Each<()> {
+    async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Placement, ApiError>]) -> Each<()> {
         by_present(changes, present, |_, _| Ok(()))
     }
 
@@ -154,7 +154,7 @@ impl Change for Reassign {
         let after = self.replicas.as_ref().or(present.map(|present| &present.source));
         let before = present.map(|present| state(&present.target));
         vec![Edit::new(
-            Thing::Replicas { topic, partition },
+            Resource::Replicas { topic, partition },
             before,
             after.map_or(State::Unknown, state),
         )]
@@ -189,12 +189,16 @@ impl Change for MoveToDir {
         results(admin.alter_replica_log_dirs(&moves).await)
     }
 
-    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Option<String>, ApiError>]) -> Each<()> {
+    async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Option<String>, ApiError>]) -> Each<()> {
         by_present(changes, present, |_, _| Ok(()))
     }
 
     fn edits(&self, present: Option<&Option<String>>) -> Vec<Edit> {
         let (before, after) = (present.cloned().map(State::of), State::Is(self.log_dir.as_str().into()));
-        vec![Edit::new(Thing::other("log directory", &self.replica), before, after)]
+        vec![Edit::new(
+            Resource::other("log directory", &self.replica),
+            before,
+            after,
+        )]
     }
 }

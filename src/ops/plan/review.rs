@@ -8,7 +8,7 @@ use kt_client::admin::Admin;
 use parking_lot::Mutex;
 
 use super::losses::{self, Loss};
-use super::{Change, Edit, Plan, Thing, stale};
+use super::{Change, Edit, Plan, Resource, stale};
 
 /// Returns whether to continue.
 pub(super) type Reviewer = Arc<dyn Fn(&[Loss]) -> bool + Send + Sync>;
@@ -17,7 +17,7 @@ pub(super) type Reviewer = Arc<dyn Fn(&[Loss]) -> bool + Send + Sync>;
 pub(super) struct Review {
     pub reviewer: Mutex<Option<Reviewer>>,
     /// The things whose next change the user has seen in a larger plan.
-    pub accepted: Mutex<HashSet<Thing>>,
+    pub accepted: Mutex<HashSet<Resource>>,
 }
 
 impl Review {

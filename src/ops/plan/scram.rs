@@ -6,7 +6,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, ScramAlteration, ScramMechanism};
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, MANY, State, Thing, by_present, from_all, one_by_one, results};
+use super::{Change, Each, Edit, MANY, Resource, State, by_present, from_all, one_by_one, results};
 
 #[derive(Clone, Debug)]
 pub struct AlterCredentials {
@@ -57,7 +57,7 @@ impl Change for AlterCredentials {
         .await
     }
 
-    async fn rehearse(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<()> {
+    async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<()> {
         by_present(changes, present, |change, present| {
             let lacks = |a: &ScramAlteration| matches!(a, ScramAlteration::Delete { mechanism, .. } if !present.contains(mechanism));
             match change.alterations.iter().any(lacks) {
@@ -76,7 +76,7 @@ impl Change for AlterCredentials {
         let state = |is_set| if is_set { State::Secret } else { State::Absent };
         let edit = |alteration: &ScramAlteration| {
             let (ScramAlteration::Upsert { mechanism, .. } | ScramAlteration::Delete { mechanism, .. }) = alteration;
-            let thing = Thing::Credential {
+            let thing = Resource::Credential {
                 user: self.user.clone(),
                 mechanism: mechanism.name().to_owned(),
             };

@@ -8,7 +8,7 @@ use kt_formats::boxed;
 
 use kt_formats::wire::ErrorCode;
 
-use super::Thing;
+use super::Resource;
 use super::actions::Action;
 
 /// It gets the time at which it is sent.
@@ -79,7 +79,7 @@ impl Action for SendRecord {
         -1
     }
 
-    fn effect(&self) -> (Thing, &'static str) {
-        (Thing::other("record in", &self.partition), "written")
+    fn effect(&self) -> (Resource, &'static str) {
+        (Resource::other("record in", &self.partition), "written")
     }
 }

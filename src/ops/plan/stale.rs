@@ -6,7 +6,7 @@ use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::wording::{brief, obstacle};
 
-use super::{Change, Edit, Outcome, Plan, State, Thing};
+use super::{Change, Edit, Outcome, Plan, Resource, State};
 use crate::identity::Identity;
 
 /// The error of a plan that is out of date. Each of `differences` is a sentence.
@@ -30,7 +30,7 @@ pub fn refused(edits: Vec<Edit>, differences: &[String]) -> Vec<Outcome> {
 /// The topics that edits are about.
 pub fn topics_of<'a>(edits: impl IntoIterator<Item = &'a Edit>) -> BTreeSet<String> {
     let topic = |edit: &'a Edit| match &edit.thing {
-        Thing::Topic { topic } => Some(topic.as_str()),
+        Resource::Topic { topic } => Some(topic.as_str()),
         thing => thing.within_topic(),
     };
     let names: BTreeSet<&str> = edits.into_iter().filter_map(topic).collect();
@@ -40,12 +40,12 @@ pub fn topics_of<'a>(edits: impl IntoIterator<Item = &'a Edit>) -> BTreeSet<Stri
 /// Says of each thing in `now` that is not as it was in `then` what has become of it. That includes one that somebody
 /// else has brought to where it is going: the journal would claim that change, and an undo take it back.
 pub fn differences(then: &[Edit], now: &[Edit]) -> Vec<String> {
-    let seen: HashMap<&Thing, &State> = then.iter().map(|edit| (&edit.thing, &edit.before)).collect();
+    let seen: HashMap<&Resource, &State> = then.iter().map(|edit| (&edit.thing, &edit.before)).collect();
     let mut all = Vec::new();
     for Edit { thing, before, .. } in now {
         match seen.get(thing) {
             // Retention moves the start of a log all the time.
-            _ if matches!(thing, Thing::Records { .. }) => {}
+            _ if matches!(thing, Resource::Records { .. }) => {}
             Some(State::Unknown) => {}
             Some(seen) if *seen == before || seen.equals(before) => {}
             Some(_) if *before == State::Unknown => all.push(format!("{thing} cannot be read, or is gone")),
@@ -101,7 +101,7 @@ mod tests {
 
     fn edit(name: &str, before: Option<i64>) -> Edit {
         let before = before.map(|value| State::Is(value.into()));
-        Edit::new(Thing::other("feature", name), before, State::Is(9.into()))
+        Edit::new(Resource::other("feature", name), before, State::Is(9.into()))
     }
 
     #[test]

@@ -16,7 +16,7 @@ use uuid::Uuid;
 use super::creation::create;
 use super::propagation::shows_soon;
 use super::replicas::Placement;
-use super::{Change, Each, Edit, State, Thing, in_requests, results};
+use super::{Change, Each, Edit, Resource, State, in_requests, results};
 use crate::health::answer_limit;
 
 #[doc(hidden)]
@@ -192,7 +192,7 @@ impl Change for NewTopic {
         create(admin, changes, false).await
     }
 
-    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<bool, ApiError>]) -> Each<CreatedTopic> {
+    async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<bool, ApiError>]) -> Each<CreatedTopic> {
         create(admin, changes, true).await
     }
 
@@ -221,7 +221,7 @@ impl Change for NewTopic {
             configs: self.configs.iter().cloned().collect(),
         };
         let (topic, before) = (self.name.clone(), exists.map(|exists| State::there_if(*exists)));
-        vec![Edit::new(Thing::Topic { topic }, before, definition.state())]
+        vec![Edit::new(Resource::Topic { topic }, before, definition.state())]
     }
 }
 
@@ -251,7 +251,7 @@ impl Change for AddPartitions {
         Self::create(admin, changes, false).await
     }
 
-    async fn rehearse(admin: &Admin, changes: &[Self], _: &[Result<usize, ApiError>]) -> Each<()> {
+    async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<usize, ApiError>]) -> Each<()> {
         Self::create(admin, changes, true).await
     }
 
@@ -266,7 +266,7 @@ impl Change for AddPartitions {
     fn edits(&self, present: Option<&usize>) -> Vec<Edit> {
         let (topic, before) = (self.topic.clone(), present.map(|count| State::Is((*count).into())));
         let after = State::Is(self.partitions.total_count.into());
-        vec![Edit::new(Thing::Partitions { topic }, before, after)]
+        vec![Edit::new(Resource::Partitions { topic }, before, after)]
     }
 }
 
@@ -288,7 +288,7 @@ impl Change for DeleteTopic {
         done
     }
 
-    async fn rehearse(_: &Admin, _: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<()> {
+    async fn dry_run(_: &Admin, _: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<()> {
         let outcomes = present.iter().map(|topic| match topic {
             Ok(None) => Err(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into()),
             Err(e) if !e.is_not_offered() => Err(e.clone()),
@@ -306,13 +306,13 @@ impl Change for DeleteTopic {
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
         let topic = || self.0.clone();
         let before = present.map(|topic| topic.as_ref().map_or(State::Absent, Definition::state));
-        let records = Thing::Records {
+        let records = Resource::Records {
             topic: topic(),
             partition: None,
         };
         let had_records = present.map(|topic| State::there_if(topic.is_some()));
         vec![
-            Edit::new(Thing::Topic { topic: topic() }, before, State::Absent),
+            Edit::new(Resource::Topic { topic: topic() }, before, State::Absent),
             Edit::new(records, had_records, State::Absent),
         ]
     }

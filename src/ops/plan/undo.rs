@@ -13,7 +13,7 @@ use super::records::DeleteRecords;
 use super::replicas::{Assignment, Reassign};
 use super::topics::{Definition, DeleteTopic};
 use super::ways::{Ways, value};
-use super::{Edit, Plan, Plans, State, Thing, managed_configs, throttles};
+use super::{Edit, Plan, Plans, Resource, State, managed_configs, throttles};
 use crate::journal::{Journal, Recorded};
 
 #[derive(Debug, Default)]
@@ -54,7 +54,7 @@ impl Undo {
         let mut lost: Vec<_> = lost.iter().filter_map(Edit::loss).collect();
 
         // A move's throttle may have been adjusted since, and one on a dead broker must not keep it from being cancelled.
-        let has_moves = edits.iter().any(|edit| matches!(edit.thing, Thing::Replicas { .. }));
+        let has_moves = edits.iter().any(|edit| matches!(edit.thing, Resource::Replicas { .. }));
         if has_moves && let Ok(cluster) = admin.cluster().await {
             let unreachable = edits.extract_if(.., |edit| {
                 throttled_broker(edit).is_some_and(|id| !cluster.nodes.contains_key(&id))
@@ -85,7 +85,7 @@ impl Undo {
         let mut plans = ways.into_plans();
         plans.read(admin).await;
         let now = plans.edits().into_iter().chain(move_edits.iter().cloned());
-        let now: HashMap<Thing, State> = now.map(|edit| (edit.thing, edit.before)).collect();
+        let now: HashMap<Resource, State> = now.map(|edit| (edit.thing, edit.before)).collect();
         edits.retain(|edit| !has_moves || !is_throttle(edit));
         conflicts.extend(edits.iter().filter_map(|edit| conflict(edit, now.get(&edit.thing)?)));
         move_edits.retain(Edit::is_change);
@@ -104,14 +104,14 @@ async fn spare_shared_throttles(admin: &Admin, edits: &mut Vec<Edit>) -> Option<
     let running = admin.list_partition_reassignments(None).await.unwrap_or_default();
     let mut others: HashMap<_, _> = running.into_iter().collect();
     for edit in edits.iter() {
-        if let Thing::Replicas { topic, partition } = &edit.thing {
+        if let Resource::Replicas { topic, partition } = &edit.thing {
             others.remove(&TopicPartition::new(topic.as_str(), *partition));
         }
     }
 
     let is_needed = |edit: &mut Edit| match (&edit.thing, throttled_broker(edit)) {
         (_, Some(broker)) => others.values().any(|running| running.replicas.contains(&broker)),
-        (Thing::Config { resource, key }, None) if throttles::is_mark(key) => {
+        (Resource::Config { resource, key }, None) if throttles::is_mark(key) => {
             others.keys().any(|partition| *partition.topic == *resource.name)
         }
         _ => false,
@@ -120,19 +120,19 @@ async fn spare_shared_throttles(admin: &Admin, edits: &mut Vec<Edit>) -> Option<
 }
 
 fn is_throttle(edit: &Edit) -> bool {
-    matches!(&edit.thing, Thing::Config { key, .. } if throttles::is_rate(key) || throttles::is_mark(key))
+    matches!(&edit.thing, Resource::Config { key, .. } if throttles::is_rate(key) || throttles::is_mark(key))
 }
 
 fn throttled_broker(edit: &Edit) -> Option<i32> {
     match &edit.thing {
-        Thing::Config { resource, key } if throttles::is_rate(key) => throttles::broker_id(resource),
+        Resource::Config { resource, key } if throttles::is_rate(key) => throttles::broker_id(resource),
         _ => None,
     }
 }
 
 /// One edit for each thing: from its first state to its last.
 pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
-    let mut by_thing: IndexMap<Thing, Edit> = IndexMap::new();
+    let mut by_thing: IndexMap<Resource, Edit> = IndexMap::new();
     for edit in edits {
         match by_thing.get_mut(&edit.thing) {
             Some(first) => first.after = edit.after,
@@ -143,7 +143,7 @@ pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
     let (mut topics, mut others) = (IndexMap::new(), Vec::new());
     for edit in by_thing.into_values() {
         match &edit.thing {
-            Thing::Topic { topic } => drop(topics.insert(topic.clone(), edit)),
+            Resource::Topic { topic } => drop(topics.insert(topic.clone(), edit)),
             _ => others.push(edit),
         }
     }
@@ -151,7 +151,7 @@ pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
         |edit| match edit.thing.within_topic().and_then(|name| topics.get_mut(name)) {
             Some(topic) => {
                 rewind(&mut topic.before, edit);
-                topic.before != State::Absent && matches!(edit.thing, Thing::Records { partition: None, .. })
+                topic.before != State::Absent && matches!(edit.thing, Resource::Records { partition: None, .. })
             }
             None => true,
         },
@@ -165,15 +165,15 @@ fn rewind(topic: &mut State, edit: &Edit) {
         return;
     };
     match (&edit.thing, &edit.before) {
-        (Thing::Config { key, .. }, State::Absent) => drop(definition.configs.remove(key)),
-        (Thing::Config { key, .. }, old @ State::Is(_)) => {
+        (Resource::Config { key, .. }, State::Absent) => drop(definition.configs.remove(key)),
+        (Resource::Config { key, .. }, old @ State::Is(_)) => {
             drop(definition.configs.insert(key.clone(), old.to_string()))
         }
-        (Thing::Partitions { .. }, old) => {
+        (Resource::Partitions { .. }, old) => {
             definition.replicas.truncate(value(old).unwrap_or(usize::MAX));
             definition.partitions = definition.partitions.map(|count| value(old).unwrap_or(count));
         }
-        (Thing::Replicas { partition, .. }, old) => {
+        (Resource::Replicas { partition, .. }, old) => {
             let replicas = usize::try_from(*partition)
                 .ok()
                 .and_then(|n| definition.replicas.get_mut(n));
@@ -191,8 +191,8 @@ fn conflict(edit: &Edit, now: &State) -> Option<String> {
     let (thing, after) = (&edit.thing, &edit.after);
     match (thing, now) {
         (_, State::Unknown) => Some(format!("{thing} cannot be read, or is gone")),
-        (Thing::Topic { .. }, State::Is(_)) if *after == State::Absent => Some(format!("{thing} was created again")),
-        (Thing::Topic { .. }, _) => None,
+        (Resource::Topic { .. }, State::Is(_)) if *after == State::Absent => Some(format!("{thing} was created again")),
+        (Resource::Topic { .. }, _) => None,
         _ if now.may_equal(after) || now.equals(&edit.before) => None,
         _ => Some(format!("{thing} was {after} after the change, but is {now} now")),
     }

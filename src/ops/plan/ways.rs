@@ -13,7 +13,7 @@ use super::groups::{DeleteOffsets, SetOffsets};
 use super::replicas::Assignment;
 use super::scram::AlterCredentials;
 use super::topics::{AddPartitions, Definition, DeleteTopic};
-use super::{Plans, State, Thing};
+use super::{Plans, Resource, State};
 use crate::groups::Kind;
 
 pub(crate) fn value<T: for<'a> Deserialize<'a>>(state: &State) -> Option<T> {
@@ -41,14 +41,14 @@ pub(crate) struct Ways {
 
 impl Ways {
     /// A password can only be removed in this way.
-    pub fn add(&mut self, thing: &Thing, state: &State) {
+    pub fn add(&mut self, thing: &Resource, state: &State) {
         let is_to_go = *state == State::Absent;
         match thing.clone() {
-            Thing::Topic { topic } if is_to_go => self.deleted_topics.push(DeleteTopic(topic)),
-            Thing::Topic { topic } => self
+            Resource::Topic { topic } if is_to_go => self.deleted_topics.push(DeleteTopic(topic)),
+            Resource::Topic { topic } => self
                 .new_topics
                 .extend(Definition::in_state(state).map(|d| d.new_topic(&topic))),
-            Thing::Config { resource, key } => {
+            Resource::Config { resource, key } => {
                 let change = self
                     .configs
                     .entry(resource.clone())
@@ -58,17 +58,17 @@ impl Ways {
                     None => AlterConfigOp::delete(key),
                 });
             }
-            Thing::Quota { entity, key } => self.quotas.entry(entity).or_default().push((key, value(state))),
-            Thing::Acl { acl } if is_to_go => self.removed_acls.push(acl),
-            Thing::Acl { acl } => self.added_acls.push(acl),
-            Thing::Credential { user, mechanism } => {
+            Resource::Quota { entity, key } => self.quotas.entry(entity).or_default().push((key, value(state))),
+            Resource::Acl { acl } if is_to_go => self.removed_acls.push(acl),
+            Resource::Acl { acl } => self.added_acls.push(acl),
+            Resource::Credential { user, mechanism } => {
                 self.credentials
                     .extend(ScramMechanism::by_name(&mechanism).map(|mechanism| AlterCredentials {
                         user: user.clone(),
                         alterations: vec![ScramAlteration::Delete { user, mechanism }],
                     }));
             }
-            Thing::Offset {
+            Resource::Offset {
                 group_kind,
                 group,
                 topic,
@@ -84,11 +84,14 @@ impl Ways {
                     None => self.deleted_offsets.entry(group).or_default().push(partition),
                 }
             }
-            Thing::Replicas { topic, partition } => {
+            Resource::Replicas { topic, partition } => {
                 self.moves
                     .extend(value(state).map(|replicas| (TopicPartition::new(topic, partition), replicas)));
             }
-            Thing::Partitions { .. } | Thing::Records { .. } | Thing::Connector { .. } | Thing::Other { .. } => {}
+            Resource::Partitions { .. }
+            | Resource::Records { .. }
+            | Resource::Connector { .. }
+            | Resource::Other { .. } => {}
         }
     }
 

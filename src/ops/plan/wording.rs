@@ -4,7 +4,7 @@ use kt_formats::printable;
 use serde_json::Value;
 
 use super::topics::Definition;
-use super::{Edit, State, Thing};
+use super::{Edit, Resource, State};
 use crate::words::count;
 
 /// `create` and `+`, and so on.
@@ -17,8 +17,8 @@ pub fn action(edit: &Edit) -> (&'static str, char) {
 }
 
 /// `None` for a thing that is just there or not.
-pub fn shown(thing: &Thing, state: &State) -> Option<String> {
-    if let (Thing::Topic { .. }, Some(topic)) = (thing, Definition::in_state(state)) {
+pub fn shown(thing: &Resource, state: &State) -> Option<String> {
+    if let (Resource::Topic { .. }, Some(topic)) = (thing, Definition::in_state(state)) {
         let partitions = topic
             .partitions
             .and_then(|n| usize::try_from(n).ok())

@@ -17,7 +17,7 @@ pub mod survey;
 use kt_formats::TopicPartition;
 
 use crate::plan::replicas::Reassign;
-use crate::plan::{Edit, State, Thing};
+use crate::plan::{Edit, Resource, State};
 use planner::Move;
 
 impl Move {
@@ -26,7 +26,7 @@ impl Move {
     }
 
     pub fn edit(&self) -> Edit {
-        let thing = Thing::Replicas {
+        let thing = Resource::Replicas {
             topic: self.topic.clone(),
             partition: self.partition,
         };

@@ -23,7 +23,7 @@ const SAMPLE_INTERVAL: Duration = Duration::from_millis(1500);
 const QUOTA_WINDOW: Duration = Duration::from_secs(12);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Patience {
+pub(crate) enum WatchTime {
     Short,
     /// Where brokers hide their rates, watches the backlog for a whole quota window.
     Long,
@@ -60,7 +60,7 @@ struct Demand {
 
 /// Takes 1.5 seconds without writes, and 3 with them. `None` also if the cluster does not tell.
 #[boxed]
-pub(crate) async fn find(admin: &Admin, patience: Patience) -> Option<Stall> {
+pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> {
     let admin = &admin.with_timeout(answer_limit(admin));
     let moving = survey::moving(admin).await.ok()?;
     let topics = moving
@@ -103,7 +103,7 @@ pub(crate) async fn find(admin: &Admin, patience: Patience) -> Option<Stall> {
         };
         let is_suspect = match &throttle.value {
             Some(rate) => rate.parse().is_ok_and(|rate: i64| steady_rate >= rate),
-            None => steady_rate > 0 && patience == Patience::Long,
+            None => steady_rate > 0 && watch_time == WatchTime::Long,
         };
         if !is_suspect || is_catching_up(&demand, &first, &last) {
             continue;

@@ -4,8 +4,8 @@
 //! ```no_run
 //! # async fn demo(props: kt_client::props::Properties) -> Result<(), kt_client::ApiError> {
 //! use std::ops::ControlFlow;
-//! use kt_ops::records::{Event, Partitions, Patience, Range, Reader, Topics};
-//! let partitions = Partitions::find(&props, &Topics::Named("orders".into()), None, Patience::default()).await?;
+//! use kt_ops::records::{Event, Partitions, LeaderTimeouts, Range, Reader, Topics};
+//! let partitions = Partitions::find(&props, &Topics::Named("orders".into()), None, LeaderTimeouts::default()).await?;
 //! let mut reader = Reader::range(partitions, Range::ALL).await?;
 //! loop {
 //!     match reader.next().await? {
@@ -46,7 +46,10 @@ pub use filter::Reason as Unevaluable;
 pub use kt_client::consumer::{
     Cause, Chunk, Decoded, Gap, OwnedRecord, Pattern, Received, Record, Times, Timestamp, Topics,
 };
-pub use partitions::{Partitions, Patience};
+/// The name that releases had for [`LeaderTimeouts`].
+#[doc(hidden)]
+pub use partitions::LeaderTimeouts as Patience;
+pub use partitions::{LeaderTimeouts, Partitions};
 pub use reader::{Event, Range, Reader, Span};
 pub use selection::{Decoder, Selection, SelectionError};
 #[doc(hidden)]

@@ -20,14 +20,14 @@ use super::Topics;
 
 /// How long to wait for a partition before it is left out.
 #[derive(Clone, Copy, Debug)]
-pub struct Patience {
+pub struct LeaderTimeouts {
     /// For a leader that does not answer.
     pub silent: Duration,
     /// For a partition that had no leader to begin with.
     pub offline: Duration,
 }
 
-impl Default for Patience {
+impl Default for LeaderTimeouts {
     fn default() -> Self {
         Self {
             silent: Duration::from_secs(10),
@@ -65,7 +65,7 @@ pub struct Partitions {
     held_back: BTreeMap<TopicPartition, i64>,
     admin: Admin,
     isolation: IsolationLevel,
-    patience: Patience,
+    patience: LeaderTimeouts,
 }
 
 impl Partitions {
@@ -78,7 +78,7 @@ impl Partitions {
         props: &Properties,
         topics: &Topics,
         only: Option<i32>,
-        patience: Patience,
+        patience: LeaderTimeouts,
     ) -> Result<Self, ApiError> {
         let admin = Admin::connect(&ConnectConfig::of_client(props)).await?.read_only();
         let names = match topics {
@@ -97,7 +97,7 @@ impl Partitions {
     /// # Errors
     /// See [`Partitions::find`].
     #[boxed]
-    pub async fn of_topics(props: &Properties, names: &[String], patience: Patience) -> Result<Self, ApiError> {
+    pub async fn of_topics(props: &Properties, names: &[String], patience: LeaderTimeouts) -> Result<Self, ApiError> {
         let admin = Admin::connect(&ConnectConfig::of_client(props)).await?.read_only();
         Self::describe(admin, props, names, None, patience).await
     }
@@ -107,7 +107,12 @@ impl Partitions {
     /// # Errors
     /// See [`Partitions::find`].
     #[boxed]
-    pub async fn with(admin: &Admin, props: &Properties, topic: &str, patience: Patience) -> Result<Self, ApiError> {
+    pub async fn with(
+        admin: &Admin,
+        props: &Properties,
+        topic: &str,
+        patience: LeaderTimeouts,
+    ) -> Result<Self, ApiError> {
         Self::describe(admin.clone().read_only(), props, &[topic.to_owned()], None, patience).await
     }
 
@@ -126,7 +131,7 @@ impl Partitions {
         props: &Properties,
         names: &[String],
         only: Option<i32>,
-        patience: Patience,
+        patience: LeaderTimeouts,
     ) -> Result<Self, ApiError> {
         let (mut all, mut offline, mut topics) = (Vec::new(), HashSet::new(), Vec::new());
         for (name, description) in admin.describe_leaders(names).await {

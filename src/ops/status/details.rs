@@ -84,7 +84,7 @@ pub(super) async fn add_for_writes(admin: &Admin, status: &mut Status) -> Result
     status.add_min_isrs(min_isrs(admin, &names).await);
     status.evidence.add_min_isr_rule(admin).await;
 
-    if !status.evidence.topics.contains_key(GROUP_METADATA) && !lag::Sight::of(admin).await?.lacks_topics {
+    if !status.evidence.topics.contains_key(GROUP_METADATA) && !lag::Visibility::of(admin).await?.lacks_topics {
         let any_broker: Vec<String> = status
             .responding_brokers()
             .iter()
@@ -129,7 +129,7 @@ async fn visibility(admin: &Admin, status: &Status) -> Result<Visibility, ApiErr
     let hidden = lag::hidden_topics(admin, &unlisted).await?;
     if !hidden.is_empty() {
         Ok(Visibility::Hidden(hidden))
-    } else if has_seen_disks || !lag::Sight::of(admin).await?.lacks_topics {
+    } else if has_seen_disks || !lag::Visibility::of(admin).await?.lacks_topics {
         Ok(Visibility::Complete)
     } else {
         Ok(Visibility::Limited)

@@ -17,7 +17,7 @@ use std::time::Duration;
 use crate::broker_load;
 use crate::health::{self, Quorum};
 use crate::lag;
-use crate::reassign::stall::Patience;
+use crate::reassign::stall::WatchTime;
 use disks::Disks;
 use evidence::Evidence;
 use futures_util::future::try_join3;
@@ -76,7 +76,7 @@ pub struct Status {
     #[doc(hidden)]
     pub lags: Vec<lag::Group>,
     #[doc(hidden)]
-    pub sight: lag::Sight,
+    pub visibility: lag::Visibility,
     pub disks: Disks,
     /// Transactions that run for too long: by transactional id, or by producer and partition if no coordinator knows them.
     pub hanging: Vec<String>,
@@ -115,7 +115,7 @@ pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, Api
 #[boxed]
 pub async fn for_clients(admin: &Admin, connect: &ConnectConfig, wait: Option<Duration>) -> Result<Status, ApiError> {
     let mut status = with_servers(admin, connect, wait, Groups::Progress(connect)).await?;
-    moves::check_progress(admin, &mut status, Patience::Long).await;
+    moves::check_progress(admin, &mut status, WatchTime::Long).await;
 
     let loads = broker_load::read(&connect.props, &status.brokers, wait).await;
     load::add(&mut status, loads);
@@ -131,7 +131,7 @@ pub async fn for_clients(admin: &Admin, connect: &ConnectConfig, wait: Option<Du
 pub async fn for_services(admin: &Admin, connect: &ConnectConfig) -> Result<Status, ApiError> {
     let mut status = with_servers(admin, connect, None, Groups::Skipped).await?;
 
-    moves::check_progress(admin, &mut status, Patience::Short).await;
+    moves::check_progress(admin, &mut status, WatchTime::Short).await;
     Ok(status)
 }
 
@@ -257,7 +257,7 @@ impl Status {
         self.unknown.extend(report.failure.map(|e| ("groups", e)));
         self.evidence.groups_time_ms = report.time_ms;
         self.evidence.lacks_commit_history = report.is_sampled;
-        (self.lags, self.sight) = (report.groups, report.sight);
+        (self.lags, self.visibility) = (report.groups, report.visibility);
         self.lags
             .sort_by_cached_key(|group| (group.lag().is_some(), std::cmp::Reverse((group.lag_ms(), group.lag()))));
         let known = |group: &lag::Group| {

@@ -5,7 +5,7 @@ use kt_client::admin::Admin;
 use super::Status;
 use crate::configs::topic_values;
 use crate::plan::throttles::{FOLLOWER_RATE, FOLLOWERS, LEADER_RATE, LEADERS};
-use crate::reassign::stall::{self, Patience};
+use crate::reassign::stall::{self, WatchTime};
 
 pub(super) async fn check_idle_throttles(admin: &Admin, status: &mut Status) {
     if status.throttles.is_empty() || !status.moving.is_empty() {
@@ -39,8 +39,8 @@ async fn moves_between_dirs(admin: &Admin, status: &Status) -> bool {
     dirs.flat_map(|dir| dir.replicas).any(|(_, replica)| replica.is_future)
 }
 
-pub(super) async fn check_progress(admin: &Admin, status: &mut Status, patience: Patience) {
+pub(super) async fn check_progress(admin: &Admin, status: &mut Status, watch_time: WatchTime) {
     if !status.throttles.is_empty() && !status.moving.is_empty() && !status.is_sick() {
-        status.evidence.stalled_move = stall::find(admin, patience).await;
+        status.evidence.stalled_move = stall::find(admin, watch_time).await;
     }
 }

@@ -70,7 +70,7 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
     let mut all: Vec<String> = refused
         .map(|(part, e)| format!("{part}: {}", refusal_text(e)))
         .collect();
-    all.extend(snapshot.sight.caveat().map(str::to_owned));
+    all.extend(snapshot.visibility.caveat().map(str::to_owned));
 
     let ignored = &status.evidence.ignored_groups;
     let groups = snapshot.groups.iter().filter(|group| !ignored.contains(&group.name));

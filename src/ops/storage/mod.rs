@@ -19,7 +19,7 @@ pub use kt_client::net::metadata::is_other_topic as is_other;
 #[doc(hidden)]
 pub use self::error::Error;
 pub use self::topic::Topic;
-use crate::records::{Cause, Event, Gap, Partitions, Patience, Reader, Received, Span};
+use crate::records::{Cause, Event, Gap, LeaderTimeouts, Partitions, Reader, Received, Span};
 #[doc(hidden)]
 pub use crate::released::storage::{BACKOFF, read, settled};
 #[doc(hidden)]
@@ -116,7 +116,7 @@ pub async fn read_committed(
     };
     let mut props = consumer.clone();
     props.set("isolation.level", "read_committed");
-    let partitions = Partitions::of_topics(&props, &[topic], Patience::default()).await?;
+    let partitions = Partitions::of_topics(&props, &[topic], LeaderTimeouts::default()).await?;
     let mut reader = Reader::of_spans(partitions, spans, true)?;
     let mut flow = ControlFlow::Continue(());
     while flow.is_continue() {

@@ -30,7 +30,7 @@ impl Topic {
     /// Fails where [`Topic::ensure`] would, and changes nothing. Returns whether the topic is missing.
     #[doc(hidden)]
     #[boxed]
-    pub async fn rehearse(&self, admin: &Admin) -> Result<bool> {
+    pub async fn dry_run(&self, admin: &Admin) -> Result<bool> {
         self.create_if_missing(admin, true).await
     }
 

@@ -131,7 +131,7 @@ pub async fn survey(admin: &Admin, idle: Duration) -> Result<Survey> {
     gaps.extend(report.gaps.iter().cloned());
 
     all.sort_by_key(|own| (own.state != "unused", std::cmp::Reverse(own.disk_bytes)));
-    let mut notes = Vec::from_iter(report.sight.caveat().map(str::to_owned));
+    let mut notes = Vec::from_iter(report.visibility.caveat().map(str::to_owned));
     notes.push(format!(
         "this looks back {} by the timestamps of records; a backfill and consumers without a group may go unnoticed, \
          so ask the topic's owners before you delete",

@@ -9,7 +9,7 @@ use kt_formats::check::caught_up::{GroupFacts, PartitionFacts};
 use kt_formats::topic_name::TRANSACTION_STATE;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, join_all};
-use kt_ops::lag::{self, Sight};
+use kt_ops::lag::{self, Visibility};
 use kt_ops::words::count;
 use tokio::time::Instant;
 
@@ -35,8 +35,8 @@ pub async fn catch_up(admin: &Admin, groups: &[String], inputs: &Inputs, within:
     }
 
     let transaction_log = [TRANSACTION_STATE.to_owned()];
-    let (sight, described) = tokio::join!(Sight::of(admin), admin.describe_topics(&transaction_log, false));
-    let may_hide_offsets = sight?.lacks_topics;
+    let (visibility, described) = tokio::join!(Visibility::of(admin), admin.describe_topics(&transaction_log, false));
+    let may_hide_offsets = visibility?.lacks_topics;
     let has_no_markers = matches!(&described[0].1, Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
 
     let mut passes = 0;

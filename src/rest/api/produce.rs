@@ -16,7 +16,7 @@ use super::json::{List, Loose};
 use crate::failure::{
     Failure, INVALID, KAFKA_RETRIABLE, MALFORMED, NO_KEY_SCHEMA, NO_VALUE_SCHEMA, NOT_AUTHORIZED, Result,
 };
-use crate::format::{Format, Part, Source, Subject, Wanted};
+use crate::format::{Format, Part, RequestedSchema, Source, Subject};
 use crate::producer::{Outcome, Outgoing};
 use crate::schemas::Writer;
 
@@ -118,7 +118,7 @@ pub async fn produce(call: Call<'_>, topic: &str, partition: Option<i32>, body: 
         let subject = Subject::Named(format!("{topic}-{part}"));
         proxy
             .schemas
-            .writer(Wanted {
+            .writer(RequestedSchema {
                 format,
                 subject,
                 schema,

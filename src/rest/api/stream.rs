@@ -20,7 +20,7 @@ use super::produce::bytes_of;
 use super::{Call, media};
 use crate::Proxy;
 use crate::failure::{Failure, MALFORMED, Result};
-use crate::format::{Format, Part, Quotes, Source, Subject, Wanted, base64};
+use crate::format::{Format, Part, Quotes, RequestedSchema, Source, Subject, base64};
 use crate::producer::Outgoing;
 
 /// The most records that are written together.
@@ -261,7 +261,7 @@ async fn data<'a>(
 }
 
 /// The schema that a key or value names. Without a type, that is the latest of its subject.
-fn wanted(format: Option<Format>, topic: &str, part: Part, given: Data<'_>) -> Result<Option<Wanted>> {
+fn wanted(format: Option<Format>, topic: &str, part: Part, given: Data<'_>) -> Result<Option<RequestedSchema>> {
     let schema = match (given.schema_id, given.schema_version, given.schema) {
         (None, None, None) => Source::Latest,
         (Some(id), None, None) => Source::Id(id.0),
@@ -289,7 +289,7 @@ fn wanted(format: Option<Format>, topic: &str, part: Part, given: Data<'_>) -> R
             ));
         }
     };
-    Ok(Some(Wanted {
+    Ok(Some(RequestedSchema {
         format,
         subject,
         schema,

@@ -29,7 +29,7 @@ use crate::syntax::query::{Query, Window};
 use crate::topic::TopicTable;
 use crate::topic::layout::{self, Format, Layout, Part, Source};
 use crate::topic::masking::Masking;
-use crate::topic::sample::{self, Wanted};
+use crate::topic::sample::{self, RequestedLayout};
 use crate::types;
 
 /// The columns with the key and the unchanged value of the record that a job writes.
@@ -115,7 +115,7 @@ impl<'s> Planner<'s> {
     }
 
     pub async fn sample(&self, topic: &str, key: Option<Format>, value: Option<Format>) -> Result<Layout> {
-        let wanted = Wanted {
+        let wanted = RequestedLayout {
             records: self.session.options.sample,
             key,
             value,

@@ -30,7 +30,7 @@ const MAX_SCHEMAS: usize = 100;
 
 /// What to look for.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Wanted {
+pub struct RequestedLayout {
     /// How many records. `None` reads all.
     pub records: Option<usize>,
     /// The formats, if a statement has named them.
@@ -38,7 +38,7 @@ pub struct Wanted {
     pub value: Option<Format>,
 }
 
-pub async fn layout(cluster: &Arc<Cluster>, run: &Arc<Run>, topic: &str, wanted: Wanted) -> Result<Layout> {
+pub async fn layout(cluster: &Arc<Cluster>, run: &Arc<Run>, topic: &str, wanted: RequestedLayout) -> Result<Layout> {
     // A query may not need the partitions that are offline.
     let (mut partitions, mut spans, gaps) = cluster.answering(topic, None, |_| true).await?;
     spans.retain(|span| span.end > Some(span.start));

@@ -12,7 +12,7 @@ use serde_json::json;
 use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
 use crate::args::{names, values};
-use crate::cluster::{Access, Choice, ServerArgs, patience};
+use crate::cluster::{Access, Choice, ServerArgs, connect_deadline};
 use crate::records::formats::FormatArgs;
 use crate::records::reading::{self, Clients, RangeArgs, Scope};
 use crate::ui::edits;
@@ -211,7 +211,7 @@ async fn analyze_topic(ui: &mut Ui, choice: Choice, request: &OfTopic) -> CliRes
 
 async fn list_unused(ui: &mut Ui, choice: Choice, idle: Duration) -> CliResult {
     let Clients { admin, props } = Clients::open(ui, choice, Access::Read).await?;
-    let admin = admin.with_timeout(patience::limit(&ui.common, &props)?);
+    let admin = admin.with_timeout(connect_deadline::limit(&ui.common, &props)?);
     let survey = ui.waiting("asking the brokers", unused::survey(&admin, idle)).await?;
 
     Sheet::of(&UNUSED, survey.topics.iter().map(|topic| json!(topic))).print(ui)?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use kt_client::admin::Admin;
 use kt_ops::apply::Fault;
-use kt_ops::apply::wanted::Wanted;
+use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::connect::{Step, Target, drift};
 use kt_ops::plan::Edit;
 
@@ -47,7 +47,7 @@ impl Connectors {
         &mut self,
         args: &ConnectorArgs,
         admin: Option<&Admin>,
-        wanted: &Wanted,
+        wanted: &DesiredState,
     ) -> CliResult<Vec<Fault>> {
         let workers = &self.connect.workers;
         // The variable and the default know nothing of the cluster that the command means.
@@ -79,7 +79,7 @@ impl Connectors {
     }
 
     /// With `--wait-running`, waits for all connectors of the files or the plan that are meant to run, changed or not.
-    pub fn wait(&self, ui: &mut Ui, args: &ConnectorArgs, wanted: &Wanted) -> CliResult {
+    pub fn wait(&self, ui: &mut Ui, args: &ConnectorArgs, wanted: &DesiredState) -> CliResult {
         let running = wanted
             .connectors
             .iter()

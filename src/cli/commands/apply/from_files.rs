@@ -1,9 +1,9 @@
 //! Finds what it takes to make a cluster match the files.
 
 use kt_client::admin::Admin;
+use kt_ops::apply::desired_state::{DesiredState, Kind};
 use kt_ops::apply::drift::{self, Drift};
 use kt_ops::apply::guards::{self, Guards};
-use kt_ops::apply::wanted::{Kind, Wanted};
 use kt_ops::apply::work::Work;
 use kt_ops::reassign::mover;
 
@@ -15,7 +15,7 @@ use crate::cluster::{Access, Choice, Source, changes};
 use crate::shared::moving;
 use crate::{CliError, CliResult, Ui};
 
-fn read(ui: &mut Ui, args: &Args) -> CliResult<Wanted> {
+fn read(ui: &mut Ui, args: &Args) -> CliResult<DesiredState> {
     if args.prune != (args.scope.is_given() || args.connect.connectors.is_some()) {
         return Err(CliError::usage(
             "--prune and a scope must be used together, as in --prune --topics 'shop-.*' --users 'shop-.*'",
@@ -113,6 +113,6 @@ pub async fn propose(ui: &mut Ui, args: &Args) -> CliResult<Proposal> {
         .remains
         .extend(drift.remains.into_iter().chain(wanted.unread()));
     (proposal.connectors, proposal.notes, proposal.wanted) = (connectors, drift.notes, wanted);
-    proposal.rehearse().await?;
+    proposal.dry_run().await?;
     Ok(proposal)
 }

@@ -3,11 +3,11 @@
 use std::collections::HashMap;
 use std::path::Path;
 
+use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::apply::saved::{SavedPlan, Sources, needs_secret};
-use kt_ops::apply::wanted::Wanted;
 use kt_ops::apply::work::Work;
 use kt_ops::connect;
-use kt_ops::plan::{Edit, Thing, losses};
+use kt_ops::plan::{Edit, Resource, losses};
 
 use super::connectors::Connectors;
 use super::proposal::Proposal;
@@ -18,9 +18,9 @@ use crate::ui::edits;
 use crate::{CliError, CliResult, Ui};
 
 /// The files, if the plan needs a secret from them: those of the command line, or else those that it was made from.
-fn secrets(args: &Args, plan: &SavedPlan) -> CliResult<Wanted> {
+fn secrets(args: &Args, plan: &SavedPlan) -> CliResult<DesiredState> {
     let Some(edit) = plan.changes.iter().find(|edit| needs_secret(edit)) else {
-        return Ok(Wanted::default());
+        return Ok(DesiredState::default());
     };
     let (given, saved) = (args.sources(), plan.sources.clone());
     if given.paths.is_empty() && !saved.paths.iter().all(|path| path.exists()) {
@@ -78,7 +78,7 @@ pub async fn propose(ui: &mut Ui, args: &Args, path: &Path) -> CliResult<Proposa
         proposal.schemas = Some(schemas);
     }
     let place = plan.changes.iter().find_map(|edit| match &edit.thing {
-        Thing::Connector { workers, .. } => Some(workers),
+        Resource::Connector { workers, .. } => Some(workers),
         _ => None,
     });
     if let Some(place) = place {
@@ -94,12 +94,12 @@ pub async fn propose(ui: &mut Ui, args: &Args, path: &Path) -> CliResult<Proposa
         proposal.connectors = Some(connectors);
     }
     refuse(plan.differences(&now))?;
-    proposal.rehearse().await?;
-    let places: HashMap<&Thing, usize> = plan.changes.iter().map(|edit| &edit.thing).zip(0..).collect();
+    proposal.dry_run().await?;
+    let places: HashMap<&Resource, usize> = plan.changes.iter().map(|edit| &edit.thing).zip(0..).collect();
     let of_cluster = proposal
         .planned
         .iter()
-        .take_while(|outcome| !matches!(outcome.edit.thing, Thing::Other { .. } | Thing::Connector { .. }))
+        .take_while(|outcome| !matches!(outcome.edit.thing, Resource::Other { .. } | Resource::Connector { .. }))
         .count();
     // As the reviewer has read them.
     proposal.planned[..of_cluster].sort_by_key(|outcome| places.get(&outcome.edit.thing));

@@ -11,9 +11,9 @@ pub(super) mod scope;
 use std::path::PathBuf;
 
 use kt_ops::apply::Fault;
+use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::apply::files::{self, Reading};
 use kt_ops::apply::saved::Sources;
-use kt_ops::apply::wanted::Wanted;
 use kt_ops::reassign::mover::Pace;
 
 use crate::args::tool::Purpose;
@@ -132,13 +132,13 @@ fn refuse(faults: Vec<Fault>) -> CliResult {
     edits::fail_with(faults.into_iter().map(|fault| fault.0).collect(), NOTHING_APPLIED)
 }
 
-fn read(sources: Sources) -> CliResult<Wanted> {
+fn read(sources: Sources) -> CliResult<DesiredState> {
     let reading = Reading {
         cluster: sources.cluster,
         connect_cluster: sources.connect_cluster,
         secrets: sources.secrets,
     };
-    files::read(&sources.paths, &reading).or_else(|faults| refuse(faults).map(|()| Wanted::default()))
+    files::read(&sources.paths, &reading).or_else(|faults| refuse(faults).map(|()| DesiredState::default()))
 }
 
 /// # Errors

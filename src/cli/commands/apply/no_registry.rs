@@ -3,7 +3,7 @@
 use kt_client::props::Properties;
 use kt_ops::Names;
 use kt_ops::apply::Fault;
-use kt_ops::apply::wanted::Wanted;
+use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::plan::{Edit, Gate, Outcome};
 use serde_json::Value;
 
@@ -20,7 +20,7 @@ impl Schemas {
     pub fn find(
         _: &Properties,
         _: Option<&str>,
-        wanted: &Wanted,
+        wanted: &DesiredState,
         prune: Option<&Names>,
     ) -> CliResult<Option<(Self, Vec<Fault>)>> {
         if wanted.subjects.is_empty() && prune.is_none() {
@@ -34,7 +34,7 @@ impl Schemas {
         lacking()
     }
 
-    pub fn remains(&self, _: &Wanted) -> CliResult<Vec<String>> {
+    pub fn remains(&self, _: &DesiredState) -> CliResult<Vec<String>> {
         match *self {}
     }
 

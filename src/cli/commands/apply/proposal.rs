@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use kt_client::admin::Admin;
+use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::apply::saved::{SavedPlan, Sources};
-use kt_ops::apply::wanted::Wanted;
 use kt_ops::apply::work::Work;
 use kt_ops::connect::Step;
 use kt_ops::plan::losses::{self, Loss};
@@ -29,14 +29,14 @@ pub struct Proposal {
     /// `None` if only connectors change.
     pub admin: Option<Admin>,
     servers: String,
-    pub wanted: Wanted,
+    pub wanted: DesiredState,
     pub work: Work,
     pub schemas: Option<Schemas>,
     pub connectors: Option<Connectors>,
     pub notes: Vec<String>,
     /// Why the cluster does not match the files even afterwards, or may not.
     pub remains: Vec<String>,
-    /// What [`Proposal::rehearse`] has found.
+    /// What [`Proposal::dry_run`] has found.
     pub planned: Vec<Outcome>,
     pub losses: Vec<Loss>,
 }
@@ -61,9 +61,9 @@ impl Proposal {
     }
 
     /// Finds everything that would change, and fails if the cluster would refuse any of it.
-    pub async fn rehearse(&mut self) -> CliResult {
+    pub async fn dry_run(&mut self) -> CliResult {
         if let Some(admin) = &self.admin {
-            self.planned = self.work.rehearse(admin).await;
+            self.planned = self.work.dry_run(admin).await;
             self.losses = losses::of(admin, &self.edits()).await;
         }
         self.planned

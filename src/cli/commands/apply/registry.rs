@@ -4,8 +4,8 @@ use kt_client::ApiError;
 use kt_client::props::Properties;
 use kt_ops::Names;
 use kt_ops::apply::Fault;
+use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::apply::schemas::{self, Step};
-use kt_ops::apply::wanted::Wanted;
 use kt_ops::plan::{Edit, Gate, Outcome};
 use kt_schemas::client::{Client, ClientError};
 use serde_json::Value;
@@ -33,7 +33,7 @@ impl Schemas {
     pub fn find(
         props: &Properties,
         url: Option<&str>,
-        wanted: &Wanted,
+        wanted: &DesiredState,
         prune: Option<&Names>,
     ) -> CliResult<Option<(Self, Vec<Fault>)>> {
         if wanted.subjects.is_empty() && prune.is_none() {
@@ -57,7 +57,7 @@ impl Schemas {
     }
 
     /// Where the registry differs from the files even after the steps, in a sentence each.
-    pub fn remains(&self, wanted: &Wanted) -> CliResult<Vec<String>> {
+    pub fn remains(&self, wanted: &DesiredState) -> CliResult<Vec<String>> {
         Ok(schemas::overtaken(&self.client, wanted, &self.steps)?)
     }
 

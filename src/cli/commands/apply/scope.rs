@@ -3,7 +3,7 @@
 use kt_java::regex::JavaRegex;
 use kt_ops::Names;
 use kt_ops::apply::Scope;
-use kt_ops::apply::wanted::Kind;
+use kt_ops::apply::desired_state::Kind;
 
 use crate::{CliError, CliResult};
 

@@ -24,7 +24,7 @@ pub(super) use from_backup::Unpacked;
 use leases::Leases;
 pub(super) use sandbox::Sandbox;
 use security::{Security, SecurityArgs};
-use services::{ServiceArgs, Services, Wanted};
+use services::{RequestedServices, ServiceArgs, Services};
 
 #[cfg(feature = "schemas")]
 use super::schema_registry;
@@ -281,7 +281,7 @@ pub struct Service<'a> {
     control: Option<&'a str>,
     /// The host and port for the metrics.
     metrics: Option<(&'a str, u16)>,
-    others: Wanted<'a>,
+    others: RequestedServices<'a>,
     is_watched: bool,
     until_eof: bool,
     /// The session file, if the broker is shared.

@@ -53,7 +53,7 @@ pub struct ServiceArgs {
 
 /// Which servers to start, and where.
 #[derive(Debug, Default)]
-pub struct Wanted<'a> {
+pub struct RequestedServices<'a> {
     host: &'a str,
     rest_proxy: Option<u16>,
     connect: Option<u16>,
@@ -63,9 +63,9 @@ pub struct Wanted<'a> {
 }
 
 impl ServiceArgs {
-    pub fn on(self, host: &str, has_free_ports: bool) -> Wanted<'_> {
+    pub fn on(self, host: &str, has_free_ports: bool) -> RequestedServices<'_> {
         let port = |given: Option<u16>, usual| given.unwrap_or(if has_free_ports { 0 } else { usual });
-        Wanted {
+        RequestedServices {
             host,
             rest_proxy: self.rest_proxy.map(|given| port(given, rest_proxy::DEFAULT_PORT)),
             connect: self.connect.map(|given| port(given, CONNECT_PORT)),
@@ -85,7 +85,7 @@ pub struct Services {
     demo: Option<kt_datagen::demo::Demo>,
 }
 
-impl Wanted<'_> {
+impl RequestedServices<'_> {
     /// Without a `journal`, the console uses the user's.
     pub async fn start(
         &self,

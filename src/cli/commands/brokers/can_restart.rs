@@ -12,7 +12,7 @@ use kt_ops::restart::{self, Assessment, Obstacle, Outage};
 use serde_json::{Value, json};
 
 use super::ids::{BrokerArgs, IDS};
-use crate::cluster::{Access, ServerArgs, patience};
+use crate::cluster::{Access, ServerArgs, connect_deadline};
 use crate::commands::apply::scope::names;
 use crate::commands::definition::{Command, Verb};
 use crate::shared::nouns;
@@ -99,7 +99,7 @@ impl Verb for Args {
     type Request = Request;
 
     fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        let limit = patience::given(&ui.common)?.unwrap_or_default();
+        let limit = connect_deadline::given(&ui.common)?.unwrap_or_default();
 
         // A single check answers only whether there would be an outage. Who waits is in a rolling restart.
         let mut ignored = self.ignored.read()?;

@@ -17,7 +17,7 @@ use super::can_restart::{self, IgnoredArgs};
 use super::ids::{BrokerArgs, IDS};
 use crate::args::argv::quote_without_secrets;
 use crate::args::time::short_duration;
-use crate::cluster::{Access, ServerArgs, patience};
+use crate::cluster::{Access, ServerArgs, connect_deadline};
 use crate::commands::definition::{Command, Effect, Verb};
 use crate::process::{shutdown, system};
 use crate::shared::nouns;
@@ -78,7 +78,7 @@ impl Verb for Args {
     type Request = Request;
 
     fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        let limit = patience::given(&ui.common)?;
+        let limit = connect_deadline::given(&ui.common)?;
 
         let mut options = self.ignored.words();
         options.extend(limit.map(|limit| format!("--wait={}", humantime::format_duration(limit)).replace(' ', "")));
@@ -106,7 +106,7 @@ impl Verb for Args {
         let nodes = chosen_nodes(&admin, &request.ids).await?;
 
         if request.is_dry_run {
-            return rehearse(ui, &admin, &nodes, &request.ignored).await;
+            return dry_run(ui, &admin, &nodes, &request.ignored).await;
         }
         restart_all(ui, &admin, nodes, &request).await
     }
@@ -185,7 +185,7 @@ async fn witness(admin: &Admin, node: &Node) -> Result<Witness, Unobservable> {
     })
 }
 
-async fn rehearse(ui: &mut Ui, admin: &Admin, nodes: &[Node], ignored: &Ignored) -> CliResult {
+async fn dry_run(ui: &mut Ui, admin: &Admin, nodes: &[Node], ignored: &Ignored) -> CliResult {
     let mut rows = Vec::new();
     let mut unsafe_nodes = 0;
 

@@ -7,7 +7,7 @@ use kt_console::{Config, Finding, UserView};
 use kt_formats::check::Truth;
 use kt_formats::printable;
 
-use crate::cluster::patience;
+use crate::cluster::connect_deadline;
 use crate::{CliError, CliResult, Ui};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(15);
@@ -35,7 +35,7 @@ impl InspectArgs {
 pub async fn run(ui: &mut Ui, args: &InspectArgs, path: &Path) -> CliResult {
     let config = Config::read_without_state(path).map_err(|e| CliError::failed(e.to_string()))?;
     let clusters = super::team_clusters(&config, false)?;
-    let timeout = patience::given(&ui.common)?.unwrap_or(DEFAULT_TIMEOUT);
+    let timeout = connect_deadline::given(&ui.common)?.unwrap_or(DEFAULT_TIMEOUT);
     let inspection = config.inspect(clusters, timeout);
 
     if let Some(user) = &args.user {

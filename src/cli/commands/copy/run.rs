@@ -14,7 +14,7 @@ use kt_ops::records::Pattern;
 use serde_json::json;
 
 use super::{Args, COPIED, Registries, Side, is_relative};
-use crate::cluster::{changes, patience};
+use crate::cluster::{changes, connect_deadline};
 use crate::process::shutdown::{self, ShutdownSignal};
 use crate::ui::edits;
 use crate::ui::progress::{self, Progress, Work};
@@ -136,7 +136,7 @@ impl<'a> Run<'a> {
             for (row, offsets) in self.rows.values_mut().zip(offsets) {
                 (row.records, row.bytes) = (offsets, None);
             }
-            let rehearsal = planned.job.rehearse(planned.carrier.as_deref(), &progress::tell);
+            let rehearsal = planned.job.dry_run(planned.carrier.as_deref(), &progress::tell);
             let gaps = ui.waiting("reading the records", rehearsal).await?;
             self.print(ui)?;
             edits::fail_with(self.problems(&gaps), "dry run: the copy would be incomplete")?;
@@ -274,7 +274,7 @@ impl<'a> Run<'a> {
 
             let mut order = self.order(&names, sequel.clone())?;
             if self.to.is_backup() {
-                let limit = patience::given(&ui.common)?.unwrap_or(LEADER_LIMIT);
+                let limit = connect_deadline::given(&ui.common)?.unwrap_or(LEADER_LIMIT);
                 order.offline = ui
                     .waiting("asking the source", source.offline_partitions(&names, limit))
                     .await;

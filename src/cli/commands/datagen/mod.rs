@@ -19,7 +19,7 @@ pub(crate) use self::inputs::read_sample;
 use self::inputs::{Inputs, Models};
 use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
-use crate::cluster::{Access, Choice, ServerArgs, patience};
+use crate::cluster::{Access, Choice, ServerArgs, connect_deadline};
 use crate::process::shutdown;
 use crate::records::reading::Clients;
 use crate::ui::progress::Work;
@@ -112,7 +112,7 @@ impl Verb for Args {
         };
 
         let settings = producer::Options {
-            creates_topics: Some(patience::limit(&ui.common, &clients.props)?),
+            creates_topics: Some(connect_deadline::limit(&ui.common, &clients.props)?),
             follows_recreated: options.count.is_none(),
             ..producer::Options::default()
         };

@@ -15,7 +15,7 @@ use self::args::Args;
 use self::report::Report;
 use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
-use crate::cluster::{Access, Choice, ServerArgs, patience};
+use crate::cluster::{Access, Choice, ServerArgs, connect_deadline};
 use crate::process::system;
 use crate::records::reading::{self, Clients};
 use crate::ui::count;
@@ -140,7 +140,7 @@ fn save_junit(file: Option<&str>, report: &Report) -> CliResult {
 
 async fn check(ui: &mut Ui, choice: Choice, task: Task, judge: &mut Judge) -> CliResult<Vec<Finding>> {
     let Clients { admin, props } = Clients::open(ui, choice, Access::Read).await?;
-    let admin = admin.with_timeout(patience::limit(&ui.common, &props)?);
+    let admin = admin.with_timeout(connect_deadline::limit(&ui.common, &props)?);
     let mut watch = Watch::begin(admin, &props, task.place).await?;
 
     if let [program, words @ ..] = &task.command[..] {

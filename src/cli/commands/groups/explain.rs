@@ -7,7 +7,7 @@ use kt_ops::findings::{Id, Ignored};
 
 use crate::args::names;
 use crate::args::values;
-use crate::cluster::patience::MAX_LIMIT;
+use crate::cluster::connect_deadline::MAX_LIMIT;
 use crate::cluster::{Choice, ServerArgs};
 use crate::commands::apply::scope;
 use crate::commands::definition::{Command, Verb};

@@ -13,7 +13,7 @@ use kt_ops::rows;
 
 use super::monitor::parse_interval;
 use crate::args::tool::Purpose;
-use crate::cluster::{Access, ServerArgs, patience};
+use crate::cluster::{Access, ServerArgs, connect_deadline};
 use crate::commands::definition::{self, Command, Standalone};
 use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{Format, OutputArgs, live};
@@ -123,7 +123,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let defaults = lag::Options::default();
     let options = lag::Options {
         groups: (!args.groups.is_empty()).then(|| args.groups.iter().cloned().collect()),
-        limit: patience::given(&ui.common)?.unwrap_or(defaults.limit + admin.time_to_connect()),
+        limit: connect_deadline::given(&ui.common)?.unwrap_or(defaults.limit + admin.time_to_connect()),
         ..defaults
     };
     let mut tracker = Tracker::new(&admin, &target.connect, options).with_policy(policy.clone());
@@ -158,9 +158,9 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         tokio::time::sleep(interval).await;
         report = round().await?;
     }
-    let mut sight = report.sight;
-    sight.lacks_groups &= args.groups.is_empty();
-    sight.caveat().map(|caveat| ui.print_err(caveat)).transpose()?;
+    let mut visibility = report.visibility;
+    visibility.lacks_groups &= args.groups.is_empty();
+    visibility.caveat().map(|caveat| ui.print_err(caveat)).transpose()?;
     if let Some(skipped) = lag::skipped_ages(&report.groups) {
         ui.print_err(&format!("not checked: {skipped}; --max-lag-time reads all ages"))?;
     }

@@ -2,7 +2,7 @@
 
 use kt_ops::apply::schemas::registration;
 use kt_ops::journal::Origin;
-use kt_ops::plan::{Edit, State, Thing};
+use kt_ops::plan::{Edit, Resource, State};
 use kt_schemas::client::{Client, ClientError, SchemaText, Setting};
 
 use crate::{CliError, CliResult, Ui};
@@ -38,7 +38,7 @@ fn known<T>(ui: &Ui, read: Result<T, ClientError>) -> CliResult<Option<T>> {
 pub fn register(ui: &Ui, registry: &Client, subject: &str, schema: &SchemaText, normalize: bool) -> CliResult<u32> {
     let unread = || {
         Some(Edit::new(
-            Thing::other("schema", subject),
+            Resource::other("schema", subject),
             None,
             State::Is("a new version".into()),
         ))
@@ -73,7 +73,7 @@ pub fn delete(
     };
     let before = found.map(|found| State::Is(format!("version {}, id {}", found.version, found.id).into()));
     let name = version.map_or_else(|| subject.to_owned(), |version| format!("{subject}, version {version}"));
-    let edit = Edit::new(Thing::other("schema", name), before, State::Absent);
+    let edit = Edit::new(Resource::other("schema", name), before, State::Absent);
     pass(ui, registry, Some(edit), || {
         registry.delete(subject, version, permanent)
     })
@@ -93,7 +93,7 @@ pub fn set(
     };
     let before = known(ui, registry.setting(setting, subject))?.map(|old| State::Is(old.into()));
     let edit = Edit::new(
-        Thing::other(what, subject.unwrap_or("of all subjects")),
+        Resource::other(what, subject.unwrap_or("of all subjects")),
         before,
         State::of(value),
     );

@@ -9,7 +9,7 @@ use std::time::Duration;
 use crate::args::time::parse_duration;
 use crate::args::tool::Purpose;
 use crate::cluster::workers::{self, Connect};
-use crate::cluster::{Access, ServerArgs, patience};
+use crate::cluster::{Access, ServerArgs, connect_deadline};
 use crate::commands::apply::scope::names;
 use crate::commands::definition::{self, Command, Standalone};
 use crate::ui::{Format, OutputArgs, edits, live};
@@ -103,7 +103,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     };
 
     let choice = args.server.choose(ui)?.observing();
-    let limit = patience::given(&ui.common)?;
+    let limit = connect_deadline::given(&ui.common)?;
     let mut workers = None;
     if args.connect_url.is_some() || workers::known_url(&choice).is_some() {
         let connect = Connect::choose(ui, &choice, args.connect_url.as_deref(), args.server.is_given())?;

@@ -130,7 +130,7 @@ async fn validate(admin: &Admin, all: &[(&Entity, CliResult<Prepared>)]) -> CliR
     }
 
     plans.read(admin).await;
-    failures.extend(edits::failures(&plans.rehearse(admin).await));
+    failures.extend(edits::failures(&plans.dry_run(admin).await));
     edits::fail_with(failures, "nothing was changed")
 }
 

@@ -10,7 +10,7 @@ use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_java::regex::JavaRegex;
-use kt_ops::records::{Partitions, Patience, Pattern, Topics};
+use kt_ops::records::{LeaderTimeouts, Partitions, Pattern, Topics};
 
 use super::client::Client;
 use super::{Reading, Start, Subscription};
@@ -23,7 +23,7 @@ const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 pub struct Source {
     pub client: Client,
     pub reading: Reading,
-    pub patience: Patience,
+    pub patience: LeaderTimeouts,
 }
 
 impl Source {

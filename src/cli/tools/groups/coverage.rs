@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use kt_client::wording::list;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
-use kt_ops::lag::Sight;
+use kt_ops::lag::Visibility;
 
 use super::partitions::partitions_to_reset;
 use super::reset::{NewOffsets, Resetter};
@@ -16,7 +16,7 @@ use crate::{CliError, CliResult, Ui};
 pub(super) async fn check(ui: &mut Ui, resetter: &Resetter, all: &[NewOffsets]) -> CliResult {
     let Resetter { service, request, .. } = resetter;
 
-    if all.is_empty() && matches!(Sight::lists_all_groups(&service.admin).await, Truth::No) {
+    if all.is_empty() && matches!(Visibility::lists_all_groups(&service.admin).await, Truth::No) {
         return Err(CliError::failed_with_exit_zero(
             "nothing was reset, because this user is not authorized to describe any group; see 'kt help permissions'",
         ));
@@ -46,7 +46,7 @@ async fn refuse_hidden(resetter: &Resetter, all: &[NewOffsets]) -> CliResult {
         return Ok(());
     }
 
-    match Sight::why_offsets_may_be_hidden(&resetter.service.admin).await? {
+    match Visibility::why_offsets_may_be_hidden(&resetter.service.admin).await? {
         None => Ok(()),
         Some(reason) => Err(CliError::failed_with_exit_zero(format!(
             "nothing was reset for {}: no offsets are visible, and {reason}. A reset needs the Read permission on the topics",
@@ -87,7 +87,11 @@ async fn report_left_out(ui: &mut Ui, resetter: &Resetter, all: &[NewOffsets]) -
         }
     }
 
-    if named.is_none() && Sight::of(&service.admin).await.is_ok_and(|sight| sight.lacks_topics) {
+    if named.is_none()
+        && Visibility::of(&service.admin)
+            .await
+            .is_ok_and(|visibility| visibility.lacks_topics)
+    {
         ui.print_err("note: the reset covers only the topics that this user is authorized to describe")?;
     }
     Ok(())

@@ -8,7 +8,7 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, printable};
 use kt_ops::explain::{self, Cause, Explanation};
 use kt_ops::findings::{Finding, Ignored};
-use kt_ops::records::{self, Event, Partitions, Patience, Reader, Selection, Span};
+use kt_ops::records::{self, Event, LeaderTimeouts, Partitions, Reader, Selection, Span};
 use kt_ops::words::shell_word;
 use serde_json::{Value, json};
 
@@ -185,7 +185,7 @@ async fn read_record(
     let mut props = clients.props.clone();
     props.set("isolation.level", "read_uncommitted");
 
-    let partitions = Partitions::with(&clients.admin, &props, &partition.topic, Patience::default()).await?;
+    let partitions = Partitions::with(&clients.admin, &props, &partition.topic, LeaderTimeouts::default()).await?;
     let span = Span {
         partition: partition.clone(),
         start: offset,

@@ -2,7 +2,7 @@
 
 use kt_client::admin::{Admin, ConfigResource, ResourceType};
 use kt_ops::plan::configs::AlterConfigs;
-use kt_ops::plan::{Edit, Plan, Plans, Thing};
+use kt_ops::plan::{Edit, Plan, Plans, Resource};
 use kt_ops::reassign::mover::Pace;
 use kt_ops::reassign::planner::Move;
 
@@ -104,7 +104,7 @@ impl ConfigChanges {
 }
 
 fn changes_config(edit: &Edit, name: &str) -> bool {
-    edit.is_change() && matches!(&edit.thing, Thing::Config { key, .. } if key == name)
+    edit.is_change() && matches!(&edit.thing, Resource::Config { key, .. } if key == name)
 }
 
 /// The configs go first, because added partitions cannot be removed.

@@ -171,7 +171,7 @@ fn exists_already<T>(result: &Result<T, ApiError>) -> bool {
 
 /// The controller creates each topic of a request on its own, so one bad name would leave the others created.
 async fn check_all(admin: &Admin, topics: &[NewTopic], allows_existing: bool) -> CliResult {
-    for result in NewTopic::rehearse(admin, topics, &[]).await {
+    for result in NewTopic::dry_run(admin, topics, &[]).await {
         if !(allows_existing && exists_already(&result))
             && let Err(e) = result
         {

@@ -9,7 +9,7 @@ use kt_formats::wire::messages::{DescribeClusterResponse, MetadataResponse};
 use parking_lot::Mutex;
 
 use crate::admin::{Admin, DescribeClusterOptions};
-use crate::net::metadata::{Metadata, Wanted};
+use crate::net::metadata::{Metadata, TopicScope};
 use crate::testing::{Reply, Script, ScriptedRequest, one_broker, serve};
 use crate::{Bootstrap, ConnectConfig};
 
@@ -73,7 +73,7 @@ async fn a_topic_lookup_shows_that_a_broker_has_moved() {
 
     // The old address keeps responding.
     *advertised.lock() = new_port;
-    Metadata::fetch(&admin, Wanted::All).await.unwrap();
+    Metadata::fetch(&admin, TopicScope::All).await.unwrap();
 
     assert_eq!(second_connections.cluster().await.unwrap().nodes[&1].port, new_port);
     assert_eq!(admin.cluster().await.unwrap().nodes[&1].port, new_port);
@@ -94,10 +94,10 @@ async fn a_topic_lookup_waits_for_a_broker_that_has_just_started() {
     });
     let served = serve(None, script).await;
     let admin = admin(format!("127.0.0.1:{}", port.get_or_init(|| served))).await;
-    Metadata::fetch(&admin, Wanted::All).await.unwrap();
+    Metadata::fetch(&admin, TopicScope::All).await.unwrap();
 
     is_starting.store(true, Ordering::Relaxed);
-    let metadata = Metadata::fetch(&admin, Wanted::All).await.unwrap();
+    let metadata = Metadata::fetch(&admin, TopicScope::All).await.unwrap();
 
     assert_eq!(metadata.brokers.len(), 1);
     assert!(!is_starting.load(Ordering::Relaxed));

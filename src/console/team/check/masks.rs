@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use kt_client::wording::brief;
 use kt_ops::records::path::Part;
-use kt_ops::records::{Event, Partitions, Patience, Reader, Received, Selection, Times, scan};
+use kt_ops::records::{Event, LeaderTimeouts, Partitions, Reader, Received, Selection, Times, scan};
 use kt_ops::words::count;
 
 use super::Finding;
@@ -199,9 +199,9 @@ impl MaskCheck<'_> {
     async fn newest_records(&self, inventory: &Inventory, topic: &str) -> Result<Reader, Failure> {
         let mut props = inventory.cluster.consumer_props();
         props.set_default("fetch.max.bytes", "2097152");
-        let patience = Patience {
+        let patience = LeaderTimeouts {
             silent: self.timeout,
-            ..Patience::default()
+            ..LeaderTimeouts::default()
         };
 
         let mut partitions = Partitions::with(&inventory.admin, &props, topic, patience).await?;

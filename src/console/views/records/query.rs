@@ -3,7 +3,7 @@
 use kt_client::net::metadata::is_other_topic;
 use kt_formats::TopicPartition;
 use kt_ops::records::search::{Order, Search};
-use kt_ops::records::{Filter, Gap, Partitions, Patience, Selection, Span, Times, Topics, scan};
+use kt_ops::records::{Filter, Gap, LeaderTimeouts, Partitions, Selection, Span, Times, Topics, scan};
 use tokio::sync::OwnedSemaphorePermit;
 use uuid::Uuid;
 
@@ -166,9 +166,9 @@ impl Query {
         props.set_default("isolation.level", "read_committed");
         // The reader's own client would wait a minute for a topic that does not exist.
         kt_ops::topics::partitions(&visit.cluster.admin().await?, &self.topic).await?;
-        let patience = Patience {
+        let patience = LeaderTimeouts {
             silent: QUESTION_LIMIT,
-            ..Patience::default()
+            ..LeaderTimeouts::default()
         };
         let mut partitions =
             Partitions::find(&props, &Topics::Named(self.topic.clone()), self.partition, patience).await?;

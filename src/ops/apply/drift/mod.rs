@@ -9,8 +9,8 @@ use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_formats::boxed;
 
+use super::desired_state::DesiredState;
 use super::guards::Guards;
-use super::wanted::Wanted;
 use super::{Fault, Scope};
 use crate::plan::Plans;
 use crate::plan::topics::DeleteTopic;
@@ -51,7 +51,7 @@ pub struct Options {
 /// # Errors
 /// The cluster does not answer, or refuses to show what the files are about.
 #[boxed]
-pub async fn find(admin: &Admin, wanted: &Wanted, options: &Options) -> Result<Drift, ApiError> {
+pub async fn find(admin: &Admin, wanted: &DesiredState, options: &Options) -> Result<Drift, ApiError> {
     let mut drift = find_guarded(admin, wanted, options, &Guards::default()).await?;
     drift.plans.append(std::mem::take(&mut drift.growth));
     Ok(drift)
@@ -65,7 +65,7 @@ pub async fn find(admin: &Admin, wanted: &Wanted, options: &Options) -> Result<D
 #[boxed]
 pub async fn find_guarded(
     admin: &Admin,
-    wanted: &Wanted,
+    wanted: &DesiredState,
     options: &Options,
     guards: &Guards,
 ) -> Result<Drift, ApiError> {
@@ -110,7 +110,7 @@ pub async fn find_guarded(
 
 struct Finder<'a> {
     admin: &'a Admin,
-    wanted: &'a Wanted,
+    wanted: &'a DesiredState,
     options: &'a Options,
     guards: &'a Guards,
     drift: Drift,

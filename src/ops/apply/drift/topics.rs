@@ -7,7 +7,7 @@ use kt_client::admin::{ConfigResource, DescribeConfigsOptions, NewPartitions, Re
 use kt_client::wording::{brief, list};
 
 use super::Finder;
-use crate::apply::wanted::Kind;
+use crate::apply::desired_state::Kind;
 use crate::apply::{Place, state_topics};
 use crate::plan::configs::{AlterConfigs, mean_the_same};
 use crate::plan::topics::{AddPartitions, Definition, definitions};

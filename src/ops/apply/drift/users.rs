@@ -10,9 +10,9 @@ use kt_client::admin::{
 use kt_client::wording::{brief, list};
 
 use super::Finder;
+use crate::apply::desired_state::QUOTAS;
 use crate::apply::guards::user_of;
 use crate::apply::or_none;
-use crate::apply::wanted::QUOTAS;
 use crate::plan::acls::{AddAcls, RemoveAcls, all_acls};
 use crate::plan::quotas::all_quotas;
 use crate::plan::scram::{AlterCredentials, all_credentials};

@@ -8,16 +8,16 @@ use kt_client::admin::{
 };
 
 use super::super::Fault;
-use super::super::wanted::{Quotas, Wanted, define};
+use super::super::desired_state::{DesiredState, Quotas, define};
 use super::placeholders::{self, Placeholder, Text};
 use super::yaml::Node;
 use crate::plan::topics::Definition;
-use crate::plan::{Thing, quotas};
+use crate::plan::{Resource, quotas};
 
 /// The keys of a Kubernetes resource.
 pub const RESOURCE: &[&str] = &["apiVersion", "kind", "metadata", "spec", "status"];
 
-pub fn add_topic(name: Node<'_>, definition: Definition, wanted: &mut Wanted) -> Result<(), Fault> {
+pub fn add_topic(name: Node<'_>, definition: Definition, wanted: &mut DesiredState) -> Result<(), Fault> {
     let topic = filled_in(name)?;
 
     kt_formats::topic_name::validate(topic).map_err(|why| name.fault(why))?;
@@ -44,7 +44,7 @@ pub fn add_quotas(
     node: Node<'_>,
     fields: &[(&str, &str)],
     entity: QuotaEntity,
-    wanted: &mut Wanted,
+    wanted: &mut DesiredState,
 ) -> Result<(), Fault> {
     node.only(&Vec::from_iter(fields.iter().map(|(field, _)| *field)))?;
     let mut values = Quotas::from_iter(fields.iter().map(|(_, key)| ((*key).to_owned(), None)));
@@ -56,7 +56,7 @@ pub fn add_quotas(
         );
     }
     let entity = quotas::sorted(entity);
-    let owner = Thing::Quota {
+    let owner = Resource::Quota {
         entity: entity.clone(),
         key: String::new(),
     }
@@ -156,7 +156,7 @@ impl Rule<'_> {
         ))
     }
 
-    pub fn add(&self, principal: &str, wanted: &mut Wanted) -> Result<(), Fault> {
+    pub fn add(&self, principal: &str, wanted: &mut DesiredState) -> Result<(), Fault> {
         let resource_type = self.resource_type()?;
         let pattern = ResourcePattern {
             resource_type,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::super::wanted::{Wanted, define};
+use super::super::desired_state::{DesiredState, define};
 use super::super::{Fault, Place};
 use super::common::{self, RESOURCE};
 use super::load::{File, parse, parse_json};
@@ -95,7 +95,7 @@ fn spec(document: Document<'_>) -> Result<(Option<String>, Spec), Fault> {
     Ok((name.map(str::to_owned), spec))
 }
 
-pub fn read(document: Document<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
+pub fn read(document: Document<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
     let (name, spec) = spec(document)?;
     let name = name.ok_or_else(|| document.node.fault("the connector has no name"))?;
     if document.annotation("strimzi.io/pause-reconciliation").is_true() {

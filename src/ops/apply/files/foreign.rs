@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use fancy_regex::Regex;
 
 use super::super::Place;
-use super::super::wanted::{Doubt, Kind};
+use super::super::desired_state::{Doubt, Kind};
 use super::Document;
 use super::yaml::Node;
 

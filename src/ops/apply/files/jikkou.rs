@@ -4,7 +4,7 @@ use std::path::Path;
 
 use kt_client::admin::{AclResourceType, QuotaEntity, ScramMechanism};
 
-use super::super::wanted::{Credential, QUOTAS, Subject, VERSION_ANNOTATION, Wanted, define};
+use super::super::desired_state::{Credential, DesiredState, QUOTAS, Subject, VERSION_ANNOTATION, define};
 use super::super::{Fault, user_name};
 use super::common::{self, RESOURCE, Rule};
 use super::placeholders::Text;
@@ -21,7 +21,7 @@ const KINDS: [&str; 5] = [
     "SchemaRegistrySubject",
 ];
 
-pub fn read<'a>(document: Document<'a>, named: &Named<'a>, wanted: &mut Wanted) -> Result<(), Fault> {
+pub fn read<'a>(document: Document<'a>, named: &Named<'a>, wanted: &mut DesiredState) -> Result<(), Fault> {
     let (spec, kind) = (document.node.only(RESOURCE)?.get("spec"), document.kind);
     let is_ignored = document.annotation("jikkou.io/ignore").is_true();
     if document.annotation("jikkou.io/delete").is_true() && !is_ignored {
@@ -69,7 +69,7 @@ fn referred<'a>(kind: &'a str, name: Node<'a>, named: &Named<'a>) -> Result<Node
         .ok_or_else(|| name.fault(format!("no file has a {kind} '{text}'")))
 }
 
-fn topic<'a>(name: Node<'a>, spec: Node<'a>, named: &Named<'a>, wanted: &mut Wanted) -> Result<(), Fault> {
+fn topic<'a>(name: Node<'a>, spec: Node<'a>, named: &Named<'a>, wanted: &mut DesiredState) -> Result<(), Fault> {
     spec.only(&["partitions", "replicas", "configs", "configMapRefs"])?;
     let mut configs = common::configs(spec.get("configs"))?;
     // As in Jikkou, the maps win.
@@ -85,7 +85,12 @@ fn topic<'a>(name: Node<'a>, spec: Node<'a>, named: &Named<'a>, wanted: &mut Wan
     common::add_topic(name, definition, wanted)
 }
 
-fn authorization<'a>(principal: &str, spec: Node<'a>, named: &Named<'a>, wanted: &mut Wanted) -> Result<(), Fault> {
+fn authorization<'a>(
+    principal: &str,
+    spec: Node<'a>,
+    named: &Named<'a>,
+    wanted: &mut DesiredState,
+) -> Result<(), Fault> {
     wanted.reach.whole_users.insert(user_name(principal).to_owned());
     let mut acls = spec.only(&["acls", "roles"])?.get("acls").items()?;
     for role in spec.get("roles").items()? {
@@ -154,7 +159,7 @@ fn entity(spec: Node<'_>) -> Result<QuotaEntity, Fault> {
     Ok(entity)
 }
 
-fn user(name: &str, spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
+fn user(name: &str, spec: Node<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
     for login in spec.only(&["authentications"])?.get("authentications").items()? {
         login.only(&["type", "password", "iterations", "salt"])?;
         let mechanism = login
@@ -180,7 +185,7 @@ fn user(name: &str, spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
     Ok(())
 }
 
-fn subject(document: Document<'_>, spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
+fn subject(document: Document<'_>, spec: Node<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
     spec.only(&["schemaType", "schema", "compatibilityLevel", "references"])?;
     let word = |node: Node<'_>, words: &[&'static str]| {
         let choices = Vec::from_iter(words.iter().map(|word| (*word, *word)));

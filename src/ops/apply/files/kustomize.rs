@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::super::Fault;
-use super::super::wanted::Wanted;
+use super::super::desired_state::DesiredState;
 use super::foreign::{self, declared_kinds, kind_of};
 use super::load::real;
 use super::yaml::Node;
@@ -80,7 +80,7 @@ fn resources(kustomization: Document<'_>) -> Vec<(Node<'_>, Option<PathBuf>)> {
 
 /// Refuses kustomizations that change the resources which `kt` has read, and doubts those that bring others. `files` are
 /// all that were read.
-pub fn check(documents: &[Document<'_>], files: &[&Path], wanted: &mut Wanted) -> Vec<Fault> {
+pub fn check(documents: &[Document<'_>], files: &[&Path], wanted: &mut DesiredState) -> Vec<Fault> {
     let all = Vec::from_iter(documents.iter().filter(|document| document.kind == KUSTOMIZATION));
     if all.is_empty() {
         return Vec::new();

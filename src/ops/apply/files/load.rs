@@ -7,7 +7,7 @@ use std::sync::Arc;
 use kt_formats::text;
 use serde_saphyr::Spanned;
 
-use super::super::wanted::Doubt;
+use super::super::desired_state::Doubt;
 use super::super::{Fault, Place, saved};
 use super::foreign::{self, NAME_THE_FILES};
 use super::kustomize;

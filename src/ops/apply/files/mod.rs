@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use super::Fault;
-use super::wanted::Wanted;
+use super::desired_state::DesiredState;
 pub use connectors::one_connector;
 #[doc(hidden)]
 pub use connectors::pasted_connector;
@@ -148,7 +148,7 @@ impl<'a> Named<'a> {
 ///
 /// # Errors
 /// The first fault of each document.
-pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<Wanted, Vec<Fault>> {
+pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<DesiredState, Vec<Fault>> {
     let Loaded {
         files,
         mut faults,
@@ -160,7 +160,7 @@ pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<Wanted, Vec<Fault>> 
         let roots = all.iter().filter_map(|document| Node::root(file, document).given());
         faults.extend(roots.filter_map(|root| flatten(root, None, &mut documents).err()));
     }
-    let mut wanted = Wanted::default();
+    let mut wanted = DesiredState::default();
     wanted.reach.doubts = doubts;
     let names: Vec<&Path> = files.iter().map(|(file, _)| &**file).collect();
     faults.extend(kustomize::check(&documents, &names, &mut wanted));

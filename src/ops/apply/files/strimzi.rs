@@ -4,7 +4,7 @@ use base64::Engine;
 use kt_client::admin::{QuotaEntity, ScramMechanism};
 
 use super::super::Fault;
-use super::super::wanted::{Credential, QUOTAS, Wanted, define};
+use super::super::desired_state::{Credential, DesiredState, QUOTAS, define};
 use super::common::{self, RESOURCE, Rule};
 use super::placeholders::Text;
 use super::yaml::Node;
@@ -26,7 +26,7 @@ pub fn read<'a>(
     document: Document<'a>,
     named: &Named<'a>,
     reading: &Reading,
-    wanted: &mut Wanted,
+    wanted: &mut DesiredState,
 ) -> Result<(), Fault> {
     let node = document.node.only(RESOURCE)?;
     let is_unmanaged = document
@@ -71,7 +71,7 @@ fn user<'a>(
     is_unmanaged: bool,
     named: &Named<'a>,
     reading: &Reading,
-    wanted: &mut Wanted,
+    wanted: &mut DesiredState,
 ) -> Result<(), Fault> {
     let spec = document
         .node

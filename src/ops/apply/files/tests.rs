@@ -1,5 +1,5 @@
 use super::*;
-use crate::plan::Thing;
+use crate::plan::Resource;
 
 /// What is wanted, a line each, or the faults.
 fn lines_of(files: &[(&str, &[u8])], reading: &Reading) -> Vec<String> {
@@ -18,12 +18,12 @@ fn lines_of(files: &[(&str, &[u8])], reading: &Reading) -> Vec<String> {
             let acls = wanted
                 .acls
                 .keys()
-                .map(|acl| Thing::Acl { acl: acl.clone() }.to_string());
+                .map(|acl| Resource::Acl { acl: acl.clone() }.to_string());
             let quotas = wanted.quotas.iter().flat_map(|(entity, (_, all))| {
                 all.iter().filter_map(|(key, value)| {
                     Some(format!(
                         "{} {}",
-                        Thing::Quota {
+                        Resource::Quota {
                             entity: entity.clone(),
                             key: key.clone()
                         },

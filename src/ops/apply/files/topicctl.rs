@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::path::PathBuf;
 
-use super::super::wanted::Wanted;
+use super::super::desired_state::DesiredState;
 use super::super::{Fault, Place};
 use super::Document;
 use super::common::{self, Rule};
@@ -65,7 +65,7 @@ impl Clusters {
     }
 }
 
-pub fn read(node: Node<'_>, clusters: &mut Clusters, wanted: &mut Wanted) -> Result<(), Fault> {
+pub fn read(node: Node<'_>, clusters: &mut Clusters, wanted: &mut DesiredState) -> Result<(), Fault> {
     let (meta, spec) = (node.only(&["meta", "spec"])?.get("meta"), node.get("spec"));
     if is_cluster(node) {
         return Ok(());
@@ -104,7 +104,7 @@ pub fn read(node: Node<'_>, clusters: &mut Clusters, wanted: &mut Wanted) -> Res
     }
 }
 
-fn topic(name: Node<'_>, spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
+fn topic(name: Node<'_>, spec: Node<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
     spec.only(&[
         "partitions",
         "replicationFactor",
@@ -171,7 +171,7 @@ fn topic(name: Node<'_>, spec: Node<'_>, wanted: &mut Wanted) -> Result<(), Faul
     common::add_topic(name, definition, wanted)
 }
 
-fn add_acl(acl: Node<'_>, wanted: &mut Wanted) -> Result<(), Fault> {
+fn add_acl(acl: Node<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
     let resource = acl.only(&["resource", "operations"])?.get("resource");
     resource.only(&["type", "name", "patternType", "principal", "host", "permission"])?;
     let rule = Rule {

@@ -12,7 +12,7 @@ use super::Fault;
 use crate::connect::secrets::HIDDEN;
 use crate::identity::Identity;
 use crate::plan::losses::Loss;
-use crate::plan::{Edit, State, Thing, stale, wording};
+use crate::plan::{Edit, Resource, State, stale, wording};
 
 /// The version of the format. Its field also tells a plan from other files.
 const VERSION: u32 = 1;
@@ -62,7 +62,7 @@ fn is_markdown(path: &Path) -> bool {
 
 /// Whether an edit takes a value that no plan holds.
 pub fn needs_secret(edit: &Edit) -> bool {
-    let is_connector = matches!(edit.thing, Thing::Connector { .. });
+    let is_connector = matches!(edit.thing, Resource::Connector { .. });
     edit.after == State::Secret || (is_connector && edit.after.to_string().contains(HIDDEN))
 }
 
@@ -128,14 +128,14 @@ impl SavedPlan {
 
     /// Says where these edits, planned just now, are not exactly those of the plan.
     pub fn differences(&self, now: &[Edit]) -> Vec<String> {
-        let mut open: HashMap<&Thing, Vec<&Edit>> = HashMap::new();
+        let mut open: HashMap<&Resource, Vec<&Edit>> = HashMap::new();
         for edit in now.iter().rev() {
             open.entry(&edit.thing).or_default().push(edit);
         }
         let mut all = Vec::new();
         for Edit { thing, before, after } in &self.changes {
             match open.get_mut(thing).and_then(Vec::pop) {
-                _ if matches!(thing, Thing::Records { .. }) => {}
+                _ if matches!(thing, Resource::Records { .. }) => {}
                 None => all.push(format!("{thing} is gone, or no longer {before}")),
                 Some(now) if now.before != *before && !now.before.equals(before) => {
                     all.push(format!("{thing} was {before}, but is {} now", now.before));
@@ -160,7 +160,7 @@ mod tests {
 
     fn edit(name: &str, before: i64, after: i64) -> Edit {
         Edit::new(
-            Thing::other("feature", name),
+            Resource::other("feature", name),
             Some(State::Is(before.into())),
             State::Is(after.into()),
         )

@@ -15,7 +15,7 @@ use super::acls::AclFault;
 use crate::findings::brokers::outages;
 use crate::findings::partitions::{transaction_log_fault, write_failures};
 use crate::findings::{Id, Ignored};
-use crate::lag::{self, Group, Report, Sight};
+use crate::lag::{self, Group, Report, Visibility};
 use crate::status::{self, Status};
 use crate::words::size;
 
@@ -159,7 +159,7 @@ fn may_hold_transactions(cluster: &Status, ignored: &Ignored) -> bool {
 }
 
 /// The topics that could refuse writes without this user seeing it.
-pub fn unchecked_writes(cluster: &Status, sight: Sight, ignored: &Ignored) -> Vec<OtherCause> {
+pub fn unchecked_writes(cluster: &Status, visibility: Visibility, ignored: &Ignored) -> Vec<OtherCause> {
     let facts = &cluster.evidence;
     let mut causes = Vec::new();
 
@@ -176,7 +176,7 @@ pub fn unchecked_writes(cluster: &Status, sight: Sight, ignored: &Ignored) -> Ve
 
     let mut hidden = facts.hidden_topics.clone();
     hidden.retain(|name| !ignored.has_topic(name));
-    if sight.lacks_topics {
+    if visibility.lacks_topics {
         causes.push(OtherCause::MayLackTopics);
     } else if !hidden.is_empty() {
         causes.push(OtherCause::HiddenTopics(hidden));

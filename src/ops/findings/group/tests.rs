@@ -217,7 +217,7 @@ fn before_kafka_3_7_any_topic_with_an_unknown_min_isr_may_refuse_writes() {
         status.evidence.unread_min_isrs.push("results".to_owned());
         status.evidence.enforces_any_min_isr = is_old;
 
-        let causes = other_causes::unchecked_writes(&status, status.sight, &Ignored::default());
+        let causes = other_causes::unchecked_writes(&status, status.visibility, &Ignored::default());
         assert_eq!(causes.len(), usize::from(is_old));
     }
 }

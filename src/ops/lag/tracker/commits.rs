@@ -10,7 +10,7 @@ use super::{Known, RETRY_AFTER, Tracker};
 use crate::lag::commits::{CommitLog, Happening, LogSource, Logged, TOPIC};
 use crate::lag::history::Window;
 use crate::lag::report::NOT_COMMITTED;
-use crate::lag::sight::hidden_topics;
+use crate::lag::visibility::hidden_topics;
 use crate::lag::{Cause, Group, PartitionLag, Report, Rules, survey};
 
 impl Known {

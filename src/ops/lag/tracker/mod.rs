@@ -20,7 +20,7 @@ use super::commits::{CommitLog, TOPIC};
 use super::generations::Generations;
 use super::groups::{Fetched, GroupTypes};
 use super::history::{Ends, Window};
-use super::{Cause, Group, Policy, Report, Rules, Sight, groups, survey};
+use super::{Cause, Group, Policy, Report, Rules, Visibility, groups, survey};
 use crate::Names;
 use crate::identity::Identity;
 
@@ -97,7 +97,7 @@ pub struct Tracker {
     log: Result<CommitLog, Instant>,
     /// As of the last round.
     identity: Identity,
-    sight: Option<(Instant, Sight)>,
+    visibility: Option<(Instant, Visibility)>,
 }
 
 impl std::fmt::Debug for Tracker {
@@ -138,7 +138,7 @@ impl Tracker {
             ends: HashMap::new(),
             log: Ok(CommitLog::default()),
             identity: Identity::default(),
-            sight: None,
+            visibility: None,
         }
     }
 
@@ -212,15 +212,15 @@ impl Tracker {
 
     async fn fetch_all_groups(&mut self) -> Result<(Report, Fetched), ApiError> {
         let options = ListGroupsOptions::default();
-        let (metadata, sight, listing) = tokio::join!(
+        let (metadata, visibility, listing) = tokio::join!(
             survey::with_topics(&self.admin, None),
-            self.sight(),
+            self.visibility(),
             self.admin.list_groups(&options)
         );
 
         let (mut report, identity) = metadata?;
         let (names, is_complete) = groups::readers(listing?, &mut report);
-        report.sight = self.sight.insert(sight?).1;
+        report.visibility = self.visibility.insert(visibility?).1;
         self.forget_replaced(identity);
 
         let fetched = groups::fetch(&self.admin, self.wanted_groups(names, is_complete)).await;
@@ -231,15 +231,15 @@ impl Tracker {
     async fn fetch_named_groups(&mut self, names: BTreeSet<String>) -> Result<(Report, Fetched), ApiError> {
         let names = names.into_iter().map(|name| (name, None)).collect();
         let names = self.wanted_groups(names, true);
-        let (sight, fetched) = tokio::join!(self.sight(), groups::fetch(&self.admin, names));
-        let sight = sight?;
+        let (visibility, fetched) = tokio::join!(self.visibility(), groups::fetch(&self.admin, names));
+        let visibility = visibility?;
 
         let mut topics = fetched.topics();
         topics.extend([TOPIC, TRANSACTION_STATE].map(str::to_owned));
         let topics = (!self.options.is_monitor).then_some(&topics);
 
         let (mut report, identity) = survey::with_topics(&self.admin, topics).await?;
-        report.sight = self.sight.insert(sight).1;
+        report.visibility = self.visibility.insert(visibility).1;
         self.forget_replaced(identity);
         Ok((report, fetched))
     }
@@ -282,7 +282,7 @@ impl Tracker {
         let then = std::mem::replace(&mut self.identity, now);
         if then.cluster_id != self.identity.cluster_id || then.is_replaced(TOPIC, &self.identity) {
             (self.groups, self.ends) = Default::default();
-            (self.log, self.sight) = (Ok(CommitLog::default()), None);
+            (self.log, self.visibility) = (Ok(CommitLog::default()), None);
         }
         let is_same = |tp: &TopicPartition| !then.is_replaced(&tp.topic, &self.identity);
         self.ends.retain(|tp, _| is_same(tp));
@@ -293,10 +293,10 @@ impl Tracker {
     }
 
     /// What the user may see, and when that was checked.
-    async fn sight(&self) -> Result<(Instant, Sight), ApiError> {
-        match self.sight.filter(|(at, _)| at.elapsed() < RETRY_AFTER) {
+    async fn visibility(&self) -> Result<(Instant, Visibility), ApiError> {
+        match self.visibility.filter(|(at, _)| at.elapsed() < RETRY_AFTER) {
             Some(recent) => Ok(recent),
-            None => Ok((Instant::now(), Sight::of(&self.admin).await?)),
+            None => Ok((Instant::now(), Visibility::of(&self.admin).await?)),
         }
     }
 
@@ -346,7 +346,7 @@ impl Tracker {
             .values()
             .any(|window| window.is_forgotten);
         let reads_others = self.policy.topics.is_some() && self.options.groups.is_none();
-        if report.sight.lacks_topics {
+        if report.visibility.lacks_topics {
             group.findings.of_group = Some(Cause::MayBeHidden);
         } else if self.options.groups.is_some() {
             // Idle groups without offsets are common, and harmless unless somebody expects one to consume.

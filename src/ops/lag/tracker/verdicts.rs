@@ -34,7 +34,7 @@ struct Row {
 
 impl Tracker {
     pub(super) async fn judge(&mut self, groups: &mut [Group], earlier_ends: &EarlierEnds, report: &Report) {
-        let may_have_transactions = report.sight.lacks_topics || report.topic(TRANSACTION_STATE).is_some();
+        let may_have_transactions = report.visibility.lacks_topics || report.topic(TRANSACTION_STATE).is_some();
         let judge = |group| {
             Judge::new(
                 group,

@@ -13,7 +13,7 @@ use kt_formats::boxed;
 use serde::{Deserialize, Serialize};
 
 use self::risk::Risk;
-use super::{Edit, Thing};
+use super::{Edit, Resource};
 use crate::lag::{self, PartitionLag, Report};
 
 /// With a shorter retention, even the newest records are as good as gone. It is often a number of seconds.
@@ -155,7 +155,7 @@ impl Threat {
 pub(super) fn may_destroy_indirectly(edit: &Edit) -> bool {
     match Risk::of(edit) {
         Risk::Cleanup(_) | Risk::MorePartitions(_) => true,
-        Risk::Unknown(_) => matches!(&edit.thing, Thing::Other { what, .. } if what == "leader"),
+        Risk::Unknown(_) => matches!(&edit.thing, Resource::Other { what, .. } if what == "leader"),
         Risk::Nothing | Risk::WholeTopic(_) | Risk::Before { .. } => false,
     }
 }

@@ -1,11 +1,11 @@
-//! What each kind of change can do to records. No kind is harmless by default: a new [`Thing`] does not compile until it has
-//! an answer here, and a new kind of [`Thing::Other`] is unknown.
+//! What each kind of change can do to records. No kind is harmless by default: a new [`Resource`] does not compile until it has
+//! an answer here, and a new kind of [`Resource::Other`] is unknown.
 
 use kt_client::admin::ResourceType;
 
 use super::settings::{CleanupEdit, KEYS};
 use crate::plan::ways::value;
-use crate::plan::{Edit, State, Thing};
+use crate::plan::{Edit, Resource, State};
 
 pub(super) enum Risk<'a> {
     Nothing,
@@ -28,8 +28,8 @@ impl<'a> Risk<'a> {
         }
 
         match &edit.thing {
-            Thing::Records { topic, partition: None } => Self::WholeTopic(topic),
-            Thing::Records {
+            Resource::Records { topic, partition: None } => Self::WholeTopic(topic),
+            Resource::Records {
                 topic,
                 partition: Some(partition),
             } => Self::Before {
@@ -38,9 +38,9 @@ impl<'a> Risk<'a> {
                 offset: value(&edit.after),
             },
             // Kafka refuses a smaller number.
-            Thing::Partitions { .. } if edit.destroys().is_none() => Self::Nothing,
-            Thing::Partitions { topic } => Self::MorePartitions(topic),
-            Thing::Config { resource, key } => {
+            Resource::Partitions { .. } if edit.destroys().is_none() => Self::Nothing,
+            Resource::Partitions { topic } => Self::MorePartitions(topic),
+            Resource::Config { resource, key } => {
                 let key = match resource.resource_type {
                     ResourceType::Topic => KEYS.iter().find(|known| known.of_topic == key),
                     ResourceType::Broker => KEYS.iter().find(|known| known.of_broker[0] == key),
@@ -55,14 +55,14 @@ impl<'a> Risk<'a> {
                 })
             }
             // The records of a topic have their own edit, and a replica is dropped only when its successor is in sync.
-            Thing::Topic { .. }
-            | Thing::Replicas { .. }
-            | Thing::Quota { .. }
-            | Thing::Acl { .. }
-            | Thing::Credential { .. }
-            | Thing::Offset { .. }
-            | Thing::Connector { .. } => Self::Nothing,
-            Thing::Other { what, .. } => Self::of_other(what, &edit.after),
+            Resource::Topic { .. }
+            | Resource::Replicas { .. }
+            | Resource::Quota { .. }
+            | Resource::Acl { .. }
+            | Resource::Credential { .. }
+            | Resource::Offset { .. }
+            | Resource::Connector { .. } => Self::Nothing,
+            Resource::Other { what, .. } => Self::of_other(what, &edit.after),
         }
     }
 

@@ -10,9 +10,9 @@ use kt_formats::join_all;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::metadata_log::{self, Progress};
-use super::{Accepted, Sight, new_topics};
+use super::{Accepted, Observation, new_topics};
 use crate::plan::confirmation::{Confirmation, Doubt, Mismatch};
-use crate::plan::{Change, Edit, State, Thing, configs, is_silence};
+use crate::plan::{Change, Edit, Resource, State, configs, is_silence};
 
 /// A broker that hangs stays in the metadata for many seconds, so it would cost each command the whole limit. Once one
 /// broker has responded, the others have this long to do so.
@@ -25,7 +25,7 @@ const ROUND_TRIPS_TO_CONNECT: u32 = 8;
 const DIAGNOSIS_LIMIT: Duration = Duration::from_secs(2);
 
 /// For each broker that has responded, what it shows of each change.
-type Sights = BTreeMap<i32, Vec<Sight>>;
+type Observations = BTreeMap<i32, Vec<Observation>>;
 
 pub(super) async fn confirm<C: Change>(admin: &Admin, accepted: &Accepted<C>) -> Vec<Confirmation> {
     let brokers: Vec<i32> = match timeout_at(accepted.deadline, admin.cluster()).await {
@@ -35,14 +35,14 @@ pub(super) async fn confirm<C: Change>(admin: &Admin, accepted: &Accepted<C>) ->
     };
 
     let mut watches = Vec::new();
-    for (id, first) in first_sights(admin, accepted, &brokers).await {
+    for (id, first) in first_observations(admin, accepted, &brokers).await {
         watches.push(async move { (id, accepted.watch(&admin.at_broker(id), first).await) });
     }
-    let sights = Sights::from_iter(join_all(watches).await);
+    let observations = Observations::from_iter(join_all(watches).await);
 
     let changes = 0..accepted.changes.len();
-    let mut confirmations: Vec<_> = changes.map(|index| combine(&brokers, &sights, index)).collect();
-    let responding: BTreeSet<i32> = sights.into_keys().collect();
+    let mut confirmations: Vec<_> = changes.map(|index| combine(&brokers, &observations, index)).collect();
+    let responding: BTreeSet<i32> = observations.into_keys().collect();
 
     if confirmations.iter().any(is_not_shown) {
         // Without a diagnosis, they remain not confirmed.
@@ -70,10 +70,10 @@ pub(super) async fn confirm<C: Change>(admin: &Admin, accepted: &Accepted<C>) ->
 
 /// A new password looks like the old one.
 fn replaces_secret(edit: &Edit) -> bool {
-    matches!(edit.thing, Thing::Credential { .. }) && edit.after == State::Secret && edit.before != State::Absent
+    matches!(edit.thing, Resource::Credential { .. }) && edit.after == State::Secret && edit.before != State::Absent
 }
 
-async fn first_sights<C: Change>(admin: &Admin, accepted: &Accepted<C>, brokers: &[i32]) -> Sights {
+async fn first_observations<C: Change>(admin: &Admin, accepted: &Accepted<C>, brokers: &[i32]) -> Observations {
     let started = Instant::now();
     let mut looks = FuturesUnordered::new();
     for &id in brokers {
@@ -81,35 +81,39 @@ async fn first_sights<C: Change>(admin: &Admin, accepted: &Accepted<C>, brokers:
     }
 
     let mut deadline = accepted.deadline;
-    let mut sights = Sights::new();
+    let mut observations = Observations::new();
     while let Ok(Some((id, seen))) = timeout_at(deadline, looks.next()).await {
         if seen
             .iter()
-            .all(|sight| matches!(sight, Sight::Unknown(Doubt::Unreadable(e)) if is_silence(e)))
+            .all(|observation| matches!(observation, Observation::Unknown(Doubt::Unreadable(e)) if is_silence(e)))
         {
             continue;
         }
 
-        if sights.is_empty() {
+        if observations.is_empty() {
             let patience = SILENCE_LIMIT.max(started.elapsed() * ROUND_TRIPS_TO_CONNECT);
             deadline = deadline.min(Instant::now() + patience);
         }
-        sights.insert(id, seen);
+        observations.insert(id, seen);
     }
-    sights
+    observations
 }
 
 /// A change holds only if every broker shows it.
-fn combine(brokers: &[i32], sights: &Sights, change: usize) -> Confirmation {
-    let is_shown_anywhere = sights.values().any(|seen| matches!(seen[change], Sight::Shown));
-    let mut doubt = sights.is_empty().then_some(Doubt::Timeout);
+fn combine(brokers: &[i32], observations: &Observations, change: usize) -> Confirmation {
+    let is_shown_anywhere = observations
+        .values()
+        .any(|seen| matches!(seen[change], Observation::Shown));
+    let mut doubt = observations.is_empty().then_some(Doubt::Timeout);
 
     for id in brokers {
-        match sights.get(id).map(|seen| &seen[change]) {
-            Some(Sight::Shown) => {}
-            Some(Sight::Differs(_)) if is_shown_anywhere => doubt = Some(Doubt::BrokerBehind(*id)),
-            Some(Sight::Differs(mismatch)) => return Confirmation::NotConfirmed(Doubt::NotShown(mismatch.clone())),
-            Some(Sight::Unknown(reason)) => doubt = Some(reason.clone()),
+        match observations.get(id).map(|seen| &seen[change]) {
+            Some(Observation::Shown) => {}
+            Some(Observation::Differs(_)) if is_shown_anywhere => doubt = Some(Doubt::BrokerBehind(*id)),
+            Some(Observation::Differs(mismatch)) => {
+                return Confirmation::NotConfirmed(Doubt::NotShown(mismatch.clone()));
+            }
+            Some(Observation::Unknown(reason)) => doubt = Some(reason.clone()),
             None => doubt = doubt.or(Some(Doubt::BrokerSilent(*id))),
         }
     }
@@ -134,8 +138,8 @@ async fn diagnose<C: Change>(
         Progress::Unknown => return,
     };
 
-    for (confirmation, sight) in confirmations.iter_mut().zip(accepted.look(&witness).await) {
-        let Sight::Differs(Mismatch(edits)) = sight else {
+    for (confirmation, observation) in confirmations.iter_mut().zip(accepted.look(&witness).await) {
+        let Observation::Differs(Mismatch(edits)) = observation else {
             continue;
         };
         let is_conclusive = progress != Progress::NoMetadataLog || edits.iter().all(shows_at_once_with_zookeeper);
@@ -154,8 +158,8 @@ async fn diagnose<C: Change>(
 /// Brokers read a topic's configs directly from ZooKeeper, and respond to a deletion only when the topic is gone.
 fn shows_at_once_with_zookeeper(edit: &Edit) -> bool {
     match edit.thing {
-        Thing::Config { .. } => edit.thing.within_topic().is_some(),
-        Thing::Topic { .. } => edit.after == State::Absent,
+        Resource::Config { .. } => edit.thing.within_topic().is_some(),
+        Resource::Topic { .. } => edit.after == State::Absent,
         _ => false,
     }
 }

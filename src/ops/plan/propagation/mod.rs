@@ -16,20 +16,20 @@ use kt_formats::wire::ErrorCode;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::confirmation::{Confirmation, Confirmations, Doubt, Mismatch};
-use super::{Change, Edit, Plan, State, Thing};
+use super::{Change, Edit, Plan, Resource, State};
 
 /// How long a change may take to show.
 pub(super) const LIMIT: Duration = Duration::from_secs(4);
 
 /// What one node shows of one change.
 #[derive(Clone, Debug)]
-enum Sight {
+enum Observation {
     Shown,
     Differs(Mismatch),
     Unknown(Doubt),
 }
 
-impl Sight {
+impl Observation {
     fn differs(&self) -> bool {
         matches!(self, Self::Differs(_))
     }
@@ -41,7 +41,7 @@ struct Accepted<C> {
     /// For each change.
     edits: Vec<Vec<Edit>>,
     /// The parts of the changes that the cluster has refused.
-    refused: HashSet<Thing>,
+    refused: HashSet<Resource>,
     deadline: Instant,
 }
 
@@ -96,38 +96,38 @@ pub(super) async fn confirm<C: Change>(
 /// Whether each broker has its own copy of it.
 fn is_in_metadata(edit: &Edit) -> bool {
     match &edit.thing {
-        Thing::Topic { .. }
-        | Thing::Partitions { .. }
-        | Thing::Config { .. }
-        | Thing::Acl { .. }
-        | Thing::Quota { .. }
-        | Thing::Credential { .. } => true,
+        Resource::Topic { .. }
+        | Resource::Partitions { .. }
+        | Resource::Config { .. }
+        | Resource::Acl { .. }
+        | Resource::Quota { .. }
+        | Resource::Credential { .. } => true,
         // ACLs that a filter has removed.
-        Thing::Other { what, .. } => what == "acl",
+        Resource::Other { what, .. } => what == "acl",
         _ => false,
     }
 }
 
 fn is_read_back(edit: &Edit) -> bool {
     match &edit.thing {
-        Thing::Offset { .. } => true,
-        Thing::Other { what, .. } if ["group", "offsets of group"].contains(&what.as_str()) => true,
+        Resource::Offset { .. } => true,
+        Resource::Other { what, .. } if ["group", "offsets of group"].contains(&what.as_str()) => true,
         // Kafka's script has `--verify` for a move. With a journal, the next command must not record an outdated state.
-        Thing::Replicas { .. } => edit.before != State::Unknown,
+        Resource::Replicas { .. } => edit.before != State::Unknown,
         _ => is_in_metadata(edit),
     }
 }
 
 /// A leader responds to DeleteRecords only when all live replicas have the new log start offset.
 fn is_confirmed_by_response(edit: &Edit) -> bool {
-    matches!(edit.thing, Thing::Records { .. })
+    matches!(edit.thing, Resource::Records { .. })
 }
 
 /// `edit` leads from what a node shows now to what was requested.
 fn is_unmet(edit: &Edit) -> bool {
     match (&edit.thing, &edit.before, &edit.after) {
-        (Thing::Other { .. } | Thing::Records { .. }, ..) | (.., State::Unknown) => false,
-        (Thing::Topic { .. }, State::Is(_), State::Is(_)) => false,
+        (Resource::Other { .. } | Resource::Records { .. }, ..) | (.., State::Unknown) => false,
+        (Resource::Topic { .. }, State::Is(_), State::Is(_)) => false,
         (_, shown, requested) => !shown.may_equal(requested),
     }
 }
@@ -139,13 +139,13 @@ impl<C: Change> Accepted<C> {
             return self.all_in_doubt(Doubt::Timeout);
         };
 
-        let sights = self.watch(admin, first).await.into_iter();
-        sights
-            .map(|sight| match sight {
-                Sight::Shown => Confirmation::Holds,
-                Sight::Unknown(doubt) => Confirmation::NotConfirmed(doubt),
-                Sight::Differs(mismatch) if is_of_offsets(&mismatch) => Confirmation::DoesNotHold(mismatch),
-                Sight::Differs(mismatch) => Confirmation::NotConfirmed(Doubt::NotShown(mismatch)),
+        let observations = self.watch(admin, first).await.into_iter();
+        observations
+            .map(|observation| match observation {
+                Observation::Shown => Confirmation::Holds,
+                Observation::Unknown(doubt) => Confirmation::NotConfirmed(doubt),
+                Observation::Differs(mismatch) if is_of_offsets(&mismatch) => Confirmation::DoesNotHold(mismatch),
+                Observation::Differs(mismatch) => Confirmation::NotConfirmed(Doubt::NotShown(mismatch)),
             })
             .collect()
     }
@@ -155,31 +155,31 @@ impl<C: Change> Accepted<C> {
     }
 
     /// Polls a node until nothing differs, or until the deadline. Returns what it has shown last.
-    async fn watch(&self, admin: &Admin, mut sights: Vec<Sight>) -> Vec<Sight> {
+    async fn watch(&self, admin: &Admin, mut observations: Vec<Observation>) -> Vec<Observation> {
         let polling = async {
             let mut backoff = admin.backoff().for_polling();
 
-            while sights.iter().any(Sight::differs) {
+            while observations.iter().any(Observation::differs) {
                 backoff.wait().await;
-                sights = self.look(admin).await;
+                observations = self.look(admin).await;
             }
         };
 
         let _ = timeout_at(self.deadline, polling).await;
-        sights
+        observations
     }
 
-    async fn look(&self, admin: &Admin) -> Vec<Sight> {
+    async fn look(&self, admin: &Admin) -> Vec<Observation> {
         let states = C::read(admin, &self.changes).await;
 
         let both = self.changes.iter().zip(states);
         both.map(|(change, state)| self.compare(change, state)).collect()
     }
 
-    fn compare(&self, change: &C, state: Result<C::Present, ApiError>) -> Sight {
+    fn compare(&self, change: &C, state: Result<C::Present, ApiError>) -> Observation {
         let mut edits = match state {
             Ok(present) => change.edits(Some(&present)),
-            Err(e) if e.is_not_offered() => return Sight::Unknown(e.into()),
+            Err(e) if e.is_not_offered() => return Observation::Unknown(e.into()),
             // Whatever belongs to a missing topic or group is missing, too.
             Err(e) if [ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, ErrorCode::GROUP_ID_NOT_FOUND].contains(&e.code) => {
                 let edits = change.edits(None).into_iter();
@@ -190,20 +190,23 @@ impl<C: Change> Accepted<C> {
                     })
                     .collect()
             }
-            Err(e) => return Sight::Unknown(e.into()),
+            Err(e) => return Observation::Unknown(e.into()),
         };
 
         edits.retain(|edit| is_unmet(edit) && !self.refused.contains(&edit.thing));
         if edits.is_empty() {
-            Sight::Shown
+            Observation::Shown
         } else {
-            Sight::Differs(Mismatch(edits))
+            Observation::Differs(Mismatch(edits))
         }
     }
 }
 
 fn is_of_offsets(mismatch: &Mismatch) -> bool {
-    mismatch.0.iter().all(|edit| matches!(edit.thing, Thing::Offset { .. }))
+    mismatch
+        .0
+        .iter()
+        .all(|edit| matches!(edit.thing, Resource::Offset { .. }))
 }
 
 /// Asks until one broker shows something that the controller has done. Returns false if it does not in time.

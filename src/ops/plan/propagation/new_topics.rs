@@ -12,7 +12,7 @@ use super::poll;
 use crate::plan::configs::AlterConfigs;
 use crate::plan::confirmation::{Confirmation, Doubt, Mismatch};
 use crate::plan::topics::Definition;
-use crate::plan::{Change, Edit, State, Thing};
+use crate::plan::{Change, Edit, Resource, State};
 
 /// Withdraws the confirmations of the topics that are incomplete. `edits` has those of each change.
 #[boxed]
@@ -45,7 +45,7 @@ pub(super) async fn check(
 
 fn topic_with_new_partitions(edit: &Edit) -> Option<String> {
     match (&edit.thing, &edit.after) {
-        (Thing::Topic { topic } | Thing::Partitions { topic }, State::Is(_)) => Some(topic.clone()),
+        (Resource::Topic { topic } | Resource::Partitions { topic }, State::Is(_)) => Some(topic.clone()),
         _ => None,
     }
 }
@@ -75,7 +75,7 @@ async fn check_configs(admin: &Admin, edits: &[Vec<Edit>], confirmations: &mut [
 }
 
 fn requested_configs(edit: &Edit) -> Option<AlterConfigs> {
-    let Thing::Topic { topic } = &edit.thing else {
+    let Resource::Topic { topic } = &edit.thing else {
         return None;
     };
 

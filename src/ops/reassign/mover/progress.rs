@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use super::step::Task;
 use super::{Event, Mover, Progress, names};
 use crate::reassign::planner::Move;
-use crate::reassign::stall::{self, Patience};
+use crate::reassign::stall::{self, WatchTime};
 use crate::reassign::state::ClusterState;
 use crate::reassign::survey;
 
@@ -113,7 +113,7 @@ impl Mover<'_> {
         }
         self.meter.stall_checks += 1;
 
-        if let Some(stall) = stall::find(self.admin, Patience::Long).await {
+        if let Some(stall) = stall::find(self.admin, WatchTime::Long).await {
             self.meter.stall_checks = STALL_CHECKS;
             self.note(format!(
                 "warning: {stall}; raise it for this cluster from another terminal: kt {}",

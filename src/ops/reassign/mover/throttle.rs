@@ -13,7 +13,7 @@ use kt_formats::wire::ErrorCode;
 use super::{CALL_LIMIT, Mover, Stop};
 use crate::health::answer_limit;
 use crate::plan::configs::{AlterConfigs, Found, Setting};
-use crate::plan::{Change, Plan, Thing, throttles};
+use crate::plan::{Change, Plan, Resource, throttles};
 use crate::reassign::control::with_marks;
 use crate::reassign::memo::Saved;
 use crate::reassign::planner::Move;
@@ -123,7 +123,7 @@ impl Mover<'_> {
             .apply_and_settle(&admin)
             .await
         {
-            if let (Thing::Config { resource, .. }, Some(e)) = (&outcome.edit.thing, &outcome.error) {
+            if let (Resource::Config { resource, .. }, Some(e)) = (&outcome.edit.thing, &outcome.error) {
                 return Err(unset(resource, e));
             }
         }
@@ -257,7 +257,7 @@ impl Mover<'_> {
             .await
         {
             let owner = outcome.edit.thing.owner();
-            let Thing::Config { resource, key } = outcome.edit.thing else {
+            let Resource::Config { resource, key } = outcome.edit.thing else {
                 continue;
             };
 

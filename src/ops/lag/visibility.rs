@@ -17,12 +17,12 @@ pub(crate) const UNLIKELY_NAME: &str = "-.asked.by.kt.-";
 
 /// The default is all of it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Sight {
+pub struct Visibility {
     pub lacks_topics: bool,
     pub lacks_groups: bool,
 }
 
-impl Sight {
+impl Visibility {
     /// # Errors
     /// No broker responds.
     #[boxed]
@@ -46,7 +46,7 @@ impl Sight {
     #[boxed]
     pub async fn lists_all_groups(admin: &Admin) -> Truth<ApiError> {
         match Self::of(admin).await {
-            Ok(sight) if sight.lacks_groups => {}
+            Ok(visibility) if visibility.lacks_groups => {}
             Ok(_) => return Truth::Yes,
             Err(e) => return Truth::Unknown(e),
         }

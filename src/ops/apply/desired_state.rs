@@ -8,11 +8,11 @@ use kt_client::admin::{AccessControlEntry, AclBinding, QuotaEntity, ScramMechani
 
 use super::{Fault, Place};
 use crate::connect::Spec;
-use crate::plan::Thing;
+use crate::plan::Resource;
 use crate::plan::topics::Definition;
 
 #[derive(Debug, Default)]
-pub struct Wanted {
+pub struct DesiredState {
     /// Their `replicas` count only when they are created.
     pub topics: BTreeMap<String, (Place, Definition)>,
     pub acls: BTreeMap<AclBinding, Place>,
@@ -60,11 +60,11 @@ impl Kind {
         }
     }
 
-    pub(super) fn of(thing: &Thing) -> Self {
+    pub(super) fn of(thing: &Resource) -> Self {
         match thing {
-            Thing::Acl { .. } | Thing::Quota { .. } | Thing::Credential { .. } => Self::Users,
-            Thing::Connector { .. } => Self::Connectors,
-            Thing::Other { .. } => Self::Subjects,
+            Resource::Acl { .. } | Resource::Quota { .. } | Resource::Credential { .. } => Self::Users,
+            Resource::Connector { .. } => Self::Connectors,
+            Resource::Other { .. } => Self::Subjects,
             _ => Self::Topics,
         }
     }
@@ -104,7 +104,7 @@ pub struct Reach {
     pub(super) partial_topics: BTreeSet<String>,
     pub(super) unmanaged_quotas: BTreeSet<QuotaEntity>,
     pub(super) unmanaged_subjects: BTreeSet<String>,
-    /// By subject and the number that references in the files use for it. The last is also in [`Wanted::subjects`].
+    /// By subject and the number that references in the files use for it. The last is also in [`DesiredState::subjects`].
     pub(super) versions: BTreeMap<(String, i64), (Place, Subject)>,
 }
 
@@ -164,7 +164,7 @@ pub(super) fn define<K: Ord, V>(
     }
 }
 
-impl Wanted {
+impl DesiredState {
     pub fn is_empty(&self) -> bool {
         self.connectors.is_empty() && self.has_only_connectors()
     }
@@ -200,15 +200,15 @@ impl Wanted {
     }
 
     /// Where a thing is defined.
-    pub fn place_of(&self, thing: &Thing) -> Option<&Place> {
+    pub fn place_of(&self, thing: &Resource) -> Option<&Place> {
         match thing {
-            Thing::Acl { acl } => self.acls.get(acl),
-            Thing::Quota { entity, .. } => self.quotas.get(entity).map(|(place, _)| place),
-            Thing::Credential { user, mechanism } => {
+            Resource::Acl { acl } => self.acls.get(acl),
+            Resource::Quota { entity, .. } => self.quotas.get(entity).map(|(place, _)| place),
+            Resource::Credential { user, mechanism } => {
                 let key = (user.clone(), ScramMechanism::by_name(mechanism)?.name());
                 self.credentials.get(&key).map(|(place, _)| place)
             }
-            Thing::Topic { topic } => self.topics.get(topic).map(|(place, _)| place),
+            Resource::Topic { topic } => self.topics.get(topic).map(|(place, _)| place),
             thing => self.topics.get(thing.within_topic()?).map(|(place, _)| place),
         }
     }

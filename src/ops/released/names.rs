@@ -1,0 +1,25 @@
+//! The names that releases had for what has been renamed.
+
+use kt_client::admin::Admin;
+use kt_formats::boxed;
+
+use crate::plan::{Gate, Outcome, Plans};
+
+pub mod wanted {
+    pub use crate::apply::desired_state::{DesiredState as Wanted, *};
+}
+
+impl Plans {
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn rehearse(&self, admin: &Admin) -> Vec<Outcome> {
+        self.dry_run(admin).await
+    }
+}
+
+impl Gate {
+    #[doc(hidden)]
+    pub fn take_rehearsed(&self) -> Vec<Outcome> {
+        self.take_dry_run_outcomes()
+    }
+}
