@@ -11,7 +11,7 @@
 #[cfg(test)]
 use kt_test_env as _;
 
-mod account;
+mod accounting;
 #[doc(hidden)]
 pub mod backup;
 mod catalog;
@@ -20,32 +20,23 @@ mod cluster;
 pub mod compare;
 mod error;
 mod hazards;
-mod horizon;
 mod inventory;
-mod job;
-mod lineage;
-mod look_ahead;
-mod mask;
 #[doc(hidden)]
 pub mod meter;
 pub mod mirror;
 mod options;
-mod pump;
-mod ranges;
+mod planning;
 #[cfg(feature = "schemas")]
 pub mod registry;
 mod released;
 #[doc(hidden)]
 pub mod restore;
-mod shape;
-mod shortfall;
-mod sink;
-mod source;
-mod task;
-mod work;
+mod transfer;
 
 use std::path::Path;
 
+#[doc(hidden)]
+pub use accounting::shortfall::Shortfall;
 #[doc(hidden)]
 pub use catalog::Carrier;
 #[doc(hidden)]
@@ -56,21 +47,19 @@ pub use error::Error;
 pub use hazards::Hazard;
 pub use inventory::{Inventory, Schema, Topic, With};
 #[doc(hidden)]
-pub use job::Destination;
-pub use job::{Job, Target};
-pub use mask::Mask;
-#[doc(hidden)]
 pub use options::{NewerKeys, Order, Sequel};
 pub use options::{Options, Start};
-pub use pump::{Count, Watcher};
 #[doc(hidden)]
-pub use pump::{Ending, Summary};
+pub use planning::job::Destination;
+pub use planning::job::{Job, Target};
 #[doc(hidden)]
 pub use released::{Report, Result};
-pub use shape::SchemaIds;
+pub use transfer::mask::Mask;
+pub use transfer::read_loop::{Count, Watcher};
 #[doc(hidden)]
-pub use shortfall::Shortfall;
-pub use source::{Cluster, Source};
+pub use transfer::read_loop::{Ending, Summary};
+pub use transfer::shape::SchemaIds;
+pub use transfer::source::{Cluster, Source};
 
 /// Where schema registries keep their state.
 #[doc(hidden)]

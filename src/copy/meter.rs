@@ -19,7 +19,7 @@ use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
-use crate::pump::Count;
+use crate::transfer::read_loop::Count;
 
 /// How often the source is asked for its ends. What was fetched does not tell them while the target holds up reading.
 const INTERVAL: Duration = Duration::from_secs(2);

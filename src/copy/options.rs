@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use kt_formats::TopicPartition;
 use kt_ops::records::Selection;
 
-use crate::mask::Mask;
 use crate::meter::Gauge;
+use crate::transfer::mask::Mask;
 
 /// The size up to which records are joined into a batch.
 pub(crate) const BATCH_BYTES: usize = 512 << 10;

@@ -8,16 +8,16 @@ use kt_formats::record::{BatchOptions, RecordBatchBuilder};
 use kt_formats::{TopicPartition, boxed};
 use kt_ops::groups::Kind;
 
+use crate::accounting::shortfall::Shortfall;
 use crate::backup::Backup;
 use crate::cluster::groups::{self, Offsets};
 use crate::cluster::prepare::stays_behind;
 use crate::cluster::survey;
 use crate::error::{Result, refused};
 use crate::inventory::Topic;
-use crate::pump::Watcher;
-use crate::shortfall::Shortfall;
-use crate::sink::{OffsetRange, SourcePartition};
-use crate::source::{Source, Step};
+use crate::transfer::read_loop::Watcher;
+use crate::transfer::sink::{OffsetRange, SourcePartition};
+use crate::transfer::source::{Source, Step};
 
 /// Retention would delete the very records that somebody wants to look at.
 const KEEPING: [(&str, &str); 2] = [("retention.ms", "-1"), ("retention.bytes", "-1")];

@@ -15,9 +15,9 @@ use super::read::{Backup, Damage, READERS};
 use super::segment::{Contents, Segment};
 use super::store::{Revision, Store, aside};
 use super::unlisted;
+use crate::accounting::shortfall::Shortfall;
 use crate::error::{Error, Result};
-use crate::pump::Watcher;
-use crate::shortfall::Shortfall;
+use crate::transfer::read_loop::Watcher;
 
 /// What a backup has of a partition. Files of version 1 do not tell their records and times.
 #[derive(Debug)]

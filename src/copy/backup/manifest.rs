@@ -14,7 +14,7 @@ use serde_json::value::RawValue;
 use super::packing::Packing;
 use super::segment::Segment;
 use super::store::{MANIFEST, Revision, Store};
-use crate::account::Account;
+use crate::accounting::account::Account;
 use crate::error::{Error, Result, about};
 use crate::inventory::{Facts, Topic};
 

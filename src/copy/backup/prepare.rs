@@ -18,9 +18,9 @@ use crate::catalog::Catalog;
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Facts, Groups, Inventory, Topic};
 use crate::options::Options;
-use crate::pump::Watcher;
-use crate::sink::{Earlier, SourcePartition};
-use crate::task::Task;
+use crate::planning::read_plan::ReadPlan;
+use crate::transfer::read_loop::Watcher;
+use crate::transfer::sink::{Earlier, SourcePartition};
 
 /// A backup as a target. Where nothing is said, files are packed as in its last run.
 #[derive(Clone, Debug)]
@@ -227,10 +227,13 @@ impl Prepared {
         pruned
     }
 
-    pub async fn start(self, task: &Task, watcher: &dyn Watcher) -> Result<Writer> {
-        let Task {
-            topics, facts, work, ..
-        } = task;
+    pub async fn start(self, read_plan: &ReadPlan, watcher: &dyn Watcher) -> Result<Writer> {
+        let ReadPlan {
+            topics,
+            facts,
+            to_read: work,
+            ..
+        } = read_plan;
         let Self {
             storing,
             store,
@@ -267,7 +270,7 @@ impl Prepared {
 
         // A partition that has never been read must not pass for an empty one.
         for skipped in
-            SourcePartition::all(topics).filter(|partition| task.order.offline.contains(&partition.named(topics)))
+            SourcePartition::all(topics).filter(|partition| read_plan.order.offline.contains(&partition.named(topics)))
         {
             let stored = manifest.topics.entry(names[skipped.topic].clone()).or_default();
             let partition = &mut stored.partitions[skipped.number as usize];

@@ -16,12 +16,12 @@ use super::manifest::{Manifest, Stored};
 use super::packing::Keys;
 use super::segment::Flaw;
 use super::store::{Place, Revision, Store, aside};
-use crate::account::Account;
+use crate::accounting::account::Account;
+use crate::accounting::ranges::{in_words, overlap};
+use crate::accounting::shortfall::Shortfall;
 use crate::error::{Result, refused};
 use crate::inventory::{Facts, Inventory, Topic, With};
-use crate::ranges::{in_words, overlap};
-use crate::shortfall::Shortfall;
-use crate::source::{Load, Step};
+use crate::transfer::source::{Load, Step};
 
 const LOAD_BYTES: usize = 1 << 20;
 /// How many partitions are read at a time, so that the target can write them side by side.

@@ -16,12 +16,12 @@ use super::claim::Claim;
 use super::manifest::{Manifest, Partition, Stored};
 use super::segment::{Contents, Segment};
 use super::store::{MANIFEST, aside};
-use crate::account::Account;
+use crate::accounting::account::Account;
 use crate::catalog::Catalog;
 use crate::error::{Error, Result, about};
 use crate::inventory::{Facts, Topic};
-use crate::shape::Piece;
-use crate::sink::{SourcePartition, Written};
+use crate::transfer::shape::Piece;
+use crate::transfer::sink::{SourcePartition, Written};
 
 const PART_BYTES: usize = 8 << 20;
 /// Of the parts that still grow. Beyond it, the largest is stored as it is.

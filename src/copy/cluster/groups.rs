@@ -12,10 +12,10 @@ use kt_ops::plan::groups::SetOffsets;
 
 use super::history::History;
 use super::ledger::Run;
+use crate::accounting::ranges::Ranges;
 use crate::error::Result;
 use crate::inventory::{Facts, Topic};
-use crate::ranges::Ranges;
-use crate::sink::SourcePartition;
+use crate::transfer::sink::SourcePartition;
 
 pub(crate) type Offsets = BTreeMap<String, Vec<(TopicPartition, i64)>>;
 

@@ -8,12 +8,12 @@ use super::groups::{Translation, commits};
 use super::history::{self, History};
 use super::ledger::Run;
 use super::survey;
+use crate::accounting::shortfall::Shortfall;
 use crate::error::{Result, refused};
 use crate::inventory::Inventory;
 use crate::options::Order;
-use crate::shortfall::Shortfall;
-use crate::sink::SourcePartition;
-use crate::source::{Cluster, Source};
+use crate::transfer::sink::SourcePartition;
+use crate::transfer::source::{Cluster, Source};
 
 /// The offsets are used as they are in the topics that were backed up, and are translated for copies of them. Without
 /// `named` groups, it takes all. `state` is the directory of the ledgers.

@@ -8,16 +8,16 @@ use kt_client::wording;
 use super::ledger::{Entry, Key, Ledger, NO_PRODUCER, Names, Pair, Position, Run};
 use super::relatives::{Direction, Relative};
 use super::{ledgers, recover};
-use crate::account::Account;
+use crate::accounting::account::Account;
+use crate::accounting::lineage::{self, Lineage};
+use crate::accounting::ranges::{Ranges, overlap};
+use crate::accounting::shortfall::restart_advice;
 use crate::error::{Result, refused};
 use crate::inventory::{Inventory, Topic};
-use crate::lineage::{self, Lineage};
 use crate::options::Order;
-use crate::ranges::{Ranges, overlap};
-use crate::shortfall::restart_advice;
-use crate::sink::{Earlier, SourcePartition};
-use crate::source::{Cluster, Kind, Source};
-use crate::task::{Present, Task, Work};
+use crate::planning::read_plan::{OffsetsToRead, Present, ReadPlan};
+use crate::transfer::sink::{Earlier, SourcePartition};
+use crate::transfer::source::{Cluster, Kind, Source};
 
 /// Both sides as they are now.
 pub(super) struct Sides<'a> {
@@ -223,29 +223,29 @@ impl History {
     }
 
     /// Refuses to restore records to the very topic that they are from, while it has them.
-    pub async fn check_original(&self, task: &Task) -> Result {
-        let Kind::Backup(backup) = &task.source.0 else {
+    pub async fn check_original(&self, read_plan: &ReadPlan) -> Result {
+        let Kind::Backup(backup) = &read_plan.source.0 else {
             return Ok(());
         };
         let mut suspects = Vec::new();
-        for range in &task.work.ranges {
+        for range in &read_plan.to_read.ranges {
             let partition = range.partition;
-            let (topic, copy) = (&task.topics[partition.topic], &self.copies[partition.topic]);
+            let (topic, copy) = (&read_plan.topics[partition.topic], &self.copies[partition.topic]);
             let may_be_same = self.may_be_original(topic, copy);
-            let is_new = self.key(partition).is_none() && !task.work.present.contains_key(&partition);
+            let is_new = self.key(partition).is_none() && !read_plan.to_read.present.contains_key(&partition);
             if may_be_same
                 && (is_new || !topic.id.is_nil())
                 && !overlap(&range.offsets, &partition.offsets(&self.copies)).is_empty()
             {
                 suspects.push((
                     partition,
-                    Account::of_mark(backup.account(partition.named(&task.topics)).mark),
+                    Account::of_mark(backup.account(partition.named(&read_plan.topics)).mark),
                 ));
             }
         }
         let lineages = lineage::trace(&self.target, &self.copies, &suspects).await?;
         let is_original = |partition: &&SourcePartition| {
-            !task.topics[partition.topic].id.is_nil() || lineages[partition] != Lineage::Other
+            !read_plan.topics[partition.topic].id.is_nil() || lineages[partition] != Lineage::Other
         };
         match suspects.iter().map(|(partition, _)| partition).find(is_original) {
             Some(partition) => Err(refused(format!(
@@ -368,7 +368,7 @@ impl History {
     }
 
     /// Notes what a run sets out for. `copies` are the target's topics, now that all exist.
-    pub(super) fn begin(&mut self, topics: &[Topic], copies: Vec<Topic>, work: &Work) -> Result {
+    pub(super) fn begin(&mut self, topics: &[Topic], copies: Vec<Topic>, work: &OffsetsToRead) -> Result {
         let (pasts, mut outdated) = (self.pasts.clone(), BTreeMap::<SourcePartition, Ranges>::new());
         self.runs(&mut |own, _, run| {
             if matches!(pasts[own.topic], Past::Restarted(_)) {

@@ -13,9 +13,9 @@ use kt_formats::record::batch::increment_sequence;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::account::{Account, Mark};
+use crate::accounting::account::{Account, Mark};
 use crate::error::{Result, about, refused};
-use crate::shape::count;
+use crate::transfer::shape::count;
 
 /// Version 1 has no accounts, marks and outdated runs. Version 2 has only one batch per partition in flight. Up to
 /// version 3, all topics of a copy share one file, which does not list them.

@@ -26,8 +26,8 @@ use super::survey::{self, setting};
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Inventory, Topic};
 use crate::options::Order;
-use crate::source::{Cluster, Source};
-use crate::task::{Task, Work};
+use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
+use crate::transfer::source::{Cluster, Source};
 
 pub(crate) const MAX_BYTES: &str = "max.message.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
@@ -329,10 +329,10 @@ impl Prepared {
     }
 
     /// Tries the groups as if all records had arrived.
-    pub async fn dry_run_groups(mut self, task: &Task) -> Result<Remarks> {
-        let ranges = &task.work.ranges;
+    pub async fn dry_run_groups(mut self, read_plan: &ReadPlan) -> Result<Remarks> {
+        let ranges = &read_plan.to_read.ranges;
         let partitions = ranges.iter().map(|range| range.partition);
-        let mut translation = Translation::new(&mut self.history, &task.topics, &task.facts, partitions)?;
+        let mut translation = Translation::new(&mut self.history, &read_plan.topics, &read_plan.facts, partitions)?;
         for range in ranges.iter().filter(|range| !range.offsets.is_empty()) {
             let end = range.partition.offsets(&self.history.copies).end;
             translation.add(range.partition, &Run::new(range.offsets.clone(), end));
@@ -377,7 +377,7 @@ impl Prepared {
         survey::copies(&self.cluster.admin, &self.names, &described).await
     }
 
-    pub async fn start(mut self, topics: &[Topic], work: &Work) -> Result<Writer> {
+    pub async fn start(mut self, topics: &[Topic], work: &OffsetsToRead) -> Result<Writer> {
         self.history.ledger.rewrite()?;
         let copies = self.set_up(topics).await?;
         self.history.begin(topics, copies, work)?;

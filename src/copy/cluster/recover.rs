@@ -8,7 +8,7 @@ use kt_ops::records::{Cause, Gap, Span};
 
 use super::ledger::{Entry, Key, Ledger, NO_PRODUCER};
 use crate::error::{Result, refused};
-use crate::source::{Cluster, Step};
+use crate::transfer::source::{Cluster, Step};
 
 /// Looks for the ledger's producers in what the target has gained. `ends` are those of the target.
 pub(super) async fn recover(

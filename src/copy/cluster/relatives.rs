@@ -8,13 +8,13 @@ use uuid::Uuid;
 use super::history::Sides;
 use super::ledger::{Key, Ledger, Pair, Position, Run};
 use super::recover;
-use crate::account::Account;
+use crate::accounting::account::Account;
+use crate::accounting::lineage::{self, Lineage};
 use crate::error::{Result, refused};
 use crate::inventory::Topic;
-use crate::lineage::{self, Lineage};
 use crate::options::Options;
-use crate::sink::SourcePartition;
-use crate::source::{Kind, Source};
+use crate::transfer::sink::SourcePartition;
+use crate::transfer::source::{Kind, Source};
 
 #[derive(Debug)]
 pub(super) struct Relative {

@@ -16,7 +16,7 @@ pub(crate) use kt_ops::storage::{describe_new, offsets};
 
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Cleanup, Facts, Groups, Inventory, Topic, With};
-use crate::source::{Source, offsets_of};
+use crate::transfer::source::{Source, offsets_of};
 
 fn partitions_of(topics: &[Topic]) -> impl Iterator<Item = TopicPartition> + use<'_> {
     topics.iter().flat_map(offsets_of).map(|(partition, _)| partition)

@@ -10,12 +10,12 @@ use super::groups::{Remarks, Translation};
 use super::history::History;
 use super::ledger::{Entry, Key, NO_PRODUCER, Position, Sent};
 use super::prepare::replaced_timestamps;
-use crate::account::{Account, Mark};
+use crate::accounting::account::{Account, Mark};
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Facts, Topic};
-use crate::shape::{Piece, count};
-use crate::sink::{SourcePartition, Written};
-use crate::task::Work;
+use crate::planning::read_plan::OffsetsToRead;
+use crate::transfer::shape::{Piece, count};
+use crate::transfer::sink::{SourcePartition, Written};
 
 const QUEUE_BYTES: usize = 12 << 20;
 
@@ -50,7 +50,7 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    pub(super) fn new(admin: Admin, mut producer: Producer, history: History, work: &Work) -> Self {
+    pub(super) fn new(admin: Admin, mut producer: Producer, history: History, work: &OffsetsToRead) -> Self {
         let (mut queues, mut sources) = (BTreeMap::new(), HashMap::new());
         for from in work.ranges.iter().map(|range| range.partition) {
             let key = history.key(from).expect("the run has begun");

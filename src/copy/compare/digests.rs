@@ -8,9 +8,9 @@ use kt_ops::records::{Cause, Gap};
 
 use crate::error::{Result, refused};
 use crate::inventory::Topic;
-use crate::shape::Shaper;
-use crate::sink::OffsetRange;
-use crate::source::{Scan, Source, Step};
+use crate::transfer::shape::Shaper;
+use crate::transfer::sink::OffsetRange;
+use crate::transfer::source::{Scan, Source, Step};
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Digest {

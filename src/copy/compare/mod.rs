@@ -24,10 +24,10 @@ use crate::cluster::survey;
 use crate::error::{Result, refused};
 use crate::inventory::{Facts, Topic, With};
 use crate::options::Options;
-use crate::pump::Watcher;
-use crate::shape::Shaper;
-use crate::sink::{OffsetRange, SourcePartition};
-use crate::source::{Kind, Source};
+use crate::transfer::read_loop::Watcher;
+use crate::transfer::shape::Shaper;
+use crate::transfer::sink::{OffsetRange, SourcePartition};
+use crate::transfer::source::{Kind, Source};
 
 #[derive(Debug, Default)]
 pub struct Verdict {

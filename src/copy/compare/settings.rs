@@ -8,8 +8,8 @@ use crate::cluster::prepare::{MAX_BYTES, stays_behind};
 use crate::cluster::survey;
 use crate::error::Result;
 use crate::inventory::Topic;
-use crate::pump::Watcher;
-use crate::source::Source;
+use crate::transfer::read_loop::Watcher;
+use crate::transfer::source::Source;
 
 /// Also those that a cluster's topic has by default.
 async fn all_configs(topic: &Topic, side: &Source) -> Result<BTreeMap<String, String>> {

@@ -11,15 +11,15 @@ use kt_ops::plan::losses::{IMMINENT_MS, Loss};
 use kt_ops::time::short_duration;
 use kt_ops::words::count;
 
+use crate::accounting::ranges::Ranges;
 use crate::backup::Pruned;
 use crate::compare::digests::Log;
 use crate::error::Result;
 use crate::options::NewerKeys;
-use crate::ranges::Ranges;
-use crate::shape::Shaper;
-use crate::sink::{OffsetRange, SourcePartition};
-use crate::source::Kind;
-use crate::task::Task;
+use crate::planning::read_plan::ReadPlan;
+use crate::transfer::shape::Shaper;
+use crate::transfer::sink::{OffsetRange, SourcePartition};
+use crate::transfer::source::Kind;
 use crate::{backup, cluster};
 
 #[derive(Clone, Debug, thiserror::Error)]
@@ -71,10 +71,10 @@ impl Hazard {
     }
 }
 
-pub(crate) fn of_backup(task: &Task, target: &backup::Prepared) -> Vec<Hazard> {
-    let mut hazards: Vec<_> = Hazard::of_pruning(&target.expiring(&task.facts)).collect();
+pub(crate) fn of_backup(read_plan: &ReadPlan, target: &backup::Prepared) -> Vec<Hazard> {
+    let mut hazards: Vec<_> = Hazard::of_pruning(&target.expiring(&read_plan.facts)).collect();
 
-    if matches!(&task.source.0, Kind::Backup(source) if source.is_encrypted()) && !target.is_encrypted() {
+    if matches!(&read_plan.source.0, Kind::Backup(source) if source.is_encrypted()) && !target.is_encrypted() {
         hazards.push(Hazard::Plaintext);
     }
     hazards
@@ -82,18 +82,23 @@ pub(crate) fn of_backup(task: &Task, target: &backup::Prepared) -> Vec<Hazard> {
 
 /// Fails for a hazard that nobody wants by default. Takes the records that must yield to newer ones out of the task.
 pub(crate) async fn of_cluster(
-    task: &mut Task,
+    read_plan: &mut ReadPlan,
     target: &mut cluster::Prepared,
     tell: &dyn Fn(&str),
 ) -> Result<Vec<Hazard>> {
     let mut hazards: Vec<_> = target.losses().await.into_iter().map(Hazard::NewConfigs).collect();
-    hazards.extend(of_cleanup(task, target).await?);
+    hazards.extend(of_cleanup(read_plan, target).await?);
 
     let mut foreign = target.history.foreign_offsets()?;
-    let shapers = shapers_with_offsets(task);
+    let shapers = shapers_with_offsets(read_plan);
     let mut overlaps = Vec::new();
 
-    for range in task.work.ranges.iter().filter(|range| !range.offsets.is_empty()) {
+    for range in read_plan
+        .to_read
+        .ranges
+        .iter()
+        .filter(|range| !range.offsets.is_empty())
+    {
         let partition = range.partition;
         let foreign = foreign.remove(&partition).unwrap_or_default();
         let Some(offsets) = foreign.iter().reduce(|first, last| first.start..last.end) else {
@@ -104,8 +109,8 @@ pub(crate) async fn of_cluster(
         overlaps.push(Overlap {
             partition,
             source: Log {
-                source: &task.source,
-                topics: &task.topics,
+                source: &read_plan.source,
+                topics: &read_plan.topics,
                 range: range.clone(),
                 shaper: Some(&shapers[partition.topic]),
             },
@@ -120,13 +125,13 @@ pub(crate) async fn of_cluster(
     }
 
     hazards.extend(stop_at_open_transactions(target, &mut overlaps).await?);
-    hazards.extend(repeats::check(&task.order, &overlaps).await?);
+    hazards.extend(repeats::check(&read_plan.order, &overlaps).await?);
 
     let mut may_be_compacted: BTreeSet<usize> = overlaps.iter().map(|overlap| overlap.partition.topic).collect();
     may_be_compacted.retain(|topic| target.are_configs_hidden[*topic]);
-    if task.order.newer_keys != NewerKeys::Keep {
+    if read_plan.order.newer_keys != NewerKeys::Keep {
         for topic in std::mem::take(&mut may_be_compacted) {
-            hazards.push(Hazard::UnknownPolicy(task.order.options.names[topic].clone()));
+            hazards.push(Hazard::UnknownPolicy(read_plan.order.options.names[topic].clone()));
         }
     }
 
@@ -134,15 +139,15 @@ pub(crate) async fn of_cluster(
         let topic = overlap.partition.topic;
         target.are_compacted[topic] || may_be_compacted.contains(&topic)
     });
-    let outdated = newer_keys::check(&task.order, &overlaps, &mut hazards, tell).await?;
+    let outdated = newer_keys::check(&read_plan.order, &overlaps, &mut hazards, tell).await?;
 
     for (partition, offsets) in outdated {
-        let account = task.work.accounts.entry(partition).or_default();
+        let account = read_plan.to_read.accounts.entry(partition).or_default();
         account.first_skipped = account
             .first_skipped
             .or(offsets.iter().next().map(|offsets| offsets.start));
 
-        let present = task.work.present.entry(partition).or_default();
+        let present = read_plan.to_read.present.entry(partition).or_default();
         offsets.iter().for_each(|offsets| present.offsets.insert(offsets));
     }
     Ok(hazards)
@@ -185,38 +190,38 @@ struct Overlap<'a> {
 }
 
 /// Only the records that the copy would write pass these, and they keep their offsets.
-fn shapers_with_offsets(task: &Task) -> Vec<Shaper<'_>> {
+fn shapers_with_offsets(read_plan: &ReadPlan) -> Vec<Shaper<'_>> {
     let keep_offsets = |shaper| Shaper {
         keeps_offsets: true,
         limit: usize::MAX,
         ..shaper
     };
-    task.shapers(None).into_iter().map(keep_offsets).collect()
+    read_plan.shapers(None).into_iter().map(keep_offsets).collect()
 }
 
 /// What the target's retention and compaction will do to the copied records.
-async fn of_cleanup(task: &Task, target: &cluster::Prepared) -> Result<Vec<Hazard>> {
-    let name = |topic: usize| task.order.options.names[topic].clone();
+async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<Vec<Hazard>> {
+    let name = |topic: usize| read_plan.order.options.names[topic].clone();
 
-    let mut samples = task.samples();
+    let mut samples = read_plan.samples();
     samples.retain(|sample| target.retentions[sample.partition.topic].is_some());
     let is_expired =
-        |topic: usize, ms: i64| target.retentions[topic].is_some_and(|age| (0..task.began_ms - age).contains(&ms));
+        |topic: usize, ms: i64| target.retentions[topic].is_some_and(|age| (0..read_plan.began_ms - age).contains(&ms));
 
-    let too_old = task.topics_with(&samples, is_expired).await?;
+    let too_old = read_plan.topics_with(&samples, is_expired).await?;
     let mut hazards: Vec<_> = too_old.iter().copied().map(name).map(Hazard::TooOld).collect();
     hazards.extend(
-        too_large(task, target)
+        too_large(read_plan, target)
             .await?
             .into_iter()
             .map(name)
             .map(Hazard::TooLarge),
     );
 
-    for (topic, facts) in task.facts.iter().enumerate() {
+    for (topic, facts) in read_plan.facts.iter().enumerate() {
         if let Some(retention_ms @ ..IMMINENT_MS) = target.retentions[topic]
             && !too_old.contains(&topic)
-            && !task.work.is_resumed
+            && !read_plan.to_read.is_resumed
         {
             hazards.push(Hazard::ShortRetention {
                 topic: name(topic),
@@ -227,7 +232,7 @@ async fn of_cleanup(task: &Task, target: &cluster::Prepared) -> Result<Vec<Hazar
         if target.are_compacted[topic]
             && facts.cleanup.is_some()
             && facts.tombstone_ms().is_none()
-            && !task.work.is_resumed
+            && !read_plan.to_read.is_resumed
         {
             hazards.push(Hazard::Compacted(name(topic)));
         }
@@ -236,17 +241,17 @@ async fn of_cleanup(task: &Task, target: &cluster::Prepared) -> Result<Vec<Hazar
 }
 
 /// Estimates the size of each partition from its first batches.
-async fn too_large(task: &Task, target: &cluster::Prepared) -> Result<BTreeSet<usize>> {
-    let lengths: BTreeMap<_, _> = task
-        .work
+async fn too_large(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<BTreeSet<usize>> {
+    let lengths: BTreeMap<_, _> = read_plan
+        .to_read
         .ranges
         .iter()
         .map(|range| (range.partition, range.offsets.end - range.offsets.start))
         .collect();
 
-    let mut samples = task.samples();
+    let mut samples = read_plan.samples();
     samples.retain(|sample| target.size_limits[sample.partition.topic].is_some());
-    let mut scan = task.source.scan(&samples, &task.topics)?;
+    let mut scan = read_plan.source.scan(&samples, &read_plan.topics)?;
     let mut topics = BTreeSet::new();
 
     while let Some(load) = scan.next_load().await? {

@@ -5,10 +5,10 @@ use std::collections::HashMap;
 use kt_ops::words::count;
 
 use super::{Hazard, Overlap};
+use crate::accounting::ranges::Ranges;
 use crate::error::{Error, Result, refused};
 use crate::options::{NewerKeys, Order};
-use crate::ranges::Ranges;
-use crate::sink::SourcePartition;
+use crate::transfer::sink::SourcePartition;
 
 /// So many fit a table of 17 MiB. With more, both logs are read once for each share of the keys.
 const MAX_KEYS: usize = 450_000;

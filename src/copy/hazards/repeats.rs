@@ -5,8 +5,8 @@ use std::collections::HashSet;
 use super::{Hazard, Overlap};
 use crate::compare::digests::Log;
 use crate::error::{Error, Result, refused};
-use crate::look_ahead::SAMPLE;
 use crate::options::{Order, Start};
+use crate::planning::look_ahead::SAMPLE;
 
 /// So many partitions of each topic are sampled.
 const PARTITIONS: usize = 3;

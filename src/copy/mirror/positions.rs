@@ -12,9 +12,9 @@ use super::internal;
 use super::shift::{Assigned, Shift};
 use super::trail::{Trail, is_other};
 use super::writer::Progress;
-use crate::account::Epoch;
+use crate::accounting::account::Epoch;
+use crate::accounting::ranges::in_words;
 use crate::error::{Result, refused};
-use crate::ranges::in_words;
 
 /// A partition without a leader must not hold up the others for longer.
 const EPOCH_LIMIT: Duration = Duration::from_secs(3);

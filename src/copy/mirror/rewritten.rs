@@ -13,7 +13,7 @@ use super::{Flow, Hooks};
 use crate::cluster::prepare::{DEFAULT_MAX_BYTES, MAX_BYTES};
 use crate::cluster::survey;
 use crate::error::{Result, refused};
-use crate::source::Load;
+use crate::transfer::source::Load;
 
 /// Looking up so many topics again is better than keeping those of every day.
 const MAX_ROUTES: usize = 10_000;

@@ -22,11 +22,11 @@ use super::rewritten::{Detours, Rewritten};
 use super::survey::Mirrored;
 use super::trouble::Warnings;
 use super::writer::{Parcel, Progress, Writer};
-use crate::account::Epoch;
+use crate::accounting::account::Epoch;
 use crate::error::{Error, Result};
 use crate::options::BATCH_BYTES;
-use crate::shape::Shaper;
-use crate::source::Load;
+use crate::transfer::shape::Shaper;
+use crate::transfer::source::Load;
 
 /// How much may be read and not yet written.
 const QUEUE_KIB: u32 = 6 << 10;

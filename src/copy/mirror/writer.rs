@@ -18,10 +18,10 @@ use super::formats::{Entry, Position, Sync};
 use super::shift::Assigned;
 use super::trail::Trail;
 use super::{Flow, internal, trouble};
-use crate::account::Epoch;
+use crate::accounting::account::Epoch;
 use crate::error::Result;
-use crate::pump::Count;
-use crate::shape::{Piece, count};
+use crate::transfer::read_loop::Count;
+use crate::transfer::shape::{Piece, count};
 
 /// The time from a write to the commit of its position. Readers of committed records wait that long for a transaction.
 const COMMIT_DELAY: Duration = Duration::from_millis(200);

@@ -17,7 +17,7 @@ use super::subject_of;
 use crate::catalog::{Carrier, Catalog, Side, id_of};
 use crate::error::{Result, refused};
 use crate::inventory::Topic;
-use crate::source::Source;
+use crate::transfer::source::Source;
 
 /// Java's `LongSerializer` writes so many bytes, and most of its numbers begin with a zero.
 const LONG_BYTES: usize = 8;

@@ -15,7 +15,7 @@ use crate::Result;
 use crate::catalog::{Catalog, Side};
 use crate::error::{Error, refused};
 use crate::inventory::{Facts, Topic};
-use crate::shape::SchemaIds;
+use crate::transfer::shape::SchemaIds;
 
 impl From<ClientError> for Error {
     fn from(e: ClientError) -> Self {

@@ -147,7 +147,7 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         name: "copy-from",
-        files: &["copy/source.rs"],
+        files: &["copy/transfer/source.rs"],
         command: COPY,
         output: Output::Topic,
         ..FOLLOWER

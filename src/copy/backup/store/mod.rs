@@ -29,8 +29,9 @@ static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| {
 
 /// Starts work on another thread at once. It goes on if the future is dropped.
 pub(super) fn aside<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> BoxFuture<'static, T> {
-    let task = RUNTIME.spawn_blocking(work);
-    task.map(|done| done.unwrap_or_else(|e| std::panic::resume_unwind(e.into_panic())))
+    let read_plan = RUNTIME.spawn_blocking(work);
+    read_plan
+        .map(|done| done.unwrap_or_else(|e| std::panic::resume_unwind(e.into_panic())))
         .boxed()
 }
 

@@ -5,47 +5,50 @@ use std::ops::Range;
 
 use kt_client::wording;
 
-use crate::account::{Account, Ids};
+use crate::accounting::account::{Account, Ids};
+use crate::accounting::lineage::{self, Lineage};
+use crate::accounting::ranges::{Ranges, in_words};
+use crate::accounting::shortfall::{Shortfall, restart_advice};
 use crate::error::{Error, Result, refused};
-use crate::job::{Job, Prepared};
-use crate::lineage::{self, Lineage};
 use crate::options::Start;
-use crate::ranges::{Ranges, in_words};
-use crate::shortfall::{Shortfall, restart_advice};
-use crate::sink::{Earlier, OffsetRange, SourcePartition};
-use crate::source::Kind;
-use crate::task::Task;
+use crate::planning::job::{Job, Prepared};
+use crate::planning::read_plan::ReadPlan;
+use crate::transfer::sink::{Earlier, OffsetRange, SourcePartition};
+use crate::transfer::source::Kind;
 
 type Earliers = BTreeMap<SourcePartition, Earlier>;
 
 impl Job {
     pub(crate) async fn choose_work(&mut self, tell: &dyn Fn(&str)) -> Result {
-        let chosen = self.task.partitions()?;
+        let chosen = self.read_plan.partitions()?;
         let mut earliers =
             Earliers::from_iter(chosen.iter().filter_map(|own| Some((*own, self.target.earlier(*own)?))));
         self.check_earlier_runs(&mut earliers, tell).await?;
-        let task = &mut self.task;
-        let first = if task.order.sequel.is_some() {
+        let read_plan = &mut self.read_plan;
+        let first = if read_plan.order.sequel.is_some() {
             Start::First
         } else {
-            task.order.options.start
+            read_plan.order.options.start
         };
         // A range only chooses where a topic begins. Its later partitions are read from their start.
         let resumed = HashMap::<_, _>::from_iter(earliers.iter().map(|(own, earlier)| (own.topic, &earlier.account)));
-        let new = task
+        let new = read_plan
             .topics
             .iter()
             .enumerate()
             .filter(|(index, _)| !resumed.contains_key(index));
         let new = Vec::from_iter(new.map(|(_, topic)| topic.clone()));
-        let starts = task.source.starts(&new, first, &task.order.options.selection).await?;
+        let starts = read_plan
+            .source
+            .starts(&new, first, &read_plan.order.options.selection)
+            .await?;
 
         // A copy of selected records does not continue another one.
-        let options = &task.order.options;
+        let options = &read_plan.order.options;
         let is_selective = options.until.is_some() || !options.selection.filters.is_empty();
 
         for own in chosen {
-            let (partition, offsets) = (own.named(&task.topics), own.offsets(&task.topics));
+            let (partition, offsets) = (own.named(&read_plan.topics), own.offsets(&read_plan.topics));
             let (start, mut account) = match (earliers.get(&own), starts.get(&partition)) {
                 (Some(earlier), _) => (earlier.next, earlier.account.clone()),
                 (None, Some(start)) if *start > offsets.end && matches!(first, Start::Offset(_)) => {
@@ -61,27 +64,27 @@ impl Job {
                         offsets.start
                     } else {
                         // What lies between another copy, such as a restore, and the start of the source is lost.
-                        let read_end = task.work.present.get(&own).and_then(|present| present.read_end);
+                        let read_end = read_plan.to_read.present.get(&own).and_then(|present| present.read_end);
                         offsets.start.min(read_end.unwrap_or(i64::MAX))
                     };
                     (
                         start.copied().unwrap_or(usual).min(offsets.end),
                         Account {
-                            began_ms: Some(task.began_ms),
+                            began_ms: Some(read_plan.began_ms),
                             ..Account::default()
                         },
                     )
                 }
             };
             account.from_ms = match resumed.get(&own.topic) {
-                Some(earlier) if task.order.start_moves => earlier.from_ms,
-                _ => task.order.options.start.time(),
+                Some(earlier) if read_plan.order.start_moves => earlier.from_ms,
+                _ => read_plan.order.options.start.time(),
             };
-            task.add(own, start, account);
+            read_plan.add(own, start, account);
         }
-        task.work.is_resumed = !earliers.is_empty();
-        if task.order.sequel.is_none() {
-            task.tell_history(&earliers, tell);
+        read_plan.to_read.is_resumed = !earliers.is_empty();
+        if read_plan.order.sequel.is_none() {
+            read_plan.tell_history(&earliers, tell);
         }
         Ok(())
     }
@@ -101,10 +104,10 @@ impl Job {
         }
 
         let accounts = Vec::from_iter(earliers.iter().map(|(own, earlier)| (*own, earlier.account.clone())));
-        let lineages = lineage::trace(&self.task.source, &self.task.topics, &accounts).await?;
+        let lineages = lineage::trace(&self.read_plan.source, &self.read_plan.topics, &accounts).await?;
         let (mut doubtful, mut untraced) = (Vec::new(), Vec::new());
         for (own, earlier) in earliers {
-            let (partition, offsets) = (own.named(&self.task.topics), own.offsets(&self.task.topics));
+            let (partition, offsets) = (own.named(&self.read_plan.topics), own.offsets(&self.read_plan.topics));
             let has_id = !earlier.topic_id.is_nil();
             let what = if has_id {
                 "truncated"
@@ -154,7 +157,7 @@ impl Job {
     }
 
     fn check_topic(&self, own: SourcePartition, earlier: &Earlier) -> Result {
-        let (topic, order) = (&self.task.topics[own.topic], &self.task.order);
+        let (topic, order) = (&self.read_plan.topics[own.topic], &self.read_plan.order);
         let name = &topic.name;
         if order.sequel.as_ref().is_some_and(|sequel| sequel.is_recreated(name)) || topic.differs_from(earlier.topic_id)
         {
@@ -173,7 +176,7 @@ impl Job {
     }
 
     fn rewind(&mut self, own: SourcePartition, earlier: &mut Earlier, mut end: i64) -> Result {
-        let (partition, offsets) = (own.named(&self.task.topics), own.offsets(&self.task.topics));
+        let (partition, offsets) = (own.named(&self.read_plan.topics), own.offsets(&self.read_plan.topics));
         match earlier.account.end().filter(|read| end < *read) {
             Some(read) => {
                 let what = format!(
@@ -183,7 +186,7 @@ impl Job {
                 if matches!(self.target, Prepared::Backup(_)) {
                     return Err(self.unfit(own, &format!("{what}, which the backup has")));
                 }
-                self.task.work.gaps.push(Shortfall::Truncated {
+                self.read_plan.to_read.gaps.push(Shortfall::Truncated {
                     partition,
                     offsets: end..read,
                 });
@@ -200,7 +203,7 @@ impl Job {
     }
 
     fn unfit(&self, own: SourcePartition, why: &str) -> Error {
-        let name = &self.task.topics[own.topic].name;
+        let name = &self.read_plan.topics[own.topic].name;
         match self.target {
             Prepared::Cluster(_) => refused(format!("{why}; {}", restart_advice(name))),
             Prepared::Backup(_) => Error::of_topic(
@@ -211,7 +214,7 @@ impl Job {
     }
 }
 
-impl Task {
+impl ReadPlan {
     fn partitions(&self) -> Result<Vec<SourcePartition>> {
         let wanted = self.order.options.partition;
         self.topics.iter().try_for_each(|topic| topic.check_partition(wanted))?;
@@ -223,7 +226,7 @@ impl Task {
 
     /// What other copies have not brought to the target.
     fn absent(&self, own: SourcePartition, offsets: &Range<i64>) -> Ranges {
-        self.work
+        self.to_read
             .present
             .get(&own)
             .map_or(&Ranges::default(), |present| &present.offsets)
@@ -233,7 +236,7 @@ impl Task {
     fn add(&mut self, own: SourcePartition, wanted: i64, mut account: Account) {
         let (partition, offsets) = (own.named(&self.topics), own.offsets(&self.topics));
         for lost in self.absent(own, &(wanted..offsets.start)).iter() {
-            self.work.gaps.push(Shortfall::Deleted {
+            self.to_read.gaps.push(Shortfall::Deleted {
                 partition: partition.clone(),
                 offsets: lost.clone(),
             });
@@ -245,7 +248,7 @@ impl Task {
             } else {
                 0
             };
-            self.work.gaps.extend(backup.gaps(&partition, from));
+            self.to_read.gaps.extend(backup.gaps(&partition, from));
             let stored = backup.account(partition);
             stored
                 .lost
@@ -255,19 +258,19 @@ impl Task {
             account.may_lack_tombstones |= stored.may_lack_tombstones;
         }
         let mut start = wanted.max(offsets.start);
-        if let Some(present) = self.work.present.get(&own) {
+        if let Some(present) = self.to_read.present.get(&own) {
             // The last of them is read, so that the next run knows the log by it.
             start = start.max(present.offsets.first_absent(start).min(offsets.end) - 1);
         }
-        self.work.accounts.insert(own, account);
-        self.work.ranges.push(OffsetRange {
+        self.to_read.accounts.insert(own, account);
+        self.to_read.ranges.push(OffsetRange {
             partition: own,
             offsets: start..offsets.end,
         });
     }
 
     fn tell_history(&self, earliers: &Earliers, tell: &dyn Fn(&str)) {
-        if self.work.is_resumed {
+        if self.to_read.is_resumed {
             let is_relative = self.order.start_moves || matches!(self.order.options.start, Start::Last(_));
             let more = if is_relative {
                 ", so that nothing in between is skipped"
@@ -294,7 +297,7 @@ impl Task {
             ));
         }
         let doubtful = self
-            .work
+            .to_read
             .accounts
             .iter()
             .filter(|(_, account)| account.may_lack_tombstones);

@@ -5,8 +5,8 @@
 use kt_formats::record::{Batch, Record};
 use serde::{Deserialize, Serialize};
 
-use crate::ranges::Ranges;
-use crate::source::Load;
+use crate::accounting::ranges::Ranges;
+use crate::transfer::source::Load;
 
 /// How many leaders back a truncation can be traced.
 const EPOCHS: usize = 16;

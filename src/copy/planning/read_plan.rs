@@ -2,30 +2,30 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use crate::account::Account;
+use crate::accounting::account::Account;
+use crate::accounting::ranges::Ranges;
+use crate::accounting::shortfall::Shortfall;
 use crate::catalog::Carrier;
 use crate::inventory::{Facts, Topic};
 use crate::options::Order;
-use crate::ranges::Ranges;
-use crate::shape::Shaper;
-use crate::shortfall::Shortfall;
-use crate::sink::{OffsetRange, SourcePartition};
-use crate::source::Source;
+use crate::transfer::shape::Shaper;
+use crate::transfer::sink::{OffsetRange, SourcePartition};
+use crate::transfer::source::Source;
 
 /// What a job reads, and how it shapes that.
 #[derive(Debug)]
-pub(crate) struct Task {
+pub(crate) struct ReadPlan {
     pub source: Source,
     pub topics: Vec<Topic>,
     pub facts: Vec<Facts>,
     pub order: Order,
-    pub work: Work,
+    pub to_read: OffsetsToRead,
     /// For each topic, the largest batch that a cluster takes. `None` for a backup.
     pub limits: Option<Vec<usize>>,
     pub began_ms: i64,
 }
 
-impl Task {
+impl ReadPlan {
     /// One for each topic.
     pub fn shapers<'a>(&'a self, carrier: Option<&'a dyn Carrier>) -> Vec<Shaper<'a>> {
         let mut shapers: Vec<_> = (0..self.topics.len())
@@ -34,10 +34,10 @@ impl Task {
         for (shaper, limit) in shapers.iter_mut().zip(self.limits.iter().flatten()) {
             (shaper.limit, shaper.keeps_offsets) = (*limit, false);
         }
-        for (own, account) in &self.work.accounts {
+        for (own, account) in &self.to_read.accounts {
             shapers[own.topic].times.from = account.from_ms;
         }
-        for (own, present) in &self.work.present {
+        for (own, present) in &self.to_read.present {
             shapers[own.topic].present.insert(own.number, &present.offsets);
         }
         shapers
@@ -45,7 +45,7 @@ impl Task {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Work {
+pub(crate) struct OffsetsToRead {
     pub ranges: Vec<OffsetRange>,
     pub accounts: BTreeMap<SourcePartition, Account>,
     /// What other copies have brought to the target, or taken from it.

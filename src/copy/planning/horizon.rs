@@ -7,11 +7,11 @@ use std::collections::HashMap;
 
 use kt_ops::records::{Cause, Gap};
 
+use crate::accounting::shortfall::Shortfall;
 use crate::error::{Result, refused};
 use crate::options::Start;
-use crate::shortfall::Shortfall;
-use crate::source::Step;
-use crate::task::Task;
+use crate::planning::read_plan::ReadPlan;
+use crate::transfer::source::Step;
 
 /// The first record of a partition that is too new.
 struct Horizon {
@@ -21,7 +21,7 @@ struct Horizon {
     waiting: u64,
 }
 
-impl Task {
+impl ReadPlan {
     pub async fn stop_at_horizon(&mut self, tell: &dyn Fn(&str)) -> Result {
         let options = &self.order.options;
         let Some(until) = options.until.filter(|_| self.order.until_moves) else {
@@ -31,7 +31,7 @@ impl Task {
             .source
             .starts(&self.topics, Start::Time(until), &options.selection)
             .await?;
-        let mut tails = self.work.ranges.clone();
+        let mut tails = self.to_read.ranges.clone();
         for tail in &mut tails {
             let first = firsts.get(&tail.partition.named(&self.topics));
             tail.offsets.start = tail.offsets.start.max(first.copied().unwrap_or(0));
@@ -61,7 +61,7 @@ impl Task {
                 None => {}
             })?;
         }
-        for range in &mut self.work.ranges {
+        for range in &mut self.to_read.ranges {
             let Some(Some(Horizon {
                 offset,
                 timestamp,
@@ -77,7 +77,7 @@ impl Task {
             );
             match waiting {
                 0 => {}
-                _ if timestamp > self.began_ms => self.work.gaps.push(Shortfall::BehindFutureRecord {
+                _ if timestamp > self.began_ms => self.to_read.gaps.push(Shortfall::BehindFutureRecord {
                     partition: range.partition.named(&self.topics),
                     offset,
                     records: waiting,

@@ -9,11 +9,11 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::records::{Cause, Gap};
 
-use crate::account::{Account, Epoch, Mark};
+use crate::accounting::account::{Account, Epoch, Mark};
 use crate::error::{Error, Result, refused};
 use crate::inventory::Topic;
-use crate::sink::{OffsetRange, SourcePartition};
-use crate::source::{Kind, Source, Step};
+use crate::transfer::sink::{OffsetRange, SourcePartition};
+use crate::transfer::source::{Kind, Source, Step};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lineage {

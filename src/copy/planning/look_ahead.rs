@@ -6,26 +6,26 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use kt_formats::record::Batch;
 
+use crate::accounting::shortfall::{Shortfall, restart_advice};
 use crate::catalog::Carrier;
 use crate::cluster;
 use crate::error::{Result, refused};
-use crate::job::{Job, Prepared};
 use crate::options::Start;
-use crate::shortfall::{Shortfall, restart_advice};
-use crate::sink::OffsetRange;
-use crate::source::Step;
-use crate::task::Task;
+use crate::planning::job::{Job, Prepared};
+use crate::planning::read_plan::ReadPlan;
+use crate::transfer::sink::OffsetRange;
+use crate::transfer::source::Step;
 
 /// How many offsets of each partition are read to see how old its records are.
 pub(crate) const SAMPLE: i64 = 1000;
 
 impl Job {
     pub(crate) async fn look_ahead(&mut self, tell: &dyn Fn(&str)) -> Result {
-        self.task.check_sizes_and_masks().await?;
+        self.read_plan.check_sizes_and_masks().await?;
         if let Prepared::Cluster(target) = &mut self.target {
-            target.history.check_original(&self.task).await?;
-            self.task.check_order(target, tell).await?;
-            self.task.check_older_backup(target).await?;
+            target.history.check_original(&self.read_plan).await?;
+            self.read_plan.check_order(target, tell).await?;
+            self.read_plan.check_older_backup(target).await?;
         }
         Ok(())
     }
@@ -42,17 +42,17 @@ impl Job {
         tell: &'a dyn Fn(&str),
     ) -> LocalBoxFuture<'a, Result<Vec<Shortfall>>> {
         async move {
-            let Self { task, target, .. } = self;
-            let (options, mut gaps) = (&task.order.options, task.work.gaps.clone());
+            let Self { read_plan, target, .. } = self;
+            let (options, mut gaps) = (&read_plan.order.options, read_plan.to_read.gaps.clone());
             let has_rules = !options.masks.is_empty() || !options.selection.filters.is_empty();
-            let reads_all = has_rules || carrier.is_some() || task.source.admin().is_none();
+            let reads_all = has_rules || carrier.is_some() || read_plan.source.admin().is_none();
             let ranges = if reads_all {
-                task.work.ranges.clone()
+                read_plan.to_read.ranges.clone()
             } else {
-                task.samples()
+                read_plan.samples()
             };
-            let shapers = task.shapers(carrier);
-            let mut scan = task.source.scan(&ranges, &task.topics)?;
+            let shapers = read_plan.shapers(carrier);
+            let mut scan = read_plan.source.scan(&ranges, &read_plan.topics)?;
             loop {
                 match scan.next().await? {
                     Step::Load(load) => drop(
@@ -65,7 +65,7 @@ impl Job {
                 }
             }
             if let Prepared::Cluster(target) = target {
-                let remarks = target.dry_run_groups(&task).await?;
+                let remarks = target.dry_run_groups(&read_plan).await?;
                 remarks.warnings.iter().for_each(|line| tell(line));
                 gaps.extend(remarks.gaps.into_iter().map(Shortfall::Groups));
             }
@@ -75,9 +75,9 @@ impl Job {
     }
 }
 
-impl Task {
+impl ReadPlan {
     pub fn samples(&self) -> Vec<OffsetRange> {
-        let mut samples = self.work.ranges.clone();
+        let mut samples = self.to_read.ranges.clone();
         for OffsetRange { offsets, .. } in &mut samples {
             offsets.end = offsets.end.min(offsets.start + SAMPLE);
         }
@@ -95,7 +95,7 @@ impl Task {
         };
         let reads_all = (0..self.topics.len()).any(is_tight);
         let (mut hits, mut has_records) = (vec![false; masks.len()], false);
-        let mut ranges = self.work.ranges.clone();
+        let mut ranges = self.to_read.ranges.clone();
         ranges.retain(|range| !reads_all || !hits.is_empty() || is_tight(range.partition.topic));
         let mut scan = self.source.scan(&ranges, &self.topics)?;
         while (reads_all || !has_records || hits.contains(&false))
@@ -106,7 +106,7 @@ impl Task {
         }
         match masks.iter().zip(hits).find(|(_, hit)| !hit) {
             // What an earlier run has checked holds for the few records that have come since.
-            Some((mask, _)) if has_records && !self.work.is_resumed => {
+            Some((mask, _)) if has_records && !self.to_read.is_resumed => {
                 Err(refused(format!("--mask {mask}: no record has this field")))
             }
             _ => Ok(()),
@@ -140,19 +140,22 @@ impl Task {
 
     /// All backups of a cluster share a ledger. So the restore of one that reaches further back would only resume.
     async fn check_older_backup(&mut self, target: &mut cluster::Prepared) -> Result {
-        if self.source.admin().is_some() || !self.work.is_resumed || !matches!(self.order.options.start, Start::First) {
+        if self.source.admin().is_some()
+            || !self.to_read.is_resumed
+            || !matches!(self.order.options.start, Start::First)
+        {
             return Ok(());
         }
 
         let first_copied = target.history.first_copied()?;
         let mut older = Vec::new();
 
-        for OffsetRange { partition, offsets } in &self.work.ranges {
+        for OffsetRange { partition, offsets } in &self.to_read.ranges {
             let end = offsets
                 .start
                 .min(first_copied.get(partition).copied().unwrap_or(i64::MAX))
-                .min(self.work.accounts[partition].first_skipped.unwrap_or(i64::MAX));
-            let unreported = self.work.accounts[partition]
+                .min(self.to_read.accounts[partition].first_skipped.unwrap_or(i64::MAX));
+            let unreported = self.to_read.accounts[partition]
                 .lost
                 .absent(&(partition.offsets(&self.topics).start..end));
             older.extend(unreported.iter().next().map(|offsets| OffsetRange {
@@ -162,7 +165,7 @@ impl Task {
         }
 
         for topic in self.topics_with(&older, |_, _| true).await? {
-            self.work
+            self.to_read
                 .gaps
                 .push(Shortfall::OlderThanRestored(self.topics[topic].name.clone()));
         }
@@ -171,11 +174,14 @@ impl Task {
 
     /// Looks for records that would arrive after newer ones of another copy.
     async fn check_order(&self, target: &cluster::Prepared, tell: &dyn Fn(&str)) -> Result {
-        let mut older = self.work.ranges.clone();
+        let mut older = self.to_read.ranges.clone();
         for OffsetRange { partition, offsets } in &mut older {
-            offsets.end = offsets
-                .end
-                .min(self.work.present.get(partition).map_or(0, |present| present.copied_end));
+            offsets.end = offsets.end.min(
+                self.to_read
+                    .present
+                    .get(partition)
+                    .map_or(0, |present| present.copied_end),
+            );
         }
         older.retain(|range| !range.offsets.is_empty());
         for topic in self.topics_with(&older, |_, _| true).await? {

@@ -19,7 +19,7 @@ use crate::cluster;
 use crate::error::{Result, refused};
 use crate::inventory::{Facts, Inventory, Topic, With};
 use crate::options::Start;
-use crate::sink::{OffsetRange, SourcePartition};
+use crate::transfer::sink::{OffsetRange, SourcePartition};
 
 #[derive(Clone, Debug)]
 pub struct Cluster {

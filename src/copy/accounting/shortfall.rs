@@ -5,8 +5,8 @@ use std::ops::Range;
 use kt_formats::TopicPartition;
 use kt_ops::records::Gap;
 
+use crate::accounting::ranges::in_words;
 use crate::backup::Damage;
-use crate::ranges::in_words;
 
 #[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]

@@ -9,16 +9,16 @@ use kt_client::consumer::Scope;
 use kt_ops::plan::Edit;
 use kt_ops::records::{Filter, Pattern};
 
+use crate::accounting::shortfall::Shortfall;
 use crate::catalog::Carrier;
 use crate::error::{Result, refused};
 use crate::hazards::{self, Hazard};
 use crate::inventory::{Inventory, Topic};
 use crate::options::Order;
-use crate::pump::{Pump, Summary, Watcher};
-use crate::shortfall::Shortfall;
-use crate::sink::{Earlier, Sink, SourcePartition};
-use crate::source::{Cluster, Kind, Source};
-use crate::task::{Task, Work};
+use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
+use crate::transfer::read_loop::{ReadLoop, Summary, Watcher};
+use crate::transfer::sink::{Earlier, Sink, SourcePartition};
+use crate::transfer::source::{Cluster, Kind, Source};
 use crate::{backup, cluster};
 
 /// A [`Target`], with all that a backup can be.
@@ -60,7 +60,7 @@ impl Prepared {
 /// A copy that is ready to run.
 #[derive(Debug)]
 pub struct Job {
-    pub(crate) task: Task,
+    pub(crate) read_plan: ReadPlan,
     pub(crate) target: Prepared,
     hazards: Vec<Hazard>,
     /// For [`Job::gaps`].
@@ -139,7 +139,7 @@ impl Job {
         }
 
         let facts = source.facts(&inventory.topics).await?;
-        let (mut work, mut limits, mut scratch) = (Work::default(), None, None);
+        let (mut work, mut limits, mut scratch) = (OffsetsToRead::default(), None, None);
         let target = match target {
             Destination::Backup(storing) => {
                 let target = backup::Prepared::new(storing, &inventory, options, tell).await?;
@@ -161,31 +161,31 @@ impl Job {
                 Prepared::Cluster(Box::new(target))
             }
         };
-        let task = Task {
+        let read_plan = ReadPlan {
             source,
             topics: inventory.topics,
             facts,
             order,
-            work,
+            to_read: work,
             limits,
             began_ms,
         };
         let mut job = Self {
-            task,
+            read_plan,
             target,
             hazards: Vec::new(),
             gap_texts: Vec::new(),
             _scratch: scratch,
         };
         job.choose_work(tell).await?;
-        job.task.stop_at_horizon(tell).await?;
+        job.read_plan.stop_at_horizon(tell).await?;
         job.look_ahead(tell).await?;
 
         job.hazards = match &mut job.target {
-            Prepared::Cluster(target) => hazards::of_cluster(&mut job.task, target, tell).await?,
-            Prepared::Backup(target) => hazards::of_backup(&job.task, target),
+            Prepared::Cluster(target) => hazards::of_cluster(&mut job.read_plan, target, tell).await?,
+            Prepared::Backup(target) => hazards::of_backup(&job.read_plan, target),
         };
-        job.gap_texts = job.task.work.gaps.iter().map(ToString::to_string).collect();
+        job.gap_texts = job.read_plan.to_read.gaps.iter().map(ToString::to_string).collect();
         Ok(job)
     }
 
@@ -197,11 +197,11 @@ impl Job {
 
     #[doc(hidden)]
     pub fn source(&self) -> &Source {
-        &self.task.source
+        &self.read_plan.source
     }
 
     pub fn topics(&self) -> &[Topic] {
-        &self.task.topics
+        &self.read_plan.topics
     }
 
     /// What changes in the target before the records are written.
@@ -219,8 +219,8 @@ impl Job {
 
     /// For each topic, the number of offsets to read. Not each has a record that is copied.
     pub fn offsets(&self) -> Vec<i64> {
-        let mut offsets = vec![0; self.task.topics.len()];
-        for range in &self.task.work.ranges {
+        let mut offsets = vec![0; self.read_plan.topics.len()];
+        for range in &self.read_plan.to_read.ranges {
             offsets[range.partition.topic] += range.offsets.end - range.offsets.start;
         }
         offsets
@@ -241,18 +241,21 @@ impl Job {
     ) -> LocalBoxFuture<'a, Result<Summary>> {
         async move {
             let Self {
-                task, target, _scratch, ..
+                read_plan,
+                target,
+                _scratch,
+                ..
             } = self;
-            let Task {
+            let ReadPlan {
                 source,
                 topics,
-                work,
+                to_read: work,
                 order: Order { options, .. },
                 ..
-            } = &task;
+            } = &read_plan;
             let sink = match target {
                 Prepared::Cluster(target) => Sink::Cluster(Box::new(target.start(topics, work).await?)),
-                Prepared::Backup(target) => Sink::Backup(Box::new(target.start(&task, watcher).await?)),
+                Prepared::Backup(target) => Sink::Backup(Box::new(target.start(&read_plan, watcher).await?)),
             };
             let scope = match (pattern, options.partition) {
                 (Some(pattern), _) => Scope::Matching(pattern),
@@ -260,7 +263,7 @@ impl Job {
                 (None, None) => Scope::Topics,
             };
             let scan = source.read(&work.ranges, topics, options.follows.then_some(scope))?;
-            let summary = Pump::new(&task, sink, carrier, watcher).run(scan, stop).await;
+            let summary = ReadLoop::new(&read_plan, sink, carrier, watcher).run(scan, stop).await;
             Filter::unseen_fields(&options.selection.filters).for_each(|note| watcher.tell(&note));
             Ok(summary)
         }

@@ -8,18 +8,18 @@ use kt_java::lang::now_ms;
 use kt_ops::records::{Cause, Gap};
 use tokio::time::Instant;
 
-use crate::account::{Account, Ids};
+use crate::accounting::account::{Account, Ids};
+use crate::accounting::ranges::overlap;
+use crate::accounting::shortfall::Shortfall;
 use crate::catalog::Carrier;
 use crate::cluster::survey;
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Facts, Topic};
 use crate::options::Sequel;
-use crate::ranges::overlap;
-use crate::shape::{Piece, Shaper};
-use crate::shortfall::Shortfall;
-use crate::sink::{Sink, SourcePartition, Written};
-use crate::source::{Change, Kind, Load, Scan, Step};
-use crate::task::Task;
+use crate::planning::read_plan::ReadPlan;
+use crate::transfer::shape::{Piece, Shaper};
+use crate::transfer::sink::{Sink, SourcePartition, Written};
+use crate::transfer::source::{Change, Kind, Load, Scan, Step};
 
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a copy that ends early waits for the batches that are under way.
@@ -64,8 +64,8 @@ pub trait Watcher {
     fn tell(&self, line: &str);
 }
 
-pub(crate) struct Pump<'a> {
-    task: &'a Task,
+pub(crate) struct ReadLoop<'a> {
+    read_plan: &'a ReadPlan,
     /// Those of the task, with the latest offsets of groups.
     topics: Vec<Topic>,
     facts: Vec<Facts>,
@@ -95,31 +95,36 @@ fn has_holes(load: &Load) -> bool {
     covered.map(|offsets| offsets.end - offsets.start).sum::<i64>() < load.offsets.end - load.offsets.start
 }
 
-impl<'a> Pump<'a> {
-    pub fn new(task: &'a Task, sink: Sink, carrier: Option<&'a dyn Carrier>, watcher: &'a dyn Watcher) -> Self {
+impl<'a> ReadLoop<'a> {
+    pub fn new(
+        read_plan: &'a ReadPlan,
+        sink: Sink,
+        carrier: Option<&'a dyn Carrier>,
+        watcher: &'a dyn Watcher,
+    ) -> Self {
         // A topic that is still missing is left for a later job.
-        let mut sequel = task.order.sequel.clone().unwrap_or_default();
-        for topic in &task.topics {
+        let mut sequel = read_plan.order.sequel.clone().unwrap_or_default();
+        for topic in &read_plan.topics {
             sequel.recreated.remove(&topic.name);
         }
-        let counts = vec![Count::default(); task.topics.len()];
+        let counts = vec![Count::default(); read_plan.topics.len()];
 
-        let mut shapers = task.shapers(carrier);
+        let mut shapers = read_plan.shapers(carrier);
         if matches!(&sink, Sink::Cluster(writer) if !writer.is_near()) {
             shapers.iter_mut().for_each(Shaper::suit_distant_target);
         }
 
         Self {
-            task,
-            topics: task.topics.clone(),
-            facts: task.facts.clone(),
+            read_plan,
+            topics: read_plan.topics.clone(),
+            facts: read_plan.facts.clone(),
             carrier,
             shapers,
             sink,
             watcher,
-            accounts: task.work.accounts.clone(),
-            places: task
-                .work
+            accounts: read_plan.to_read.accounts.clone(),
+            places: read_plan
+                .to_read
                 .ranges
                 .iter()
                 .map(|own| (own.partition, own.offsets.start))
@@ -134,13 +139,14 @@ impl<'a> Pump<'a> {
     }
 
     pub async fn run(mut self, scan: Scan, stop: impl Future<Output = ()>) -> Summary {
-        let (task, gauge) = (self.task, &self.task.order.gauge);
-        task.work.gaps.iter().for_each(|gap| self.report(gap.clone()));
+        let (read_plan, gauge) = (self.read_plan, &self.read_plan.order.gauge);
+        read_plan.to_read.gaps.iter().for_each(|gap| self.report(gap.clone()));
         gauge.assign(
-            task.work
+            read_plan
+                .to_read
                 .ranges
                 .iter()
-                .map(|own| (own.partition.named(&task.topics), Some(own.offsets.clone()))),
+                .map(|own| (own.partition.named(&read_plan.topics), Some(own.offsets.clone()))),
         );
         gauge.complete(
             self.accounts
@@ -152,7 +158,7 @@ impl<'a> Pump<'a> {
         let mut ending = tokio::select! {
             biased;
             () = stop => Ending::Stopped,
-            never = gauge.watch(task.source.admin()), if task.order.options.follows || gauge.is_shown() => match never {},
+            never = gauge.watch(read_plan.source.admin()), if read_plan.order.options.follows || gauge.is_shown() => match never {},
             end = self.pump(scan) => end.unwrap_or_else(Ending::Failed),
         };
         let drained = async {
@@ -188,7 +194,7 @@ impl<'a> Pump<'a> {
     }
 
     async fn pump(&mut self, mut scan: Scan) -> Result<Ending> {
-        let options = &self.task.order.options;
+        let options = &self.read_plan.order.options;
         let mut shaped = VecDeque::<(SourcePartition, Piece)>::new();
         let (mut ending, mut allowed_at) = (None, Instant::now());
         let mut checkpoints = tokio::time::interval_at(allowed_at + CHECKPOINT_INTERVAL, CHECKPOINT_INTERVAL);
@@ -235,15 +241,15 @@ impl<'a> Pump<'a> {
     }
 
     fn shape(&mut self, from: SourcePartition, load: &Load) -> Result<Vec<Piece>> {
-        let (task, name) = (self.task, &load.partition.topic);
-        let pieces = self.shapers[from.topic].shape(load, &mut vec![false; task.order.options.masks.len()])?;
+        let (read_plan, name) = (self.read_plan, &load.partition.topic);
+        let pieces = self.shapers[from.topic].shape(load, &mut vec![false; read_plan.order.options.masks.len()])?;
         let mut account = self.accounts[&from].clone();
         account.observe(load);
         if self.carrier.is_some_and(|carrier| carrier.has_translated(from.topic)) {
             if account.ids.replace(Ids::Translated) == Some(Ids::Kept) {
                 self.report(Shortfall::MixedSchemaIds(load.partition.clone()));
             }
-        } else if !task.order.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
+        } else if !read_plan.order.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
             account.ids = Some(Ids::Kept);
         }
         let since = account.complete_ms.or(account.began_ms);
@@ -252,7 +258,7 @@ impl<'a> Pump<'a> {
             .is_some_and(|ms| since.is_none_or(|since| now_ms() - since > ms));
         // Without an earlier record in the target, no tombstone is needed.
         let has_earlier = self.accounts[&from].mark.is_some() || since.is_none();
-        if is_overdue && has_earlier && task.source.admin().is_some() && has_holes(load) {
+        if is_overdue && has_earlier && read_plan.source.admin().is_some() && has_holes(load) {
             account.may_lack_tombstones = true;
             self.tell_once(format!(
                 "warning: topic {name} was not read to its end within its delete.retention.ms, so compaction may \
@@ -277,7 +283,7 @@ impl<'a> Pump<'a> {
             self.sequel.recreated.insert(news.topic.to_string());
         }
         if matches!(change, Change::Deleted(_)) {
-            self.task.order.gauge.remove_topic(&news.topic);
+            self.read_plan.order.gauge.remove_topic(&news.topic);
             return None;
         }
         Some(Ending::Changed(self.sequel.clone()))
@@ -306,8 +312,8 @@ impl<'a> Pump<'a> {
 
     /// A copy that follows its source has no end at which to tell.
     fn report(&mut self, gap: Shortfall) {
-        self.task.order.gauge.count_errors(1);
-        if self.task.order.options.follows {
+        self.read_plan.order.gauge.count_errors(1);
+        if self.read_plan.order.options.follows {
             self.watcher.tell(&gap.to_string());
         }
         self.gaps.push(gap);
@@ -331,7 +337,7 @@ impl<'a> Pump<'a> {
             );
             count.records += own.records;
             count.bytes += own.bytes;
-            self.task
+            self.read_plan
                 .order
                 .gauge
                 .advance(&written.from.named(&self.topics), written.next, own, written.timestamp);
@@ -342,11 +348,11 @@ impl<'a> Pump<'a> {
 
     /// The checkpoint of a copy that goes on.
     async fn pause(&mut self) -> Result {
-        let order = &self.task.order;
+        let order = &self.read_plan.order;
         let reached = order.gauge.reached_ms().filter(|_| order.options.follows);
-        for own in &self.task.work.ranges {
+        for own in &self.read_plan.to_read.ranges {
             // A topic that was deleted keeps the last time at which it was complete.
-            if order.gauge.has_partition(&own.partition.named(&self.task.topics)) {
+            if order.gauge.has_partition(&own.partition.named(&self.read_plan.topics)) {
                 self.complete(own.partition, reached)?;
             }
         }
@@ -365,17 +371,17 @@ impl<'a> Pump<'a> {
     }
 
     async fn finish(&mut self, is_done: bool) -> Result {
-        let task = self.task;
-        for own in &task.work.ranges {
-            let as_of = match &task.source.0 {
-                Kind::Cluster(_) => Some(task.began_ms),
-                Kind::Backup(backup) => backup.account(own.partition.named(&task.topics)).complete_ms,
+        let read_plan = self.read_plan;
+        for own in &read_plan.to_read.ranges {
+            let as_of = match &read_plan.source.0 {
+                Kind::Cluster(_) => Some(read_plan.began_ms),
+                Kind::Backup(backup) => backup.account(own.partition.named(&read_plan.topics)).complete_ms,
             };
-            let until = task
+            let until = read_plan
                 .order
                 .options
                 .until
-                .filter(|_| task.order.until_moves)
+                .filter(|_| read_plan.order.until_moves)
                 .unwrap_or(i64::MAX);
             if self.places[&own.partition] >= own.offsets.end {
                 self.complete(own.partition, as_of.map(|ms| ms.min(until)))?;
@@ -384,7 +390,7 @@ impl<'a> Pump<'a> {
         // What is written is noted first, so that a source that is away cannot hold that up.
         self.sink
             .close()
-            .and(self.store(!task.order.options.follows, true).await)?;
+            .and(self.store(!read_plan.order.options.follows, true).await)?;
         if is_done && self.has_groups() {
             let problems = self.move_groups().await?;
             self.gaps.extend(problems.into_iter().map(Shortfall::Groups));
@@ -404,8 +410,8 @@ impl<'a> Pump<'a> {
 
     /// Whether a partition that was skipped can be read now.
     async fn has_new_leader(&self) -> bool {
-        let order = &self.task.order;
-        match self.task.source.admin() {
+        let order = &self.read_plan.order;
+        match self.read_plan.source.admin() {
             Some(admin) if order.options.follows && !order.offline.is_empty() => {
                 survey::offline(&admin.with_timeout(PROBE_LIMIT), &order.offline).await != order.offline
             }
@@ -418,8 +424,8 @@ impl<'a> Pump<'a> {
         let Sink::Backup(writer) = &mut self.sink else {
             return true;
         };
-        let admin = match self.task.source.admin() {
-            Some(admin) if self.task.order.options.follows => admin.with_timeout(GROUPS_LIMIT),
+        let admin = match self.read_plan.source.admin() {
+            Some(admin) if self.read_plan.order.options.follows => admin.with_timeout(GROUPS_LIMIT),
             _ => return true,
         };
         if self.configs_read_at.elapsed() < CONFIGS_INTERVAL_PER_TOPIC * self.topics.len() as u32 {
@@ -466,8 +472,8 @@ impl<'a> Pump<'a> {
         if !self.has_groups() {
             return Ok(Vec::new());
         }
-        if let Some(admin) = self.task.source.admin() {
-            let admin = &admin.with_timeout(if self.task.order.options.follows {
+        if let Some(admin) = self.read_plan.source.admin() {
+            let admin = &admin.with_timeout(if self.read_plan.order.options.follows {
                 GROUPS_LIMIT
             } else {
                 admin.timeout()

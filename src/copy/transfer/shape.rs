@@ -10,13 +10,13 @@ use kt_formats::check::Truth;
 use kt_formats::record::{Batch, BatchOptions, Compression, Record, RecordBatchBuilder, RecordError, TimestampType};
 use kt_ops::records::{self, Selection, Times};
 
+use crate::accounting::ranges::Ranges;
 use crate::backup::FILE_MS;
 use crate::catalog::{Carrier, Side};
 use crate::error::{Error, Result, refused};
-use crate::mask::Mask;
 use crate::options::{BATCH_BYTES, Options};
-use crate::ranges::Ranges;
-use crate::source::Load;
+use crate::transfer::mask::Mask;
+use crate::transfer::source::Load;
 
 /// What a record may take besides its key, value and headers, when it is rebuilt.
 const SLACK: usize = 32;
@@ -119,7 +119,7 @@ struct Open {
 }
 
 /// The pieces of one load.
-struct Work<'a> {
+struct Rebuild<'a> {
     shaper: &'a Shaper<'a>,
     load: &'a Load,
     /// Whether each mask has found its field.
@@ -161,7 +161,7 @@ impl<'a> Shaper<'a> {
 
     /// Fails if a record cannot be read, filtered, masked or translated, or is too large.
     pub fn shape(&self, load: &Load, hits: &mut [bool]) -> Result<Vec<Piece>> {
-        let mut work = Work {
+        let mut work = Rebuild {
             shaper: self,
             load,
             hits,
@@ -189,7 +189,7 @@ impl<'a> Shaper<'a> {
     }
 }
 
-impl Work<'_> {
+impl Rebuild<'_> {
     fn at(&self, offset: i64, why: impl std::fmt::Display) -> Error {
         Error::Record {
             partition: self.load.partition.clone(),

@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use kt_formats::TopicPartition;
 
-use crate::account::Account;
+use crate::accounting::account::Account;
 use crate::error::Result;
 use crate::inventory::Topic;
-use crate::shape::{Piece, count};
+use crate::transfer::shape::{Piece, count};
 use crate::{backup, cluster};
 
 /// A partition to copy.
