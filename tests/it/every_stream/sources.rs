@@ -54,7 +54,7 @@ const WITHOUT_A_ROW: [(&str, &str); 14] = [
     ("perf/member.rs", "it prints no records"),
     (
         "perf/workload/resources.rs",
-        "it writes only markers, to topics of its own; see cli::perf_workloads",
+        "it writes only markers, to topics of its own; see cli::perf::workloads",
     ),
     (
         "ops/lag/commits.rs",

@@ -1,0 +1,8 @@
+//! `kt perf-test` and Kafka's performance scripts.
+
+mod extensions;
+mod on_kafka;
+mod producers;
+mod scripts;
+mod verdicts;
+mod workloads;

@@ -1,0 +1,9 @@
+//! What commands print, in a pipe and on a terminal.
+
+mod jq;
+mod output;
+mod plain_words;
+mod terminal;
+mod tour;
+mod users_text;
+mod watch;

@@ -1,0 +1,6 @@
+//! Scripts and courses that were written for Kafka.
+
+mod jvm;
+mod links;
+mod older;
+mod zookeeper;

@@ -1,0 +1,8 @@
+//! How command lines and users' files are read, and the help that describes them.
+
+mod completion;
+mod every_word;
+mod examples;
+mod extensions;
+mod generated;
+mod user_files;
